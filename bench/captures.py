@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Change data capture beside pg_recvlogical and COPY, syslog beside rsyslog, and OTLP beside single log requests.
 
-Each figure runs from the first byte sent, or the program's start, until the output is complete. PostgreSQL runs on the same machine, without TLS.
+Each figure runs from the first byte sent, or the program's start, until the output is complete. PostgreSQL runs on the
+same machine, without TLS.
 """
 
 import http.client
@@ -77,27 +78,42 @@ def measure_changes(binary: pathlib.Path, folder: pathlib.Path, server: postgres
     url = f"postgres://postgres:{postgresql.PASSWORD}@127.0.0.1:{server.port}/{name}?sslmode=disable"
 
     def copy(slot: str) -> tuple[float, float]:
-        return run_seconds(binary, "copy", f"{url}&changes=orders&slot={slot}", folder / f"{slot}.jsonl", "--drain", "--data-dir", folder / "data")
+        return run_seconds(
+            binary,
+            "copy",
+            f"{url}&changes=orders&slot={slot}",
+            folder / f"{slot}.jsonl",
+            "--drain",
+            "--data-dir",
+            folder / "data",
+        )
 
-    server.run(name, "CREATE TABLE orders (id bigint PRIMARY KEY, customer text, total numeric, placed timestamptz, note text)")
+    server.run(
+        name, "CREATE TABLE orders (id bigint PRIMARY KEY, customer text, total numeric, placed timestamptz, note text)"
+    )
     copy("changes")
     server.run(name, "SELECT pg_create_logical_replication_slot('peer', 'pgoutput')")
-    insert = (
-        f"INSERT INTO orders SELECT n, 'customer ' || n % 1000, n / 100.0::numeric(4, 1), now(), '{TEXT}' FROM generate_series(i, i + {TRANSACTION_ROWS - 1}) n"
-    )
+    insert = f"INSERT INTO orders SELECT n, 'customer ' || n % 1000, n / 100.0::numeric(4, 1), now(), '{TEXT}' FROM generate_series(i, i + {TRANSACTION_ROWS - 1}) n"
     server.run(name, f"DO $$ BEGIN FOR i IN 1..{ROWS} BY {TRANSACTION_ROWS} LOOP {insert}; COMMIT; END LOOP; END $$")
     [(end,)] = server.run(name, "SELECT pg_current_wal_lsn()::text")
     options = ("-o", "proto_version=1", "-o", "publication_names=changes")
-    recvlogical, _ = run_seconds("pg_recvlogical", "-d", url, "-S", "peer", "--start", "-E", end, *options, "-f", folder / "peer")
+    recvlogical, _ = run_seconds(
+        "pg_recvlogical", "-d", url, "-S", "peer", "--start", "-E", end, *options, "-f", folder / "peer"
+    )
     changes, changes_peak = copy("changes")
     server.run(name, "VACUUM ANALYZE orders")
-    json_copy, _ = run_seconds("psql", url, "-c", f"\\copy (SELECT row_to_json(orders) FROM orders) TO '{folder}/peer.jsonl'")
+    json_copy, _ = run_seconds(
+        "psql", url, "-c", f"\\copy (SELECT row_to_json(orders) FROM orders) TO '{folder}/peer.jsonl'"
+    )
     snapshot, snapshot_peak = copy("snapshot")
     if any(line_counter(folder / f"{file}.jsonl")() != ROWS for file in ("changes", "snapshot", "peer")):
         sys.exit("an output lacks rows, or has too many")
     wait_until(lambda: not server.run(name, "SELECT 1 FROM pg_replication_slots WHERE active"), "free slots")
     server.delete_database(name)
-    return [row_of(ROWS / changes, ROWS / recvlogical, changes_peak), row_of(ROWS / snapshot, ROWS / json_copy, snapshot_peak)]
+    return [
+        row_of(ROWS / changes, ROWS / recvlogical, changes_peak),
+        row_of(ROWS / snapshot, ROWS / json_copy, snapshot_peak),
+    ]
 
 
 def connect(port: int) -> socket.socket:
@@ -118,7 +134,9 @@ def syslog_rate(port: int, output: pathlib.Path, count: int) -> float:
 
 def measure_syslog(binary: pathlib.Path, folder: pathlib.Path, rsyslogd: str) -> Row:
     port = free_port()
-    with FlowServer(binary, folder, f'[actions.logs]\nfrom = ["syslog://127.0.0.1:{port}"]\nto = ["file:{folder}/ours"]\n') as server:
+    with FlowServer(
+        binary, folder, f'[actions.logs]\nfrom = ["syslog://127.0.0.1:{port}"]\nto = ["file:{folder}/ours"]\n'
+    ) as server:
         ours, peak = syslog_rate(port, folder / "ours", LINES), peak_mib(server.process.pid)
     port = free_port()
     (folder / "rsyslog.conf").write_text(RSYSLOG.format(folder=folder, port=port))
@@ -141,7 +159,10 @@ def measure_otlp(binary: pathlib.Path, folder: pathlib.Path, seconds: int) -> Ro
     def attribute(key: str, text: str) -> bytes:
         return field(1, key.encode()) + field(2, field(1, text.encode()))
 
-    records = b"".join(field(2, field(3, b"INFO") + field(5, field(1, TEXT.encode())) + field(6, attribute("user", f"u{n}"))) for n in range(REQUEST_ENTRIES))
+    records = b"".join(
+        field(2, field(3, b"INFO") + field(5, field(1, TEXT.encode())) + field(6, attribute("user", f"u{n}")))
+        for n in range(REQUEST_ENTRIES)
+    )
     request = field(1, field(1, field(1, attribute("service.name", "shop"))) + field(2, records))
     port = free_port()
 
@@ -156,7 +177,9 @@ def measure_otlp(binary: pathlib.Path, folder: pathlib.Path, seconds: int) -> Ro
         start = time.monotonic()
         for _ in range(SENDERS):
             threading.Thread(target=send).start()
-        wait_until(lambda: server.call("GET", "/flows")[0]["destinations"][0]["delivered"] >= ENTRIES, "the entries", 0.02)
+        wait_until(
+            lambda: server.call("GET", "/flows")[0]["destinations"][0]["delivered"] >= ENTRIES, "the entries", 0.02
+        )
         ours, peak = ENTRIES / (time.monotonic() - start), peak_mib(server.process.pid)
         if server.call("GET", "/logs/count")["count"] != ENTRIES:
             sys.exit("the log lacks entries, or has too many")
@@ -179,12 +202,21 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int
         for _ in range(rounds):
             with tempfile.TemporaryDirectory(dir=folder) as own:
                 first, second, third = (pathlib.Path(tempfile.mkdtemp(dir=own)) for _ in range(3))
-                measured.append([*measure_changes(binary, first, server), measure_syslog(binary, second, rsyslogd), measure_otlp(binary, third, seconds)])
+                measured.append(
+                    [
+                        *measure_changes(binary, first, server),
+                        measure_syslog(binary, second, rsyslogd),
+                        measure_otlp(binary, third, seconds),
+                    ]
+                )
     titles = [
         ("PostgreSQL changes → file; `pg_recvlogical`", "0.8"),
         ("snapshot → file; `COPY` as JSON", "0.6"),
         ("syslog over TCP → file; rsyslog", "1"),
         ("OTLP → `log:`; log requests with `stored`", "2"),
     ]
-    rows = [[title, *median(results), target] for (title, target), results in zip(titles, zip(*measured, strict=True), strict=True)]
+    rows = [
+        [title, *median(results), target]
+        for (title, target), results in zip(titles, zip(*measured, strict=True), strict=True)
+    ]
     table(["flow; peer", "per second", "peer", "× peer", "peak MiB", "target"], rows)

@@ -10,13 +10,18 @@ OWN_BASELINES = ("file → file", "log requests with stored")
 
 
 def ratios_in(markdown: str) -> dict[str, float]:
-    """From cells like "1.40 × mq-bridge", and from the column "× peer" of rows like "task; peer". A repeated row counts once."""
+    """From cells like "1.40 × mq-bridge", and from the column "× peer" of rows like "task; peer". A repeated row counts
+    once."""
     ratios: dict[str, float] = {}
     for table in re.findall(r"(?:^\|.*\n)+", markdown.replace("`", ""), re.MULTILINE):
         head, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in table.splitlines())
         for row in rows:
             task, _, named = row[0].partition("; ")
-            found = [(row[head.index("× peer")], named)] if "× peer" in head else re.findall(r"([\d.]+) × ([^,]+)", ",".join(row[1:]))
+            found = (
+                [(row[head.index("× peer")], named)]
+                if "× peer" in head
+                else re.findall(r"([\d.]+) × ([^,]+)", ",".join(row[1:]))
+            )
             for ratio, peer in found:
                 if peer not in OWN_BASELINES:
                     ratios.setdefault(f"{task} ({peer})", float(ratio))
@@ -42,5 +47,9 @@ def draw(ratios: dict[str, float]) -> str:
             f'<text x="{end + gap}" y="{top + 10}" text-anchor="{anchor}">{ratio:.2f} ×</text>',
         ]
     return "\n".join(
-        [f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" font-family="sans-serif" font-size="12">', *shapes, "</svg>\n"]
+        [
+            f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" font-family="sans-serif" font-size="12">',
+            *shapes,
+            "</svg>\n",
+        ]
     )

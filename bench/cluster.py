@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Flows with their journal in PostgreSQL: takeover time, rate beside the embedded journal, the cost of idle flows, and table size.
+"""Flows with their journal in PostgreSQL: takeover time, rate beside the embedded journal, the cost of idle flows, and
+table size.
 
 PostgreSQL runs on the same machine, with fsync and without TLS. Each measurement has a database of its own.
 """
@@ -41,7 +42,13 @@ LOGGED_QUERY = re.compile(rb" flexiconnect journal LOG: +(?:statement|execute)")
 class Cluster:
     """The processes of one measurement. Without `server`, they use the embedded journal."""
 
-    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, server: postgresql.Server | None, closing: contextlib.ExitStack) -> None:
+    def __init__(
+        self,
+        binary: pathlib.Path,
+        folder: pathlib.Path,
+        server: postgresql.Server | None,
+        closing: contextlib.ExitStack,
+    ) -> None:
         self.binary, self.server, self.closing = binary, server, closing
         self.folder = pathlib.Path(closing.enter_context(tempfile.TemporaryDirectory(dir=folder)))
         self.input, self.output, self.journal = self.folder / "in.jsonl", self.folder / "out.jsonl", ""
@@ -52,7 +59,9 @@ class Cluster:
             self.journal = f'[journal]\nurl = "postgres://postgres:{postgresql.PASSWORD}@127.0.0.1:{server.port}/{self.database}?sslmode=disable"\n'
 
     def start(self, actions: str) -> FlowServer:
-        return self.closing.enter_context(FlowServer(self.binary, pathlib.Path(tempfile.mkdtemp(dir=self.folder)), self.journal + actions))
+        return self.closing.enter_context(
+            FlowServer(self.binary, pathlib.Path(tempfile.mkdtemp(dir=self.folder)), self.journal + actions)
+        )
 
     def sql(self, statement: str) -> Any:
         assert self.server
@@ -83,7 +92,11 @@ def owners(node: FlowServer) -> dict[str, int]:
     """Process ids by label, of the endpoints that have an owner."""
     system = node.call("GET", "/system")
     node.connection.close()
-    return {row["label"]: int(row["owner"].rpartition("/")[2]) for row in system["sources"] + system["destinations"] if row.get("owner")}
+    return {
+        row["label"]: int(row["owner"].rpartition("/")[2])
+        for row in system["sources"] + system["destinations"]
+        if row.get("owner")
+    }
 
 
 def takeover_seconds(bench: Bench, ending: signal.Signals, endpoint: str) -> float:
@@ -158,7 +171,12 @@ def idle_row(bench: Bench, flows: int, seconds: int) -> list[Any]:
     log = pathlib.Path(bench.server.made["folder"]) / "log"
     with bench.cluster() as cluster:
         cluster.sql(f"ALTER DATABASE {cluster.database} SET log_statement = 'all'")
-        node = cluster.start("".join(f'[actions.flow{n}]\nfrom = ["cron:@yearly"]\nto = ["file:{cluster.folder}/{n}.jsonl"]\n' for n in range(flows)))
+        node = cluster.start(
+            "".join(
+                f'[actions.flow{n}]\nfrom = ["cron:@yearly"]\nto = ["file:{cluster.folder}/{n}.jsonl"]\n'
+                for n in range(flows)
+            )
+        )
         wait_until(lambda: len(owners(node)) == 2 * flows, "an owner of every endpoint", 0.2)
         time.sleep(max(POOL_IDLE_SECONDS - seconds, 2))
         offset, start = size_of(log), time.monotonic()
@@ -181,12 +199,23 @@ def measure_table_size(bench: Bench) -> None:
             cluster.append(lines.read(size_of(given) // ticks))
             time.sleep(max(start + tick / ticks_per_second - time.monotonic(), 0))
             if tick % (SAMPLE_SECONDS * ticks_per_second) == 0:
-                [(batches,)], [(size,)] = cluster.sql("SELECT count(*) FROM flexi_journal_batches"), cluster.sql(TABLE_BYTES)
-                rows.append([f"after {tick // ticks_per_second} s", size_of(cluster.output) / MIB, str(batches), size / MIB])
+                [(batches,)], [(size,)] = (
+                    cluster.sql("SELECT count(*) FROM flexi_journal_batches"),
+                    cluster.sql(TABLE_BYTES),
+                )
+                rows.append(
+                    [f"after {tick // ticks_per_second} s", size_of(cluster.output) / MIB, str(batches), size / MIB]
+                )
         cluster.wait_for_delivery()
         verify_file(cluster.output, given)
     table(
-        [f"{STEADY_PER_SECOND:,} messages/s, retention {RETENTION}, autovacuum_naptime {NAPTIME}", "delivered MiB", "batches", "tables and indexes, MiB"], rows
+        [
+            f"{STEADY_PER_SECOND:,} messages/s, retention {RETENTION}, autovacuum_naptime {NAPTIME}",
+            "delivered MiB",
+            "batches",
+            "tables and indexes, MiB",
+        ],
+        rows,
     )
     given.unlink()
 
@@ -201,6 +230,9 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int
         bench = Bench(build / "flexiconnect", folder / "cluster", server)
         measure_takeover(bench, rounds)
         measure_rates(bench, rounds, seconds)
-        table(["idle flows in one process", "connections", "queries/s"], [idle_row(bench, flows, seconds) for flows in (1, 100)])
+        table(
+            ["idle flows in one process", "connections", "queries/s"],
+            [idle_row(bench, flows, seconds) for flows in (1, 100)],
+        )
         measure_table_size(bench)
     shutil.rmtree(folder / "cluster")

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Is a change slower? Measures two builds in turn, and prints for each row the median of new / old, with its quartiles.
 
-Many short pairs say more than a few long ones: a machine's pace drifts within seconds. The same build twice shows how much.
+Many short pairs say more than a few long ones: a machine's pace drifts within seconds. The same build twice shows how
+much.
 """
 
 import argparse
@@ -20,7 +21,9 @@ from processes import flexiconnect, table, wrk
 Row = Callable[[pathlib.Path, pathlib.Path, int], float]
 
 
-def one_process(path: str, body: str, connections: int, folder: pathlib.Path, build: pathlib.Path, seconds: int) -> float:
+def one_process(
+    path: str, body: str, connections: int, folder: pathlib.Path, build: pathlib.Path, seconds: int
+) -> float:
     with flexiconnect(build / "flexiconnect", folder / "data") as server:
         return float(wrk(folder, server.url, path, body, connections, seconds)[0])
 
@@ -34,7 +37,11 @@ ROWS: dict[str, Row] = {
     "embedded: `POST /`": functools.partial(one_process, "/", "", 64),
     "embedded: log `stored`": functools.partial(one_process, "/handle", embedded.STORED, 64),
     "embedded: one at a time": functools.partial(one_process, "/handle", embedded.STORED, 1),
-    **{f"{way}: {kind}": functools.partial(two_processes, way, kind) for way in transports.DIRECT for kind in ("broker alone", "null store", "SQLite")},
+    **{
+        f"{way}: {kind}": functools.partial(two_processes, way, kind)
+        for way in transports.DIRECT
+        for kind in ("broker alone", "null store", "SQLite")
+    },
 }
 
 
@@ -65,7 +72,9 @@ def main() -> None:
             parser.error(f"{build} is not built: ninja -C {build} flexiconnect path")
     lines = []
     for name in names:
-        low, middle, high = statistics.quantiles(ratios(ROWS[name], arguments.old, arguments.new, arguments.pairs, arguments.seconds), method="inclusive")
+        low, middle, high = statistics.quantiles(
+            ratios(ROWS[name], arguments.old, arguments.new, arguments.pairs, arguments.seconds), method="inclusive"
+        )
         lines.append([name, middle, f"{low:.2f} to {high:.2f}"])
     table(["", "new / old", "quartiles"], lines)
 

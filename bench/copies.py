@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/reference/benchmarks.md describes the method."""
+"""Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/reference/benchmarks.md
+describes the method."""
 
 import argparse
 import importlib
@@ -27,7 +28,12 @@ TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints")]
 MESSAGES = 1_000_000
 LARGE_MESSAGES, LARGE_BYTES = 1500, 500_000
-FILE_ROWS = {"file": "file → file", "two": "file → two files", "stdin": "stdin → file", "large": "file → file, 500 kB each"}
+FILE_ROWS = {
+    "file": "file → file",
+    "two": "file → two files",
+    "stdin": "stdin → file",
+    "large": "file → file, 500 kB each",
+}
 ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search"]
 HEAD = ["copy", "messages", "per second", "ratio", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
@@ -36,11 +42,15 @@ def peer_file(file: pathlib.Path) -> dict[str, Any]:
     return {"file": {"path": str(file), "format": "raw", "fsync": "batch"}}
 
 
-def copy_to_files(runner: Runner, source: str, given: pathlib.Path, files: int = 1, stdin: Any = subprocess.DEVNULL) -> Run:
+def copy_to_files(
+    runner: Runner, source: str, given: pathlib.Path, files: int = 1, stdin: Any = subprocess.DEVNULL
+) -> Run:
     folder, size = runner.folder / "output", size_of(given)
     folder.mkdir()
     outputs = [folder / f"{number}.jsonl" for number in range(files)]
-    run = runner.ours([source, *(f"file:{file}" for file in outputs)], lambda: all(size_of(file) >= size for file in outputs), stdin)
+    run = runner.ours(
+        [source, *(f"file:{file}" for file in outputs)], lambda: all(size_of(file) >= size for file in outputs), stdin
+    )
     for file in outputs:
         verify_file(file, given)
     run.state_mib += sum(size_of(file) for file in folder.iterdir() if file not in outputs) / MIB
@@ -51,7 +61,9 @@ def copy_to_files(runner: Runner, source: str, given: pathlib.Path, files: int =
 def peer_to_file(runner: Runner, source: dict[str, Any], given: pathlib.Path, wrapped_lines: int = 0) -> Run:
     output, size = runner.folder / "peer.jsonl", size_of(given)
     lines = LineCounter(output)
-    run = runner.peer(source, peer_file(output), lambda: lines() >= wrapped_lines if wrapped_lines else size_of(output) >= size)
+    run = runner.peer(
+        source, peer_file(output), lambda: lines() >= wrapped_lines if wrapped_lines else size_of(output) >= size
+    )
     verify_peer(output.read_bytes(), given)
     output.unlink()
     return run
@@ -166,7 +178,9 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
     if "search" in options.rows:
         flows.measure_search(binary, folder / "search", count, options.rounds)
     if "latency" in options.rows:
-        flows.measure_latency([binary, *([options.baseline.resolve()] if options.baseline else [])], folder, 2 * count, options.rounds)
+        flows.measure_latency(
+            [binary, *([options.baseline.resolve()] if options.baseline else [])], folder, 2 * count, options.rounds
+        )
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:

@@ -22,7 +22,11 @@ def write_table(folder: pathlib.Path, count: int) -> tuple[pathlib.Path, pathlib
     with table.open("w") as rows, lines.open("w") as objects:
         rows.write("id,name,city,total,day\n")
         for number in range(count):
-            name, total, day = generator.randbytes(12).hex(), f"{number % 9973}.{number % 97:02}", f"2026-{number % 12 + 1:02}-{number % 28 + 1:02}"
+            name, total, day = (
+                generator.randbytes(12).hex(),
+                f"{number % 9973}.{number % 97:02}",
+                f"2026-{number % 12 + 1:02}-{number % 28 + 1:02}",
+            )
             city = "Frankfurt, Main" if number % 10 == 0 else "Berlin"
             cell = f'"{city}"' if "," in city else city
             rows.write(f"{number},{name},{cell},{total},{day}\n")
@@ -40,11 +44,18 @@ def copy_to_file(runner: Runner, source: str, wanted: pathlib.Path, *flags: str)
 
 
 def measure_lines(runner: Runner, count: int, rounds: int, with_peer: bool = True) -> list[Row]:
-    row, (table, wanted), output = Row("CSV → JSON Lines", count), write_table(runner.folder, count), runner.folder / "peer.jsonl"
+    row, (table, wanted), output = (
+        Row("CSV → JSON Lines", count),
+        write_table(runner.folder, count),
+        runner.folder / "peer.jsonl",
+    )
     for _ in range(rounds):
         row.ours.append(copy_to_file(runner, f"file:{table}?format=csv", wanted))
         if runner.peer_folder and with_peer:
-            source, destination = {"file": {"path": str(table), "format": "csv"}}, {"file": {"path": str(output), "format": "raw", "fsync": "batch"}}
+            source, destination = (
+                {"file": {"path": str(table), "format": "csv"}},
+                {"file": {"path": str(output), "format": "raw", "fsync": "batch"}},
+            )
             row.peer.append(runner.peer(source, destination, lambda: size_of(output) >= size_of(wanted)))
             verify_file(output, wanted)
             output.unlink()
@@ -69,7 +80,11 @@ def measure_avro(runner: Runner, count: int, rounds: int) -> list[Row]:
 
 def measure_filter(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The filter passes every second message."""
-    row, given, wanted = Row("file → file, `--when`", count), write_input(runner.folder / "in.jsonl", count), runner.folder / "wanted.jsonl"
+    row, given, wanted = (
+        Row("file → file, `--when`", count),
+        write_input(runner.folder / "in.jsonl", count),
+        runner.folder / "wanted.jsonl",
+    )
     wanted.write_bytes(b"".join(given.read_bytes().splitlines(keepends=True)[1::2]))
     for _ in range(rounds):
         row.ours.append(copy_to_file(runner, f"file:{given}", wanted, "--when", "payload ->> '$.n' % 2 = 1"))
@@ -83,17 +98,28 @@ def measure_table(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The bare client is psql's \\copy. Both are timed until they exit."""
     from postgres_system import Postgres
 
-    row, (table, lines), server = Row("CSV → PostgreSQL", count, bare_name="`psql \\copy`"), write_table(runner.folder, count), Postgres(runner.folder)
+    row, (table, lines), server = (
+        Row("CSV → PostgreSQL", count, bare_name="`psql \\copy`"),
+        write_table(runner.folder, count),
+        Postgres(runner.folder),
+    )
     server.start()
     try:
         for _ in range(rounds):
-            server.run(f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS}); CHECKPOINT")
+            server.run(
+                f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS}); CHECKPOINT"
+            )
             start = time.monotonic()
-            subprocess.run(["psql", "-q", server.source("").rstrip("/"), "-c", f"\\copy bare FROM '{table}' CSV HEADER"], check=True)
+            subprocess.run(
+                ["psql", "-q", server.source("").rstrip("/"), "-c", f"\\copy bare FROM '{table}' CSV HEADER"],
+                check=True,
+            )
             row.bare_seconds.append(time.monotonic() - start)
             server.run("CHECKPOINT")
             row.ours.append(runner.ours([f"file:{table}?format=csv", server.destination("ours")], None))
-            if server.run("SELECT count(*), count(*) FILTER (WHERE ours::text = bare::text) FROM ours LEFT JOIN bare USING (id)") != [(count, count)]:
+            if server.run(
+                "SELECT count(*), count(*) FILTER (WHERE ours::text = bare::text) FROM ours LEFT JOIN bare USING (id)"
+            ) != [(count, count)]:
                 sys.exit(f"the table differs from {table}")
     finally:
         server.end()
@@ -106,18 +132,28 @@ def measure_mysql(runner: Runner, count: int, rounds: int) -> list[Row]:
     """The bare client is LOAD DATA LOCAL. Neither uses TLS."""
     import mysql_server
 
-    row, (table, lines) = Row("CSV → MariaDB" if mysql_server.IS_MARIADB else "CSV → MySQL", count, bare_name="`LOAD DATA`"), write_table(runner.folder, count)
+    row, (table, lines) = (
+        Row("CSV → MariaDB" if mysql_server.IS_MARIADB else "CSV → MySQL", count, bare_name="`LOAD DATA`"),
+        write_table(runner.folder, count),
+    )
     redo_log = "--innodb-log-file-size=512M" if mysql_server.IS_MARIADB else "--innodb-redo-log-capacity=512M"
     with mysql_server.Server("--local-infile=1", redo_log) as server:
         server.run(None, "CREATE DATABASE bench CHARSET utf8mb4")
         for _ in range(rounds):
-            server.run("bench", f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS})")
+            server.run(
+                "bench",
+                f"DROP TABLE IF EXISTS ours, bare; CREATE TABLE ours ({COLUMNS}); CREATE TABLE bare ({COLUMNS})",
+            )
             with server.connect("bench", local_infile=True) as connection:
                 start = time.monotonic()
-                connection.query(f"LOAD DATA LOCAL INFILE '{table}' INTO TABLE bare FIELDS TERMINATED BY ',' ENCLOSED BY '\"' IGNORE 1 LINES")
+                connection.query(
+                    f"LOAD DATA LOCAL INFILE '{table}' INTO TABLE bare FIELDS TERMINATED BY ',' ENCLOSED BY '\"' IGNORE 1 LINES"
+                )
                 row.bare_seconds.append(time.monotonic() - start)
             row.ours.append(runner.ours([f"file:{table}?format=csv", server.url("bench/ours?sslmode=disable")], None))
-            if server.run("bench", "SELECT count(*), count(bare.id) FROM ours NATURAL LEFT JOIN bare") != [(count, count)]:
+            if server.run("bench", "SELECT count(*), count(bare.id) FROM ours NATURAL LEFT JOIN bare") != [
+                (count, count)
+            ]:
                 sys.exit(f"the table differs from {table}")
     table.unlink()
     lines.unlink()

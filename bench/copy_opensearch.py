@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""JSON Lines into OpenSearch, beside a bare client that sends prepared bulk requests of the same size, one at a time and with ids of the same form."""
+"""JSON Lines into OpenSearch, beside a bare client that sends prepared bulk requests of the same size, one at a time
+and with ids of the same form."""
 
 import importlib
 import json
@@ -16,8 +17,13 @@ WARM_UP_DOCUMENTS = 200_000
 
 
 def bare_load(server: Any, index: str, lines: list[bytes]) -> float:
-    actions = [b'{"create":{"_id":"%016x%016x"}}\n%s\n' % (number * len(line), random.getrandbits(64), line) for number, line in enumerate(lines)]
-    bodies = [b"".join(actions[first : first + REQUEST_DOCUMENTS]) for first in range(0, len(actions), REQUEST_DOCUMENTS)]
+    actions = [
+        b'{"create":{"_id":"%016x%016x"}}\n%s\n' % (number * len(line), random.getrandbits(64), line)
+        for number, line in enumerate(lines)
+    ]
+    bodies = [
+        b"".join(actions[first : first + REQUEST_DOCUMENTS]) for first in range(0, len(actions), REQUEST_DOCUMENTS)
+    ]
     start = time.monotonic()
     for body in bodies:
         if server.send("POST", f"/{index}/_bulk?filter_path=errors", body) != (200, b'{"errors":false}'):
@@ -30,7 +36,9 @@ def verify_and_drop(server: Any, index: str, lines: list[bytes]) -> None:
     server.call("POST", f"{index}/_refresh")
     found = server.call("POST", f"{index}/_search", {"size": 1000, "aggs": {"n": {"stats": {"field": "n"}}}})
     numbers, sample = found["aggregations"]["n"], [hit["_source"] for hit in found["hits"]["hits"]]
-    if (numbers["count"], numbers["sum"]) != (len(lines), sum(range(len(lines)))) or any(each != json.loads(lines[each["n"]]) for each in sample):
+    if (numbers["count"], numbers["sum"]) != (len(lines), sum(range(len(lines)))) or any(
+        each != json.loads(lines[each["n"]]) for each in sample
+    ):
         sys.exit(f"the index {index} differs from the input")
     server.call("DELETE", index)
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""JSON Lines → Parquet. The bare client is the same DuckDB library with its defaults, on all cores, without the time to load it."""
+"""JSON Lines → Parquet. The bare client is the same DuckDB library with its defaults, on all cores, without the time to
+load it."""
 
 import ctypes
 import os

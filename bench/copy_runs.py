@@ -53,7 +53,11 @@ class Row:
     file_seconds: list[float] = dataclasses.field(default_factory=list)
 
     def cells(self) -> list[Any]:
-        others = {self.peer_name: [run.seconds for run in self.peer], self.bare_name: self.bare_seconds, "file → file": self.file_seconds}
+        others = {
+            self.peer_name: [run.seconds for run in self.peer],
+            self.bare_name: self.bare_seconds,
+            "file → file": self.file_seconds,
+        }
         ratios = [
             f"{statistics.median(seconds / run.seconds for seconds, run in zip(other, self.ours, strict=True)):.2f} × {name}"
             for name, other in others.items()
@@ -84,8 +88,16 @@ def children_cpu_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def watch(process: "subprocess.Popen[bytes]", start: float, complete: Callable[[], bool] | None, log: pathlib.Path, *, ends: bool) -> Run:
-    """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that does not end by itself is then stopped."""
+def watch(
+    process: "subprocess.Popen[bytes]",
+    start: float,
+    complete: Callable[[], bool] | None,
+    log: pathlib.Path,
+    *,
+    ends: bool,
+) -> Run:
+    """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that
+    does not end by itself is then stopped."""
     cpu_before, peak = children_cpu_seconds(), 0.0
     try:
         while True:
@@ -120,7 +132,9 @@ class Runner:
         os.sync()
         start = time.monotonic()
         with log.open("wb") as output:
-            process = subprocess.Popen(command, stdin=stdin, stdout=output, stderr=output, cwd=self.folder, env=environment())
+            process = subprocess.Popen(
+                command, stdin=stdin, stdout=output, stderr=output, cwd=self.folder, env=environment()
+            )
         run = watch(process, start, complete, log, ends=addresses[0].startswith(("file:", "-")))
         run.state_mib = sum(file.stat().st_size for file in data.rglob("*") if file.is_file()) / MIB
         shutil.rmtree(data)
@@ -129,11 +143,18 @@ class Runner:
     def peer(self, source: dict[str, Any], destination: dict[str, Any], complete: Callable[[], bool]) -> Run:
         """Starting Python and initialising the library count neither as time nor as CPU time."""
         log = self.folder / "peer.log"
-        command = [sys.executable, "-c", PEER_SCRIPT, json.dumps({"input": source, "output": destination, "batch_size": 1024})]
+        command = [
+            sys.executable,
+            "-c",
+            PEER_SCRIPT,
+            json.dumps({"input": source, "output": destination, "batch_size": 1024}),
+        ]
         variables = environment(PYTHONPATH=str(self.peer_folder))
         with (
             log.open("wb") as errors,
-            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, cwd=self.folder, env=variables) as process,
+            subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, cwd=self.folder, env=variables
+            ) as process,
         ):
             assert process.stdin
             assert process.stdout

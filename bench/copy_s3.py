@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""JSON Lines to and from SeaweedFS. The bare client is rclone, which moves the same bytes without looking at records."""
+"""JSON Lines to and from SeaweedFS. The bare client is rclone, which moves the same bytes without looking at
+records."""
 
 import os
 import subprocess
@@ -13,8 +14,16 @@ from copy_runs import Row, Runner
 def time_rclone(endpoint: str, *arguments: str) -> float:
     from s3_server import KEY_ID, SECRET
 
-    settings = {"PROVIDER": "SeaweedFS", "ENDPOINT": endpoint, "ACCESS_KEY_ID": KEY_ID, "SECRET_ACCESS_KEY": SECRET, "NO_CHECK_BUCKET": "true"}
-    variables = {"PATH": os.environ["PATH"], "AWS_EC2_METADATA_DISABLED": "true"} | {f"RCLONE_S3_{name}": value for name, value in settings.items()}
+    settings = {
+        "PROVIDER": "SeaweedFS",
+        "ENDPOINT": endpoint,
+        "ACCESS_KEY_ID": KEY_ID,
+        "SECRET_ACCESS_KEY": SECRET,
+        "NO_CHECK_BUCKET": "true",
+    }
+    variables = {"PATH": os.environ["PATH"], "AWS_EC2_METADATA_DISABLED": "true"} | {
+        f"RCLONE_S3_{name}": value for name, value in settings.items()
+    }
     os.sync()
     start = time.monotonic()
     subprocess.run(["rclone", "--config", os.devnull, "--quiet", "copyto", *arguments], env=variables, check=True)
@@ -32,7 +41,11 @@ def measure(runner: Runner, count: int, rounds: int) -> list[Row]:
     try:
         time_rclone(server.endpoint, str(given), f":s3:{BUCKET}/warm-up")
         for number in range(rounds):
-            prefix, remote, output = f"ours{number}/", f":s3:{BUCKET}/rclone{number}.jsonl", folder / f"out{number}.jsonl"
+            prefix, remote, output = (
+                f"ours{number}/",
+                f":s3:{BUCKET}/rclone{number}.jsonl",
+                folder / f"out{number}.jsonl",
+            )
             writing.bare_seconds.append(time_rclone(server.endpoint, str(given), remote))
             writing.ours.append(runner.ours([f"file:{given}", server.url(prefix)], None))
             if server.read(prefix) != given.read_bytes():

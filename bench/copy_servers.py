@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The servers of the copy benchmark: mq-bridge's settings for each, and a bare client.
 
-A bare client stores nothing. It encodes its requests before the clock starts and searches responses instead of parsing them,
-so the server limits its rate. Kafka's is the exception: it makes one Python call per message.
+A bare client stores nothing. It encodes its requests before the clock starts and searches responses instead of parsing
+them, so the server limits its rate. Kafka's is the exception: it makes one Python call per message.
 """
 
 import io
@@ -127,7 +127,11 @@ class Redis(Server):
                 wire.wait_for(SUFFIX, min(wire.seen + BATCH, count))
                 wire.send(fetch)
                 ids = re.findall(rb"\$1\d\r\n\d+-\d+\r\n", wire.data[start:])
-                wire.send(b"*%d\r\n" % (3 + len(ids)) + self.command(b"XACK", name.encode(), b"bare").removeprefix(b"*3\r\n") + b"".join(ids))
+                wire.send(
+                    b"*%d\r\n" % (3 + len(ids))
+                    + self.command(b"XACK", name.encode(), b"bare").removeprefix(b"*3\r\n")
+                    + b"".join(ids)
+                )
         return wire.data
 
     def count(self, name: str) -> int:
@@ -163,7 +167,9 @@ class Nats(Server):
         requests = []
         for number, message in enumerate(messages):
             head = b"NATS/1.0\r\nNats-Msg-Id: %s\r\n\r\n" % id_of(number, message)
-            requests.append(b"HPUB %s inbox %d %d\r\n%s%s\r\n" % (name.encode(), len(head), len(head) + len(message), head, message))
+            requests.append(
+                b"HPUB %s inbox %d %d\r\n%s%s\r\n" % (name.encode(), len(head), len(head) + len(message), head, message)
+            )
         wire = self.connect()
         return wire.pipeline(requests, lambda count: wire.wait_for(b'"seq"', count))
 
@@ -200,7 +206,9 @@ class Kafka(Server):
         self.observer = confluent_kafka.Consumer(self.settings | {"group.id": "observer"})
 
     def write(self, name: str, messages: list[bytes]) -> float:
-        producer = self.library.Producer(self.settings | {"enable.idempotence": True, "queue.buffering.max.messages": len(messages)})
+        producer = self.library.Producer(
+            self.settings | {"enable.idempotence": True, "queue.buffering.max.messages": len(messages)}
+        )
         producer.list_topics(name, TIMEOUT_SECONDS)
         start = time.monotonic()
         for message in messages:
@@ -211,7 +219,9 @@ class Kafka(Server):
     def read(self, name: str, count: int) -> bytes:
         # librdkafka pauses for a second whenever its queue is full.
         queue = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 1 << 20, "fetch.wait.max.ms": 10}
-        consumer = self.library.Consumer(self.settings | queue | {"group.id": f"bare-{name}", "auto.offset.reset": "earliest"})
+        consumer = self.library.Consumer(
+            self.settings | queue | {"group.id": f"bare-{name}", "auto.offset.reset": "earliest"}
+        )
         consumer.subscribe([name])
         values: list[bytes] = []
         while len(values) < count and (records := consumer.consume(min(BATCH, count - len(values)), TIMEOUT_SECONDS)):
@@ -268,7 +278,11 @@ class Amqp(Server):
         publish, requests = self.encode(self.spec.Basic.Publish(routing_key=name, mandatory=True)), []
         for number, message in enumerate(messages):
             properties = self.spec.BasicProperties(delivery_mode=2, message_id=id_of(number, message))
-            requests.append(publish + self.frame.Header(1, len(message), properties).marshal() + self.frame.Body(1, message).marshal())
+            requests.append(
+                publish
+                + self.frame.Header(1, len(message), properties).marshal()
+                + self.frame.Body(1, message).marshal()
+            )
         wire = self.connect(self.spec.Confirm.Select())
 
         def wait_confirmed(count: int) -> None:
@@ -340,4 +354,11 @@ class Postgres(Server):
         return {"sqlx": table | {"cursor_column": "id", "cursor_id": name}}, {"sqlx": table | {"insert_query": insert}}
 
 
-SERVERS: dict[str, type[Server]] = {"redis": Redis, "nats": Nats, "kafka": Kafka, "amqp": Amqp, "postgres": Postgres, "mqtt": Mqtt}
+SERVERS: dict[str, type[Server]] = {
+    "redis": Redis,
+    "nats": Nats,
+    "kafka": Kafka,
+    "amqp": Amqp,
+    "postgres": Postgres,
+    "mqtt": Mqtt,
+}

@@ -21,8 +21,15 @@ def write_orders(folder: pathlib.Path, count: int) -> tuple[pathlib.Path, pathli
     generator, given, wanted = random.Random(count), folder / "in.jsonl", folder / "wanted.jsonl"
     with given.open("w") as orders, wanted.open("w") as results:
         for number in range(count):
-            noise, total, status = generator.randbytes(36).hex(), f"{generator.randrange(1000)}.25", "paid" if number % 3 else "open"
-            person, place = f'"name":"Customer {noise[:8]}","email":"{noise[8:20]}@example.com"', f'"city":"City {number % 977}","country":"DE"'
+            noise, total, status = (
+                generator.randbytes(36).hex(),
+                f"{generator.randrange(1000)}.25",
+                "paid" if number % 3 else "open",
+            )
+            person, place = (
+                f'"name":"Customer {noise[:8]}","email":"{noise[8:20]}@example.com"',
+                f'"city":"City {number % 977}","country":"DE"',
+            )
             orders.write(
                 f'{{"id":{number},"status":"{status}","total":{total},"currency":"EUR","created":"2026-{number % 12 + 1:02}-15T10:{number % 60:02}:00Z",'
                 f'"customer":{{{person},"address":{{"street":"{number % 200} Harbour Street","zip":"{number % 99991:05}",{place}}}}},'
@@ -42,7 +49,9 @@ def run_duckdb(folder: pathlib.Path, query: str) -> Run:
     os.sync()
     start = time.monotonic()
     with log.open("wb") as output:
-        process = subprocess.Popen([package / "duckdb_cli/duckdb", "-c", query], stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        process = subprocess.Popen(
+            [package / "duckdb_cli/duckdb", "-c", query], stdin=subprocess.DEVNULL, stdout=output, stderr=output
+        )
     return watch(process, start, None, log, ends=True)
 
 
@@ -66,7 +75,13 @@ def compare(runner: Runner, row: Row, rounds: int, steps: list[str], query: str)
 
 def measure_steps(runner: Runner, count: int, rounds: int) -> list[Row]:
     query = f"COPY (SELECT {FIELDS} FROM '{{given}}' WHERE {CONDITION}) TO '{{output}}' (FORMAT json)".replace("$.", "")
-    return compare(runner, Row("nested JSON, `where` and `select`", count, "DuckDB"), rounds, [f"where {CONDITION}", f"select {FIELDS}"], query)
+    return compare(
+        runner,
+        Row("nested JSON, `where` and `select`", count, "DuckDB"),
+        rounds,
+        [f"where {CONDITION}", f"select {FIELDS}"],
+        query,
+    )
 
 
 def measure_unchanged(runner: Runner, count: int, rounds: int) -> list[Row]:

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A backlog of changes to a file, beside embedded Debezium. FLEXI_BENCH_CHANGES sets its size, and FLEXI_TEST_MYSQL=8.4 replaces MariaDB.
+"""A backlog of changes to a file, beside embedded Debezium. FLEXI_BENCH_CHANGES sets its size, and FLEXI_TEST_MYSQL=8.4
+replaces MariaDB.
 
-Our time includes the start and syncs. Debezium's leaves out its start and the first fifth of the events, which it writes without schemas or syncs.
+Our time includes the start and syncs. Debezium's leaves out its start and the first fifth of the events, which it
+writes without schemas or syncs.
 """
 
 import os
@@ -27,7 +29,10 @@ STATEMENTS_PER_CALL = 100
 
 
 def debezium_rate(folder: pathlib.Path, connector: str, events: int, settings: dict[str, object]) -> float:
-    artifacts = [f"io.debezium:debezium-{name}:{VERSION}" for name in ("api", "embedded", "storage-file", f"connector-{connector}")]
+    artifacts = [
+        f"io.debezium:debezium-{name}:{VERSION}"
+        for name in ("api", "embedded", "storage-file", f"connector-{connector}")
+    ]
     classes = maven.classpath(f"debezium-{connector}-{VERSION}", *artifacts, "org.slf4j:slf4j-simple:1.7.36")
     properties = settings | {
         "name": "peer",
@@ -40,21 +45,45 @@ def debezium_rate(folder: pathlib.Path, connector: str, events: int, settings: d
         "offset.storage.file.filename": folder / "offsets",
         "offset.flush.interval.ms": 0 if events == 1 else 1000,
     }
-    java = ["java", "-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", classes, str(pathlib.Path(__file__).with_name("DebeziumPeer.java"))]
-    return float(subprocess.check_output([*java, *(f"{name}={value}" for name, value in properties.items())], timeout=1800))
+    java = [
+        "java",
+        "-Xmx1g",
+        "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+        "-cp",
+        classes,
+        str(pathlib.Path(__file__).with_name("DebeziumPeer.java")),
+    ]
+    return float(
+        subprocess.check_output([*java, *(f"{name}={value}" for name, value in properties.items())], timeout=1800)
+    )
 
 
-def compare(binary: pathlib.Path, folder: pathlib.Path, url: str, sql: Callable[[str], object], peer: Callable[[int], float]) -> Row:
+def compare(
+    binary: pathlib.Path, folder: pathlib.Path, url: str, sql: Callable[[str], object], peer: Callable[[int], float]
+) -> Row:
     """Both first store a position, after a snapshot of one row."""
 
     def copy() -> tuple[float, float]:
-        return run_seconds(binary, "copy", f"{url}?sslmode=disable&changes=orders", folder / "ours.jsonl", "--drain", "--data-dir", folder / "data")
+        return run_seconds(
+            binary,
+            "copy",
+            f"{url}?sslmode=disable&changes=orders",
+            folder / "ours.jsonl",
+            "--drain",
+            "--data-dir",
+            folder / "data",
+        )
 
     def insert(first: int) -> str:
         return f"BEGIN; INSERT INTO orders SELECT {first} + n, concat('customer ', n), ({first} + n) / 100.0, now(), '{TEXT}' FROM numbers; COMMIT"
 
-    sql("CREATE TABLE orders (id bigint PRIMARY KEY, customer text, total decimal(12,2), placed timestamp, note text); INSERT INTO orders (id) VALUES (-1)")
-    sql("CREATE TABLE numbers (n int); INSERT INTO numbers VALUES " + ", ".join(f"({n})" for n in range(TRANSACTION_ROWS)))
+    sql(
+        "CREATE TABLE orders (id bigint PRIMARY KEY, customer text, total decimal(12,2), placed timestamp, note text); INSERT INTO orders (id) VALUES (-1)"
+    )
+    sql(
+        "CREATE TABLE numbers (n int); INSERT INTO numbers VALUES "
+        + ", ".join(f"({n})" for n in range(TRANSACTION_ROWS))
+    )
     copy()
     peer(1)
     starts = range(0, ROWS, TRANSACTION_ROWS)
@@ -83,7 +112,13 @@ def measure_mysql(binary: pathlib.Path, folder: pathlib.Path) -> Row:
             "schema.history.internal": "io.debezium.storage.file.history.FileSchemaHistory",
             "schema.history.internal.file.filename": folder / "history",
         }
-        return compare(binary, folder, server.url("shop"), lambda sql: server.run("shop", sql), lambda n: debezium_rate(folder, name.lower(), n, settings))
+        return compare(
+            binary,
+            folder,
+            server.url("shop"),
+            lambda sql: server.run("shop", sql),
+            lambda n: debezium_rate(folder, name.lower(), n, settings),
+        )
 
 
 def measure_postgres(binary: pathlib.Path, folder: pathlib.Path) -> Row:
@@ -102,7 +137,13 @@ def measure_postgres(binary: pathlib.Path, folder: pathlib.Path) -> Row:
             "plugin.name": "pgoutput",
         }
         url = f"postgres://postgres:{postgresql.PASSWORD}@127.0.0.1:{server.port}/postgres"
-        return compare(binary, folder, url, lambda sql: server.run("postgres", sql), lambda n: debezium_rate(folder, "postgres", n, settings))
+        return compare(
+            binary,
+            folder,
+            url,
+            lambda sql: server.run("postgres", sql),
+            lambda n: debezium_rate(folder, "postgres", n, settings),
+        )
 
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
@@ -111,7 +152,10 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: in
         print("not run: it needs PostgreSQL, MariaDB and Maven\n")
         return
     rows = []
-    for name, measure_once, target in (("MariaDB" if mysql_server.IS_MARIADB else "MySQL", measure_mysql, "3"), ("PostgreSQL", measure_postgres, "")):
+    for name, measure_once, target in (
+        ("MariaDB" if mysql_server.IS_MARIADB else "MySQL", measure_mysql, "3"),
+        ("PostgreSQL", measure_postgres, ""),
+    ):
         measured = []
         for _ in range(rounds):
             with tempfile.TemporaryDirectory(dir=folder) as own:

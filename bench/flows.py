@@ -30,7 +30,11 @@ class FlowServer(Server):
         self.settings = folder / "flows.toml"
         self.settings.write_text(LIMITS + actions)
         listeners = {f"FLEXI_{transport}_LISTEN": "127.0.0.1:0" for transport in ("HTTP", "GRPC", "RPC")}
-        super().__init__([binary, "--config", self.settings], environment(FLEXI_DATA_DIR=str(folder / "data"), **listeners), r"ready at http://(\S+)")
+        super().__init__(
+            [binary, "--config", self.settings],
+            environment(FLEXI_DATA_DIR=str(folder / "data"), **listeners),
+            r"ready at http://(\S+)",
+        )
         self.connection = http.client.HTTPConnection(self.url, timeout=TIMEOUT_SECONDS)
 
     def call(self, method: str, path: str, body: str = "") -> Any:
@@ -44,8 +48,11 @@ class FlowServer(Server):
         self.settings.write_text(LIMITS + actions)
         self.call("POST", "/system/reload")
 
-    def latency(self, method: str, path: str, body: str = "", until: Callable[[], bool] | None = None, count: int = 500) -> list[float]:
-        """p50 and p99 in milliseconds of one request at a time: `count` of them, or as many as fit before `until` holds."""
+    def latency(
+        self, method: str, path: str, body: str = "", until: Callable[[], bool] | None = None, count: int = 500
+    ) -> list[float]:
+        """p50 and p99 in milliseconds of one request at a time: `count` of them, or as many as fit before `until`
+        holds."""
         times: list[float] = []
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while len(times) < (2 if until else count) or (until and not until() and time.monotonic() < deadline):
@@ -109,7 +116,14 @@ def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[
             start = time.monotonic()
             server.reload(action(f"file:{output}"))
             wait_until(lambda: size_of(output) >= size_of(given), "the backlog to drain")
-            row = [f"{count:,}", count / (time.monotonic() - start), filling_mib, peak_mib(server.process.pid), server.ready_ms, receipt_ms]
+            row = [
+                f"{count:,}",
+                count / (time.monotonic() - start),
+                filling_mib,
+                peak_mib(server.process.pid),
+                server.ready_ms,
+                receipt_ms,
+            ]
     verify_file(output, given)
     shutil.rmtree(folder)
     return row
@@ -132,7 +146,9 @@ def latencies(binary: pathlib.Path, folder: pathlib.Path, given: pathlib.Path) -
             "log `stored`": server.latency("POST", "/handle", log_body()),
         }
         server.reload(f'{idle}[actions.bulk]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n')
-        rows["log `stored` beside a busy flow"] = server.latency("POST", "/handle", log_body(), lambda: size_of(output) >= size_of(given))
+        rows["log `stored` beside a busy flow"] = server.latency(
+            "POST", "/handle", log_body(), lambda: size_of(output) >= size_of(given)
+        )
     verify_file(output, given)
     shutil.rmtree(folder)
     return rows
@@ -142,7 +158,10 @@ def measure_latency(binaries: list[pathlib.Path], folder: pathlib.Path, count: i
     """A second binary is the baseline; the two take turns."""
     given = write_input(folder / "busy.jsonl", count)
     results = [[latencies(binary, folder / "latency", given) for binary in binaries] for _ in range(rounds)]
-    rows = [[name, *median([[value for each in result for value in each[name]] for result in results])] for name in results[0][0]]
+    rows = [
+        [name, *median([[value for each in result for value in each[name]] for result in results])]
+        for name in results[0][0]
+    ]
     table(["latency in ms", "p50", "p99", "baseline p50", "baseline p99"][: len(rows[0])], rows)
     given.unlink()
 
@@ -162,12 +181,23 @@ def search_seconds(server: FlowServer, query: dict[str, str], expected: int) -> 
 
 
 def measure_search(binary: pathlib.Path, folder: pathlib.Path, count: int, rounds: int) -> None:
-    """The peer is `grep -ic` on the same messages in a file. Meanwhile, another client sends single messages through the same action."""
+    """The peer is `grep -ic` on the same messages in a file. Meanwhile, another client sends single messages through
+    the same action."""
     folder.mkdir()
     given, output = folder / "in.jsonl", folder / "out.jsonl"
     with given.open("w") as file:
         for number in range(count):
-            file.write(json.dumps({"order": {"id": number}, "customer": f"c{number}x", "state": "paid", "note": f"{number * 7919:040x}"}) + "\n")
+            file.write(
+                json.dumps(
+                    {
+                        "order": {"id": number},
+                        "customer": f"c{number}x",
+                        "state": "paid",
+                        "note": f"{number * 7919:040x}",
+                    }
+                )
+                + "\n"
+            )
     queries = {
         "a word": ({"q": "c17x"}, 1),
         "a JSON field": ({"field": "order.id=17"}, 1),
@@ -176,7 +206,10 @@ def measure_search(binary: pathlib.Path, folder: pathlib.Path, count: int, round
         "a state": ({"state": "filtered"}, 0),
     }
     message = json.dumps({"action": "orders", "ack": "stored", "orders": {}})
-    with FlowServer(binary, folder, f'[actions.orders]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n') as server, ThreadPoolExecutor(1) as pool:
+    with (
+        FlowServer(binary, folder, f'[actions.orders]\nfrom = ["file:{given}"]\nto = ["file:{output}"]\n') as server,
+        ThreadPoolExecutor(1) as pool,
+    ):
         wait_until(lambda: size_of(output) >= size_of(given), "the messages")
         caller = copy.copy(server)
         caller.connection = http.client.HTTPConnection(server.url, timeout=TIMEOUT_SECONDS)

@@ -30,7 +30,12 @@ def measure_one(server: list[str], load: list[str], seconds: int) -> tuple[float
     with Server(pinned(True, server), ONE_CORE, r"(?:ready|listening) (\S+)") as running:
         for length in (1, seconds):  # the first is the warm-up
             before = running.cpu_seconds()
-            told = subprocess.run(pinned(False, [load[0], running.url, *load[1:], str(length)]), capture_output=True, text=True, check=True)
+            told = subprocess.run(
+                pinned(False, [load[0], running.url, *load[1:], str(length)]),
+                capture_output=True,
+                text=True,
+                check=True,
+            )
             rate = float(told.stdout)
         return rate, rate * seconds / (running.cpu_seconds() - before)
 

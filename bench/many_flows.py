@@ -15,7 +15,9 @@ IDLE_SECONDS = 6
 
 def idle_figures(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[float]:
     port = free_port()
-    destinations = [f"http://127.0.0.1:{port}/{n}" if n % 2 else f"postgres://127.0.0.1:{port}/db/t{n}" for n in range(count)]
+    destinations = [
+        f"http://127.0.0.1:{port}/{n}" if n % 2 else f"postgres://127.0.0.1:{port}/db/t{n}" for n in range(count)
+    ]
     actions = "".join(f'[actions.f{n}]\nhook = "open"\nto = ["{to}"]\n' for n, to in enumerate(destinations))
     with tempfile.TemporaryDirectory(dir=folder) as own, FlowServer(binary, pathlib.Path(own), actions) as server:
         time.sleep(IDLE_SECONDS)
@@ -24,5 +26,8 @@ def idle_figures(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
     print("### Idle flows\n")
-    rows = [[f"{count:,}", *median([idle_figures(build / "flexiconnect", folder, count) for _ in range(rounds)])] for count in (100, 1000)]
+    rows = [
+        [f"{count:,}", *median([idle_figures(build / "flexiconnect", folder, count) for _ in range(rounds)])]
+        for count in (100, 1000)
+    ]
     table(["flows", "start-up ms", "threads", "peak MiB"], rows)

@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""`flexiconnect mirror` on a pgbench database: the first copy beside `pg_dump | psql`, and a backlog beside PostgreSQL's own subscription.
+"""`flexiconnect mirror` on a pgbench database: the first copy beside `pg_dump | psql`, and a backlog beside
+PostgreSQL's own subscription.
 
-Two durable servers run on this machine, without TLS. Each figure includes the program's start, and the first copy includes the indexes.
+Two durable servers run on this machine, without TLS. Each figure includes the program's start, and the first copy
+includes the indexes.
 The subscription keeps its default, synchronous_commit = off, and its time begins when its worker exists.
 """
 
@@ -46,7 +48,11 @@ def check_equal(source: Database, *copies: Database) -> int:
 
 
 def pgbench(database: Database, *flags: str) -> None:
-    subprocess.run([postgresql.programs() / "pgbench", *flags, database.url + "&options=-csynchronous_commit%3Doff"], check=True, capture_output=True)
+    subprocess.run(
+        [postgresql.programs() / "pgbench", *flags, database.url + "&options=-csynchronous_commit%3Doff"],
+        check=True,
+        capture_output=True,
+    )
 
 
 def dump_seconds(source: Database, peer: Database) -> float:
@@ -56,7 +62,8 @@ def dump_seconds(source: Database, peer: Database) -> float:
 
 
 def subscription_seconds(peer: Database) -> float:
-    """Until the backlog's last transaction, which adds branch 0, is visible. The server waits, because polling over new connections would slow it."""
+    """Until the backlog's last transaction, which adds branch 0, is visible. The server waits, because polling over new
+    connections would slow it."""
     wait = "DO $$ BEGIN WHILE NOT EXISTS (SELECT FROM {}) LOOP PERFORM pg_sleep(0.01); COMMIT; END LOOP; END $$"
     peer.sql(f"ALTER DATABASE {peer.name} SET statement_timeout = '30min'")
     peer.sql("CHECKPOINT")
@@ -67,7 +74,9 @@ def subscription_seconds(peer: Database) -> float:
     return time.monotonic() - start
 
 
-def measure_round(binary: pathlib.Path, folder: pathlib.Path, servers: list[postgresql.Server], scale: int, transactions: int) -> list[Row]:
+def measure_round(
+    binary: pathlib.Path, folder: pathlib.Path, servers: list[postgresql.Server], scale: int, transactions: int
+) -> list[Row]:
     source, ours, peer = Database(servers[0]), Database(servers[1]), Database(servers[1])
 
     def mirror() -> tuple[float, float]:
@@ -84,7 +93,9 @@ def measure_round(binary: pathlib.Path, folder: pathlib.Path, servers: list[post
         copy.sql("VACUUM ANALYZE")
 
     source.sql(f"CREATE PUBLICATION peer FOR TABLE {', '.join(TABLES)}")
-    peer.sql(f"CREATE SUBSCRIPTION peer CONNECTION '{source.url}' PUBLICATION peer WITH (copy_data = false, enabled = false)")
+    peer.sql(
+        f"CREATE SUBSCRIPTION peer CONNECTION '{source.url}' PUBLICATION peer WITH (copy_data = false, enabled = false)"
+    )
     pgbench(source, "-n", "-Mprepared", f"-t{transactions}")
     source.sql("INSERT INTO pgbench_branches VALUES (0, 0)")
     source.sql("CHECKPOINT")
@@ -107,7 +118,14 @@ def measure_round(binary: pathlib.Path, folder: pathlib.Path, servers: list[post
     ]
 
 
-def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int, scale: int = SCALE, transactions: int = TRANSACTIONS) -> None:
+def measure(
+    folder: pathlib.Path,
+    build: pathlib.Path,
+    rounds: int,
+    _seconds: int,
+    scale: int = SCALE,
+    transactions: int = TRANSACTIONS,
+) -> None:
     print(f"### Mirrors\n\npgbench at scale {scale}, with a backlog of {transactions:,} transactions\n")
     if reason := postgresql.why_not():
         print(f"not run: {reason}\n")
@@ -116,9 +134,18 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: in
         old.run("postgres", "ALTER SYSTEM SET wal_level = logical")
         old.stop()
         old.start()
-        measured = [measure_round(build / "flexiconnect", folder, [old, new], scale, transactions) for _ in range(rounds)]
-    titles = [("first copy, rows; `pg_dump` into `psql`", "0.7"), ("backlog, transactions; a subscription", "1"), ("`verify`, rows; checksums in SQL", "")]
-    rows = [[title, *median(results), target] for (title, target), results in zip(titles, zip(*measured, strict=True), strict=True)]
+        measured = [
+            measure_round(build / "flexiconnect", folder, [old, new], scale, transactions) for _ in range(rounds)
+        ]
+    titles = [
+        ("first copy, rows; `pg_dump` into `psql`", "0.7"),
+        ("backlog, transactions; a subscription", "1"),
+        ("`verify`, rows; checksums in SQL", ""),
+    ]
+    rows = [
+        [title, *median(results), target]
+        for (title, target), results in zip(titles, zip(*measured, strict=True), strict=True)
+    ]
     table(["task; peer", "per second", "peer", "× peer", "peak MiB", "target"], rows)
 
 
@@ -130,7 +157,14 @@ def main() -> None:
     parser.add_argument("--transactions", type=int, default=TRANSACTIONS, help="in the backlog: four changes each")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="flexi-bench-", dir=".") as folder:
-        measure(pathlib.Path(folder).resolve(), arguments.build.resolve(), arguments.rounds, 0, arguments.scale, arguments.transactions)
+        measure(
+            pathlib.Path(folder).resolve(),
+            arguments.build.resolve(),
+            arguments.rounds,
+            0,
+            arguments.scale,
+            arguments.transactions,
+        )
 
 
 if __name__ == "__main__":

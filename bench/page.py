@@ -15,7 +15,8 @@ BEGIN, END = "<!-- make bench writes the following -->\n", "<!-- end of what mak
 
 
 class Results:
-    """The output of each part is kept, so that a failure repeats only that part. Results of another program or day are never mixed in."""
+    """The output of each part is kept, so that a failure repeats only that part. Results of another program or day are
+    never mixed in."""
 
     def __init__(self, build: pathlib.Path) -> None:
         self.build, self.day = build, time.strftime("%Y-%m-%d")
@@ -26,7 +27,14 @@ class Results:
     def measure(self, part: str, rounds: int, seconds: int) -> None:
         if (self.folder / part).exists():
             return
-        command = [sys.executable, str(pathlib.Path(__file__).with_name("run.py")), str(self.build), part, f"--rounds={rounds}", f"--seconds={seconds}"]
+        command = [
+            sys.executable,
+            str(pathlib.Path(__file__).with_name("run.py")),
+            str(self.build),
+            part,
+            f"--rounds={rounds}",
+            f"--seconds={seconds}",
+        ]
         done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
         text = done.stdout.partition("\n\n")[2]
         print(text, flush=True)
@@ -41,4 +49,6 @@ class Results:
         memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / (1 << 30)
         machine = f"Measured on {self.day}, with {os.cpu_count()} cores and {memory_gib:.0f} GiB that load generators and servers share."
         before, _, after = re.split(f"{BEGIN}|{END}", page.read_text())
-        page.write_text(f"{before}{BEGIN}{machine}\n\n![The rate of each flow as a multiple of its peer's]({image.name})\n\n{tables}{END}{after}")
+        page.write_text(
+            f"{before}{BEGIN}{machine}\n\n![The rate of each flow as a multiple of its peer's]({image.name})\n\n{tables}{END}{after}"
+        )

@@ -31,7 +31,11 @@ class Selection:
 
 def python_modules() -> dict[str, str]:
     """The text of each module, by its path below tests/."""
-    return {str(file.relative_to(ROOT / "tests")): file.read_text() for file in ROOT.glob("tests/*/[!.]*.py") if file.parent.name != "containers"}
+    return {
+        str(file.relative_to(ROOT / "tests")): file.read_text()
+        for file in ROOT.glob("tests/*/[!.]*.py")
+        if file.parent.name != "containers"
+    }
 
 
 def tests_using(modules: Iterable[str]) -> set[str]:
@@ -43,7 +47,11 @@ def tests_using(modules: Iterable[str]) -> set[str]:
         new = {name for name, text in texts.items() if imports.search(text)} - found
         found |= new
         pending += new
-    return {name.removesuffix("conftest.py") for name in found if name in texts and Path(name).name.startswith(("test_", "conftest."))}
+    return {
+        name.removesuffix("conftest.py")
+        for name in found
+        if name in texts and Path(name).name.startswith(("test_", "conftest."))
+    }
 
 
 def tests_naming(path: str) -> set[str]:
@@ -67,16 +75,26 @@ def select_source(path: str) -> Selection | None:
     if layer_and_name := re.fullmatch(r"src/(\w+)/(\w+)", folder):
         layer, name = layer_and_name.groups()
         if layer == "connectors":
-            about = tests_about(name, "endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/")
+            about = tests_about(
+                name, "endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/"
+            )
             about |= FURTHER_TESTS.get(name, set())
-            return Selection(cpp_folders={folder}, python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py", MANUAL})
+            return Selection(
+                cpp_folders={folder}, python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py", MANUAL}
+            )
         everywhere = ("system/", "chaos/", "endpoints/", "released/")
-        if (layer == "transports" and name not in ("http", "inproc")) or (layer == "stores" and name not in ("sqlite", "journal")):
+        if (layer == "transports" and name not in ("http", "inproc")) or (
+            layer == "stores" and name not in ("sqlite", "journal")
+        ):
             about = tests_about(name, *everywhere)
-            return Selection(cpp_folders={folder, f"tests/conformance/{layer}"}, python=about | {"system/test_matrix.py", MANUAL})
+            return Selection(
+                cpp_folders={folder, f"tests/conformance/{layer}"}, python=about | {"system/test_matrix.py", MANUAL}
+            )
         if layer == "mailers" or folder == "src/services/mail":
             about = tests_about("(?<!e)mail|smtp", *everywhere)
-            return Selection(cpp_folders={folder, "tests/conformance/mailers", "tests/conformance/stores"}, python=about | {MANUAL})
+            return Selection(
+                cpp_folders={folder, "tests/conformance/mailers", "tests/conformance/stores"}, python=about | {MANUAL}
+            )
     return None
 
 
@@ -90,12 +108,15 @@ def select_path(path: str) -> Selection | None:
     if path in ("tools/test-changed", "tools/changed_tests.py", "tools/test-all"):
         return Selection(python={"tools/"})
     if path.startswith("web/"):
-        return Selection(cpp_folders={"src/services/frontend"}, python={"system/test_page", "deploy/test_proxy_page.py"})
+        return Selection(
+            cpp_folders={"src/services/frontend"}, python={"system/test_page", "deploy/test_proxy_page.py"}
+        )
     if path.startswith("deploy/"):
         return Selection(python={"deploy/", MANUAL})
     if path.startswith(("tests/conformance/", "tests/simulation/")):
         return Selection(cpp_folders={cmake_folder(path)})
-    if system := re.fullmatch(r"tests/(endpoints/(\w+)_system\.py)", path):  # running.py finds these without importing them by name
+    # running.py finds these without importing them by name.
+    if system := re.fullmatch(r"tests/(endpoints/(\w+)_system\.py)", path):
         return Selection(python=tests_about(system[2], "endpoints/", "cluster/") | tests_using([system[1]]))
     if re.fullmatch(r"tests/(?!support/|containers/)\w+/\w+\.py", path):
         return Selection(python=tests_using([path.removeprefix("tests/")]) | {f"{MANUAL}@each_guarantee"})

@@ -20,8 +20,14 @@ def direct_includes(file: Path) -> list[Path]:
     found = []
     for name in re.findall(r'^\s*#\s*include\s*["<](.+?)[">]', file.read_text(errors="replace"), re.M):
         if name.endswith((".pb.h", ".capnp.h")):
-            found += [*ROOT.glob("schemas/**/*.proto"), *ROOT.glob("schemas/*.capnp"), *ROOT.glob("tests/grpc/**/*.proto")]
-        found += [path.resolve() for folder in (file.parent, ROOT / "src", ROOT) if (path := folder / name).is_file()][:1]
+            found += [
+                *ROOT.glob("schemas/**/*.proto"),
+                *ROOT.glob("schemas/*.capnp"),
+                *ROOT.glob("tests/grpc/**/*.proto"),
+            ]
+        found += [path.resolve() for folder in (file.parent, ROOT / "src", ROOT) if (path := folder / name).is_file()][
+            :1
+        ]
     return found
 
 
@@ -45,7 +51,9 @@ def toolchain_versions() -> str:
     """The versions of clang and the system's headers; empty if they are unknown."""
     if not shutil.which("dpkg-query"):
         return ""
-    return subprocess.run(["dpkg-query", "--show", "clang*", "*-dev"], capture_output=True, text=True, check=False).stdout
+    return subprocess.run(
+        ["dpkg-query", "--show", "clang*", "*-dev"], capture_output=True, text=True, check=False
+    ).stdout
 
 
 class Check:

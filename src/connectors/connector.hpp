@@ -22,7 +22,8 @@ class Database;
 
 namespace flexi::connectors {
 
-/// What the canonical form of an address depends on. State is stored under that form, so it must never change for a released address.
+/// What the canonical form of an address depends on. State is stored under that form, so it must never change for a
+/// released address.
 struct Addressing {
   /// An option that selects other data, or gives a checkpoint another meaning.
   struct Selector {
@@ -44,9 +45,12 @@ struct Guarantee {
 };
 
 // The usual results of Connector::after_restore.
-inline constexpr std::string_view kResumesAtBackup = "resumes at the position in the backup, so later messages may be read again";
-inline constexpr std::string_view kResumesAtServer = "its server tracks the position, so messages acknowledged since the backup are not read again";
-inline constexpr std::string_view kCannotReadAgain = "has no position, so messages received since the backup are not read again";
+inline constexpr std::string_view kResumesAtBackup =
+    "resumes at the position in the backup, so later messages may be read again";
+inline constexpr std::string_view kResumesAtServer =
+    "its server tracks the position, so messages acknowledged since the backup are not read again";
+inline constexpr std::string_view kCannotReadAgain =
+    "has no position, so messages received since the backup are not read again";
 
 /// What one folder offers, as its `kConnector`. src/apps/flows/endpoints.cpp lists them all.
 struct Connector {
@@ -63,7 +67,8 @@ struct Connector {
   Position position = Position::none;
   /// A checkpoint for people: "orders.csv: line 17". Null: the server keeps the position.
   std::string (*describe_checkpoint)(const std::string& checkpoint) = nullptr;
-  /// Where it runs in a cluster: in any one process, as a source in every process because its server divides the records, or on its own host.
+  /// Where it runs in a cluster: in any one process, as a source in every process because its server divides the
+  /// records, or on its own host.
   enum class Placement { any, group, host };
   Placement placement = Placement::any;
   bool can_peek = false;  ///< its source honours Endpoint::peek, or changes nothing anyway
@@ -74,18 +79,21 @@ struct Connector {
   const drivers::TemplateSupport* templates = nullptr;  ///< null: its destination's address can have no template
   /// Connects for `verify`. Null: it has no tables, and cannot be mirrored.
   core::Result<std::unique_ptr<tables::Database>> (*open_database)(const drivers::Endpoint& endpoint) = nullptr;
-  /// A checkpoint from which a change source takes a new snapshot of one table. @return not_found if it has read no such table
+  /// A checkpoint from which a change source takes a new snapshot of one table. @return not_found if it has read no
+  /// such table
   core::Result<std::string> (*reset_table)(const std::string& checkpoint, const std::string& table) = nullptr;
   /// Whether a plain path means this connector rather than a file of records. Null: none does.
   bool (*claims_path)(const std::string& path) = nullptr;
-  /// Whether this valid source ends by itself although it has no `follow=no`; a followed file counts too. Null: none does.
+  /// Whether this valid source ends by itself although it has no `follow=no`; a followed file counts too. Null: none
+  /// does.
   bool (*is_finite)(const drivers::Endpoint& from) = nullptr;
   /// Whether this source is a pipe, which has no position and cannot be peeked. Null: none is.
   bool (*is_pipe)(const drivers::Endpoint& from) = nullptr;
   bool generates_messages = false;  ///< so a source with a changed address has nothing to read again
   /// Whether this destination applies all changes to one table. Null: it does if its path is DATABASE/TABLE.
   bool (*names_one_table)(const drivers::Endpoint& to) = nullptr;
-  /// What a source does after its journal is restored from a backup. Null: what `position` implies. @param from has only the path and the selectors
+  /// What a source does after its journal is restored from a backup. Null: what `position` implies. @param from has
+  /// only the path and the selectors
   std::string_view (*after_restore)(const drivers::Endpoint& from) = nullptr;
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.

@@ -12,7 +12,8 @@ namespace flexi::core {
 
 namespace {
 
-static_assert(std::endian::native == std::endian::little && sizeof(PositionId) == 16, "position ids are stored as they are in memory");
+static_assert(std::endian::native == std::endian::little && sizeof(PositionId) == 16,
+              "position ids are stored as they are in memory");
 
 enum EntryFlag : unsigned {
   has_value = 1,
@@ -48,7 +49,9 @@ constexpr auto kDigitPairs = [] {
   return pairs;
 }();
 
-void append_time(std::string& out, Timestamp time) { append_varint(out, static_cast<std::uint64_t>(to_unix_micros(time))); }
+void append_time(std::string& out, Timestamp time) {
+  append_varint(out, static_cast<std::uint64_t>(to_unix_micros(time)));
+}
 Timestamp read_time(ByteReader& reader) { return from_unix_micros(static_cast<std::int64_t>(reader.varint())); }
 
 }  // namespace
@@ -130,7 +133,8 @@ Entry Entry::decode(ByteReader& reader, std::span<const std::string> schemas) {
   entry.is_copy = flags & entry_is_copy;
   entry.is_control = flags & entry_is_control;
   if (flags & has_text_id) entry.text_id = reader.sized();
-  else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty()) std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
+  else if (const auto id = reader.bytes(sizeof(PositionId)); !id.empty())
+    std::memcpy(&entry.position_id, id.data(), sizeof(PositionId));
   if (flags & has_value) entry.record.value = reader.sized();
   if (flags & has_key) entry.record.key = reader.sized();
   if (flags & has_content_type) entry.record.content_type = reader.sized();
@@ -144,7 +148,8 @@ Entry Entry::decode(ByteReader& reader, std::span<const std::string> schemas) {
   if (flags & has_cell_format) entry.cell_format = reader.sized();
   if (flags & has_input_id) entry.input_id = reader.sized();
   if (flags & has_new_schema) entry.schema = reader.sized();
-  if (const auto number = flags & has_earlier_schema ? reader.varint() : schemas.size(); number < schemas.size()) entry.schema = schemas[number];
+  if (const auto number = flags & has_earlier_schema ? reader.varint() : schemas.size(); number < schemas.size())
+    entry.schema = schemas[number];
   if (!(flags & has_context)) return entry;
   for (auto* time : {&entry.accepted_at, &entry.expires_at}) *time = read_time(reader);
   for (auto* text : {&entry.traceparent, &entry.caller, &entry.hops}) *text = reader.sized();
@@ -166,10 +171,12 @@ Result<Batch> Batch::parse(std::string bytes) {
   Batch batch;
   for (ByteReader reader(bytes); reader.remaining() > 0;) {
     const auto flags = ByteReader(reader).varint();
-    if (flags >= first_unknown_flag) return internal("a batch in the journal is damaged, or was written by a newer release");
+    if (flags >= first_unknown_flag)
+      return internal("a batch in the journal is damaged, or was written by a newer release");
     const auto schema = Entry::decode(reader, batch.schemas_).schema;
     if (flags & has_new_schema) batch.schemas_.emplace_back(schema);
-    if (reader.failed() || ((flags & has_earlier_schema) && schema.empty())) return internal("a batch in the journal is damaged: restore a backup");
+    if (reader.failed() || ((flags & has_earlier_schema) && schema.empty()))
+      return internal("a batch in the journal is damaged: restore a backup");
     batch.ends_.push_back(bytes.size() - reader.remaining());
   }
   batch.bytes_ = std::move(bytes);

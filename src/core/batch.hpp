@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A batch is a sequence of entries in one immutable buffer. This format is stored. An entry is, in the primitives of bytes.hpp:
+// A batch is a sequence of entries in one immutable buffer. This format is stored. An entry is, in the primitives of
+// bytes.hpp:
 //
 //   flags         which of the optional fields follow, and the booleans of Entry (see batch.cpp)
 //   id            a string, or the two halves of a PositionId as 8 little-endian bytes each
@@ -11,8 +12,8 @@
 //   line                                   an integer, optional
 //   file, defect                           strings, each optional
 //   origin, cell format, input id          strings, each optional; see Journal::has_extended_entries()
-//   schema                                 optional, likewise: a string, or the number of an earlier such string in the batch, from 0
-//   accepted at, expires at, traceparent, caller, hops      optional as a group
+//   schema                                 optional, likewise: a string, or the number of an earlier such string in the
+//   batch, from 0 accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
 #include <cstdint>
@@ -46,7 +47,8 @@ struct Entry {
   std::string_view text_id{};  ///< empty: position_id is its id
   PositionId position_id{};
   bool id_from_caller = false;
-  std::string_view key_scope{};  ///< the action in which the caller's key is unique; empty: it was accepted before the journal, in this flow
+  /// The action in which the caller's key is unique; empty: it was accepted before the journal, in this flow.
+  std::string_view key_scope{};
   bool is_copy = false;     ///< a replay appended it, and its flow has had it before
   bool is_payload = false;  ///< the value is a caller's JSON as it was sent, possibly a `$message` envelope
 

@@ -22,10 +22,12 @@ TEST(ExtendedEntry, KeepsItsStoredFormat) {
 
 TEST(EntryWithSchema, KeepsItsStoredFormat) {
   using namespace std::string_literals;
-  const auto stored = "\240\200\120\001a\003one"s + "\240\200\020\001b\003two" + "\040\001c" + "\240\200\040\001d\001" + "\240\200\040\001e\000"s;
+  const auto stored = "\240\200\120\001a\003one"s + "\240\200\020\001b\003two" + "\040\001c" + "\240\200\040\001d\001" +
+                      "\240\200\040\001e\000"s;
   Batch written;
   written.add({.text_id = "a", .schema = "one", .is_control = true});
-  for (const auto& [id, schema] : {std::pair("b", "two"), {"c", ""}, {"d", "two"}, {"e", "one"}}) written.add({.text_id = id, .schema = schema});
+  for (const auto& [id, schema] : {std::pair("b", "two"), {"c", ""}, {"d", "two"}, {"e", "one"}})
+    written.add({.text_id = id, .schema = schema});
   EXPECT_EQ(written.bytes(), stored);
 
   const auto batch = Batch::parse(stored).value();

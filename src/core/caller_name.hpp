@@ -11,6 +11,8 @@ constexpr std::string_view caller_name(std::string_view caller) {
   return caller.starts_with(kUser) ? caller.substr(0, caller.find(':', kUser.size())) : caller;
 }
 
-constexpr bool is_user_or_key(std::string_view caller) { return caller.starts_with("user:") || caller.starts_with("key:"); }
+constexpr bool is_user_or_key(std::string_view caller) {
+  return caller.starts_with("user:") || caller.starts_with("key:");
+}
 
 }  // namespace flexi::core

@@ -33,7 +33,8 @@ std::string cause_of(std::string_view reason) {
   for (std::size_t at = 0; at < text.size();) {
     const auto digits_end = std::min(text.find_first_not_of(kDecimalDigits, at), text.size());
     if (digits_end > at) {
-      cause += cause.ends_with("answered ") ? text.substr(at, digits_end - at) : "#";  // an HTTP status tells causes apart
+      // An HTTP status tells causes apart.
+      cause += cause.ends_with("answered ") ? text.substr(at, digits_end - at) : "#";
       at = digits_end;
     } else if (text[at] == '"' && cause.ends_with("\": ")) {  // the value in `column "total": "n/a"`
       cause += "\"…\"";
@@ -45,8 +46,10 @@ std::string cause_of(std::string_view reason) {
   return cause;
 }
 
-bool is_selected(std::string_view action, std::string_view reason, std::string_view letter_action, std::string_view letter_reason) {
-  if (!action.empty() && action != letter_action && action != letter_action.substr(0, letter_action.find('@'))) return false;
+bool is_selected(std::string_view action, std::string_view reason, std::string_view letter_action,
+                 std::string_view letter_reason) {
+  if (!action.empty() && action != letter_action && action != letter_action.substr(0, letter_action.find('@')))
+    return false;
   return reason.empty() || cause_of(reason) == cause_of(letter_reason);
 }
 

@@ -9,14 +9,17 @@
 
 namespace flexi::core {
 
-/// Tells whether one record causes an error that the connector does not know. Without it, such a record is named, and the destination waits.
+/// Tells whether one record causes an error that the connector does not know. Without it, such a record is named, and
+/// the destination waits.
 class RecordDiagnosis {
  public:
   virtual ~RecordDiagnosis() = default;
-  /// Whether the last deliver() got as far as sending records, and failed for no reason that is known to concern the destination.
+  /// Whether the last deliver() got as far as sending records, and failed for no reason that is known to concern the
+  /// destination.
   virtual bool suspects_record() const = 0;
   /// Called when a record has failed alone several times. Stores nothing. @param following the next few records, if any
-  /// @return true only with evidence that the record is not stored, and that the destination would take others. It becomes a dead letter
+  /// @return true only with evidence that the record is not stored, and that the destination would take others. It
+  /// becomes a dead letter
   virtual bool is_at_fault(const Outgoing& record, std::span<const Outgoing> following) = 0;
 };
 

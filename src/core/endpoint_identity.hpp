@@ -13,8 +13,9 @@ struct EndpointIdentity {
   std::string base{};     ///< `address` without that digest
   std::string display{};  ///< the name, or else the address as written, with a suffix if two of an action collide
   std::string label{};    ///< "action@display", as queues, receipts and the ledger show it
-  std::string plain_display{}, plain_label{};  ///< the same without name or suffix; state from before the journal is stored under these
-  std::string host{};                          ///< in a cluster, the machine that a file or a listening address belongs to
+  /// The same without name or suffix; state from before the journal is stored under these.
+  std::string plain_display{}, plain_label{};
+  std::string host{};  ///< in a cluster, the machine that a file or a listening address belongs to
   friend bool operator==(const EndpointIdentity&, const EndpointIdentity&) = default;
 };
 

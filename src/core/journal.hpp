@@ -31,7 +31,8 @@ struct FlowRow {
 
 /// The account of one destination: accepted = delivered + filtered + expired + discarded + dead + delayed + pending.
 struct CursorCounts {
-  std::int64_t accepted = 0, delivered = 0, filtered = 0, expired = 0, discarded = 0, dead = 0, delayed = 0, pending = 0;
+  std::int64_t accepted = 0, delivered = 0, filtered = 0, expired = 0, discarded = 0, dead = 0, delayed = 0,
+               pending = 0;
   std::int64_t duplicates = 0, redelivered = 0;  ///< outside the sum
   std::int64_t pending_bytes = 0, held_bytes = 0;
 
@@ -219,7 +220,7 @@ class Journal {
   using Visitor = std::function<Result<bool>(const BatchRow&)>;  ///< @return whether to continue
   struct HeldQuery {
     HeldRow::State state = HeldRow::State::dead;
-    RowId cursor = 0;  ///< 0: of all
+    RowId cursor = 0;                                         ///< 0: of all
     std::pair<Timestamp, RowId> before{Timestamp::max(), 0};  ///< an exclusive upper bound of (at, serial)
     std::pair<Timestamp, RowId> after{};                      ///< likewise, a lower bound
     bool newest_first = false;
@@ -228,17 +229,20 @@ class Journal {
   /// What the release before the journal stored for a source.
   struct FormerSource {
     std::string checkpoint;
-    std::vector<std::pair<std::string, Timestamp>> in_doubt{};  ///< ids that it may have delivered, and when it read them
+    /// Ids that it may have delivered, and when it read them.
+    std::vector<std::pair<std::string, Timestamp>> in_doubt{};
   };
 
   virtual ~Journal() = default;
 
-  /// Whether entries may have an origin, a cell format or an input id, which 0.2.0 would misread. Once true, it stays so. Does not block.
+  /// Whether entries may have an origin, a cell format or an input id, which 0.2.0 would misread. Once true, it stays
+  /// so. Does not block.
   virtual bool has_extended_entries() const { return true; }
   /// Whether requests are sharing its commits, so that a large transaction would delay their callers. Does not block.
   virtual bool is_contended() const { return false; }
   virtual Result<Snapshot> load() = 0;
-  /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of it
+  /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of
+  /// it
   virtual Result<void> commit(const Transaction& transaction) = 0;
 
   /// The batch that contains `offset`, or else the next one.
@@ -259,8 +263,8 @@ class Journal {
   /// @return none unless that release may have read this source
   virtual Result<std::optional<FormerSource>> find_former_source(std::string_view action, std::string_view display) = 0;
 
-  /// In a range that has no batches, deletes some of the keys that were finished before `before` or are below `below`, unless their record is held,
-  /// and the deliveries that no key needs. @return the offset up to which that is done
+  /// In a range that has no batches, deletes some of the keys that were finished before `before` or are below `below`,
+  /// unless their record is held, and the deliveries that no key needs. @return the offset up to which that is done
   virtual Result<Offset> purge(const Transaction::Range& range, Timestamp before, Offset below) = 0;
 };
 

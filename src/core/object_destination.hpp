@@ -19,11 +19,13 @@ struct BatchPolicy {
   std::chrono::milliseconds max_age{0};  ///< of the oldest
 };
 
-/// A destination that writes large, immutable objects: Parquet files, or objects in a bucket. It gets records through add(), not deliver().
+/// A destination that writes large, immutable objects: Parquet files, or objects in a bucket. It gets records through
+/// add(), not deliver().
 ///
-/// The records of a range stay in the journal until all of its objects exist. Before any is published, the sender commits manifest() and which
-/// object holds each record. After a crash or an Error it passes that manifest to begin(), and adds the records of the missing objects again.
-/// A change of settings or expressions therefore cannot move a record to a second object.
+/// The records of a range stay in the journal until all of its objects exist. Before any is published, the sender
+/// commits manifest() and which object holds each record. After a crash or an Error it passes that manifest to begin(),
+/// and adds the records of the missing objects again. A change of settings or expressions therefore cannot move a
+/// record to a second object.
 ///
 /// Lifetime/threads: as Destination
 class ObjectDestination : public Destination {
@@ -55,7 +57,9 @@ class ObjectDestination : public Destination {
   /// @return false after a fraction of a second if that is still under way: call again
   virtual Result<bool> publish() = 0;
 
-  Result<void> deliver(const Delivery& /*delivery*/) final { return unavailable("writing objects needs a journal: set journal.url, or remove amqp.url"); }
+  Result<void> deliver(const Delivery& /*delivery*/) final {
+    return unavailable("writing objects needs a journal: set journal.url, or remove amqp.url");
+  }
 };
 
 }  // namespace flexi::core

@@ -11,12 +11,14 @@
 
 namespace flexi::core {
 
-/// A text of a payload, by its name on every wire and in every file. Who reads, writes, checks or measures payloads goes by these.
+/// A text of a payload, by its name on every wire and in every file. Who reads, writes, checks or measures payloads
+/// goes by these.
 template <class Owner>
 struct TextField {
   std::string_view name;
   std::string Owner::*text;
-  /// Not of the contract: left out where it is empty, so that what older versions wrote, and what they know a message by, stays what it was.
+  /// Not of the contract: left out where it is empty, so that what older versions wrote, and what they know a message
+  /// by, stays what it was.
   bool extra = false;
 };
 
@@ -26,7 +28,8 @@ struct Credentials {
   std::string password;
   friend bool operator==(const Credentials&, const Credentials&) = default;
 };
-inline constexpr TextField<Credentials> kCredentialsTexts[] = {{"email", &Credentials::email}, {"password", &Credentials::password}};
+inline constexpr TextField<Credentials> kCredentialsTexts[] = {{"email", &Credentials::email},
+                                                               {"password", &Credentials::password}};
 
 /// Payload of action "log".
 struct LogEntry {
@@ -36,8 +39,10 @@ struct LogEntry {
   std::string fields{};    ///< a JSON object; the logger stores it in the form of services/logger/log_fields.hpp
   friend bool operator==(const LogEntry&, const LogEntry&) = default;
 };
-inline constexpr TextField<LogEntry> kLogTexts[] = {
-    {"name", &LogEntry::name}, {"data", &LogEntry::data}, {"severity", &LogEntry::severity, true}, {"fields", &LogEntry::fields, true}};
+inline constexpr TextField<LogEntry> kLogTexts[] = {{"name", &LogEntry::name},
+                                                    {"data", &LogEntry::data},
+                                                    {"severity", &LogEntry::severity, true},
+                                                    {"fields", &LogEntry::fields, true}};
 /// Whether it is a short extra text, which stores index and readers filter by.
 constexpr bool is_label(const TextField<LogEntry>& field) { return field.extra && field.text != &LogEntry::fields; }
 
@@ -46,7 +51,8 @@ struct Attachment {
   std::string name;            ///< as the recipient sees it
   std::string content_type{};  ///< empty: application/octet-stream
   std::string content{};       ///< its bytes
-  std::string content_id{};    ///< of an inline image, which the HTML part shows as <img src="cid:…">; empty: a file beside the text
+  /// Of an inline image, which the HTML part shows as <img src="cid:…">; empty: a file beside the text.
+  std::string content_id{};
   friend bool operator==(const Attachment&, const Attachment&) = default;
 };
 
@@ -55,10 +61,10 @@ struct Mail {
   std::string from;  ///< empty: the configured sender
   std::string to;
   std::string subject;
-  std::string message;     ///< may be empty where a template is named
+  std::string message;  ///< may be empty where a template is named
   std::string cc{};
-  std::string bcc{};       ///< recipients that the message does not name
-  std::string reply_to{};  ///< empty: none
+  std::string bcc{};            ///< recipients that the message does not name
+  std::string reply_to{};       ///< empty: none
   std::string template_name{};  ///< of the mail service's own templates; empty: the default pair
   std::string data{};           ///< a JSON object for the template; empty: none
   std::vector<Attachment> attachments{};
@@ -66,8 +72,14 @@ struct Mail {
 };
 
 inline constexpr TextField<Mail> kMailTexts[] = {
-    {"from", &Mail::from},      {"to", &Mail::to},         {"subject", &Mail::subject},         {"message", &Mail::message},
-    {"cc", &Mail::cc, true},    {"bcc", &Mail::bcc, true}, {"reply_to", &Mail::reply_to, true}, {"template", &Mail::template_name, true},
+    {"from", &Mail::from},
+    {"to", &Mail::to},
+    {"subject", &Mail::subject},
+    {"message", &Mail::message},
+    {"cc", &Mail::cc, true},
+    {"bcc", &Mail::bcc, true},
+    {"reply_to", &Mail::reply_to, true},
+    {"template", &Mail::template_name, true},
     {"data", &Mail::data, true}};
 
 constexpr auto& texts_of(const Credentials&) { return kCredentialsTexts; }
@@ -76,14 +88,14 @@ constexpr auto& texts_of(const Mail&) { return kMailTexts; }
 
 /// Payload of every other action (administration, and what a user's configuration routes): one JSON value as text.
 struct Json {
-  std::string text = "{}";       ///< as the caller wrote it: he may have signed it
+  std::string text = "{}";         ///< as the caller wrote it: he may have signed it
   bool compared_by_value = false;  ///< under one key: spaces, and how a number is written, make no other payload of it
   friend bool operator==(const Json& a, const Json& b) { return a.text == b.text; }
 };
 
-/// What a request carries: Json, Credentials, a LogEntry or a Mail. Copies share it until one of them is edited, so that a retry, another way or a
-/// second destination costs the same whatever its size.
-/// Lifetime/threads: a value; each copy may be used by another thread
+/// What a request carries: Json, Credentials, a LogEntry or a Mail. Copies share it until one of them is edited, so
+/// that a retry, another way or a second destination costs the same whatever its size. Lifetime/threads: a value; each
+/// copy may be used by another thread
 class Payload {
  public:
   /// Json{}, as is one that was moved from.

@@ -8,7 +8,8 @@
 namespace flexi::core {
 
 const Progress::Pending* Progress::find(Offset offset) const {
-  const auto found = std::partition_point(pending.begin(), pending.end(), [offset](auto& record) { return record.offset < offset; });
+  const auto found =
+      std::partition_point(pending.begin(), pending.end(), [offset](auto& record) { return record.offset < offset; });
   return found != pending.end() && found->offset == offset ? &*found : nullptr;
 }
 
@@ -17,7 +18,8 @@ std::string Progress::encode() const {
   append_varint(out, next);
   append_sized(out, checkpoint);
   append_sized(out, checkpoint_address);
-  for (const auto number : {crash.crashes, crash.suspects_end, crash.armed_end, crash.armed_records}) append_varint(out, number);
+  for (const auto number : {crash.crashes, crash.suspects_end, crash.armed_end, crash.armed_records})
+    append_varint(out, number);
   std::string_view last_reason;
   for (const auto& [offset, failures] : pending) {
     append_varint(out, next - offset);
@@ -37,7 +39,8 @@ Progress Progress::decode(std::string_view bytes) {
   progress.next = reader.varint();
   progress.checkpoint = reader.sized();
   progress.checkpoint_address = reader.sized();
-  for (auto* number : {&progress.crash.crashes, &progress.crash.suspects_end, &progress.crash.armed_end, &progress.crash.armed_records})
+  for (auto* number : {&progress.crash.crashes, &progress.crash.suspects_end, &progress.crash.armed_end,
+                       &progress.crash.armed_records})
     *number = reader.varint();
   for (std::string_view last_reason; reader.remaining() > 0;) {
     auto& [offset, failures] = progress.pending.emplace_back();

@@ -11,9 +11,18 @@
 
 namespace flexi::core {
 
-/// The type that a header had at its source. The value is always its text form ("17", "true"), so systems without types ignore this.
-/// `opaque`: bytes whose name has no meaning for the destination, although it equals that of a property. The numbers are stored.
-enum class HeaderType : std::uint8_t { bytes = 0, integer = 1, boolean = 2, real = 3, timestamp = 4, json = 5, opaque = 6 };
+/// The type that a header had at its source. The value is always its text form ("17", "true"), so systems without types
+/// ignore this. `opaque`: bytes whose name has no meaning for the destination, although it equals that of a property.
+/// The numbers are stored.
+enum class HeaderType : std::uint8_t {
+  bytes = 0,
+  integer = 1,
+  boolean = 2,
+  real = 3,
+  timestamp = 4,
+  json = 5,
+  opaque = 6
+};
 
 struct Header {
   std::string_view name;
@@ -72,8 +81,8 @@ struct Location {
 /// One message of a flow. It owns nothing: all fields view a batch or a connector's buffer.
 struct Record {
   std::optional<std::string_view> value{};  ///< null: a tombstone
-  std::optional<std::string_view> key{};    ///< records with the same non-empty key keep their order at every destination
-  std::string_view content_type{};          ///< empty: not stated
+  std::optional<std::string_view> key{};  ///< records with the same non-empty key keep their order at every destination
+  std::string_view content_type{};        ///< empty: not stated
   Headers headers{};
   Timestamp event_time{};  ///< zero: the source has none
 

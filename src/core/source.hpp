@@ -17,20 +17,24 @@ namespace flexi::core {
 /// Where a record was read. Its id is derived from this and from its content, so reading it again gives the same id.
 /// A record with neither partition nor dedup_key gets a new id every time.
 struct Origin {
-  /// Identifies a run of numbered records: a file's identity, a stream's creation time, a partition number. Empty: there are no positions.
+  /// Identifies a run of numbered records: a file's identity, a stream's creation time, a partition number. Empty:
+  /// there are no positions.
   std::string_view partition{};
   /// The record's number or byte offset in the partition. Gaps and late arrivals are allowed.
   std::uint64_t sequence = 0;
-  /// Without a partition: the id that the sender gave the record, if any. With one: the whole position as text, required only while
-  /// Intake::needs_dedup_keys(). Digest ids are stored at destinations, so a connector never changes this text or `sequence`.
+  /// Without a partition: the id that the sender gave the record, if any. With one: the whole position as text,
+  /// required only while Intake::needs_dedup_keys(). Digest ids are stored at destinations, so a connector never
+  /// changes this text or `sequence`.
   std::string_view dedup_key{};
   /// The record without the fields that differ between deliveries, such as a delivery count. Null: the record itself.
   const Record* stable_form = nullptr;
   Location location{};
   bool is_csv_row = false;  ///< Outgoing::is_csv_row
-  /// Why the input at this place is not a valid record. The value is then the input as it was found, and becomes a dead letter.
+  /// Why the input at this place is not a valid record. The value is then the input as it was found, and becomes a dead
+  /// letter.
   std::string_view defect{};
-  /// How the cells of a CSV row are written, as headers named `decimal`, `dates` and `null` (see append_header()). Empty: the defaults.
+  /// How the cells of a CSV row are written, as headers named `decimal`, `dates` and `null` (see append_header()).
+  /// Empty: the defaults.
   std::string_view cell_format{};
   // For origin() in expressions. None of these affects the id.
   std::string_view file{};
@@ -54,20 +58,24 @@ struct TableProgress {
 /// Lifetime/threads: the source's thread only, during Source::run()
 class Intake {
  public:
-  /// A source that redelivers keeps at most this many records added but unacknowledged; that many redeliveries are recognised.
+  /// A source that redelivers keeps at most this many records added but unacknowledged; that many redeliveries are
+  /// recognised.
   static constexpr std::size_t kMaxUnacknowledged = 65'536;
 
   virtual ~Intake() = default;
 
   /// Copies a record into the open batch. Takes no lock and never blocks.
-  /// @return false: the record was added and the batch is full, so call push() as soon as a checkpoint is possible. If the intake is then
+  /// @return false: the record was added and the batch is full, so call push() as soon as a checkpoint is possible. If
+  /// the intake is then
   ///         stopping, it may have reached a limit: add no more records, and leave them unacknowledged
   virtual bool add(const Record& record, const Origin& origin) = 0;
-  /// Hands over the open batch, which may be empty, to be committed together with `checkpoint` (empty: unchanged). Does not wait for the
-  /// commit, but blocks while capacity() is 0. Call it whenever no more input is ready; small batches are merged.
+  /// Hands over the open batch, which may be empty, to be committed together with `checkpoint` (empty: unchanged). Does
+  /// not wait for the commit, but blocks while capacity() is 0. Call it whenever no more input is ready; small batches
+  /// are merged.
   /// @return false: the source is stopping, and the batch was dropped
   virtual bool push(std::string_view checkpoint = {}) = 0;
-  /// How many records the next batch should have at most. 0: push() would block, because commits lag or the action's quota is used up.
+  /// How many records the next batch should have at most. 0: push() would block, because commits lag or the action's
+  /// quota is used up.
   virtual std::size_t capacity() const = 0;
   /// How many more records will be taken at all, not counting the open batch. None: there is no limit.
   virtual std::optional<std::uint64_t> remaining() const { return std::nullopt; }
@@ -80,13 +88,15 @@ class Intake {
   virtual bool flush(std::chrono::milliseconds timeout) = 0;
   /// The last committed checkpoint, also of an earlier process. Empty: there is none.
   virtual std::string checkpoint() const = 0;
-  /// Whether ids are digests of Origin::dedup_key: with RabbitMQ as the buffer, and for a while after an upgrade. Changes only in push().
+  /// Whether ids are digests of Origin::dedup_key: with RabbitMQ as the buffer, and for a while after an upgrade.
+  /// Changes only in push().
   virtual bool needs_dedup_keys() const = 0;
 
   /// Whether a destination has Destination::takes_control_events(). It does not change during a run.
   virtual bool needs_control_events() const { return false; }
 
-  /// `only`: outside a cluster. In one, the `first` has the stored checkpoint, and a source with a consumer group also runs in every other process.
+  /// `only`: outside a cluster. In one, the `first` has the stored checkpoint, and a source with a consumer group also
+  /// runs in every other process.
   enum class Member { only, first, additional };
   virtual Member member() const { return Member::only; }
 
@@ -111,7 +121,8 @@ class Intake {
   virtual void report_tables(std::span<const TableProgress> /*tables*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
   virtual void report_notice(std::string_view /*text*/) {}
-  /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that is over
+  /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that
+  /// is over
   virtual void report_partial_failure(std::string_view /*reason*/) {}
 };
 
@@ -132,10 +143,13 @@ class Source {
  public:
   virtual ~Source() = default;
 
-  /// Connects and reads until the intake is stopping, which it checks at least twice a second. Records that were added but not pushed are dropped.
-  /// @return ok at the end of the input or on a stop; after an Error it is run again with back-off, once all that it pushed is committed
+  /// Connects and reads until the intake is stopping, which it checks at least twice a second. Records that were added
+  /// but not pushed are dropped.
+  /// @return ok at the end of the input or on a stop; after an Error it is run again with back-off, once all that it
+  /// pushed is committed
   virtual Result<void> run(Intake& intake) = 0;
-  /// True if the server tracks the position and sends unacknowledged records again. False if the checkpoint alone decides where reading resumes.
+  /// True if the server tracks the position and sends unacknowledged records again. False if the checkpoint alone
+  /// decides where reading resumes.
   virtual bool redelivers() const = 0;
   /// Checks, within five seconds and without side effects, that the source is reachable.
   /// @return a short description, possibly empty; unimplemented if it cannot be checked

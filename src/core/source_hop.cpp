@@ -27,6 +27,8 @@ std::string_view source_in(std::string_view hops) {
   return hops.substr(0, hops.find('@'));
 }
 
-bool fits_source_hop(std::string_view text) { return text.size() + kSchemeBytes <= kMaxSourceBytes && std::ranges::all_of(text, is_hop_character); }
+bool fits_source_hop(std::string_view text) {
+  return text.size() + kSchemeBytes <= kMaxSourceBytes && std::ranges::all_of(text, is_hop_character);
+}
 
 }  // namespace flexi::core

@@ -33,7 +33,8 @@ class Steps {
   /// The most inputs that run() takes. More than one only if a step gains from working on several at once.
   virtual std::size_t max_inputs() const = 0;
   /// @param inputs without envelopes
-  /// @return ok: at least the first input is finished. An Error concerns a step, such as a service that is down, and the unfinished inputs wait.
+  /// @return ok: at least the first input is finished. An Error concerns a step, such as a service that is down, and
+  /// the unfinished inputs wait.
   ///         Its `sent` is Sent::maybe if the first of those may be the cause
   virtual Result<void> run(std::span<const Entry> inputs, Sink& sink) = 0;
   /// After a number of runs: reports what only many inputs show, such as a field that none has.

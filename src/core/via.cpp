@@ -77,7 +77,8 @@ Result<Via> read_via(std::string_view name, std::string_view where) {
 
 std::vector<Via> all_vias() {
   std::vector<Via> all;
-  for (std::size_t number = 1; number < known().names.size(); ++number) all.push_back(Via(static_cast<std::uint8_t>(number)));
+  for (std::size_t number = 1; number < known().names.size(); ++number)
+    all.push_back(Via(static_cast<std::uint8_t>(number)));
   return all;
 }
 

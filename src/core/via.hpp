@@ -15,23 +15,25 @@ namespace flexi::core {
 
 /// How the endpoints of a transport begin.
 struct Scheme {
-  std::string_view name;       ///< "grpcs" of "grpcs://host:port"
-  std::uint16_t port = 0;      ///< where the endpoint names none
-  bool secure = false;         ///< over TLS
-  bool has_path = false;       ///< "http://host/path"
-  Result<void> (*check)(std::string_view endpoint) = nullptr;  ///< where an endpoint is more than that: a subject of some message server
+  std::string_view name;   ///< "grpcs" of "grpcs://host:port"
+  std::uint16_t port = 0;  ///< where the endpoint names none
+  bool secure = false;     ///< over TLS
+  bool has_path = false;   ///< "http://host/path"
+  /// Where an endpoint is more than that: a subject of some message server.
+  Result<void> (*check)(std::string_view endpoint) = nullptr;
 };
 
 /// A way that a message takes, by its name: a transport's, or the queue's. A caller asks for one of them.
 class Via {
  public:
-  static const Via automatic;                     ///< the configured order of preference
+  static const Via automatic;                      ///< the configured order of preference
   static const Via inproc, http, rpc, grpc, amqp;  ///< the numbers of the schemas' enums
 
   static constexpr std::size_t kMost = 32;
 
   constexpr Via() = default;
-  /// The way of a transport that has no constant here, made once, by its own folder: `const core::Via kVia = core::Via::add("ws", {{"ws", 80}})`.
+  /// The way of a transport that has no constant here, made once, by its own folder: `const core::Via kVia =
+  /// core::Via::add("ws", {{"ws", 80}})`.
   /// @param name and those of the schemes live as long as the program
   static Via add(std::string_view name, std::initializer_list<Scheme> schemes);
 

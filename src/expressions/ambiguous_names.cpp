@@ -34,8 +34,11 @@ std::vector<std::string> ambiguous_names(std::string_view text) {
   if (!tokens) return names;
   for (const std::string name : {"id", "type", "action"}) {
     const auto is_column = [&name](const Token& token) { return token.is(name); };
-    const auto is_field = [path = "$." + name](const Token& token) { return token.text == path || token.value == path; };
-    if (std::ranges::any_of(tokens.value(), is_column) && std::ranges::none_of(tokens.value(), is_field)) names.push_back(name);
+    const auto is_field = [path = "$." + name](const Token& token) {
+      return token.text == path || token.value == path;
+    };
+    if (std::ranges::any_of(tokens.value(), is_column) && std::ranges::none_of(tokens.value(), is_field))
+      names.push_back(name);
   }
   return names;
 }
@@ -48,7 +51,8 @@ std::vector<std::string> ambiguity_warnings(std::span<const std::string> names, 
   return warnings;
 }
 
-std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner, std::span<const std::string> placeholders,
+std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner,
+                                                        std::span<const std::string> placeholders,
                                                         std::function<void(const std::string&)> warn) {
   std::string text;
   for (const auto& placeholder : placeholders) text.append(placeholder).append("\n");

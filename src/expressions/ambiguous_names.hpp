@@ -19,7 +19,8 @@ std::vector<std::string> ambiguous_names(std::string_view text);
 /// One for each name that is a field of this record.
 std::vector<std::string> ambiguity_warnings(std::span<const std::string> names, Document& document);
 /// A template that checks its first record. @param placeholders its expressions, in their braces
-std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner, std::span<const std::string> placeholders,
+std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner,
+                                                        std::span<const std::string> placeholders,
                                                         std::function<void(const std::string&)> warn);
 
 }  // namespace flexi::expressions

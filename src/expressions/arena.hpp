@@ -13,7 +13,8 @@ namespace flexi::expressions {
 /// Lifetime/threads: one thread
 class Arena {
  public:
-  explicit Arena(std::size_t reused_bytes = 4096) : first_(std::make_unique_for_overwrite<char[]>(reused_bytes)), memory_(first_.get(), reused_bytes) {}
+  explicit Arena(std::size_t reused_bytes = 4096)
+      : first_(std::make_unique_for_overwrite<char[]>(reused_bytes)), memory_(first_.get(), reused_bytes) {}
 
   /// The items are not initialised.
   template <class T>

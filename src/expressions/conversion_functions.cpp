@@ -13,7 +13,9 @@ core::Result<void> check_separator(std::string_view separator) {
 }
 
 /// Of a text that could not be read as a number.
-bool needs_separator(const Value& value) { return runtime::read_number(value.text, {.decimal = ","}) || runtime::read_number(value.text, {.decimal = "."}); }
+bool needs_separator(const Value& value) {
+  return runtime::read_number(value.text, {.decimal = ","}) || runtime::read_number(value.text, {.decimal = "."});
+}
 
 core::Result<Value> read_number(const Value& value, const runtime::CellOptions& options, Arena& arena) {
   if (value.kind == Value::Kind::number || value.is_null()) return value;
@@ -22,9 +24,11 @@ core::Result<Value> read_number(const Value& value, const runtime::CellOptions& 
   if (options.decimal.empty() && runtime::is_json_number(value.text)) return Value::number(value.text);
   const auto number = runtime::read_number(value.text, options);
   if (number) return Value::number(arena.keep(number.value()));
-  if (value.cell == Value::Cell::from_source) return core::invalid_argument(excerpt(value.text) + " " + number.error().message);
+  if (value.cell == Value::Cell::from_source)
+    return core::invalid_argument(excerpt(value.text) + " " + number.error().message);
   if (!needs_separator(value)) return core::invalid_argument(describe(value) + " is not a number");
-  return core::invalid_argument(describe(value) + " needs its decimal separator named: write number(…, ',') or number(…, '.')");
+  return core::invalid_argument(describe(value) +
+                                " needs its decimal separator named: write number(…, ',') or number(…, '.')");
 }
 
 core::Result<Value> number_function(const Call& call) {
@@ -46,7 +50,8 @@ core::Result<Value> integer_function(const Call& call) {
   FLEXI_TRY(const auto number, number_function(call));
   if (number.is_null()) return number;
   auto [sign, exponent, digits] = Decimal::of(number.text);
-  if (exponent < std::ssize(digits) || exponent > kMaxDigits) return core::invalid_argument(describe(number) + " is not an integer (use round() or floor())");
+  if (exponent < std::ssize(digits) || exponent > kMaxDigits)
+    return core::invalid_argument(describe(number) + " is not an integer (use round() or floor())");
   digits.resize(std::max<std::int64_t>(exponent, 1), '0');
   return Value::number(call.arena().keep(sign < 0 ? "-" + digits : digits));
 }
@@ -64,7 +69,11 @@ constexpr Function kConversions[] = {
      .summary = "The same, with null instead of an error",
      .example = "try_number('n/a')",
      .result = "null"},
-    {.signature = "integer(value)", .run = integer_function, .summary = "An integer; a fraction is an error", .example = "integer('017.0')", .result = "17"},
+    {.signature = "integer(value)",
+     .run = integer_function,
+     .summary = "An integer; a fraction is an error",
+     .example = "integer('017.0')",
+     .result = "17"},
     {.signature = "bool(value)",
      .run = [](const Call& call) { return to_boolean(call.arguments[0], call.document); },
      .summary = "A boolean for true, yes, on, 1 and their opposites, or an error",
@@ -85,7 +94,9 @@ bool is_null_cell(const Value& value, const runtime::CellOptions& options) {
   return value.cell != Value::Cell::no && (runtime::trimmed(value.text).empty() || options.is_null(value.text));
 }
 
-core::Result<Value> to_number(const Value& value, const Document& document) { return read_number(value, document.cell_options(value), document.arena()); }
+core::Result<Value> to_number(const Value& value, const Document& document) {
+  return read_number(value, document.cell_options(value), document.arena());
+}
 
 core::Result<Value> to_boolean(const Value& value, const Document& document) {
   if (value.is_null() || is_null_cell(value, document.cell_options(value))) return Value();
@@ -98,7 +109,8 @@ Decimal Decimal::of(std::string_view number) {
   Decimal decimal{.sign = number.starts_with('-') ? -1 : 1};
   if (decimal.sign < 0) number.remove_prefix(1);
   if (const auto mark = number.find_first_of("eE"); mark != number.npos) {
-    decimal.exponent = std::clamp<std::int64_t>(std::strtoll(std::string(number.substr(mark + 1)).c_str(), nullptr, 10), -kLargestExponent, kLargestExponent);
+    decimal.exponent = std::clamp<std::int64_t>(std::strtoll(std::string(number.substr(mark + 1)).c_str(), nullptr, 10),
+                                                -kLargestExponent, kLargestExponent);
     number = number.substr(0, mark);
   }
   decimal.digits = number;

@@ -26,8 +26,11 @@ std::optional<std::string_view> find_header(const core::Headers& headers, std::s
 
 runtime::CellOptions Document::cell_options(const Value& value) const {
   if (value.cell == Value::Cell::plain || entry_->cell_format.empty()) return {};
-  const auto option = [format = core::Headers{entry_->cell_format}](std::string_view name) { return std::string(format.find(name).value_or("")); };
-  if (value.cell == Value::Cell::from_source) return {.dates = option("dates"), .decimal = option("decimal"), .null = option("null")};
+  const auto option = [format = core::Headers{entry_->cell_format}](std::string_view name) {
+    return std::string(format.find(name).value_or(""));
+  };
+  if (value.cell == Value::Cell::from_source)
+    return {.dates = option("dates"), .decimal = option("decimal"), .null = option("null")};
   // Text that was computed from a cell may have either separator by now.
   return {.dates = option("dates"), .decimal = option("decimal").empty() || option("decimal") == "." ? "" : "strict"};
 }
@@ -36,7 +39,8 @@ bool Document::is_compressed() const {
   if (entry_->record.headers.empty()) return false;
   const auto encoding = find_header(entry_->record.headers, kEncodingHeader).value_or("");
   if (equals_in_any_case(encoding, "deflate")) return true;
-  return (equals_in_any_case(encoding, "gzip") || equals_in_any_case(encoding, "x-gzip")) && record_.value_bytes().starts_with("\x1f\x8b");
+  return (equals_in_any_case(encoding, "gzip") || equals_in_any_case(encoding, "x-gzip")) &&
+         record_.value_bytes().starts_with("\x1f\x8b");
 }
 
 core::Result<std::string_view> Document::bytes() {
@@ -77,7 +81,9 @@ core::Result<Value> Document::field(const Path& path) {
   if (const auto* value = path.find(*root_)) return *value;
   if (root_->kind == (path.segments.front().index ? Value::Kind::array : Value::Kind::object)) return Value();
   return core::invalid_argument("the message is " + describe(*root_) + ", so it has no " + path.text +
-                                (root_->kind == Value::Kind::array ? " (to process its elements, add the step `split $`)" : ""));
+                                (root_->kind == Value::Kind::array
+                                     ? " (to process its elements, add the step `split $`)"
+                                     : ""));
 }
 
 core::Result<core::Record> Document::result(std::string& buffer) const {
@@ -100,7 +106,8 @@ void Document::set_root(const Value& value) {
   root_ = value;
   bytes_.reset();
   const auto type = record_.content_type;
-  if (!type.empty() && !type.starts_with("application/json") && type.find("+json") == type.npos) record_.content_type = "application/json";
+  if (!type.empty() && !type.starts_with("application/json") && type.find("+json") == type.npos)
+    record_.content_type = "application/json";
 }
 
 core::Result<void> Document::set_field(const Path& path, const Value& value) {

@@ -7,8 +7,8 @@
 
 namespace flexi::expressions {
 
-/// A record as expressions see it and steps change it. Its value is parsed, and written again, only when that is needed.
-/// Lifetime/threads: a view of the entry, the action and the arena; copies are independent
+/// A record as expressions see it and steps change it. Its value is parsed, and written again, only when that is
+/// needed. Lifetime/threads: a view of the entry, the action and the arena; copies are independent
 class Document {
  public:
   /// @param entry without an envelope

@@ -13,7 +13,8 @@ namespace {
 
 template <auto algorithm>
 core::Result<Value> hex_digest(const Call& call) {
-  static EVP_MD* const fetched = EVP_MD_fetch(nullptr, EVP_MD_get0_name(algorithm()), nullptr);  // a look-up costs more than a short digest
+  // A look-up costs more than a short digest.
+  static EVP_MD* const fetched = EVP_MD_fetch(nullptr, EVP_MD_get0_name(algorithm()), nullptr);
   std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   if (!fetched || !EVP_Digest(call.text(0).data(), call.text(0).size(), digest.data(), &size, fetched, nullptr))
@@ -25,7 +26,8 @@ core::Result<Value> hex_hmac(const Call& call) {
   const auto text = call.text(0), key = call.text(1);
   std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
-  if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const std::uint8_t*>(text.data()), text.size(), digest.data(), &size))
+  if (!HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const std::uint8_t*>(text.data()),
+            text.size(), digest.data(), &size))
     return core::invalid_argument("this system's OpenSSL does not accept the key");
   return call.string(runtime::to_hex(std::span(digest).first(size)));
 }
@@ -40,7 +42,8 @@ core::Result<Value> encode_url(const Call& call) { return call.string(runtime::p
 
 core::Result<Value> decode_url(const Call& call) {
   const auto text = call.text(0);
-  if (runtime::has_broken_escape(text)) return core::invalid_argument(excerpt(text) + " has a % without two hexadecimal digits");
+  if (runtime::has_broken_escape(text))
+    return core::invalid_argument(excerpt(text) + " has a % without two hexadecimal digits");
   return call.string(runtime::percent_decode(text));
 }
 
@@ -65,8 +68,16 @@ constexpr Function kEncodings[] = {
      .summary = "The reverse; `+` stays (`parse form` reads a query)",
      .example = "url_decode('a%20b+c')",
      .result = R"("a b+c")"},
-    {.signature = "md5(text)", .run = hex_digest<EVP_md5>, .summary = "32 hexadecimal digits", .example = "substr(md5('abc'), 1, 8)", .result = R"("90015098")"},
-    {.signature = "sha1(text)", .run = hex_digest<EVP_sha1>, .summary = "40 hexadecimal digits", .example = "substr(sha1('abc'), 1, 8)", .result = R"("a9993e36")"},
+    {.signature = "md5(text)",
+     .run = hex_digest<EVP_md5>,
+     .summary = "32 hexadecimal digits",
+     .example = "substr(md5('abc'), 1, 8)",
+     .result = R"("90015098")"},
+    {.signature = "sha1(text)",
+     .run = hex_digest<EVP_sha1>,
+     .summary = "40 hexadecimal digits",
+     .example = "substr(sha1('abc'), 1, 8)",
+     .result = R"("a9993e36")"},
     {.signature = "sha256(text)",
      .run = hex_digest<EVP_sha256>,
      .summary = "64 hexadecimal digits",

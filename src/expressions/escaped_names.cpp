@@ -18,7 +18,8 @@ std::string_view decode_names(std::string_view json, std::string_view expression
     escape = json.find('\\', next);
     if (json[next] != ':') continue;
     const auto literal = json.substr(open, close + 1 - open);
-    if (expression.find(literal.substr(1, literal.size() - 2)) != expression.npos) continue;  // it is asked for with its escapes
+    // It is asked for with its escapes.
+    if (expression.find(literal.substr(1, literal.size() - 2)) != expression.npos) continue;
     const auto name = parse_json(literal, arena);
     if (!name) continue;
     std::string in_sql;

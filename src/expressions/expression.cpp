@@ -13,8 +13,10 @@ namespace {
 
 bool uses_extensions(std::span<const Token> tokens) {
   for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
-    const auto* function = tokens[i].kind == Token::Kind::word && tokens[i + 1].is("(") ? find_function(tokens[i].value) : nullptr;
-    if (tokens[i].kind == Token::Kind::field || tokens[i].is("regexp") || (function && !function->replaces_builtin)) return true;
+    const auto* function =
+        tokens[i].kind == Token::Kind::word && tokens[i + 1].is("(") ? find_function(tokens[i].value) : nullptr;
+    if (tokens[i].kind == Token::Kind::field || tokens[i].is("regexp") || (function && !function->replaces_builtin))
+      return true;
   }
   return false;
 }
@@ -24,7 +26,8 @@ Parsed<void> check_tokens(std::span<const Token> tokens) {
   constexpr std::size_t kMaxNesting = 100;
   std::vector<std::size_t> open;
   for (const auto& token : tokens) {
-    if (token.is_any({"$", "?", ":", "@", "#", "{"})) return SyntaxError{token.offset, "unexpected " + token.value + " (a field is written $.name)"};
+    if (token.is_any({"$", "?", ":", "@", "#", "{"}))
+      return SyntaxError{token.offset, "unexpected " + token.value + " (a field is written $.name)"};
     if (token.is("(")) open.push_back(token.offset);
     if (open.size() > kMaxNesting) return SyntaxError{token.offset, "the parentheses are nested too deeply"};
     if (!token.is(")")) continue;
@@ -33,7 +36,8 @@ Parsed<void> check_tokens(std::span<const Token> tokens) {
   }
   if (!open.empty()) return SyntaxError{open.back(), "this parenthesis is not closed"};
   for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
-    if (tokens[i].is_any({"=", "==", "!=", "<>"}) && tokens[i + 1].is("null")) return SyntaxError{tokens[i].offset, "write IS NULL or IS NOT NULL"};
+    if (tokens[i].is_any({"=", "==", "!=", "<>"}) && tokens[i + 1].is("null"))
+      return SyntaxError{tokens[i].offset, "write IS NULL or IS NOT NULL"};
     if (tokens[i].is("&") && tokens[i + 1].is("&")) return SyntaxError{tokens[i].offset, "write AND"};
   }
   return core::ok();
@@ -50,10 +54,12 @@ std::string function_hint(const std::string& name) {
 }
 
 SyntaxError explain(SyntaxError error, std::span<const Token> tokens) {
-  const auto& token = *std::find_if(tokens.begin(), tokens.end() - 1, [&error](auto& each) { return each.end() > error.offset; });
+  const auto& token =
+      *std::find_if(tokens.begin(), tokens.end() - 1, [&error](auto& each) { return each.end() > error.offset; });
   auto& message = error.message;
   if (message.ends_with("syntax error")) {
-    message = token.kind == Token::Kind::end ? "syntax error: the expression is incomplete" : "syntax error at " + std::string(token.text);
+    message = token.kind == Token::Kind::end ? "syntax error: the expression is incomplete"
+                                             : "syntax error at " + std::string(token.text);
     if (token.is(".")) message += " (a field is written $.name)";
   } else if (message == "not authorized") {
     message = "an expression cannot be recursive or read tables";
@@ -70,7 +76,8 @@ SyntaxError explain(SyntaxError error, std::span<const Token> tokens) {
 Parsed<void> check_syntax(Program program, std::span<const Token> tokens) {
   FLEXI_TRY(check_tokens(tokens));
   for (const auto& token : tokens)
-    if (token.kind == Token::Kind::field) program.sql.replace(token.offset, token.text.size(), "0" + std::string(token.text.size() - 1, ' '));
+    if (token.kind == Token::Kind::field)
+      program.sql.replace(token.offset, token.text.size(), "0" + std::string(token.text.size() - 1, ' '));
   const auto prepared = Statement::prepare(program);
   if (!prepared) return explain(prepared.error(), tokens);
   return core::ok();
@@ -84,9 +91,12 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
   auto& program = expression->program_;
   program.sql = program.text = text;
   program.is_strict = dialect == Dialect::strict || uses_extensions(tokens);
-  program.yields = use == Use::condition ? Program::Yields::truth : program.is_strict ? Program::Yields::value : Program::Yields::text;
+  program.yields = use == Use::condition ? Program::Yields::truth
+                   : program.is_strict   ? Program::Yields::value
+                                         : Program::Yields::text;
   for (const auto& token : tokens)
-    if (const auto* column = std::ranges::find(kColumns, runtime::in_lower_case(token.value)); column != kColumns.end() && token.kind != Token::Kind::string)
+    if (const auto* column = std::ranges::find(kColumns, runtime::in_lower_case(token.value));
+        column != kColumns.end() && token.kind != Token::Kind::string)
       program.columns.set(column - kColumns.begin());
 
   if (program.yields == Program::Yields::value) {
@@ -103,7 +113,8 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
   }
   auto statement = Statement::prepare(program);
   if (!statement && program.is_strict)
-    return SyntaxError{0, "the expression is too complex (" + statement.error().message + "): divide it among several steps"};
+    return SyntaxError{0, "the expression is too complex (" + statement.error().message +
+                              "): divide it among several steps"};
   if (!statement) return explain(statement.error(), tokens);
   expression->idle_.push_back(std::move(statement).value());
   return expression;

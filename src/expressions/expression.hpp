@@ -12,10 +12,12 @@ namespace flexi::expressions {
 /// Lifetime/threads: any thread; outlives the values that it yields
 class Expression {
  public:
-  /// `compatible`, for `when` and `shape`: an expression without field references and without our functions is left to SQLite's own rules.
+  /// `compatible`, for `when` and `shape`: an expression without field references and without our functions is left to
+  /// SQLite's own rules.
   enum class Dialect { strict, compatible };
 
-  static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use, Dialect dialect = Dialect::strict);
+  static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use,
+                                                           Dialect dialect = Dialect::strict);
 
   /// Unless is_strict(), the result is a string that holds the value's JSON. @return invalid_argument
   core::Result<Value> evaluate(Document& document) const;

@@ -23,9 +23,12 @@ constexpr std::string_view kOrder =
     R"({"id": 12345678901234567890123, "next": 12345678901234567890124, "total": 120.50, "paid": true, "note": "n/a", "none": null,
   "stra\u00dfe": "x", "log.level": 3, "to": {"land": "DE", "gr\u00fcn": 1}, "lines": [{"n": 1}, {"n": 2}]})";
 
-std::string result_of(std::string_view text, const core::Entry& entry, Expression::Dialect dialect = Expression::Dialect::strict) {
+std::string result_of(std::string_view text, const core::Entry& entry,
+                      Expression::Dialect dialect = Expression::Dialect::strict) {
   const auto expression = Expression::compile(text, Use::value, dialect);
-  if (!expression) return "refused at " + std::to_string(column_at(text, expression.error().offset)) + ": " + expression.error().message;
+  if (!expression)
+    return "refused at " + std::to_string(column_at(text, expression.error().offset)) + ": " +
+           expression.error().message;
   Arena arena;
   Document document(entry, "orders", arena);
   const auto value = expression.value()->evaluate(document);
@@ -43,20 +46,25 @@ TEST(Expression, ReadsAMessage) {
   EXPECT_EQ(value_of("payload ->> '$.total' > 100 AND payload ->> '$.to.land' = 'DE'", kCompatible), "1");
   EXPECT_EQ(value_of("key", kCompatible), "null");
   EXPECT_EQ(value_of("payload -> '$.id' -- its id", kCompatible), "12345678901234567890123");
-  EXPECT_EQ(value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')", kCompatible),
-            R"({"order":12345678901234567890123,"sum":120.50,"land":"DE"})");
+  EXPECT_EQ(
+      value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')",
+               kCompatible),
+      R"({"order":12345678901234567890123,"sum":120.50,"land":"DE"})");
   EXPECT_EQ(value_of("(SELECT sum(value ->> '$.n') FROM json_each(payload, '$.lines'))", kCompatible), "3");
   EXPECT_EQ(value_of("json_array(7 / 2, 'n/a' * 2, upper('é'), \"word\")", kCompatible), R"([3,0,"é","word"])");
 }
 
 TEST(Expression, SeesAndDoesNothingElse) {
   for (auto dialect : {kCompatible, Expression::Dialect::strict})
-    for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')", "readfile('x')", "payload +", "nothing",
-                       "1)) FROM (SELECT 1); DROP TABLE a; --", "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
+    for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')",
+                       "readfile('x')", "payload +", "nothing", "1)) FROM (SELECT 1); DROP TABLE a; --",
+                       "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
       EXPECT_THAT(value_of(text, dialect), StartsWith("refused")) << text;
 }
 
-TEST(Expression, SaysWhatItCantRead) { EXPECT_EQ(result_of("payload -> '$.a'", {.record = {.value = "{\"a\""}}, kCompatible), "error: malformed JSON"); }
+TEST(Expression, SaysWhatItCantRead) {
+  EXPECT_EQ(result_of("payload -> '$.a'", {.record = {.value = "{\"a\""}}, kCompatible), "error: malformed JSON");
+}
 
 TEST(Expression, RunsOnManyThreads) {
   const auto expression = Expression::compile("$.n + 1", Use::value).value();
@@ -75,7 +83,8 @@ TEST(Expression, FindsNamesThatAreWrittenWithEscapes) {
   for (auto* text : {"$.straße", "payload ->> '$.straße'", "payload ->> 'straße'", R"(payload ->> '$."stra\u00dfe"')"})
     EXPECT_EQ(value_of(text, kCompatible), "\"x\"") << text;
   EXPECT_EQ(value_of("$.to ->> 'grün'"), "1");
-  EXPECT_EQ(result_of("json_remove(payload, '$.password')", {.record = {.value = R"({"a":"\":","\u0070assword":1,"\u00fc":2})"}}, kCompatible),
+  EXPECT_EQ(result_of("json_remove(payload, '$.password')",
+                      {.record = {.value = R"({"a":"\":","\u0070assword":1,"\u00fc":2})"}}, kCompatible),
             R"({"a":"\":","\u00fc":2})");
 }
 
@@ -164,8 +173,10 @@ TEST(Expression, ExtractsJsonWithItsType) {
              {"json_extract(payload, '$.paid', '$.total')", "[true,120.50]"},
              {R"('["a\u0000b"]' ->> 0)", R"("a\u0000b")"},
              {"(SELECT value FROM json_each(payload) WHERE key = 'paid')", "true"},
-             {R"((SELECT json_group_array(value) FROM json_each('[true,1,null,"\\u0000",[false]]')))", R"([true,1,null,"\\u0000",[false]])"},
-             {"(SELECT group_concat(b.atom) FROM json_each('[[true,0],[false]]') a, json_tree(a.value) b)", R"("true,0,false")"},
+             {R"((SELECT json_group_array(value) FROM json_each('[true,1,null,"\\u0000",[false]]')))",
+              R"([true,1,null,"\\u0000",[false]])"},
+             {"(SELECT group_concat(b.atom) FROM json_each('[[true,0],[false]]') a, json_tree(a.value) b)",
+              R"("true,0,false")"},
              {"(SELECT group_concat(value) FROM (SELECT value FROM json_each('[2,1]') ORDER BY value))", R"("1,2")"}})
     EXPECT_EQ(value_of(text), expected) << text;
   EXPECT_EQ(value_of("(SELECT value FROM json_each(payload) WHERE key = 'id')"), "12345678901234567890123");
@@ -173,34 +184,46 @@ TEST(Expression, ExtractsJsonWithItsType) {
 }
 
 TEST(Expression, SubqueriesKeepTypesAndDigits) {
-  const std::string sorted = R"([null,false,0.10000000000000000001,true,9,19.90,12345678901234567890123,12345678901234567890124,"7",[1.0],{"a":true}])";
+  const std::string sorted =
+      R"([null,false,0.10000000000000000001,true,9,19.90,12345678901234567890123,12345678901234567890124,"7",[1.0],{"a":true}])";
   const auto json = R"({"all":)" + sorted + "}";
   for (const std::string rows :
-       {"SELECT value FROM json_each($.all)", "SELECT * FROM (SELECT * FROM json_each($.all) ORDER BY key DESC LIMIT 99) ORDER BY value",
-        "SELECT value FROM json_each($.all) GROUP BY 1", "SELECT DISTINCT coalesce(value, null) AS value FROM json_each($.all) ORDER BY 1 COLLATE NOCASE",
+       {"SELECT value FROM json_each($.all)",
+        "SELECT * FROM (SELECT * FROM json_each($.all) ORDER BY key DESC LIMIT 99) ORDER BY value",
+        "SELECT value FROM json_each($.all) GROUP BY 1",
+        "SELECT DISTINCT coalesce(value, null) AS value FROM json_each($.all) ORDER BY 1 COLLATE NOCASE",
         "SELECT value FROM json_each($.all) UNION SELECT value FROM json_each($.all) ORDER BY value",
-        "WITH t(v) AS MATERIALIZED (SELECT value FROM json_each($.all)) SELECT v value FROM t", "SELECT max(value) AS value FROM json_each($.all) GROUP BY key",
+        "WITH t(v) AS MATERIALIZED (SELECT value FROM json_each($.all)) SELECT v value FROM t",
+        "SELECT max(value) AS value FROM json_each($.all) GROUP BY key",
         "SELECT last_value(value) OVER (ORDER BY key) AS value FROM json_each($.all)"})
-    EXPECT_EQ(result_of("(SELECT json_group_array(value) FROM (" + rows + "))", {.record = {.value = json}}), sorted) << rows;
+    EXPECT_EQ(result_of("(SELECT json_group_array(value) FROM (" + rows + "))", {.record = {.value = json}}), sorted)
+        << rows;
   for (const auto& [text, expected] :
        Cases{{"(SELECT value FROM json_each($.lines) ORDER BY value ->> 'n' DESC)", R"({"n":2})"},
              {"SELECT $.paid UNION SELECT $.total ORDER BY 1", "true"},
-             {"(SELECT json_group_array(value) FROM (SELECT value FROM json_each('[true,1,1.0,1.00]') ORDER BY -key))", "[1.00,1.0,1,true]"},
+             {"(SELECT json_group_array(value) FROM (SELECT value FROM json_each('[true,1,1.0,1.00]') ORDER BY -key))",
+              "[1.00,1.0,1,true]"},
              {"(SELECT value FROM json_each($.total))", "120.50"},
              {"(SELECT json_array(json_group_array($.paid), row_number() OVER ()))", "[[true],1]"},
              {"$.id IN (SELECT $.next)", "false"},
              {"120.5 IN (SELECT value FROM json_each(payload))", "true"},
              {"(SELECT count(DISTINCT column1) FROM (VALUES ($.id), ($.next), ($.total), (120.5)))", "3"}})
     EXPECT_EQ(value_of(text), expected) << text;
-  EXPECT_EQ(result_of("(SELECT a + 1 FROM (SELECT $.a AS a UNION SELECT $.a))", {.record = {.value = R"({"a":"9"})"}, .is_csv_row = true}), "10");
-  for (auto* text : {"(SELECT 1 WHERE $.note)", "(SELECT 9223372036854775807 + 1 ORDER BY 1)", "(SELECT 1 FROM json_each($.note))",
-                     "(SELECT 1 FROM json_each(payload, 'lines'))", "(SELECT 1 FROM json_each(payload, '$.lines[0'))"})
+  EXPECT_EQ(result_of("(SELECT a + 1 FROM (SELECT $.a AS a UNION SELECT $.a))",
+                      {.record = {.value = R"({"a":"9"})"}, .is_csv_row = true}),
+            "10");
+  for (auto* text :
+       {"(SELECT 1 WHERE $.note)", "(SELECT 9223372036854775807 + 1 ORDER BY 1)", "(SELECT 1 FROM json_each($.note))",
+        "(SELECT 1 FROM json_each(payload, 'lines'))", "(SELECT 1 FROM json_each(payload, '$.lines[0'))"})
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
 }
 
 TEST(Expression, SubqueriesAgreeWithSqlite) {
-  const core::Entry entry{.record = {.value = R"({"n":[10,9,2.5,9,-1],"s":["b","A","a","B ",""],"o":{"a b":[{"c":null},[]],"d":{},"1":2}})"}};
-  const std::string prefix = "(WITH n AS (SELECT * FROM json_each(payload, '$.n')), s(t) AS (SELECT value FROM json_each(payload, '$.s')), q(x) AS (";
+  const core::Entry entry{
+      .record = {.value =
+                     R"({"n":[10,9,2.5,9,-1],"s":["b","A","a","B ",""],"o":{"a b":[{"c":null},[]],"d":{},"1":2}})"}};
+  const std::string prefix = "(WITH n AS (SELECT * FROM json_each(payload, '$.n')), s(t) AS (SELECT value FROM "
+                             "json_each(payload, '$.s')), q(x) AS (";
   for (auto* rows :
        {"SELECT value FROM n UNION SELECT t FROM s UNION SELECT 3 ORDER BY 1 DESC",
         "SELECT value * 2 + 0.25 FROM n UNION ALL SELECT 3 ORDER BY value * 2 + 0.25 LIMIT 4 OFFSET (SELECT 1)",
@@ -214,18 +237,24 @@ TEST(Expression, SubqueriesAgreeWithSqlite) {
         "SELECT end - offset + \"a b\" FROM (SELECT key AS end, 1 offset, 2 'a b', n.* FROM n)",
         "SELECT a.key FROM n a JOIN (SELECT 9.0 AS value UNION SELECT 2.5) USING (value) ORDER BY 1",
         "SELECT b.key FROM (n AS a LEFT JOIN n b ON a.value = b.value + 1), s WHERE t = ''",
-        "SELECT key FROM n WHERE (key, value) IN (VALUES (1, 9), (2, 2.5)) OR (key, value) = (SELECT 0, 10.0) OR (key, 1) IN ((4, 1), (7, 7))",
-        "SELECT key FROM n WHERE (value, 0) > (SELECT * FROM (VALUES (9, 0))) OR value IN ((SELECT -1)) OR key IN ((SELECT 1), 7)",
-        "WITH v AS (SELECT value FROM n) SELECT 1 WHERE 9 IN v AND 8 NOT IN v AND NOT EXISTS (SELECT * FROM v WHERE value > 10)",
-        "SELECT sum(key) OVER (w RANGE BETWEEN 1 PRECEDING AND CURRENT ROW) FROM n WINDOW v AS (), w AS (PARTITION BY type ORDER BY value)",
+        "SELECT key FROM n WHERE (key, value) IN (VALUES (1, 9), (2, 2.5)) OR (key, value) = (SELECT 0, 10.0) OR (key, "
+        "1) IN ((4, 1), (7, 7))",
+        "SELECT key FROM n WHERE (value, 0) > (SELECT * FROM (VALUES (9, 0))) OR value IN ((SELECT -1)) OR key IN "
+        "((SELECT 1), 7)",
+        "WITH v AS (SELECT value FROM n) SELECT 1 WHERE 9 IN v AND 8 NOT IN v AND NOT EXISTS (SELECT * FROM v WHERE "
+        "value > 10)",
+        "SELECT sum(key) OVER (w RANGE BETWEEN 1 PRECEDING AND CURRENT ROW) FROM n WINDOW v AS (), w AS (PARTITION BY "
+        "type ORDER BY value)",
         "SELECT lag(value, 1, 0) OVER (ORDER BY value DESC, key) FROM n",
         "SELECT key FROM (SELECT key, max(value + 0) FILTER (WHERE key > 1) FROM n)",
         "SELECT (SELECT count(*) FROM n b WHERE b.value < n.value) FROM n ORDER BY CAST(value AS DECIMAL(9, 2))",
-        "SELECT CASE WHEN key > 1 THEN typeof(value) END FROM n UNION ALL SELECT typeof(v) FROM (SELECT 2.0 v UNION SELECT x'00' UNION SELECT t FROM s)",
+        "SELECT CASE WHEN key > 1 THEN typeof(value) END FROM n UNION ALL SELECT typeof(v) FROM (SELECT 2.0 v UNION "
+        "SELECT x'00' UNION SELECT t FROM s)",
         "SELECT json_array(key, type, atom, fullkey, path) || '' FROM json_tree(payload)",
-        "SELECT b.fullkey || a.fullkey FROM json_tree(payload, '$.o') a JOIN json_tree(payload, '$.o') b ON b.parent = a.id ORDER BY 1",
-        "SELECT json_array(e.key, e.fullkey, e.path, e.parent) || '' FROM (VALUES ('$.o'), ('$.o.d'), ('$.n[#-1]'), ('$.o.\"a b\"[0]'), ('$.x'), ('$[0]'), "
-        "(null)),"
+        "SELECT b.fullkey || a.fullkey FROM json_tree(payload, '$.o') a JOIN json_tree(payload, '$.o') b ON b.parent = "
+        "a.id ORDER BY 1",
+        "SELECT json_array(e.key, e.fullkey, e.path, e.parent) || '' FROM (VALUES ('$.o'), ('$.o.d'), ('$.n[#-1]'), "
+        "('$.o.\"a b\"[0]'), ('$.x'), ('$[0]'), (null)),"
         " json_each(payload, column1) e"}) {
     const auto text = prefix + rows + ") SELECT json_group_array(x) FROM q)";
     const auto expected = result_of(text, entry, kCompatible);
@@ -236,17 +265,19 @@ TEST(Expression, SubqueriesAgreeWithSqlite) {
 
 TEST(Expression, CutsNoTextAtNul) {
   const core::Entry entry{.record = {.value = R"({"a":"x\u0000y"})"}};
-  for (auto* text : {"substr($.a, 1)", "length($.a)", "$.a LIKE '%y'", "$.a || '' NOT GLOB '*y'", "like('%y', $.a)", "printf('%s', $.a)", "quote($.a)",
-                     "replace($.a, char(0), '')", "trim($.a, char(0))", "date('2026-01-01' || char(0))"})
+  for (auto* text : {"substr($.a, 1)", "length($.a)", "$.a LIKE '%y'", "$.a || '' NOT GLOB '*y'", "like('%y', $.a)",
+                     "printf('%s', $.a)", "quote($.a)", "replace($.a, char(0), '')", "trim($.a, char(0))",
+                     "date('2026-01-01' || char(0))"})
     EXPECT_THAT(result_of(text, entry), HasSubstr("has a NUL character")) << text;
-  for (auto* text : {"trim($.a)", "replace($.a, 'y', 'y')", "lower($.a)", "$.a || ''", "json_array($.a) ->> 0", "(SELECT group_concat($.a))",
-                     "(SELECT value FROM json_each(payload))"})
+  for (auto* text : {"trim($.a)", "replace($.a, 'y', 'y')", "lower($.a)", "$.a || ''", "json_array($.a) ->> 0",
+                     "(SELECT group_concat($.a))", "(SELECT value FROM json_each(payload))"})
     EXPECT_EQ(result_of(text, entry), R"("x\u0000y")") << text;
   EXPECT_EQ(result_of(R"(substr(regexp_replace($.a, '\x00', ''), 2))", entry), R"("y")");
 }
 
 TEST(Expression, RefusesDatesThatDoNotExist) {
-  for (auto* text : {"date('2026-02-30')", "unixepoch('2100-02-29T10:00Z')", "strftime('%m', '2026-04-31')", "date('2026')", "date(45000, '+1 day')"})
+  for (auto* text : {"date('2026-02-30')", "unixepoch('2100-02-29T10:00Z')", "strftime('%m', '2026-04-31')",
+                     "date('2026')", "date(45000, '+1 day')"})
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
   for (auto* text : {"date('2024-02-29')", "date(julianday('2024-02-28') + 1)", "date(0, 'UnixEpoch', '+19782 days')"})
     EXPECT_EQ(value_of(text), R"("2024-02-29")") << text;
@@ -255,8 +286,11 @@ TEST(Expression, RefusesDatesThatDoNotExist) {
 
 TEST(Expression, ReadsCellsAsTheirSourceSays) {
   std::string format;
-  for (const auto& [name, value] : Cases{{"decimal", ","}, {"dates", "dmy"}, {"null", "n/a"}}) core::append_header(format, {name, value});
-  const core::Entry row{.record = {.value = R"({"a":"1.234,50","b":"9","c":"n/a","d":"03.04.2026"})"}, .is_csv_row = true, .cell_format = format};
+  for (const auto& [name, value] : Cases{{"decimal", ","}, {"dates", "dmy"}, {"null", "n/a"}})
+    core::append_header(format, {name, value});
+  const core::Entry row{.record = {.value = R"({"a":"1.234,50","b":"9","c":"n/a","d":"03.04.2026"})"},
+                        .is_csv_row = true,
+                        .cell_format = format};
   EXPECT_THAT(result_of("number(substr($.a, 1, 5))", row), HasSubstr("needs its decimal separator"));
   EXPECT_EQ(result_of("json_array($.a > 1000, $.a > $.b, $.b = '9', $.c + 1, number($.a), timestamp($.d, 'UTC'))", row),
             R"([true,true,true,null,1234.50,"2026-04-03T00:00:00Z"])");
@@ -281,7 +315,9 @@ TEST(Expression, EveryExampleOfTheReferenceIsTrue) {
   std::string headers, origin;
   core::append_header(headers, {"trace", "17"});
   core::append_header(origin, {"topic", "house/kitchen"});
-  const core::Entry entry{.record = {.value = "{}", .headers = {headers}}, .origin = {origin}, .accepted_at = core::parse_rfc3339("2026-12-24").value()};
+  const core::Entry entry{.record = {.value = "{}", .headers = {headers}},
+                          .origin = {origin},
+                          .accepted_at = core::parse_rfc3339("2026-12-24").value()};
   for (const auto* group : function_groups())
     for (const auto& function : group->functions)
       if (!group->title.empty()) EXPECT_EQ(result_of(function.example, entry), function.result) << function.example;
@@ -320,7 +356,8 @@ std::string random_expression(std::mt19937& random, int depth) {
       "(SELECT # WHERE #)"};
   if (depth == 0 || random() % 4 == 0) return leaves[random() % leaves.size()];
   std::string text;
-  for (const char c : forms[random() % forms.size()]) text += c == '#' ? random_expression(random, depth - 1) : std::string(1, c);
+  for (const char c : forms[random() % forms.size()])
+    text += c == '#' ? random_expression(random, depth - 1) : std::string(1, c);
   return text;
 }
 
@@ -330,7 +367,8 @@ TEST(Expression, AgreesWithSqliteWhereNothingIsConverted) {
     std::mt19937 random(seed);
     const auto text = "0 + (" + random_expression(random, 3) + ")";
     auto plain = text;
-    for (auto at = plain.find("$."); at != plain.npos; at = plain.find("$.")) plain.replace(at, 3, "(payload ->> '" + plain.substr(at + 2, 1) + "')");
+    for (auto at = plain.find("$."); at != plain.npos; at = plain.find("$."))
+      plain.replace(at, 3, "(payload ->> '" + plain.substr(at + 2, 1) + "')");
     EXPECT_EQ(result_of(text, entry), result_of(plain, entry, kCompatible)) << text;
   }
 }
@@ -340,7 +378,8 @@ TEST(JsonParser, AcceptsExactlyWhatIsJson) {
   for (unsigned seed = 0; seed < 5000; ++seed) {
     std::mt19937 random(seed);
     std::string text(kOrder);
-    for (auto edits = 1 + random() % 2; edits > 0; --edits) text.replace(random() % text.size(), random() % 3, random() % 2, kNoise[random() % kNoise.size()]);
+    for (auto edits = 1 + random() % 2; edits > 0; --edits)
+      text.replace(random() % text.size(), random() % 3, random() % 2, kNoise[random() % kNoise.size()]);
     Arena arena;
     ASSERT_EQ(parse_json(text, arena).has_value(), runtime::is_json(text)) << text;
   }

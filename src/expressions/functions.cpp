@@ -20,7 +20,9 @@ std::string function_reference() {
   std::string page;
   for (const auto* group : function_groups()) {
     if (group->title.empty()) continue;
-    page.append("\n## ").append(group->title).append("\n\n| function | returns | example | result |\n|---|---|---|---|\n");
+    page.append("\n## ")
+        .append(group->title)
+        .append("\n\n| function | returns | example | result |\n|---|---|---|---|\n");
     for (const auto& function : group->functions) {
       page.append("| `").append(function.signature).append("` | ").append(function.summary);
       page.append(" | `").append(function.example).append("` | `").append(function.result).append("` |\n");

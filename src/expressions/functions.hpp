@@ -17,7 +17,9 @@ struct Call {
   Arena& arena() const { return document.arena(); }
   Value string(std::string_view text) const { return Value::string(arena().keep(text)); }
   /// With Function::Arguments::text.
-  std::string_view text(std::size_t index, std::string_view otherwise = {}) const { return index < arguments.size() ? arguments[index].text : otherwise; }
+  std::string_view text(std::size_t index, std::string_view otherwise = {}) const {
+    return index < arguments.size() ? arguments[index].text : otherwise;
+  }
 };
 
 struct Function {
@@ -35,7 +37,11 @@ struct Function {
   std::string_view summary{}, example{}, result{};
 
   std::string_view name() const { return signature.substr(0, signature.find('(')); }
-  int min_arguments() const { return signature.ends_with("()") ? 0 : 1 + static_cast<int>(std::ranges::count(signature.substr(0, signature.find('[')), ',')); }
+  int min_arguments() const {
+    return signature.ends_with("()")
+               ? 0
+               : 1 + static_cast<int>(std::ranges::count(signature.substr(0, signature.find('[')), ','));
+  }
   int max_arguments() const { return min_arguments() + static_cast<int>(std::ranges::count(signature, '[')); }
 };
 
@@ -44,7 +50,8 @@ struct FunctionGroup {
   std::span<const Function> functions;
 };
 
-extern const FunctionGroup kConversionFunctions, kTextFunctions, kRegexFunctions, kTimeFunctions, kEncodingFunctions, kMessageFunctions, kOperandChecks;
+extern const FunctionGroup kConversionFunctions, kTextFunctions, kRegexFunctions, kTimeFunctions, kEncodingFunctions,
+    kMessageFunctions, kOperandChecks;
 
 std::span<const FunctionGroup* const> function_groups();
 const Function* find_function(std::string_view name);

@@ -29,9 +29,12 @@ struct TreeBuilder {
     if (token.empty() || following == ':') return false;
     token = runtime::without_trailing_space(token);
     if (token.front() != '"') {
-      value.kind = token.front() == 'n' ? Value::Kind::null : token.front() > '9' ? Value::Kind::boolean : Value::Kind::number;
+      value.kind = token.front() == 'n'  ? Value::Kind::null
+                   : token.front() > '9' ? Value::Kind::boolean
+                                         : Value::Kind::number;
       value.text = token;
-      return value.kind == Value::Kind::number ? runtime::is_json_number(token) : token == "true" || token == "false" || token == "null";
+      return value.kind == Value::Kind::number ? runtime::is_json_number(token)
+                                               : token == "true" || token == "false" || token == "null";
     }
     value = {.kind = Value::Kind::string, .cell = cell, .text = token.substr(1, token.size() - 2), .literal = token};
     if (!has_escapes || token.find('\\') == token.npos) return token.back() == '"';
@@ -43,7 +46,8 @@ struct TreeBuilder {
   /// Reads the value of the last open member.
   [[gnu::always_inline]] bool read(ondemand::value& source, std::string_view token) {
     const bool is_object = token.starts_with('{');
-    return is_object || token.starts_with('[') ? read_container(source, is_object) : read_scalar(source, token, open.back().value);
+    return is_object || token.starts_with('[') ? read_container(source, is_object)
+                                               : read_scalar(source, token, open.back().value);
   }
 
   bool read_container(ondemand::value source, bool is_object) {
@@ -113,9 +117,12 @@ core::Result<Value> parse_json(std::string_view text, Arena& arena, Value::Cell 
 
   TreeBuilder builder{.arena = arena, .open = open, .cell = cell, .has_escapes = text.find('\\') != text.npos};
   ondemand::document document;
-  const bool parsed = !parser.iterate(padded.data(), text.size() + 2, padded.size()).get(document) && builder.read_array(document);
-  if (parsed && open.size() == 1 && document.current_location().error() == simdjson::OUT_OF_BOUNDS) return open.front().value;
-  if (builder.depth > kMaxDepth) return core::invalid_argument("is nested more than " + std::to_string(kMaxDepth) + " levels deep");
+  const bool parsed =
+      !parser.iterate(padded.data(), text.size() + 2, padded.size()).get(document) && builder.read_array(document);
+  if (parsed && open.size() == 1 && document.current_location().error() == simdjson::OUT_OF_BOUNDS)
+    return open.front().value;
+  if (builder.depth > kMaxDepth)
+    return core::invalid_argument("is nested more than " + std::to_string(kMaxDepth) + " levels deep");
   const auto fault = runtime::json_fault(text);
   return core::invalid_argument("is not JSON" + (fault.empty() ? "" : " (" + fault + ")"));
 }

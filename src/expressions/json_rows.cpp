@@ -28,7 +28,9 @@ std::string_view name_in_path(const Member& member) {
   return is_word && !std::isdigit(static_cast<unsigned char>(name.front())) ? name : member.literal;
 }
 
-core::Error invalid_root(std::string_view root) { return core::invalid_argument(excerpt(root) + " is not a JSON path, such as '$.lines[0]'"); }
+core::Error invalid_root(std::string_view root) {
+  return core::invalid_argument(excerpt(root) + " is not a JSON path, such as '$.lines[0]'");
+}
 
 }  // namespace
 
@@ -58,7 +60,8 @@ core::Result<bool> JsonRows::follow(std::string_view& path) {
   if (path.starts_with('[')) {
     const auto close = path.find(']');
     const auto inside = path.substr(1, close - 1);
-    const auto index = inside == "#" ? 0 : Value::number(inside.substr(inside.starts_with("#-") ? 2 : 0)).to_integer().value_or(-1);
+    const auto index =
+        inside == "#" ? 0 : Value::number(inside.substr(inside.starts_with("#-") ? 2 : 0)).to_integer().value_or(-1);
     if (close == path.npos || index < 0) return invalid_root(root_);
     path.remove_prefix(close + 1);
     return parent.kind == Value::Kind::array && descend(inside.starts_with('#') ? parent.size - index : index);
@@ -71,7 +74,9 @@ core::Result<bool> JsonRows::follow(std::string_view& path) {
   if (parent.kind != Value::Kind::object) return false;
   const auto literal = '"' + std::string(name) + '"';
   const auto members = parent.members();
-  return descend(std::ranges::find_if(members, [&](auto& member) { return member.name == name || member.literal == literal; }) - members.begin());
+  return descend(std::ranges::find_if(members,
+                                      [&](auto& member) { return member.name == name || member.literal == literal; }) -
+                 members.begin());
 }
 
 bool JsonRows::descend(std::int64_t index) {

@@ -11,7 +11,9 @@ namespace flexi::expressions {
 namespace {
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || static_cast<unsigned char>(c) >= 0x80; }
+bool is_letter(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || static_cast<unsigned char>(c) >= 0x80;
+}
 
 class Lexer {
  public:
@@ -24,7 +26,8 @@ class Lexer {
     FLEXI_TRY(token.kind, read(token));
     token.text = text_.substr(token.offset, at_ - token.offset);
     if (token.kind == Token::Kind::field) token.path.text = token.text;
-    if (token.kind == Token::Kind::word || token.kind == Token::Kind::symbol) token.value = runtime::in_lower_case(token.text);
+    if (token.kind == Token::Kind::word || token.kind == Token::Kind::symbol)
+      token.value = runtime::in_lower_case(token.text);
     return token;
   }
 
@@ -112,9 +115,11 @@ class Lexer {
       return Path::Segment::named(std::move(name));
     }
     const auto name = read_word();
-    if (name.empty()) return SyntaxError{at_, R"(expected a field's name (quote one that has other characters: $."@timestamp"))"};
+    if (name.empty())
+      return SyntaxError{at_, R"(expected a field's name (quote one that has other characters: $."@timestamp"))"};
     // `$.content-type` would subtract the column `type`.
-    if (peek() == '-' && is_letter(peek(1))) return SyntaxError{at_, R"(quote a name that has a hyphen, as in $."user-agent", or put spaces around a minus)"};
+    if (peek() == '-' && is_letter(peek(1)))
+      return SyntaxError{at_, R"(quote a name that has a hyphen, as in $."user-agent", or put spaces around a minus)"};
     return Path::Segment::named(std::string(name));
   }
 
@@ -140,7 +145,8 @@ class Lexer {
 }  // namespace
 
 Parsed<std::vector<Token>> tokenize(std::string_view text) {
-  if (const auto nul = text.find('\0'); nul != text.npos) return SyntaxError{nul, "a NUL character is not allowed (write char(0))"};
+  if (const auto nul = text.find('\0'); nul != text.npos)
+    return SyntaxError{nul, "a NUL character is not allowed (write char(0))"};
   std::vector<Token> tokens;
   for (Lexer lexer(text); tokens.empty() || tokens.back().kind != Token::Kind::end;) {
     FLEXI_TRY(auto token, lexer.next());
@@ -150,7 +156,9 @@ Parsed<std::vector<Token>> tokenize(std::string_view text) {
 }
 
 std::size_t column_at(std::string_view text, std::size_t offset) {
-  return 1 + std::ranges::count_if(text.substr(0, offset), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; });
+  return 1 + std::ranges::count_if(text.substr(0, offset), [](char c) {
+           return (static_cast<unsigned char>(c) & 0xC0) != 0x80;
+         });
 }
 
 }  // namespace flexi::expressions

@@ -15,7 +15,9 @@ namespace {
 using core::Result;
 using Kind = Value::Kind;
 
-core::Error operand_error(const Call& call, const std::string& problem) { return core::invalid_argument(std::string(call.arguments.back().text) + problem); }
+core::Error operand_error(const Call& call, const std::string& problem) {
+  return core::invalid_argument(std::string(call.arguments.back().text) + problem);
+}
 
 Result<Value> named(const Call& call, Result<Value> result) {
   if (!result) return operand_error(call, ": " + result.error().message);
@@ -27,9 +29,12 @@ Result<Value> require_number(const Call& call) {
   if (value.cell != Value::Cell::no) {
     FLEXI_TRY(value, named(call, to_number(value, call.document)));
   }
-  if (value.kind == Kind::string || value.is_container()) return operand_error(call, " is " + describe(value) + ", not a number (convert text with number())");
-  if (value.text.size() > std::numeric_limits<std::int64_t>::digits10 && value.text.find_first_of(".eE") == value.text.npos && !value.to_integer())
-    return operand_error(call, " is " + describe(value) + ", which exceeds 64 bits (compare it as text, with string())");
+  if (value.kind == Kind::string || value.is_container())
+    return operand_error(call, " is " + describe(value) + ", not a number (convert text with number())");
+  if (value.text.size() > std::numeric_limits<std::int64_t>::digits10 &&
+      value.text.find_first_of(".eE") == value.text.npos && !value.to_integer())
+    return operand_error(call,
+                         " is " + describe(value) + ", which exceeds 64 bits (compare it as text, with string())");
   return value;
 }
 
@@ -43,19 +48,22 @@ Result<Value> require_present_number(const Call& call) {
 Result<Value> require_text(const Call& call) {
   const auto& value = call.arguments[0];
   if (value.kind == Kind::string) return value;
-  return operand_error(call, " is " + describe(value) + ", but is compared with text (convert it with string(), or remove the quotes)");
+  return operand_error(call, " is " + describe(value) +
+                                 ", but is compared with text (convert it with string(), or remove the quotes)");
 }
 
 Result<Value> require_truth(const Call& call) {
   const auto& value = call.arguments[0];
   if (value.cell != Value::Cell::no) return named(call, to_boolean(value, call.document));
   if (value.kind == Kind::boolean || value.kind == Kind::number) return value;
-  return operand_error(call, " is " + describe(value) + ", not true or false (use bool(), a comparison, or IS NOT NULL)");
+  return operand_error(call,
+                       " is " + describe(value) + ", not true or false (use bool(), a comparison, or IS NOT NULL)");
 }
 
 Result<Value> refuse_nul(const Call& call) {
   if (call.text(0).find('\0') == std::string_view::npos) return call.arguments[0];
-  return operand_error(call, " has a NUL character, where SQLite would stop reading (remove it with regexp_replace(…, '\\x00', ''))");
+  return operand_error(
+      call, " has a NUL character, where SQLite would stop reading (remove it with regexp_replace(…, '\\x00', ''))");
 }
 
 Result<Value> text_without_nul(const Call& call) {
@@ -82,14 +90,16 @@ Result<Value> divide(const Call& call) {
   const auto dividend = left.to_integer(), divisor = right.to_integer();
   const bool are_integers = dividend && divisor && *dividend != std::numeric_limits<std::int64_t>::min();
   if (wanted == Division::remainder)
-    return are_integers ? Value::integer(*dividend % *divisor, call.arena()) : Value::real(std::fmod(left.to_double(), right.to_double()), call.arena());
+    return are_integers ? Value::integer(*dividend % *divisor, call.arena())
+                        : Value::real(std::fmod(left.to_double(), right.to_double()), call.arena());
   const double quotient = left.to_double() / right.to_double();
   if (!are_integers) return Value::real(quotient, call.arena());
   const auto whole = *dividend / *divisor;
   if (*dividend % *divisor == 0) return Value::integer(whole, call.arena());
   // Rounding must not reach another integer, or floor() of a time in nanoseconds would give the next second.
   const double least = std::abs(static_cast<double>(whole));
-  return Value::real(std::copysign(std::clamp(std::abs(quotient), least, std::nextafter(least + 1, least)), quotient), call.arena());
+  return Value::real(std::copysign(std::clamp(std::abs(quotient), least, std::nextafter(least + 1, least)), quotient),
+                     call.arena());
 }
 
 enum class Comparison { equality, order };
@@ -98,15 +108,20 @@ enum class Comparison { equality, order };
 Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparison comparison) {
   auto left = call.arguments[0], right = call.arguments[other];
   const auto is_numeric = [](const Value& value) { return value.kind == Kind::number || value.kind == Kind::boolean; };
-  const auto is_numeric_cell = [&call](const Value& value) { return value.cell != Value::Cell::no && to_number(value, call.document); };
+  const auto is_numeric_cell = [&call](const Value& value) {
+    return value.cell != Value::Cell::no && to_number(value, call.document);
+  };
   if (left.is_null() || right.is_null()) return std::nullopt;
-  if (is_numeric(left) || is_numeric(right) || (comparison == Comparison::order && is_numeric_cell(left) && is_numeric_cell(right)))
+  if (is_numeric(left) || is_numeric(right) ||
+      (comparison == Comparison::order && is_numeric_cell(left) && is_numeric_cell(right)))
     for (auto* value : {&left, &right}) {
       if (!is_numeric(*value) && value->cell == Value::Cell::no) continue;
       FLEXI_TRY(*value, named(call, to_number(*value, call.document)));
       if (value->is_null()) return std::nullopt;
     }
-  if (left.kind != right.kind) return operand_error(call, " compares " + describe(left) + " with " + describe(right) + " (use number() or string())");
+  if (left.kind != right.kind)
+    return operand_error(call,
+                         " compares " + describe(left) + " with " + describe(right) + " (use number() or string())");
   if (left.kind == Kind::number) return std::optional(compare_numbers(left.text, right.text));
   FLEXI_TRY(const auto left_text, text_of(left, call.arena()));
   FLEXI_TRY(const auto right_text, text_of(right, call.arena()));
@@ -142,19 +157,23 @@ Result<Value> refuse_ancient_day(const Call& call) {
   constexpr double kJulianDayOfYearOne = 1'721'425.5;
   const auto& value = call.arguments[0];
   const bool is_number = !value.text.empty() && value.text.find_first_not_of(" .0123456789") == value.text.npos;
-  if (value.kind != Kind::boolean && !(is_number && Value::number(runtime::trimmed(value.text)).to_double() < kJulianDayOfYearOne)) return value;
+  if (value.kind != Kind::boolean &&
+      !(is_number && Value::number(runtime::trimmed(value.text)).to_double() < kJulianDayOfYearOne))
+    return value;
   return operand_error(call, " is " + describe(value) + ", not a time (convert it with parse_time() or from_epoch())");
 }
 
 /// SQLite accepts 31 days in every month.
 bool is_impossible_date(std::string_view text) {
   int year = 0, month = 0, day = 0;
-  return std::sscanf(std::string(text.substr(0, 10)).c_str(), "%4d-%2d-%2d", &year, &month, &day) == 3 && !(std::chrono::year(year) / month / day).ok();
+  return std::sscanf(std::string(text.substr(0, 10)).c_str(), "%4d-%2d-%2d", &year, &month, &day) == 3 &&
+         !(std::chrono::year(year) / month / day).ok();
 }
 
 Result<Value> note_date_input(const Call& call) {
   FLEXI_TRY(refuse_nul(call));
-  if (is_impossible_date(call.text(0))) return operand_error(call, " is " + describe(call.arguments[0]) + ", but the calendar has no such day");
+  if (is_impossible_date(call.text(0)))
+    return operand_error(call, " is " + describe(call.arguments[0]) + ", but the calendar has no such day");
   call.date_input = call.arguments[0];
   call.date_input.text = call.arena().keep(call.date_input.text);
   return call.arguments[0];
@@ -163,8 +182,10 @@ Result<Value> note_date_input(const Call& call) {
 /// SQLite's date functions return NULL for what they cannot read.
 Result<Value> require_date(const Call& call) {
   const auto input = std::exchange(call.date_input, {});
-  if (!call.arguments[0].is_null() || input.is_null() || (input.cell != Value::Cell::no && input.text.empty())) return call.arguments[0];
-  return operand_error(call, " cannot read " + describe(input) + " (convert it with timestamp(), parse_time() or from_epoch())");
+  if (!call.arguments[0].is_null() || input.is_null() || (input.cell != Value::Cell::no && input.text.empty()))
+    return call.arguments[0];
+  return operand_error(call, " cannot read " + describe(input) +
+                                 " (convert it with timestamp(), parse_time() or from_epoch())");
 }
 
 constexpr auto kValues = Function::Arguments::values, kNullable = Function::Arguments::nullable;

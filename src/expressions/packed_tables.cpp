@@ -18,7 +18,8 @@ namespace {
 
 /// In the order of JsonRows::Column.
 constexpr const char* kJsonTable =
-    "CREATE TABLE t (key COLLATE _packed, value COLLATE _packed, type COLLATE _packed, atom COLLATE _packed, id COLLATE _packed, parent COLLATE _packed,"
+    "CREATE TABLE t (key COLLATE _packed, value COLLATE _packed, type COLLATE _packed, atom COLLATE _packed, id "
+    "COLLATE _packed, parent COLLATE _packed,"
     " fullkey COLLATE _packed, path COLLATE _packed, json HIDDEN COLLATE _packed, root HIDDEN COLLATE _packed)";
 
 struct JsonCursor : sqlite3_vtab_cursor {
@@ -50,7 +51,9 @@ int plan_scan(sqlite3_vtab*, sqlite3_index_info* plan) {
   const std::span constraints(plan->aConstraint, plan->nConstraint);
   int arguments = 0;
   for (const auto column : {JsonRows::Column::json, JsonRows::Column::root}) {
-    const auto is_argument = [column](auto& each) { return each.iColumn == static_cast<int>(column) && each.op == SQLITE_INDEX_CONSTRAINT_EQ; };
+    const auto is_argument = [column](auto& each) {
+      return each.iColumn == static_cast<int>(column) && each.op == SQLITE_INDEX_CONSTRAINT_EQ;
+    };
     const auto found = std::ranges::find_if(constraints, is_argument);
     if (found == constraints.end()) break;
     if (!found->usable) return SQLITE_CONSTRAINT;
@@ -132,7 +135,8 @@ void define_table(sqlite3* db, const char* name) {
 
 template <Collation collation>
 int collate_packed(void*, int left_size, const void* left, int right_size, const void* right) {
-  return compare_packed(std::string_view(static_cast<const char*>(left), left_size), std::string_view(static_cast<const char*>(right), right_size), collation);
+  return compare_packed(std::string_view(static_cast<const char*>(left), left_size),
+                        std::string_view(static_cast<const char*>(right), right_size), collation);
 }
 
 }  // namespace
@@ -141,7 +145,8 @@ void define_packed_tables(sqlite3* db) {
   sqlite3_create_collation(db, "_packed", SQLITE_UTF8, nullptr, collate_packed<Collation::binary>);
   sqlite3_create_collation(db, "NOCASE", SQLITE_UTF8, nullptr, collate_packed<Collation::nocase>);
   sqlite3_create_collation(db, "RTRIM", SQLITE_UTF8, nullptr, collate_packed<Collation::rtrim>);
-  // The Bloom filter of an automatic index may assume that equal texts have equal lengths, which 19.9 and 19.90 have not.
+  // The Bloom filter of an automatic index may assume that equal texts have equal lengths, which 19.9 and 19.90 have
+  // not.
   sqlite3_exec(db, "PRAGMA automatic_index = OFF", nullptr, nullptr, nullptr);
   define_table<JsonRows::Depth::members>(db, "json_each");
   define_table<JsonRows::Depth::tree>(db, "json_tree");

@@ -24,7 +24,9 @@ std::string_view packed_digits(const PackedValue& value) {
   return value.kind == Value::Kind::number ? value.text : "";
 }
 
-std::string_view without_trailing_spaces(std::string_view text) { return text.substr(0, text.find_last_not_of(' ') + 1); }
+std::string_view without_trailing_spaces(std::string_view text) {
+  return text.substr(0, text.find_last_not_of(' ') + 1);
+}
 
 }  // namespace
 
@@ -45,8 +47,10 @@ std::optional<PackedValue> PackedValue::unpack(std::string_view bytes) {
   const auto& marker = packed_marker();
   if (bytes.size() < marker.size() + kHeaderBytes || !bytes.starts_with(marker)) return std::nullopt;
   bytes.remove_prefix(marker.size());
-  return PackedValue{
-      .kind = static_cast<Value::Kind>(bytes[0]), .cell = static_cast<Value::Cell>(bytes[1]), .is_computed = bytes[2] != 0, .text = bytes.substr(kHeaderBytes)};
+  return PackedValue{.kind = static_cast<Value::Kind>(bytes[0]),
+                     .cell = static_cast<Value::Cell>(bytes[1]),
+                     .is_computed = bytes[2] != 0,
+                     .text = bytes.substr(kHeaderBytes)};
 }
 
 int compare_packed(std::string_view left, std::string_view right, Collation collation) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// SQLite drops a value's subtype when it sorts or stores a row. The columns of subqueries therefore hold values packed into text,
-// with collations that order them as SQLite orders the values. Plain strings, blobs and NULL are their own packed form.
+// SQLite drops a value's subtype when it sorts or stores a row. The columns of subqueries therefore hold values packed
+// into text, with collations that order them as SQLite orders the values. Plain strings, blobs and NULL are their own
+// packed form.
 
 #include <optional>
 #include <string>

@@ -24,7 +24,8 @@ const Member* find_member(const Value& parent, const Path::Segment& segment) {
 
 /// Also drops earlier members of the same name, which would keep the old value visible.
 /// @param old null: the member is appended @param value null: it is removed
-Value replace_member(const Value& parent, const Path::Segment& segment, const Member* old, const Value* value, Arena& arena) {
+Value replace_member(const Value& parent, const Path::Segment& segment, const Member* old, const Value* value,
+                     Arena& arena) {
   const auto members = arena.allocate<Member>(parent.size + 1);
   std::size_t count = 0;
   for (const auto& member : parent.members()) {
@@ -40,7 +41,8 @@ core::Result<Value> assign_below(const Value& parent, Segments segments, const V
   const auto& segment = segments.front();
   const auto* old = find_member(parent, segment);
   if (!old && segment.index) return core::invalid_argument("there is no element " + std::to_string(*segment.index));
-  if (!old && parent.kind != Value::Kind::object && !parent.is_null()) return core::invalid_argument(describe(parent) + " cannot have fields");
+  if (!old && parent.kind != Value::Kind::object && !parent.is_null())
+    return core::invalid_argument(describe(parent) + " cannot have fields");
   FLEXI_TRY(const auto child, assign_below(old ? old->value : Value(), segments.subspan(1), value, arena));
   return replace_member(parent, segment, old, &child, arena);
 }
@@ -77,7 +79,9 @@ core::Result<Value> Path::assign(const Value& root, const Value& value, Arena& a
   return assigned;
 }
 
-Value Path::erase(const Value& root, Arena& arena) const { return segments.empty() ? Value() : erase_below(root, segments, arena); }
+Value Path::erase(const Value& root, Arena& arena) const {
+  return segments.empty() ? Value() : erase_below(root, segments, arena);
+}
 
 std::string Path::take_warning() const {
   if (usage->found || !usage->missed || usage->reported.exchange(true)) return {};
@@ -88,7 +92,8 @@ Value merge(const Value& object, const Value& added, Arena& arena) {
   const auto members = arena.allocate<Member>(std::size_t{object.size} + added.size);
   std::unordered_map<std::string_view, std::size_t> places;
   for (const auto* part : {&object, &added})
-    for (const auto& member : part->members()) members[places.try_emplace(member.name, places.size()).first->second] = member;
+    for (const auto& member : part->members())
+      members[places.try_emplace(member.name, places.size()).first->second] = member;
   return Value::container(Value::Kind::object, members.first(places.size()));
 }
 

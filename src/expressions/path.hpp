@@ -10,7 +10,8 @@
 
 namespace flexi::expressions {
 
-/// A field reference, such as `$.lines[0].sku`. Edits return a new value that shares the rest with the old one, and views this path's names.
+/// A field reference, such as `$.lines[0].sku`. Edits return a new value that shares the rest with the old one, and
+/// views this path's names.
 struct Path {
   struct Segment {
     std::string name{}, literal{};        ///< as in Member

@@ -34,7 +34,9 @@ std::size_t QueryRewriter::query() {
       if (clause == Clause::columns) columns += added;
     } else if (token.is_any({"group", "order", "limit"})) {
       accept("by");
-      clause = token.is("limit") ? Clause::limit : token.is("order") && is_compound ? Clause::compound_terms : Clause::terms;
+      clause = token.is("limit")                  ? Clause::limit
+               : token.is("order") && is_compound ? Clause::compound_terms
+                                                  : Clause::terms;
       item(clause);
     } else if (token.is_any({"where", "having", "on"})) {
       condition();
@@ -65,7 +67,8 @@ std::size_t QueryRewriter::item(Clause clause) {
   if (accept("*")) return 1;
   const auto operand = value();
   const auto inner = bare(operand);
-  const bool is_ordinal = clause != Clause::columns && inner.first == inner.last && tokens_[inner.first].kind == Token::Kind::number;
+  const bool is_ordinal =
+      clause != Clause::columns && inner.first == inner.last && tokens_[inner.first].kind == Token::Kind::number;
   if (clause == Clause::limit || is_ordinal || tokens_[operand.last].is("*")) return 1;
   if (clause == Clause::compound_terms) pack(operand);  // it repeats a result column, whose collation applies
   else pack_with_collation(operand);
@@ -112,9 +115,11 @@ Operand::Type QueryRewriter::parenthesized() {
 Operand::Type QueryRewriter::column(std::size_t first) {
   while (accept(".")) take();
   const auto name = since(first, Operand::Type::unknown);
-  if (depth_ == 0 || tokens_[name.last].is_any({"*", "current_date", "current_time", "current_timestamp"})) return name.type;
+  if (depth_ == 0 || tokens_[name.last].is_any({"*", "current_date", "current_time", "current_timestamp"}))
+    return name.type;
   enclose(name, "_unpack(", ")");
-  if (!tokens_[name.last].is_any({"rowid", "oid", "_rowid_"})) parts_[first] = {.kind = Part::Kind::column, .last = name.last};
+  if (!tokens_[name.last].is_any({"rowid", "oid", "_rowid_"}))
+    parts_[first] = {.kind = Part::Kind::column, .last = name.last};
   return name.type;
 }
 
@@ -127,10 +132,12 @@ void QueryRewriter::collation() {
 void QueryRewriter::aggregate(const Operand& call, std::span<const Operand> arguments) {
   const auto& name = tokens_[call.first];
   // Beside a window function, the results of aggregates are stored too.
-  if (name.is_any({"json_group_array", "json_group_object"}) && std::ranges::any_of(tokens_, [](auto& token) { return token.is("over"); }))
+  if (name.is_any({"json_group_array", "json_group_object"}) &&
+      std::ranges::any_of(tokens_, [](auto& token) { return token.is("over"); }))
     enclose(call, "json(", ")");
   const bool compares = name.is_any({"min", "max", "count"}) && arguments.size() == 1;
-  if (arguments.empty() || !(compares || name.is_any({"first_value", "last_value", "nth_value", "lag", "lead"}))) return;
+  if (arguments.empty() || !(compares || name.is_any({"first_value", "last_value", "nth_value", "lag", "lead"})))
+    return;
   pack_with_collation(arguments.front());
   if (arguments.size() == 3) pack(arguments.back());  // the default of lag() and lead()
   enclose(call, "_unpack(", ")");
@@ -141,7 +148,8 @@ void QueryRewriter::prepare_comparison(std::span<const Operand> operands) {
     const auto* part = part_of(bare(operand));
     return part && (part->kind == Part::Kind::row_query || part->kind == Part::Kind::list);
   };
-  if (std::ranges::any_of(operands, is_row) && std::ranges::any_of(operands, [this](auto& operand) { return is_subquery(operand); })) {
+  if (std::ranges::any_of(operands, is_row) &&
+      std::ranges::any_of(operands, [this](auto& operand) { return is_subquery(operand); })) {
     for (const auto& operand : operands) pack(operand);
     return;
   }
@@ -163,7 +171,8 @@ bool QueryRewriter::pack(const Operand& operand) {
   } else if (part->kind == Part::Kind::list) {
     for (const auto& cell : part->items) pack(cell);
   } else {
-    for (const auto at : {inner.first, inner.last}) sql_[at] = tokens_[at].text;  // it is not unpacked, so a column keeps its name
+    // It is not unpacked, so a column keeps its name.
+    for (const auto at : {inner.first, inner.last}) sql_[at] = tokens_[at].text;
   }
   return (part && part->kind == Part::Kind::column) || names_collation(operand);
 }
@@ -184,7 +193,8 @@ Operand QueryRewriter::bare(Operand operand) const {
 }
 
 bool QueryRewriter::names_collation(const Operand& operand) const {
-  return std::any_of(collations_.lower_bound(operand.first), collations_.upper_bound(operand.last), [this](auto& each) { return each.second == depth_; });
+  return std::any_of(collations_.lower_bound(operand.first), collations_.upper_bound(operand.last),
+                     [this](auto& each) { return each.second == depth_; });
 }
 
 }  // namespace flexi::expressions

@@ -2,7 +2,8 @@
 #pragma once
 
 // The part of the rewriter that knows the clauses of SELECT.
-// Every column of a table or subquery holds packed values (packed_value.hpp), and an expression unpacks each column and subquery that it reads.
+// Every column of a table or subquery holds packed values (packed_value.hpp), and an expression unpacks each column and
+// subquery that it reads.
 
 #include <algorithm>
 #include <map>
@@ -34,7 +35,9 @@ class QueryRewriter {
   const Token& peek() const { return tokens_[at_]; }
   const Token& take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
   bool accept(std::string_view name) { return peek().is(name) && take().is(name); }
-  Operand since(std::size_t first, Operand::Type type) const { return {.first = first, .last = std::max(at_, first + 1) - 1, .type = type}; }
+  Operand since(std::size_t first, Operand::Type type) const {
+    return {.first = first, .last = std::max(at_, first + 1) - 1, .type = type};
+  }
   void enclose(const Operand& operand, std::string_view before, std::string_view after);
 
   bool starts_query() const { return peek().is_any({"select", "with", "values"}); }
@@ -81,9 +84,9 @@ class QueryRewriter {
   Operand bare(Operand operand) const;
   bool names_collation(const Operand& operand) const;
 
-  std::map<std::size_t, Part> parts_;       ///< by their first token
+  std::map<std::size_t, Part> parts_;      ///< by their first token
   std::map<std::size_t, int> collations_;  ///< the depth of each collation's name
-  int depth_ = 0;                           ///< of subqueries
+  int depth_ = 0;                          ///< of subqueries
 };
 
 }  // namespace flexi::expressions

@@ -44,12 +44,15 @@ core::Result<std::vector<std::string_view>> find_matches(const Call& call, std::
   FLEXI_TRY(const auto* pattern, compile_pattern(call.text(1)));
   const int groups = pattern->NumberOfCapturingGroups();
   const auto group = call.arguments.size() > 2 ? call.arguments[2].to_integer().value_or(-1) : std::min(groups, 1);
-  if (group < 0 || group > groups) return core::invalid_argument("the group must be a number from 0 to " + std::to_string(groups));
+  if (group < 0 || group > groups)
+    return core::invalid_argument("the group must be a number from 0 to " + std::to_string(groups));
   const auto text = call.text(0);
   std::vector<re2::StringPiece> pieces(group + 1);
   std::vector<std::string_view> matches;
   for (std::size_t at = 0; at <= text.size() && matches.size() < limit;) {
-    if (!pattern->Match(piece_of(text), at, text.size(), RE2::UNANCHORED, pieces.data(), static_cast<int>(pieces.size()))) break;
+    if (!pattern->Match(piece_of(text), at, text.size(), RE2::UNANCHORED, pieces.data(),
+                        static_cast<int>(pieces.size())))
+      break;
     if (pieces.back().data()) matches.emplace_back(pieces.back().data(), pieces.back().size());
     else if (limit == 1) break;
     at = pieces[0].data() - text.data() + std::max<std::size_t>(pieces[0].size(), 1);
@@ -70,8 +73,10 @@ core::Result<Value> extract_all(const Call& call) {
 
 core::Result<Value> replace_matches(const Call& call) {
   FLEXI_TRY(const auto* pattern, compile_pattern(call.text(1)));
-  if (std::string error; !pattern->CheckRewriteString(piece_of(call.text(2)), &error)) return core::invalid_argument(error);
-  if (call.text(0).size() * call.text(2).size() > 16 * kMaxValueBytes) return core::invalid_argument("the replacement is too long for this text");
+  if (std::string error; !pattern->CheckRewriteString(piece_of(call.text(2)), &error))
+    return core::invalid_argument(error);
+  if (call.text(0).size() * call.text(2).size() > 16 * kMaxValueBytes)
+    return core::invalid_argument("the replacement is too long for this text");
   std::string text(call.text(0));
   RE2::GlobalReplace(&text, *pattern, piece_of(call.text(2)));
   return call.string(text);
@@ -81,7 +86,8 @@ constexpr Function kRegex[] = {
     {.signature = "regexp(pattern, text)",
      .run = matches_pattern,
      .checks = {check_pattern},
-     .summary = "Whether the [RE2 pattern](https://github.com/google/re2/wiki/Syntax) occurs; usually written as an operator",
+     .summary =
+         "Whether the [RE2 pattern](https://github.com/google/re2/wiki/Syntax) occurs; usually written as an operator",
      .example = "'Timed out' REGEXP '(?i)^timed'",
      .result = "true"},
     {.signature = "regexp_extract(text, pattern[, group])",

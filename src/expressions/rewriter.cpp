@@ -17,7 +17,9 @@ enum class Precedence { none, logical_or, logical_and, equality, order, bits, su
 Precedence precedence_of(const Token& token) {
   if (token.is("or")) return Precedence::logical_or;
   if (token.is("and")) return Precedence::logical_and;
-  if (token.is_any({"=", "==", "!=", "<>", "is", "in", "between", "like", "glob", "regexp", "isnull", "notnull", "not"})) return Precedence::equality;
+  if (token.is_any({"=", "==", "!=", "<>", "is", "in", "between", "like", "glob", "regexp", "isnull", "notnull",
+                    "not"}))
+    return Precedence::equality;
   if (token.is_any({"<", "<=", ">", ">="})) return Precedence::order;
   if (token.is_any({"&", "|", "<<", ">>"})) return Precedence::bits;
   if (token.is_any({"+", "-"})) return Precedence::sum;
@@ -31,17 +33,21 @@ bool starts_operand(const Token& token) {
   return token.kind != Token::Kind::end && !token.is_any({"distinct", "all", "when"});
 }
 
-bool is_date_function(const Token& name) { return name.is_any({"date", "time", "datetime", "julianday", "unixepoch", "strftime"}); }
+bool is_date_function(const Token& name) {
+  return name.is_any({"date", "time", "datetime", "julianday", "unixepoch", "strftime"});
+}
 
 /// The check for an argument of one of SQLite's own functions. Empty: it takes anything.
 std::string_view argument_check(const Token& name, std::size_t index) {
-  if (name.is_any({"abs",   "round", "ceil", "ceiling", "floor", "trunc", "sign", "sqrt", "pow",  "power", "exp",  "ln",    "log",     "log2",
-                   "log10", "mod",   "sum",  "total",   "avg",   "sin",   "cos",  "tan",  "asin", "acos",  "atan", "atan2", "radians", "degrees"}))
+  if (name.is_any({"abs", "round", "ceil", "ceiling", "floor", "trunc", "sign",    "sqrt",   "pow", "power",
+                   "exp", "ln",    "log",  "log2",    "log10", "mod",   "sum",     "total",  "avg", "sin",
+                   "cos", "tan",   "asin", "acos",    "atan",  "atan2", "radians", "degrees"}))
     return "_number";
   if (name.is_any({"like", "glob"}) || (name.is_any({"printf", "format"}) && index == 0)) return "_without_nul";
   if (name.is_any({"trim", "ltrim", "rtrim", "replace"}) && index == 1) return "_without_nul";
   if (name.is("quote")) return "_quotable";
-  if (name.is_any({"trim", "ltrim", "rtrim", "replace", "instr", "hex", "group_concat", "concat", "concat_ws"})) return "string";
+  if (name.is_any({"trim", "ltrim", "rtrim", "replace", "instr", "hex", "group_concat", "concat", "concat_ws"}))
+    return "string";
   if (name.is("length")) return "_scalar";
   if (name.is_any({"substr", "substring"})) return index == 0 ? "_without_nul" : "_number";
   if (name.is_any({"json_array", "json_quote", "json_group_array"})) return "_json";
@@ -59,7 +65,9 @@ std::vector<std::string_view> format_checks(std::string_view format) {
     if (end == format.npos) break;
     checks.insert(checks.end(), std::ranges::count(format.substr(at, end - at), '*'), "_number");
     at = end;
-    if (format[end] != '%') checks.emplace_back(std::string_view("szcqQw").find(format[end]) == format.npos ? "_format_number" : "_without_nul");
+    if (format[end] != '%')
+      checks.emplace_back(std::string_view("szcqQw").find(format[end]) == format.npos ? "_format_number"
+                                                                                      : "_without_nul");
   }
   return checks;
 }
@@ -90,7 +98,8 @@ class Rewriter final : QueryRewriter {
     constexpr std::size_t kMaxNameBytes = 80;
     if (operand.type == Type::opaque || function.empty()) return;
     if (function == "_without_nul" && constant(operand)) return;
-    if (auto& sql = sql_[operand.first]; operand.first == operand.last && sql.starts_with("_field(") && (function == "_number" || function == "_text")) {
+    if (auto& sql = sql_[operand.first];
+        operand.first == operand.last && sql.starts_with("_field(") && (function == "_number" || function == "_text")) {
       sql.insert(0, function);  // one call instead of two
       return;
     }
@@ -107,7 +116,11 @@ class Rewriter final : QueryRewriter {
   }
 
   Operand require(const Operand& operand, Type type) {
-    if (operand.type != type) wrap(operand, type == Type::number ? "_number" : type == Type::text ? "_text" : type == Type::boolean ? "_truth" : "");
+    if (operand.type != type)
+      wrap(operand, type == Type::number    ? "_number"
+                    : type == Type::text    ? "_text"
+                    : type == Type::boolean ? "_truth"
+                                            : "");
     return operand;
   }
 
@@ -210,7 +223,8 @@ class Rewriter final : QueryRewriter {
       return Type::text;
     }
     if (!name.is_any({"integer", "int", "bigint", "smallint", "real", "float", "double", "numeric", "decimal"}))
-      error_ = {name.offset, "CAST takes INTEGER, REAL or TEXT (for other types, use bool(), string(), json() or timestamp())"};
+      error_ = {name.offset,
+                "CAST takes INTEGER, REAL or TEXT (for other types, use bool(), string(), json() or timestamp())"};
     wrap(operand, "number");
     wrap(operand, "_number");
     return Type::number;
@@ -223,7 +237,8 @@ class Rewriter final : QueryRewriter {
     const auto formatted = format_checks(format ? format->value : "");
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       const auto check = i > 0 && i <= formatted.size() ? formatted[i - 1] : argument_check(name, i);
-      if (check == "_date_input" && !(i + 1 < arguments.size() && may_name_unit(arguments[i + 1]))) wrap(arguments[i], "_without_unit");
+      if (check == "_date_input" && !(i + 1 < arguments.size() && may_name_unit(arguments[i + 1])))
+        wrap(arguments[i], "_without_unit");
       wrap(arguments[i], check);
       check_constant(name, i, arguments[i]);
     }
@@ -245,7 +260,8 @@ class Rewriter final : QueryRewriter {
   /// max(a, b, c) becomes _max(_max(a, b), c).
   void extremum(std::size_t name, std::span<const Operand> arguments) {
     sql_[name].clear();
-    for (const auto& argument : arguments.subspan(1)) wrap({.first = arguments.front().first, .last = argument.last}, "_" + tokens_[name].value);
+    for (const auto& argument : arguments.subspan(1))
+      wrap({.first = arguments.front().first, .last = argument.last}, "_" + tokens_[name].value);
   }
 
   const Token* constant(const Operand& operand) const {
@@ -263,9 +279,11 @@ class Rewriter final : QueryRewriter {
     const auto* function = find_function(name.value);
     const auto* text = constant(argument);
     if (!function || index >= function->checks.size() || !function->checks[index]) return;
-    if (!text && function->needs_constants) error_ = {tokens_[argument.first].offset, name.value + "() takes a name in single quotes"};
+    if (!text && function->needs_constants)
+      error_ = {tokens_[argument.first].offset, name.value + "() takes a name in single quotes"};
     if (!text) return;
-    if (const auto checked = function->checks[index](text->value); !checked) error_ = {text->offset, checked.error().message};
+    if (const auto checked = function->checks[index](text->value); !checked)
+      error_ = {text->offset, checked.error().message};
   }
 
   Type infix(const Operand& left) {
@@ -323,12 +341,17 @@ class Rewriter final : QueryRewriter {
     prepare_comparison(operands);
     if (unify(operands) || std::ranges::count(operands, Type::opaque, &Operand::type) > 0) return;
     // The types are known only at run time, so one function sees all operands.
-    const bool is_negated = tokens_[at - 1].is("not") || (symbol.is("is") && (operands[1].first - at == 2 || operands[1].first - at == 3));
+    const bool is_negated =
+        tokens_[at - 1].is("not") || (symbol.is("is") && (operands[1].first - at == 2 || operands[1].first - at == 3));
     for (std::size_t i = 1; i < operands.size(); ++i) {
       for (auto between = operands[i - 1].last + 1; between < operands[i].first; ++between) sql_[between].clear();
       sql_[operands[i].first - 1] = ",";
     }
-    const auto* function = symbol.is("between") ? "_outside" : symbol.is("is") ? "_distinct" : precedence == Precedence::order ? "_order" : "_difference";
+    const auto* function =
+        symbol.is("between")              ? "_outside"
+        : symbol.is("is")                 ? "_distinct"
+        : precedence == Precedence::order ? "_order"
+                                          : "_difference";
     wrap(since(left.first, Type::number), function);
     sql_[operands.back().last] += (symbol.kind == Token::Kind::symbol ? symbol.value : is_negated ? "!=" : "=") + " 0";
   }

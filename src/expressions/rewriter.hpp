@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// SQLite converts operands silently: 'n/a' * 2 is 0, and '9' > 10. The rewriter finds the operands of an expression, and wraps each in the
-// function of operand_checks.cpp that its operator needs. It only inserts text, and relies on SQLite to have checked the syntax.
+// SQLite converts operands silently: 'n/a' * 2 is 0, and '9' > 10. The rewriter finds the operands of an expression,
+// and wraps each in the function of operand_checks.cpp that its operator needs. It only inserts text, and relies on
+// SQLite to have checked the syntax.
 
 #include <span>
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// SQLite has no booleans, decimals or cells. A value keeps those in its subtype, which survives coalesce() and CASE but no computation.
+// SQLite has no booleans, decimals or cells. A value keeps those in its subtype, which survives coalesce() and CASE but
+// no computation.
 
 #include "expressions/statement.hpp"
 
@@ -34,8 +35,9 @@ constexpr unsigned kJson = 'J', kBoolean = 'B', kPlainCell = 'C', kSourceCell = 
 /// Source: https://sqlite.org/c3ref/c_alter_table.html
 int authorize(void*, int action, const char* table, const char* function, const char*, const char*) {
   const std::string_view from = table ? table : "", called = function ? function : "";
-  const bool allowed = action == SQLITE_SELECT || (action == SQLITE_READ && (from == "json_each" || from == "json_tree")) ||
-                       (action == SQLITE_FUNCTION && called != "load_extension");
+  const bool allowed =
+      action == SQLITE_SELECT || (action == SQLITE_READ && (from == "json_each" || from == "json_tree")) ||
+      (action == SQLITE_FUNCTION && called != "load_extension");
   return allowed ? SQLITE_OK : SQLITE_DENY;
 }
 
@@ -63,7 +65,11 @@ class SqliteStatement final : public Statement {
     connect();
     // AND short-circuits only in a condition. The expression ends its line, and with it any comment.
     const bool is_truth = program_.yields == Program::Yields::truth;
-    const std::string prefix = is_truth ? "SELECT CASE WHEN (" : program_.yields == Program::Yields::text ? "SELECT json_quote((" : "SELECT _result((";
+    const std::string prefix =
+        is_truth ? "SELECT CASE WHEN ("
+        : program_.yields == Program::Yields::text
+            ? "SELECT json_quote(("
+            : "SELECT _result((";
     auto sql = prefix + program_.sql + (is_truth ? "\n) THEN 1 ELSE 0 END" : "\n))");
     if (program_.columns.any()) {
       for (std::size_t i = 0; i < kColumns.size(); ++i) {
@@ -74,7 +80,8 @@ class SqliteStatement final : public Statement {
     }
     const char* tail = nullptr;
     if (sqlite3_prepare_v2(db_, sql.c_str(), -1, &statement_, &tail) != SQLITE_OK) {
-      const auto offset = std::clamp<std::int64_t>(sqlite3_error_offset(db_) - std::ssize(prefix), 0, std::ssize(program_.sql));
+      const auto offset =
+          std::clamp<std::int64_t>(sqlite3_error_offset(db_) - std::ssize(prefix), 0, std::ssize(program_.sql));
       return SyntaxError{static_cast<std::size_t>(offset), sqlite3_errmsg(db_)};
     }
     if (*tail != '\0') return SyntaxError{0, "it contains more than one expression"};
@@ -98,7 +105,8 @@ class SqliteStatement final : public Statement {
       return error;
     }
     if (program_.yields == Program::Yields::truth) result_ = Value::boolean(sqlite3_column_int(statement_, 0) != 0);
-    if (program_.yields == Program::Yields::text) result_ = Value::string(arena().keep(bytes_of(sqlite3_column_value(statement_, 0))));
+    if (program_.yields == Program::Yields::text)
+      result_ = Value::string(arena().keep(bytes_of(sqlite3_column_value(statement_, 0))));
     sqlite3_reset(statement_);
     return result_;
   }
@@ -120,13 +128,17 @@ class SqliteStatement final : public Statement {
 
   void connect() {
     drivers::sqlite::configure_library();
-    if (sqlite3_open_v2(":memory:", &db_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_MEMORY | SQLITE_OPEN_NOMUTEX, nullptr) != SQLITE_OK) throw std::bad_alloc();
+    if (sqlite3_open_v2(":memory:", &db_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_MEMORY | SQLITE_OPEN_NOMUTEX, nullptr) !=
+        SQLITE_OK)
+      throw std::bad_alloc();
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kMaxValueBytes);
     if (program_.is_strict) define_packed_tables(db_);
-    sqlite3_exec(db_, "SELECT 1 FROM json_each('[]'), json_tree('[]')", nullptr, nullptr, nullptr);  // their first use declares them, which is denied below
+    // Their first use declares them, which is denied below.
+    sqlite3_exec(db_, "SELECT 1 FROM json_each('[]'), json_tree('[]')", nullptr, nullptr, nullptr);
     sqlite3_set_authorizer(db_, authorize, nullptr);
     sqlite3_progress_handler(
-        db_, kInstructionsPerCheck, [](void* checks) { return ++*static_cast<int*>(checks) > kMaxChecks ? 1 : 0; }, &checks_);
+        db_, kInstructionsPerCheck, [](void* checks) { return ++*static_cast<int*>(checks) > kMaxChecks ? 1 : 0; },
+        &checks_);
     if (!program_.is_strict) return;
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     define("_field", 1, &SqliteStatement::read_field);
@@ -148,8 +160,8 @@ class SqliteStatement final : public Statement {
 
   void define(std::string_view name, int arguments, Handler handler, const Function* function = nullptr) {
     auto& binding = bindings_.emplace_back(Binding{this, handler, function});
-    sqlite3_create_function(db_, std::string(name).c_str(), arguments, SQLITE_UTF8 | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE, &binding, dispatch, nullptr,
-                            nullptr);
+    sqlite3_create_function(db_, std::string(name).c_str(), arguments,
+                            SQLITE_UTF8 | SQLITE_SUBTYPE | SQLITE_RESULT_SUBTYPE, &binding, dispatch, nullptr, nullptr);
   }
 
   static void dispatch(sqlite3_context* context, int count, sqlite3_value** arguments) try {
@@ -157,7 +169,9 @@ class SqliteStatement final : public Statement {
     const auto done = (statement->*handler)(context, Arguments(arguments, count), function);
     if (!done) {
       const bool is_public = function && !function->summary.empty();
-      sqlite3_result_error(context, ((is_public ? std::string(function->name()) + "(): " : "") + done.error().message).c_str(), -1);
+      sqlite3_result_error(context,
+                           ((is_public ? std::string(function->name()) + "(): " : "") + done.error().message).c_str(),
+                           -1);
     } else if (statement->arena().used() > statement->memory_limit_) {
       sqlite3_result_error(context, "it needs more than 256 MiB", -1);
     }
@@ -185,21 +199,27 @@ class SqliteStatement final : public Statement {
     if (type == SQLITE_NULL) return Value();
     if (type == SQLITE_INTEGER || type == SQLITE_FLOAT) {
       const double number = sqlite3_value_double(value);
-      if (subtype >= kFirstNumber && numbers_[subtype - kFirstNumber].value == number) return Value::number(numbers_[subtype - kFirstNumber].text);
+      if (subtype >= kFirstNumber && numbers_[subtype - kFirstNumber].value == number)
+        return Value::number(numbers_[subtype - kFirstNumber].text);
       if (type == SQLITE_FLOAT) return Value::real(number, arena());
       return subtype == kBoolean ? Value::boolean(number != 0) : Value::integer(sqlite3_value_int64(value), arena());
     }
     if (subtype == kJson) return parse_json(bytes_of(value), arena());
     auto text = Value::string(bytes_of(value));
-    text.cell = subtype == kPlainCell ? Value::Cell::plain : subtype == kSourceCell ? Value::Cell::from_source : Value::Cell::no;
+    text.cell = subtype == kPlainCell    ? Value::Cell::plain
+                : subtype == kSourceCell ? Value::Cell::from_source
+                                         : Value::Cell::no;
     return text;
   }
 
-  Result<void> to_sql(sqlite3_context* context, const Value& value, sqlite3_destructor_type lifetime = SQLITE_TRANSIENT) {
+  Result<void> to_sql(sqlite3_context* context, const Value& value,
+                      sqlite3_destructor_type lifetime = SQLITE_TRANSIENT) {
     if (value.is_container()) return to_sql_json(context, value);
     if (value.kind == Value::Kind::string) {
-      sqlite3_result_text64(context, value.text.empty() ? "" : value.text.data(), value.text.size(), lifetime, SQLITE_UTF8);
-      if (value.cell != Value::Cell::no) sqlite3_result_subtype(context, value.cell == Value::Cell::plain ? kPlainCell : kSourceCell);
+      sqlite3_result_text64(context, value.text.empty() ? "" : value.text.data(), value.text.size(), lifetime,
+                            SQLITE_UTF8);
+      if (value.cell != Value::Cell::no)
+        sqlite3_result_subtype(context, value.cell == Value::Cell::plain ? kPlainCell : kSourceCell);
     } else if (value.kind == Value::Kind::boolean) {
       sqlite3_result_int(context, value.text == "true");
       sqlite3_result_subtype(context, kBoolean);
@@ -237,7 +257,9 @@ class SqliteStatement final : public Statement {
     return to_sql(context, value, SQLITE_STATIC);
   }
 
-  static bool is_computed(sqlite3_value* value) { return sqlite3_value_type(value) == SQLITE_FLOAT && sqlite3_value_subtype(value) < kFirstNumber; }
+  static bool is_computed(sqlite3_value* value) {
+    return sqlite3_value_type(value) == SQLITE_FLOAT && sqlite3_value_subtype(value) < kFirstNumber;
+  }
 
   Result<void> pack(sqlite3_context* context, Arguments arguments, const Function*) {
     const bool is_blob = sqlite3_value_type(arguments[0]) == SQLITE_BLOB;
@@ -249,7 +271,8 @@ class SqliteStatement final : public Statement {
   }
 
   Result<void> unpack(sqlite3_context* context, Arguments arguments, const Function*) {
-    const auto packed = sqlite3_value_type(arguments[0]) == SQLITE_TEXT ? PackedValue::unpack(bytes_of(arguments[0])) : std::nullopt;
+    const auto packed =
+        sqlite3_value_type(arguments[0]) == SQLITE_TEXT ? PackedValue::unpack(bytes_of(arguments[0])) : std::nullopt;
     if (!packed) {
       sqlite3_result_value(context, arguments[0]);
       return core::ok();
@@ -273,7 +296,8 @@ class SqliteStatement final : public Statement {
   static Result<void> check_exact(sqlite3_value* value) {
     const double size = is_computed(value) ? std::abs(sqlite3_value_double(value)) : 0;
     if (size < 0x1p53 || size > 0x1p64) return core::ok();
-    return core::invalid_argument("the result is too large to be exact in floating point (to accept it rounded, write number(printf('%.15g', …)))");
+    return core::invalid_argument("the result is too large to be exact in floating point (to accept it rounded, write "
+                                  "number(printf('%.15g', …)))");
   }
 
   Result<void> quote_json(sqlite3_context* context, Arguments arguments, const Function*) {
@@ -294,12 +318,15 @@ class SqliteStatement final : public Statement {
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       FLEXI_TRY(values.at(i), from_sql(arguments[i]));
       if (values[i].is_null() && function->arguments != Function::Arguments::nullable) return core::ok();
-      if (values[i].is_container() && function->arguments == Function::Arguments::text) values[i] = Value::string(bytes_of(arguments[i]));
+      if (values[i].is_container() && function->arguments == Function::Arguments::text)
+        values[i] = Value::string(bytes_of(arguments[i]));
     }
     FLEXI_TRY(const auto result, function->run({std::span(values).first(arguments.size()), *document_, date_input_}));
     // A check usually returns its operand, which then need not be converted again.
-    const bool is_operand = !result.text.empty() && result.kind == values[0].kind && result.cell == values[0].cell && result.text == values[0].text;
-    if (!is_operand || sqlite3_value_subtype(arguments[0]) == kJson || sqlite3_value_type(arguments[0]) == SQLITE_BLOB) return to_sql(context, result);
+    const bool is_operand = !result.text.empty() && result.kind == values[0].kind && result.cell == values[0].cell &&
+                            result.text == values[0].text;
+    if (!is_operand || sqlite3_value_subtype(arguments[0]) == kJson || sqlite3_value_type(arguments[0]) == SQLITE_BLOB)
+      return to_sql(context, result);
     sqlite3_result_value(context, arguments[0]);
     return core::ok();
   }

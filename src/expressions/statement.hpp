@@ -22,8 +22,8 @@ struct Program {
   std::bitset<kColumns.size()> columns{};  ///< those that it names
 };
 
-/// A program on a connection of its own. It sees no table, file or second statement, and its instructions are counted, so it ends.
-/// Lifetime/threads: one thread at a time; the program outlives it
+/// A program on a connection of its own. It sees no table, file or second statement, and its instructions are counted,
+/// so it ends. Lifetime/threads: one thread at a time; the program outlives it
 class Statement {
  public:
   /// @return SQLite's error, with its offset in Program::sql

@@ -48,23 +48,29 @@ Parsed<std::shared_ptr<const Expression>> compile_repeatable(std::string_view te
   for (std::span rest(tokens); rest.size() > 1; rest = rest.subspan(1)) {
     const bool is_call = rest[1].is("(");
     if (rest[0].is_any({"current_date", "current_time", "current_timestamp"}) || (is_call && reads_clock(rest)))
-      return SyntaxError{.offset = rest[0].offset, .message = "the current time could give a retried message a second target (use accepted_at())"};
+      return SyntaxError{.offset = rest[0].offset,
+                         .message =
+                             "the current time could give a retried message a second target (use accepted_at())"};
     if (is_call && rest[0].is_any({"random", "randomblob"}))
-      return SyntaxError{.offset = rest[0].offset, .message = "a random value could give a retried message a second target (set it in a step)"};
+      return SyntaxError{.offset = rest[0].offset,
+                         .message = "a random value could give a retried message a second target (set it in a step)"};
   }
   return expression;
 }
 
 struct CompiledTemplate final : Template {
-  std::vector<std::pair<std::string, std::shared_ptr<const Expression>>> parts;  ///< each expression, and the text before it
+  /// Each expression, and the text before it.
+  std::vector<std::pair<std::string, std::shared_ptr<const Expression>>> parts;
   std::string ending;
   Escape escape;
 
   core::Result<void> append(const Expression& expression, Document& document, std::string& out) const {
     FLEXI_TRY(const auto value, expression.evaluate(document));
-    if (value.is_null()) return core::invalid_argument("the value is missing or null (give it a default with coalesce())");
+    if (value.is_null())
+      return core::invalid_argument("the value is missing or null (give it a default with coalesce())");
     if (value.is_container()) return core::invalid_argument("the value is " + describe(value));
-    if (const auto escaped = escape(value.text, out); !escaped) return core::invalid_argument(excerpt(value.text) + " " + escaped.error().message);
+    if (const auto escaped = escape(value.text, out); !escaped)
+      return core::invalid_argument(excerpt(value.text) + " " + escaped.error().message);
     return core::ok();
   }
 
@@ -87,7 +93,8 @@ core::Result<std::shared_ptr<const Template>> Template::compile(std::string_view
     const auto source = placeholder->expression;
     auto expression = compile_repeatable(source);
     if (!expression)
-      return core::invalid_argument("{{ " + std::string(source) + " }}, column " + std::to_string(column_at(source, expression.error().offset)) + ": " +
+      return core::invalid_argument("{{ " + std::string(source) + " }}, column " +
+                                    std::to_string(column_at(source, expression.error().offset)) + ": " +
                                     expression.error().message);
     compiled->parts.emplace_back(placeholder->before, std::move(expression).value());
   }
@@ -99,7 +106,8 @@ core::Result<std::shared_ptr<const Template>> Template::compile(std::string_view
 
 std::vector<std::string> Template::origin_names(std::string_view text) {
   std::vector<std::string> names;
-  while (const auto placeholder = take_placeholder(text)) std::ranges::move(expressions::origin_names(placeholder->expression), std::back_inserter(names));
+  while (const auto placeholder = take_placeholder(text))
+    std::ranges::move(expressions::origin_names(placeholder->expression), std::back_inserter(names));
   return names;
 }
 

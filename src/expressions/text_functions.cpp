@@ -17,7 +17,9 @@ core::Result<Value> change_case(const Call& call) {
   if (!runtime::is_utf8(text)) return core::invalid_argument(excerpt(text) + " is not UTF-8");
   std::size_t size = 0;
   const std::unique_ptr<std::uint8_t, decltype(&std::free)>
-      changed(convert(reinterpret_cast<const std::uint8_t*>(text.data()), text.size(), nullptr, nullptr, nullptr, &size), std::free);
+      changed(convert(reinterpret_cast<const std::uint8_t*>(text.data()), text.size(), nullptr, nullptr, nullptr,
+                      &size),
+              std::free);
   if (!changed) throw std::bad_alloc();
   return call.string({reinterpret_cast<const char*>(changed.get()), size});
 }
@@ -100,7 +102,8 @@ constexpr Function kText[] = {
      .result = R"("a-1")"},
     {.signature = "escape_chars(text, characters)",
      .run = escape_characters,
-     .summary = "The text with a backslash before these ASCII characters and before backslashes, and with line breaks as `\\n`",
+     .summary = "The text with a backslash before these ASCII characters and before backslashes, and with line breaks "
+                "as `\\n`",
      .example = "escape_chars('living room', ' ,=')",
      .result = R"("living\\ room")"},
 };

@@ -17,16 +17,23 @@ struct Instant {
   cctz::detail::femtoseconds fraction{};
   static constexpr int kFractionDigits = 15;
 
-  std::string format(const std::string& pattern, const cctz::time_zone& zone) const { return cctz::detail::format(pattern, seconds, fraction, zone); }
+  std::string format(const std::string& pattern, const cctz::time_zone& zone) const {
+    return cctz::detail::format(pattern, seconds, fraction, zone);
+  }
   std::string in_utc() const { return format("%E4Y-%m-%dT%H:%M:%E*SZ", cctz::utc_time_zone()); }
 };
 
 core::Result<cctz::time_zone> load_zone(std::string_view name) {
   // cctz would open any path.
-  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) || c == '/' || c == '_' || c == '-' || c == '+'; };
-  const bool is_name = !name.empty() && name.size() < 64 && name.front() != '/' && std::ranges::all_of(name, is_allowed);
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) || c == '/' || c == '_' || c == '-' || c == '+';
+  };
+  const bool is_name =
+      !name.empty() && name.size() < 64 && name.front() != '/' && std::ranges::all_of(name, is_allowed);
   if (cctz::time_zone zone; is_name && cctz::load_time_zone(std::string(name), &zone)) return zone;
-  return core::invalid_argument("the time zone " + excerpt(name) + " is unknown (write it like UTC or Europe/Berlin; the package tzdata must be installed)");
+  return core::invalid_argument(
+      "the time zone " + excerpt(name) +
+      " is unknown (write it like UTC or Europe/Berlin; the package tzdata must be installed)");
 }
 
 core::Result<void> check_zone(std::string_view name) {
@@ -35,8 +42,10 @@ core::Result<void> check_zone(std::string_view name) {
 }
 
 core::Result<void> check_output_format(std::string_view format) {
-  if (format.find("%f") != format.npos) return core::invalid_argument("seconds with a fraction are written %E*S, or %E3S for milliseconds");
-  if (format.find('%') == format.npos) return core::invalid_argument("a time format is written like '%Y-%m-%d %H:%M:%S'");
+  if (format.find("%f") != format.npos)
+    return core::invalid_argument("seconds with a fraction are written %E*S, or %E3S for milliseconds");
+  if (format.find('%') == format.npos)
+    return core::invalid_argument("a time format is written like '%Y-%m-%d %H:%M:%S'");
   return core::ok();
 }
 
@@ -44,7 +53,8 @@ core::Result<void> check_input_format(std::string_view format) {
   FLEXI_TRY(check_output_format(format));
   for (const auto* ignored : {"%Z", "%j", "%U", "%W", "%V"})
     if (format.find(ignored) != format.npos)
-      return core::invalid_argument(std::string(ignored) + " cannot be read (a date is read from its month and day, and an offset with %z)");
+      return core::invalid_argument(std::string(ignored) +
+                                    " cannot be read (a date is read from its month and day, and an offset with %z)");
   for (const auto* year : {"%Y", "%y", "%E4Y", "%F", "%D", "%c", "%x", "%s"})
     if (format.find(year) != format.npos) return core::ok();
   return core::invalid_argument("the format has no year (add one to the text, and %Y to the format)");
@@ -64,20 +74,25 @@ core::Result<void> check_unit(std::string_view unit) {
   return core::ok();
 }
 
-std::optional<Instant> match_time(const std::string& text, const std::string& format, const cctz::time_zone& zone = cctz::utc_time_zone()) {
+std::optional<Instant> match_time(const std::string& text, const std::string& format,
+                                  const cctz::time_zone& zone = cctz::utc_time_zone()) {
   Instant time;
-  if (text.find('\0') != text.npos || !cctz::detail::parse(format, text, zone, &time.seconds, &time.fraction)) return std::nullopt;
+  if (text.find('\0') != text.npos || !cctz::detail::parse(format, text, zone, &time.seconds, &time.fraction))
+    return std::nullopt;
   const auto year = cctz::convert(time.seconds, zone).year();
   return year >= 0 && year <= 9999 ? std::optional(time) : std::nullopt;
 }
 
 /// @param time a local time, read as if it were UTC
 core::Result<Instant> in_zone(Instant time, std::string_view text, std::string_view zone_name) {
-  if (zone_name.empty()) return core::invalid_argument(excerpt(text) + " has no offset (name its zone, as in timestamp(…, 'UTC') or parse_time(…, …, 'UTC'))");
+  if (zone_name.empty())
+    return core::invalid_argument(
+        excerpt(text) + " has no offset (name its zone, as in timestamp(…, 'UTC') or parse_time(…, …, 'UTC'))");
   FLEXI_TRY(const auto zone, load_zone(zone_name));
   const auto found = zone.lookup(cctz::convert(time.seconds, cctz::utc_time_zone()));
   if (found.kind != cctz::time_zone::civil_lookup::UNIQUE)
-    return core::invalid_argument(excerpt(text) + " is skipped or repeated by a clock change in " + std::string(zone_name) + ", so it needs an offset");
+    return core::invalid_argument(excerpt(text) + " is skipped or repeated by a clock change in " +
+                                  std::string(zone_name) + ", so it needs an offset");
   time.seconds = found.pre;
   return time;
 }
@@ -87,7 +102,8 @@ core::Result<Instant> read_instant(const Call& call, std::string_view zone) {
   const auto& value = call.arguments[0];
   const auto options = call.document.cell_options(value);
   const auto normalised = runtime::read_date(value.text, options);
-  const bool has_known_order = !options.dates.empty() || runtime::trimmed(value.text).find_first_not_of("0123456789") == 4;
+  const bool has_known_order =
+      !options.dates.empty() || runtime::trimmed(value.text).find_first_not_of("0123456789") == 4;
   if (normalised && normalised.value() && has_known_order) {
     auto text = *normalised.value();
     if (text.size() > kDateLength && (text[kDateLength] | 0x20) == 't') text[kDateLength] = ' ';
@@ -96,7 +112,8 @@ core::Result<Instant> read_instant(const Call& call, std::string_view zone) {
     for (const auto* format : {"%Y-%m-%d %H:%M:%E*S", "%Y-%m-%d %H:%M", "%Y-%m-%d"})
       if (const auto time = match_time(text, format)) return in_zone(*time, value.text, zone);
   }
-  return core::invalid_argument(describe(value) + " is not a time like 2026-12-24T18:00:00Z (use parse_time() or from_epoch())");
+  return core::invalid_argument(describe(value) +
+                                " is not a time like 2026-12-24T18:00:00Z (use parse_time() or from_epoch())");
 }
 
 core::Result<Value> normalise_time(const Call& call) {
@@ -120,7 +137,8 @@ core::Result<Value> parse_time(const Call& call) {
 core::Result<Value> format_time(const Call& call) {
   // Where no zone is named, a time without an offset is printed as it is.
   const auto format = call.text(1);
-  const bool needs_offset = call.arguments.size() > 2 || format.find_first_of("zZ") != format.npos || format.find("%s") != format.npos;
+  const bool needs_offset =
+      call.arguments.size() > 2 || format.find_first_of("zZ") != format.npos || format.find("%s") != format.npos;
   FLEXI_TRY(const auto time, read_instant(call, needs_offset ? "" : "UTC"));
   FLEXI_TRY(const auto zone, load_zone(call.text(2, "UTC")));
   return call.string(time.format(std::string(format), zone));
@@ -134,15 +152,18 @@ core::Result<Value> from_epoch(const Call& call) {
   const auto point = decimal.exponent - places;
   const auto digits = [&decimal](std::int64_t first, std::int64_t count) {
     std::int64_t value = 0;
-    for (auto i = first; i < first + count; ++i) value = 10 * value + (i >= 0 && i < std::ssize(decimal.digits) ? decimal.digits[i] - '0' : 0);
+    for (auto i = first; i < first + count; ++i)
+      value = 10 * value + (i >= 0 && i < std::ssize(decimal.digits) ? decimal.digits[i] - '0' : 0);
     return decimal.sign * value;
   };
   const auto seconds = digits(point - kMaxSecondDigits, kMaxSecondDigits);
   if (point > kMaxSecondDigits || seconds < kFirstSecond || seconds > kLastSecond)
-    return core::invalid_argument(describe(number) + " is outside the years 1 to 9999 (name its unit: 'ms', 'us' or 'ns')");
+    return core::invalid_argument(describe(number) +
+                                  " is outside the years 1 to 9999 (name its unit: 'ms', 'us' or 'ns')");
   const cctz::detail::femtoseconds fraction(digits(point, Instant::kFractionDigits));
   const cctz::seconds borrowed(fraction.count() < 0 ? 1 : 0);
-  return call.string(Instant{cctz::time_point<cctz::seconds>(cctz::seconds(seconds) - borrowed), fraction + borrowed}.in_utc());
+  return call.string(Instant{cctz::time_point<cctz::seconds>(cctz::seconds(seconds) - borrowed), fraction + borrowed}
+                         .in_utc());
 }
 
 core::Result<Value> to_epoch(const Call& call) {
@@ -165,8 +186,8 @@ constexpr Function kTimes[] = {
     {.signature = "timestamp(text[, zone])",
      .run = unless_empty<normalise_time>,
      .checks = {nullptr, check_zone},
-     .summary =
-         "An ISO 8601 time, or a CSV cell with `dates`, in UTC. Without an offset it needs a zone, and is an error where a clock change skips or repeats it",
+     .summary = "An ISO 8601 time, or a CSV cell with `dates`, in UTC. Without an offset it needs a zone, and is an "
+                "error where a clock change skips or repeats it",
      .example = "timestamp('2026-07-01 12:00', 'Europe/Berlin')",
      .result = R"("2026-07-01T10:00:00Z")"},
     {.signature = "parse_time(text, format[, zone])",

@@ -74,7 +74,8 @@ core::Result<Value> Value::real(double number, Arena& arena) {
   const auto digits = arena.allocate<char>(32);
   const bool is_moderate = number == 0 || (std::abs(number) >= 1e-6 && std::abs(number) < 1e16);
   const auto format = is_moderate ? std::chars_format::fixed : std::chars_format::scientific;
-  return Value::number({digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number, format).ptr});
+  return Value::number({digits.data(),
+                        std::to_chars(digits.data(), digits.data() + digits.size(), number, format).ptr});
 }
 
 Value Value::strings(std::span<const std::string_view> texts, Arena& arena) {
@@ -86,7 +87,9 @@ Value Value::strings(std::span<const std::string_view> texts, Arena& arena) {
 std::optional<std::int64_t> Value::to_integer() const {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return kind == Kind::number && error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+  return kind == Kind::number && error == std::errc() && end == text.data() + text.size()
+             ? std::optional(number)
+             : std::nullopt;
 }
 
 double Value::to_double() const {
@@ -99,7 +102,8 @@ core::Result<void> append_json(std::string& out, const Value& value) {
   JsonPrinter printer(out);
   if (printer.print(value)) return core::ok();
   if (printer.is_full()) return core::invalid_argument("the result has more than 64 MiB");
-  return core::invalid_argument("a value is not UTF-8, which JSON requires (use base64_encode(), or set the source's charset)");
+  return core::invalid_argument(
+      "a value is not UTF-8, which JSON requires (use base64_encode(), or set the source's charset)");
 }
 
 core::Result<std::string_view> text_of(const Value& value, Arena& arena) {
@@ -112,7 +116,8 @@ core::Result<std::string_view> text_of(const Value& value, Arena& arena) {
 std::string excerpt(std::string_view text) {
   constexpr std::size_t kShownBytes = 60;
   std::string quoted;
-  runtime::append_json_string(quoted, text.size() <= kShownBytes ? std::string(text) : std::string(text.substr(0, kShownBytes)) + "…");
+  runtime::append_json_string(quoted, text.size() <= kShownBytes ? std::string(text)
+                                                                 : std::string(text.substr(0, kShownBytes)) + "…");
   return quoted;
 }
 

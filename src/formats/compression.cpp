@@ -36,7 +36,8 @@ class GzipDecompressor final : public Decompressor {
     stream_.avail_out = static_cast<uInt>(output.size());
     const int code = inflate(&stream_, Z_NO_FLUSH);
     if (code != Z_OK && code != Z_STREAM_END && code != Z_BUF_ERROR)
-      return core::invalid_argument(std::string("the gzip data is damaged: ") + (stream_.msg ? stream_.msg : "unknown error"));
+      return core::invalid_argument(std::string("the gzip data is damaged: ") +
+                                    (stream_.msg ? stream_.msg : "unknown error"));
     complete_ = code == Z_STREAM_END;
     input.remove_prefix(input.size() - stream_.avail_in);
     return output.size() - stream_.avail_out;
@@ -59,7 +60,8 @@ class ZstdDecompressor final : public Decompressor {
     ZSTD_inBuffer in{input.data(), input.size(), 0};
     ZSTD_outBuffer out{output.data(), output.size(), 0};
     const auto code = ZSTD_decompressStream(context_.get(), &out, &in);
-    if (ZSTD_isError(code)) return core::invalid_argument(std::string("the zstd data is damaged: ") + ZSTD_getErrorName(code));
+    if (ZSTD_isError(code))
+      return core::invalid_argument(std::string("the zstd data is damaged: ") + ZSTD_getErrorName(code));
     complete_ = code == 0;
     input.remove_prefix(in.pos);
     return out.pos;
@@ -86,12 +88,15 @@ std::string zstd_frame(std::string_view text) {
 
 Compression compression_of_content(std::string_view head) {
   if (head.starts_with("\x1f\x8b\x08")) return Compression::gzip;
-  const bool is_skippable_frame = head.size() >= kMagicBytes && (head[0] & 0xf0) == 0x50 && head.substr(1, 3) == "\x2a\x4d\x18";
+  const bool is_skippable_frame =
+      head.size() >= kMagicBytes && (head[0] & 0xf0) == 0x50 && head.substr(1, 3) == "\x2a\x4d\x18";
   return head.starts_with("\x28\xb5\x2f\xfd") || is_skippable_frame ? Compression::zstd : Compression::none;
 }
 
 std::string compress(std::string_view text, Compression compression) {
-  return compression == Compression::gzip ? runtime::gzip(text) : compression == Compression::zstd ? zstd_frame(text) : std::string(text);
+  return compression == Compression::gzip   ? runtime::gzip(text)
+         : compression == Compression::zstd ? zstd_frame(text)
+                                            : std::string(text);
 }
 
 std::unique_ptr<Decompressor> Decompressor::make(Compression compression) {

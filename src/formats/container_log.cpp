@@ -31,7 +31,10 @@ bool read_docker_line(std::string_view text, runtime::JsonMembers& json, Contain
   bool has_log = false;
   for (const auto& member : json.members()) {
     const bool is_string = member.kind == runtime::JsonMember::Kind::string;
-    auto* known = member.name == "log" ? &line.text : member.name == "time" ? &line.time : member.name == "stream" ? &line.stream : nullptr;
+    auto* known = member.name == "log"      ? &line.text
+                  : member.name == "time"   ? &line.time
+                  : member.name == "stream" ? &line.stream
+                                            : nullptr;
     if (known && !is_string) return false;
     has_log |= known == &line.text;
     if (known) {
@@ -77,14 +80,16 @@ class ContainerLogParser final : public RecordParser {
       piece_.unterminated = raw.unterminated;
       if (raw.value.find_first_not_of(" \t") == raw.value.npos) continue;
       ContainerLine line;
-      if (raw.defect.empty() && read_line_(raw.value, json_, line) && !line.time.empty() && (line.stream == "stdout" || line.stream == "stderr")) {
+      if (raw.defect.empty() && read_line_(raw.value, json_, line) && !line.time.empty() &&
+          (line.stream == "stdout" || line.stream == "stderr")) {
         add(line, read_line_ == read_cri_line && rest.substr(0, raw.bytes).ends_with("\r\n"));
       } else {
         // It may have been a part of an open message, so none is continued after it.
         piece_.value = raw.value;
         piece_.defect = defect_;
       }
-    } while (!open_.empty() && piece_.defect.empty() && piece_.bytes < kMaxJoinedBytes && finished_.size() < kMaxHeldMessages);
+    } while (!open_.empty() && piece_.defect.empty() && piece_.bytes < kMaxJoinedBytes &&
+             finished_.size() < kMaxHeldMessages);
     return finish();
   }
 
@@ -98,7 +103,8 @@ class ContainerLogParser final : public RecordParser {
     std::vector<std::size_t> returns{};  ///< where in `text` a part ended with CRLF
   };
 
-  /// A CR at the end of a CRI part is the application's, unless every part has one, as in a file that was saved again with CRLF.
+  /// A CR at the end of a CRI part is the application's, unless every part has one, as in a file that was saved again
+  /// with CRLF.
   static void restore_returns(Message& message) {
     if (message.returns.empty()) return;
     std::string text;
@@ -113,8 +119,10 @@ class ContainerLogParser final : public RecordParser {
   void add(const ContainerLine& line, bool ends_with_return) {
     auto message = std::ranges::find(open_, line.stream, &Message::stream);
     if (message == open_.end())
-      message =
-          open_.insert(message, {.time = std::string(line.time), .stream = std::string(line.stream), .other_members = line.other_members, .line = piece_.line});
+      message = open_.insert(message, {.time = std::string(line.time),
+                                       .stream = std::string(line.stream),
+                                       .other_members = line.other_members,
+                                       .line = piece_.line});
     message->text.append(line.text);
     if (!piece_.unterminated) ++message->parts;
     if (ends_with_return) message->returns.push_back(message->text.size());
@@ -165,15 +173,17 @@ class ContainerLogParser final : public RecordParser {
 
 core::Result<void> choose_docker(ParserChoice& choice, const TextHead&) {
   choice.form.line_end = '\n';
-  choice.parser = std::make_unique<ContainerLogParser>(choice.form, read_docker_line,
-                                                       "the line is not a JSON object with log, stream and time (for containerd and CRI-O, use format=cri)");
+  choice.parser = std::make_unique<ContainerLogParser>(
+      choice.form, read_docker_line,
+      "the line is not a JSON object with log, stream and time (for containerd and CRI-O, use format=cri)");
   return core::ok();
 }
 
 core::Result<void> choose_cri(ParserChoice& choice, const TextHead&) {
   choice.form.line_end = '\n';
-  choice.parser = std::make_unique<ContainerLogParser>(choice.form, read_cri_line,
-                                                       "the line does not start with a time, a stream and F or P (for Docker's JSON, use format=docker)");
+  choice.parser = std::make_unique<ContainerLogParser>(
+      choice.form, read_cri_line,
+      "the line does not start with a time, a stream and F or P (for Docker's JSON, use format=docker)");
   return core::ok();
 }
 

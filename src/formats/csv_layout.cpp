@@ -67,13 +67,16 @@ Sample take_sample(std::string_view head, More more, const TextForm& form, CsvSy
   }
   // The first row wins a tie, unless it could be a title.
   for (const auto [width, count] : widths) {
-    if (count > sample.agreeing || (count == sample.agreeing && (sample.width == 1 || width == sample.rows.front().cells.size()))) {
+    if (count > sample.agreeing ||
+        (count == sample.agreeing && (sample.width == 1 || width == sample.rows.front().cells.size()))) {
       sample.width = width;
       sample.agreeing = count;
     }
   }
-  if (!sample.rows.empty() && sample.width == 1 && sample.rows.front().cells.size() > 1) sample.width = sample.rows.front().cells.size();
-  sample.agreeing = static_cast<std::size_t>(std::ranges::count_if(sample.rows, [&](auto& row) { return sample.fits(row); }));
+  if (!sample.rows.empty() && sample.width == 1 && sample.rows.front().cells.size() > 1)
+    sample.width = sample.rows.front().cells.size();
+  sample.agreeing =
+      static_cast<std::size_t>(std::ranges::count_if(sample.rows, [&](auto& row) { return sample.fits(row); }));
   if (!sample.rows.empty() && sample.rows.front().syntax.has_stray_quotes && sample.agreeing > 0) --sample.agreeing;
   return sample;
 }
@@ -87,7 +90,8 @@ Start find_start(std::string_view head, const TextForm& form, std::int64_t skip)
     ++start.line;
   }
   std::string buffer;
-  const auto line = form.without_line_end(form.decode(head.substr(start.offset, line_end() - start.offset), buffer).value_or(""));
+  const auto line =
+      form.without_line_end(form.decode(head.substr(start.offset, line_end() - start.offset), buffer).value_or(""));
   if (line.find_last_not_of('\r') == 4 && line.starts_with("sep=")) return {line_end(), start.line + 1, line[4]};
   return start;
 }
@@ -95,7 +99,9 @@ Start find_start(std::string_view head, const TextForm& form, std::int64_t skip)
 std::string shown(char delimiter) { return delimiter == '\t' ? "tab" : std::string(1, delimiter); }
 
 bool has_decimal_comma(const SampleRow& row) {
-  return std::ranges::any_of(row.cells, [](auto& cell) { return cell.find(',') != cell.npos && runtime::read_number(cell, {.decimal = ","}); });
+  return std::ranges::any_of(row.cells, [](auto& cell) {
+    return cell.find(',') != cell.npos && runtime::read_number(cell, {.decimal = ","});
+  });
 }
 
 Result<Sample> choose_delimiter(std::string_view head, More more, const TextForm& form, CsvSyntax syntax, Start start) {
@@ -108,17 +114,21 @@ Result<Sample> choose_delimiter(std::string_view head, More more, const TextForm
   for (const char delimiter : {',', ';', '\t', '|'}) samples.push_back(split_by(delimiter));
   // A delimiter that does not occur must not win by hiding an unclosed quote.
   if (std::ranges::all_of(samples, [](auto& each) { return each.width <= 1; }))
-    if (const auto unclosed = std::ranges::find(samples, 0U, &Sample::width); unclosed != samples.end()) return std::move(*unclosed);
+    if (const auto unclosed = std::ranges::find(samples, 0U, &Sample::width); unclosed != samples.end())
+      return std::move(*unclosed);
   std::ranges::stable_sort(samples, [](auto& a, auto& b) { return a.rank() > b.rank(); });
   if (samples[0].width > 1 && samples[0].rank() == samples[1].rank()) {
     const auto first = shown(samples[0].delimiter), second = shown(samples[1].delimiter);
-    return core::invalid_argument("the delimiter is ambiguous: both \"" + first + "\" and \"" + second + "\" give " + std::to_string(samples[0].width) +
-                                  " columns (add ?delimiter=" + first + " or ?delimiter=" + second + ")");
+    return core::invalid_argument("the delimiter is ambiguous: both \"" + first + "\" and \"" + second + "\" give " +
+                                  std::to_string(samples[0].width) + " columns (add ?delimiter=" + first +
+                                  " or ?delimiter=" + second + ")");
   }
   if (const auto& other = samples[1];
-      samples[0].delimiter == ',' && other.width > 1 && other.agreeing >= samples[0].agreeing && std::ranges::any_of(other.rows, has_decimal_comma))
-    return core::invalid_argument("the delimiter is ambiguous: the commas may be decimal separators (if so, add ?delimiter=" + shown(other.delimiter) +
-                                  " or else ?delimiter=,)");
+      samples[0].delimiter == ',' && other.width > 1 && other.agreeing >= samples[0].agreeing &&
+      std::ranges::any_of(other.rows, has_decimal_comma))
+    return core::invalid_argument(
+        "the delimiter is ambiguous: the commas may be decimal separators (if so, add ?delimiter=" +
+        shown(other.delimiter) + " or else ?delimiter=,)");
   return std::move(samples.front());
 }
 
@@ -127,12 +137,15 @@ bool has_digit_first(std::string_view cell) {
   return first != cell.npos && cell[first] >= '0' && cell[first] <= '9';
 }
 
-/// A spreadsheet pads a preamble to the table's width. @return the first full row, if it has only names, follows a blank one and precedes numbers
+/// A spreadsheet pads a preamble to the table's width. @return the first full row, if it has only names, follows a
+/// blank one and precedes numbers
 std::optional<std::size_t> header_after_preamble(const Sample& sample) {
   const auto& rows = sample.rows;
   const auto index = static_cast<std::size_t>(std::ranges::find(rows, sample.width, &SampleRow::filled) - rows.begin());
   if (index == 0 || index > kMaxTitleRows || index + 1 >= rows.size() || !rows[index].after_blank) return std::nullopt;
-  if (std::ranges::any_of(rows[index].cells, has_digit_first) || std::ranges::none_of(rows[index + 1].cells, has_digit_first)) return std::nullopt;
+  if (std::ranges::any_of(rows[index].cells, has_digit_first) ||
+      std::ranges::none_of(rows[index + 1].cells, has_digit_first))
+    return std::nullopt;
   return index;
 }
 
@@ -141,20 +154,25 @@ Result<std::size_t> find_header(const Sample& sample) {
   if (const auto index = header_after_preamble(sample)) return *index;
   const auto& rows = sample.rows;
   const auto is_title = [&](const SampleRow& row) {
-    return !sample.fits(row) ? row.cells.size() < sample.width
-                             : row.filled == 1 || (row.filled * 2 <= sample.width && &row != &rows.back() && (&row)[1].after_blank);
+    return !sample.fits(row)
+               ? row.cells.size() < sample.width
+               : row.filled == 1 || (row.filled * 2 <= sample.width && &row != &rows.back() && (&row)[1].after_blank);
   };
   const auto index = static_cast<std::size_t>(std::ranges::find_if_not(rows, is_title) - rows.begin());
   if (sample.width <= 1 || index == 0 || index > kMaxTitleRows || index + 1 >= rows.size()) return std::size_t{0};
   const auto& header = rows[index];
   const bool names_only = header.filled == sample.width && std::ranges::none_of(header.cells, has_digit_first);
-  const bool single_cells = std::all_of(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(index), [](auto& row) { return row.filled == 1; });
+  const bool single_cells = std::all_of(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(index), [](auto& row) {
+    return row.filled == 1;
+  });
   const bool has_numbers = std::ranges::any_of(rows[index + 1].cells, has_digit_first);
   if (names_only && (header.after_blank || (single_cells && (has_numbers || sample.width > 2)))) return index;
   if (!names_only && rows.front().filled > 1) return std::size_t{0};
   const auto line = std::to_string(header.line);
-  return core::invalid_argument("the header is ambiguous: line " + std::to_string(rows.front().line) + " has fewer cells than line " + line + " (if line " +
-                                line + " is the header, add ?skip=" + std::to_string(header.line - 1) + "; otherwise add ?skip=0 and a delimiter)");
+  return core::invalid_argument("the header is ambiguous: line " + std::to_string(rows.front().line) +
+                                " has fewer cells than line " + line + " (if line " + line +
+                                " is the header, add ?skip=" + std::to_string(header.line - 1) +
+                                "; otherwise add ?skip=0 and a delimiter)");
 }
 
 std::vector<std::string> unique_names(const std::vector<std::string>& cells) {
@@ -171,11 +189,16 @@ std::vector<std::string> unique_names(const std::vector<std::string>& cells) {
 
 Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm& form) {
   const auto where = "the header in line " + std::to_string(row.line);
-  if (row.syntax.problem == CsvRows::Row::Problem::unclosed_quote) return core::invalid_argument(where + " has a quote that is not closed");
-  if (row.syntax.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument("in " + where + ", " + form.encoding_problem());
-  if (row.syntax.problem == CsvRows::Row::Problem::escaped_quote) return core::invalid_argument("in " + where + ", " + std::string(kEscapedQuoteProblem));
+  if (row.syntax.problem == CsvRows::Row::Problem::unclosed_quote)
+    return core::invalid_argument(where + " has a quote that is not closed");
+  if (row.syntax.problem == CsvRows::Row::Problem::encoding)
+    return core::invalid_argument("in " + where + ", " + form.encoding_problem());
+  if (row.syntax.problem == CsvRows::Row::Problem::escaped_quote)
+    return core::invalid_argument("in " + where + ", " + std::string(kEscapedQuoteProblem));
   layout.header = row.cells;
-  layout.syntax.padded = row.cells.size() > 1 && std::all_of(row.cells.begin() + 1, row.cells.end(), [](auto& cell) { return cell.starts_with(' '); });
+  layout.syntax.padded =
+      row.cells.size() > 1 &&
+      std::all_of(row.cells.begin() + 1, row.cells.end(), [](auto& cell) { return cell.starts_with(' '); });
   for (std::size_t i = 1; layout.syntax.padded && i < row.cells.size(); ++i) layout.header[i].erase(0, 1);
   layout.names = unique_names(row.cells);
   layout.required_cells = row.filled;
@@ -189,12 +212,14 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
 
 }  // namespace
 
-Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm& form, Format format, const ReadOptions& options) {
+Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm& form, Format format,
+                                const ReadOptions& options) {
   auto start = find_start(head, form, options.skip);
   FLEXI_TRY(const char configured, parse_delimiter(options.delimiter));
   if (configured != 0 || format == Format::tsv) start.delimiter = configured != 0 ? configured : '\t';
   CsvSyntax syntax{.quotes = options.quotes};
-  if (!options.escape.empty()) syntax.escape = options.escape == "none" ? CsvSyntax::Escape::none : CsvSyntax::Escape::backslash;
+  if (!options.escape.empty())
+    syntax.escape = options.escape == "none" ? CsvSyntax::Escape::none : CsvSyntax::Escape::backslash;
   FLEXI_TRY(const auto sample, choose_delimiter(head, more, form, syntax, start));
   syntax.delimiter = sample.delimiter;
   CsvLayout layout{.syntax = syntax, .data_begin = start.offset};
@@ -205,21 +230,28 @@ Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm
     FLEXI_TRY(index, find_header(sample));
   }
   const auto& first = sample.rows[index];
-  if (first.cells.size() > kMaxColumns) return core::invalid_argument("the table has more than " + std::to_string(kMaxColumns) + " columns");
+  if (first.cells.size() > kMaxColumns)
+    return core::invalid_argument("the table has more than " + std::to_string(kMaxColumns) + " columns");
   if (options.header) {
     FLEXI_TRY(read_header(layout, first, form));
   } else {
-    layout.required_cells = first.syntax.problem == CsvRows::Row::Problem::unclosed_quote ? std::max<std::size_t>(sample.width, 1) : first.cells.size();
+    layout.required_cells = first.syntax.problem == CsvRows::Row::Problem::unclosed_quote
+                                ? std::max<std::size_t>(sample.width, 1)
+                                : first.cells.size();
     layout.names = unique_names(std::vector<std::string>(layout.required_cells));
   }
-  if (index > 0) layout.notice = "the header is in line " + std::to_string(first.line) + ", and the lines above it are skipped (to choose, add ?skip=N)";
-  if (index == 1 && !first.after_blank && sample.rows.front().cells.size() == 1 && sample.delimiter != ',' && start.delimiter == 0)
+  if (index > 0)
+    layout.notice = "the header is in line " + std::to_string(first.line) +
+                    ", and the lines above it are skipped (to choose, add ?skip=N)";
+  if (index == 1 && !first.after_blank && sample.rows.front().cells.size() == 1 && sample.delimiter != ',' &&
+      start.delimiter == 0)
     layout.notice = "warning: " + layout.notice + "; if the table has only one column, add ?delimiter=,";
   if (options.columns.empty()) return layout;
 
   const auto columns = runtime::parse_list(options.columns);
   if (options.header && (columns.size() < first.filled || columns.size() > first.cells.size()))
-    return core::invalid_argument("the option columns has " + std::to_string(columns.size()) + " names, but the header has " + std::to_string(first.filled));
+    return core::invalid_argument("the option columns has " + std::to_string(columns.size()) +
+                                  " names, but the header has " + std::to_string(first.filled));
   layout.names = unique_names(columns);
   layout.required_cells = columns.size();
   return layout;

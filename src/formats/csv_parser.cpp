@@ -18,11 +18,14 @@ using core::Result;
 namespace {
 
 constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
-    {"text", CellType::text},   {"string", CellType::text},     {"number", CellType::number}, {"float", CellType::number}, {"integer", CellType::integer},
-    {"int", CellType::integer}, {"boolean", CellType::boolean}, {"bool", CellType::boolean},  {"date", CellType::date},    {"json", CellType::json}};
+    {"text", CellType::text},       {"string", CellType::text},     {"number", CellType::number},
+    {"float", CellType::number},    {"integer", CellType::integer}, {"int", CellType::integer},
+    {"boolean", CellType::boolean}, {"bool", CellType::boolean},    {"date", CellType::date},
+    {"json", CellType::json}};
 
 constexpr std::string_view kReorderedHeader =
-    "the row is a header with the columns in another order (read each export as a file of its own; if it is data, add ?header=no&skip=1&columns=NAMES)";
+    "the row is a header with the columns in another order (read each export as a file of its own; if it is data, add "
+    "?header=no&skip=1&columns=NAMES)";
 
 constexpr auto kNeedsEscape = [] {
   std::array<bool, 256> table{};
@@ -47,7 +50,8 @@ Result<void> append_typed(std::string& out, std::string_view cell, CellType type
     runtime::append_without_whitespace(out, cell);
   } else {
     FLEXI_TRY(const auto number, runtime::read_number(cell, options));
-    if (type == CellType::integer && number.find_first_of(".eE") != number.npos) return core::invalid_argument("is not an integer");
+    if (type == CellType::integer && number.find_first_of(".eE") != number.npos)
+      return core::invalid_argument("is not an integer");
     out += number;
   }
   return core::ok();
@@ -84,18 +88,24 @@ class CsvParser final : public RecordParser {
 
  private:
   /// In a table of one column, `""` is a row with an empty cell.
-  bool is_blank_row(std::string_view text) const { return filled_width(rows_.cells()) == 0 && (keys_.size() > 1 || form_.unit_at(text, 0) != '"'); }
+  bool is_blank_row(std::string_view text) const {
+    return filled_width(rows_.cells()) == 0 && (keys_.size() > 1 || form_.unit_at(text, 0) != '"');
+  }
 
   Result<void> check(const CsvRows::Row& row) const {
     if (row.problem == CsvRows::Row::Problem::unclosed_quote)
-      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no; if backslashes escape quotes, add ?escape=backslash)");
+      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no; if backslashes "
+                                    "escape quotes, add ?escape=backslash)");
     if (row.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument(form_.encoding_problem());
-    if (row.problem == CsvRows::Row::Problem::escaped_quote) return core::invalid_argument(std::string(kEscapedQuoteProblem));
+    if (row.problem == CsvRows::Row::Problem::escaped_quote)
+      return core::invalid_argument(std::string(kEscapedQuoteProblem));
     const auto& cells = rows_.cells();
     if (reorders_header(cells)) return core::invalid_argument(std::string(kReorderedHeader));
     if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
-      return core::invalid_argument("the row has " + std::to_string(cells.size()) + (cells.size() == 1 ? " cell" : " cells") + " instead of " +
-                                    std::to_string(layout_.required_cells) + (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
+      return core::invalid_argument("the row has " + std::to_string(cells.size()) +
+                                    (cells.size() == 1 ? " cell" : " cells") + " instead of " +
+                                    std::to_string(layout_.required_cells) +
+                                    (row.line_ends > 1 ? ", in " + std::to_string(row.line_ends) + " lines" : ""));
     if (repeats_header(cells)) return core::invalid_argument("the row repeats the header");
     return core::ok();
   }
@@ -108,11 +118,17 @@ class CsvParser final : public RecordParser {
     bool has_moved = false;
     for (std::size_t i = 0; i < cells.size(); ++i) {
       auto cell = cells[i];
-      if (cell.starts_with("\xEF\xBB\xBF")) cell = cell.size() > 4 && cell[3] == '"' ? cell.substr(4, cell.size() - 5) : cell.substr(3);
-      const auto is_cell = [cell](const std::string& name) { return name.size() == cell.size() && ::strncasecmp(name.data(), cell.data(), cell.size()) == 0; };
+      if (cell.starts_with("\xEF\xBB\xBF"))
+        cell = cell.size() > 4 && cell[3] == '"' ? cell.substr(4, cell.size() - 5) : cell.substr(3);
+      const auto is_cell = [cell](const std::string& name) {
+        return name.size() == cell.size() && ::strncasecmp(name.data(), cell.data(), cell.size()) == 0;
+      };
       if (i < header.size() && is_cell(header[i])) continue;
-      const bool may_be_name = !cell.empty() && (std::isalpha(static_cast<unsigned char>(cell[0])) || cell[0] == '_' || (cell[0] & 0x80) != 0);
-      if (may_be_name && std::ranges::any_of(header, is_cell) && std::ranges::count(cells, cells[i]) == 1) has_moved = true;
+      const bool may_be_name =
+          !cell.empty() &&
+          (std::isalpha(static_cast<unsigned char>(cell[0])) || cell[0] == '_' || (cell[0] & 0x80) != 0);
+      if (may_be_name && std::ranges::any_of(header, is_cell) && std::ranges::count(cells, cells[i]) == 1)
+        has_moved = true;
       else if (!may_be_name && std::ranges::any_of(header, is_cell) && !cell.empty()) continue;
       else if (!may_be_name || cells.size() < 4 || ++unknown > 1) return false;
     }
@@ -131,7 +147,8 @@ class CsvParser final : public RecordParser {
   Result<void> convert(const CsvRows::Row& row) {
     FLEXI_TRY(check(row));
     const auto& cells = rows_.cells();
-    const auto count = cells.size() == layout_.required_cells ? cells.size() : std::max(layout_.required_cells, filled_width(cells));
+    const auto count =
+        cells.size() == layout_.required_cells ? cells.size() : std::max(layout_.required_cells, filled_width(cells));
     size_ = 0;
     for (std::size_t i = 0; i < count; ++i) {
       append(keys_[i]);
@@ -184,25 +201,31 @@ Result<std::map<std::string, CellType>> parse_cell_types(std::string_view text) 
     const auto name = runtime::in_lower_case(runtime::trimmed(std::string_view(item).substr(colon + 1)));
     const auto* known = std::ranges::find(kCellTypes, name, &std::pair<std::string_view, CellType>::first);
     if (colon == item.npos || known == std::end(kCellTypes))
-      return core::invalid_argument("option types has \"" + item + "\": write COLUMN:TYPE, where TYPE is text, number, integer, boolean, date or json");
+      return core::invalid_argument(
+          "option types has \"" + item +
+          "\": write COLUMN:TYPE, where TYPE is text, number, integer, boolean, date or json");
     types[std::string(runtime::trimmed(std::string_view(item).substr(0, colon)))] = known->second;
   }
   return types;
 }
 
-Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout, const ReadOptions& options) {
+Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout,
+                                                      const ReadOptions& options) {
   const auto& names = layout.names;
   std::vector<CellType> types(names.size());
   FLEXI_TRY(const auto typed, parse_cell_types(options.types));
   for (const auto& [column, type] : typed) {
     auto found = std::ranges::find(names, column);
     if (found == names.end()) found = std::ranges::find(names, runtime::in_lower_case(column), runtime::in_lower_case);
-    if (found == names.end()) return core::invalid_argument("the option types names the column \"" + column + "\", which the file does not have");
+    if (found == names.end())
+      return core::invalid_argument("the option types names the column \"" + column +
+                                    "\", which the file does not have");
     types[static_cast<std::size_t>(found - names.begin())] = type;
   }
   auto cells = options.cells;
   if (cells.decimal.empty() && layout.may_have_decimal_commas()) cells.decimal = "strict";
-  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types), std::move(cells)));
+  return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types),
+                                                                   std::move(cells)));
 }
 
 }  // namespace flexi::formats

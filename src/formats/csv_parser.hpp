@@ -16,6 +16,7 @@ core::Result<std::map<std::string, CellType>> parse_cell_types(std::string_view 
 
 /// Each row that is not blank becomes a JSON object. The text must start at a row after the header.
 /// @return invalid_argument if `types` names a column that the table lacks
-core::Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout, const ReadOptions& options);
+core::Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvLayout layout,
+                                                            const ReadOptions& options);
 
 }  // namespace flexi::formats

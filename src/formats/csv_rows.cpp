@@ -20,7 +20,8 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
     auto end = form_.find_line_end(text, searched);
     if (end == text.npos) {
       const bool at_line_start = position == text.size();
-      if (in_quotes && more != More::coming && (at_line_start || text.size() > kMaxRecordBytes)) return reject_first_line();
+      if (in_quotes && more != More::coming && (at_line_start || text.size() > kMaxRecordBytes))
+        return reject_first_line();
       searched = text.size() - text.size() % form_.unit_bytes();
       if (more != More::none || at_line_start) return {};
       end = text.size();
@@ -44,7 +45,8 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
       ends_.clear();
     }
     const auto result = add_line(line, whole.substr(line.size()), in_quotes);
-    if (result == LineResult::malformed || (result == LineResult::continues && row.unterminated)) return reject_first_line();
+    if (result == LineResult::malformed || (result == LineResult::continues && row.unterminated))
+      return reject_first_line();
     position = searched = end;
     if (result == LineResult::continues) continue;
     cells_.clear();
@@ -71,7 +73,8 @@ void CsvRows::split_plain(std::string_view line) {
 
 std::size_t CsvRows::append_quoted(std::string_view line, std::size_t from) {
   for (;;) {
-    const auto quote = syntax_.escape == CsvSyntax::Escape::backslash ? line.find_first_of("\"\\", from) : line.find('"', from);
+    const auto quote =
+        syntax_.escape == CsvSyntax::Escape::backslash ? line.find_first_of("\"\\", from) : line.find('"', from);
     content_.append(line.substr(from, quote - from));
     if (quote == line.npos) return quote;
     if (line[quote] == '\\') {
@@ -105,7 +108,8 @@ CsvRows::LineResult CsvRows::add_line(std::string_view line, std::string_view li
       end = skip_spaces(closed);
       if (end < line.size() && line[end] != syntax_.delimiter) {
         if (in_quotes) return LineResult::malformed;
-        if (syntax_.escape == CsvSyntax::Escape::unknown && line.substr(first, closed - first).find("\\\"") != line.npos)
+        if (syntax_.escape == CsvSyntax::Escape::unknown &&
+            line.substr(first, closed - first).find("\\\"") != line.npos)
           scan_.row.problem = Row::Problem::escaped_quote;
         content_.resize(content_begin);
         scan_.row.has_stray_quotes = true;
@@ -130,7 +134,9 @@ CsvRows::Row CsvRows::finish(std::size_t bytes) {
 
 CsvRows::Row CsvRows::reject_first_line() {
   const bool is_only_line = scan_.position == 0, unterminated = is_only_line && scan_.row.unterminated;
-  scan_.row = {.line_ends = unterminated ? 0U : 1U, .unterminated = unterminated, .problem = Row::Problem::unclosed_quote};
+  scan_.row = {.line_ends = unterminated ? 0U : 1U,
+               .unterminated = unterminated,
+               .problem = Row::Problem::unclosed_quote};
   return finish(scan_.first_line_bytes);
 }
 

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The syntax of CSV: where rows and cells end. It follows RFC 4180, and reads what other writers produce as they meant it:
-//   - A quote opens a quoted cell only at the start of a cell, after optional spaces. Elsewhere it is an ordinary character.
+// The syntax of CSV: where rows and cells end. It follows RFC 4180, and reads what other writers produce as they meant
+// it:
+//   - A quote opens a quoted cell only at the start of a cell, after optional spaces. Elsewhere it is an ordinary
+//   character.
 //   - If text follows the closing quote on the same line, the cell was not quoted, and keeps its quotes.
-//   - If a quote is not closed properly, only the first line of its row is malformed, and the next row starts on the second.
+//   - If a quote is not closed properly, only the first line of its row is malformed, and the next row starts on the
+//   second.
 
 #include <string>
 #include <string_view>
@@ -35,7 +38,8 @@ class CsvRows {
   };
 
   /// @param max_cells a quote counts as unclosed if its row has more cells than this and spans lines
-  CsvRows(TextForm form, CsvSyntax syntax, std::size_t max_cells) : form_(std::move(form)), syntax_(syntax), max_cells_(max_cells) {}
+  CsvRows(TextForm form, CsvSyntax syntax, std::size_t max_cells)
+      : form_(std::move(form)), syntax_(syntax), max_cells_(max_cells) {}
 
   /// Reads the first row, as RecordParser::parse() does.
   Row next(std::string_view text, More more);
@@ -65,7 +69,8 @@ class CsvRows {
   std::vector<std::string_view> cells_;
 };
 
-inline constexpr std::string_view kEscapedQuoteProblem = "a quote follows a backslash (if that escapes it, add ?escape=backslash; otherwise add ?escape=none)";
+inline constexpr std::string_view kEscapedQuoteProblem =
+    "a quote follows a backslash (if that escapes it, add ?escape=backslash; otherwise add ?escape=none)";
 
 bool is_blank_cell(std::string_view cell);
 /// The number of cells without the blank ones at the end.

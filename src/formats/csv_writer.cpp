@@ -15,10 +15,11 @@ namespace {
 void append_cell(std::string& out, std::string_view text, bool is_text, CsvWriter& writer) {
   const bool escaped = is_text && writer.escape_formulas && is_formula(text);
   writer.escaped_cells += escaped;
-  const bool has_special = std::ranges::any_of(text, [&](char c) { return c == '"' || c == '\r' || c == '\n' || c == writer.delimiter; });
+  const bool has_special =
+      std::ranges::any_of(text, [&](char c) { return c == '"' || c == '\r' || c == '\n' || c == writer.delimiter; });
   // A single column shows no delimiter, so a reader would take any other for it.
-  const bool quoted =
-      has_special || text.starts_with(' ') || text.ends_with(' ') || (writer.names.size() == 1 && (text.empty() || text.find_first_of(",;\t|") != text.npos));
+  const bool quoted = has_special || text.starts_with(' ') || text.ends_with(' ') ||
+                      (writer.names.size() == 1 && (text.empty() || text.find_first_of(",;\t|") != text.npos));
   if (quoted) out += '"';
   if (escaped) out += '\'';
   if (!has_special) out += text;
@@ -31,7 +32,8 @@ void note_empty_cell(std::size_t column, bool is_null, CsvWriter& writer) {
   auto& seen = writer.empty_cells[column];
   (is_null ? seen.has_null : seen.has_text) = true;
   if (seen.has_null && seen.has_text && writer.warning.empty())
-    writer.warning = "the column \"" + writer.names[column] + "\" has both null and empty text, which become the same cell (to keep them apart, write .jsonl)";
+    writer.warning = "the column \"" + writer.names[column] +
+                     "\" has both null and empty text, which become the same cell (to keep them apart, write .jsonl)";
 }
 
 }  // namespace
@@ -66,19 +68,21 @@ Result<void> CsvWriter::append(std::string& out, std::string_view json) {
   std::vector<const runtime::JsonMember*> cells(names.size());
   for (std::size_t i = 0; i < members.size(); ++i) {
     const auto name = members[i].name;
-    auto column = i < names.size() && names[i] == name ? names.begin() + static_cast<std::ptrdiff_t>(i) : std::ranges::find(names, name);
+    auto column = i < names.size() && names[i] == name ? names.begin() + static_cast<std::ptrdiff_t>(i)
+                                                       : std::ranges::find(names, name);
     if (column == names.end() && is_formula(name)) column = std::ranges::find(names, "'" + std::string(name));
     if (column == names.end()) {
       const auto row = CsvWriter{names, delimiter, false}.header();
-      return core::invalid_argument("the file has no column \"" + std::string(name) + "\": its header is " + row.substr(0, row.size() - 2) +
-                                    " (list all columns of a new file with ?columns=)");
+      return core::invalid_argument("the file has no column \"" + std::string(name) + "\": its header is " +
+                                    row.substr(0, row.size() - 2) + " (list all columns of a new file with ?columns=)");
     }
     cells[static_cast<std::size_t>(column - names.begin())] = &members[i];
   }
   for (const auto& cell : cells) {
     if (&cell != &cells.front()) out += delimiter;
     const bool is_empty = !cell || cell->kind == runtime::JsonMember::Kind::null;
-    if (cell && (is_empty || cell->text.empty())) note_empty_cell(static_cast<std::size_t>(&cell - cells.data()), is_empty, *this);
+    if (cell && (is_empty || cell->text.empty()))
+      note_empty_cell(static_cast<std::size_t>(&cell - cells.data()), is_empty, *this);
     append_cell(out, is_empty ? "" : cell->text, !is_empty && cell->kind == runtime::JsonMember::Kind::string, *this);
   }
   out += "\r\n";

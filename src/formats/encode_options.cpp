@@ -12,7 +12,8 @@ namespace flexi::formats {
 namespace {
 
 core::Result<void> refuse_csv_options(const EncodeOptions& options) {
-  if (options.delimiter.empty() && options.columns.empty() && options.header && options.escape_formulas && !options.bom) return core::ok();
+  if (options.delimiter.empty() && options.columns.empty() && options.header && options.escape_formulas && !options.bom)
+    return core::ok();
   return core::invalid_argument("has options for CSV, but another format: add format=csv");
 }
 
@@ -38,18 +39,26 @@ void EncodeOptions::describe(runtime::OptionVisitor& v) {
   static const EncodeHelp help;
   v.field("format", format, help.format, {.one_of = help.names.c_str()});
   v.field("codec", codec, help.codec);
-  v.field("types", types, "Parquet: columns with a fixed type, as in total:decimal(12,2),weight:double; others follow the source or their values");
-  v.field("delimiter", delimiter, "CSV: the character between cells, or tab; by default a comma, or that of the existing file");
+  v.field("types", types,
+          "Parquet: columns with a fixed type, as in total:decimal(12,2),weight:double; others follow the source or "
+          "their values");
+  v.field("delimiter", delimiter,
+          "CSV: the character between cells, or tab; by default a comma, or that of the existing file");
   v.field("header", header, "CSV: whether the first row names the columns");
-  v.field("columns", columns, "CSV: the columns of a new file, separated by commas; by default the fields of the first message");
-  v.field("escape_formulas", escape_formulas, "CSV: put an apostrophe before text that a spreadsheet would run as a formula");
+  v.field("columns", columns,
+          "CSV: the columns of a new file, separated by commas; by default the fields of the first message");
+  v.field("escape_formulas", escape_formulas,
+          "CSV: put an apostrophe before text that a spreadsheet would run as a formula");
   v.field("bom", bom, "CSV: start a new file with a byte-order mark, by which Excel recognises UTF-8");
 }
 
 core::Result<LineEncoder> EncodeOptions::make_encoder(std::string_view path) const {
-  if (container_format(format, path)) return core::invalid_argument("a binary format can't be written here: use CSV, JSON or plain lines");
+  if (container_format(format, path))
+    return core::invalid_argument("a binary format can't be written here: use CSV, JSON or plain lines");
   if (!types.empty()) return core::invalid_argument(kTypesNotTaken);
-  if (!codec.empty()) return core::invalid_argument("option codec applies only to binary formats: to compress text, end the name with .gz or .zst");
+  if (!codec.empty())
+    return core::invalid_argument(
+        "option codec applies only to binary formats: to compress text, end the name with .gz or .zst");
   if (format == "auto") {
     FLEXI_TRY(check_extension(path));
   }
@@ -57,7 +66,11 @@ core::Result<LineEncoder> EncodeOptions::make_encoder(std::string_view path) con
   if (format.empty() && format_of_path(path) == Format::jsonl) encoder.format = Format::jsonl;
   FLEXI_TRY(is_table(encoder.format) ? core::ok() : refuse_csv_options(*this));
   FLEXI_TRY(const char configured, parse_delimiter(delimiter));
-  encoder.table = {runtime::parse_list(columns), configured != 0 ? configured : encoder.format == Format::tsv ? '\t' : ',', escape_formulas};
+  encoder.table = {runtime::parse_list(columns),
+                   configured != 0                 ? configured
+                   : encoder.format == Format::tsv ? '\t'
+                                                   : ',',
+                   escape_formulas};
   return encoder;
 }
 
@@ -65,10 +78,12 @@ core::Result<std::string> EncodeOptions::codec_for(const ContainerFormat& contai
   FLEXI_TRY(refuse_csv_options(*this));
   const std::string name(container.name), choices(container.codecs);
   if (compression_of_path(path) != Compression::none)
-    return core::invalid_argument(name + " files are compressed inside: end the name with ." + name + ", and set codec to one of " + choices);
+    return core::invalid_argument(name + " files are compressed inside: end the name with ." + name +
+                                  ", and set codec to one of " + choices);
   const auto codecs = runtime::parse_list(choices);
   if (codec.empty()) return codecs.front();
-  if (std::ranges::count(codecs, codec) == 0) return core::invalid_argument("option codec must be one of " + choices + " for " + name);
+  if (std::ranges::count(codecs, codec) == 0)
+    return core::invalid_argument("option codec must be one of " + choices + " for " + name);
   return codec;
 }
 

@@ -13,7 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const auto& format : flexi::formats::field_formats()) {
     const auto parser = format.make(input.substr(0, end));
     std::string json = "stale";
-    if (parser && parser.value()->parse(input.substr(end + 1), {}, json) && !(json.starts_with('{') && flexi::runtime::is_json(json))) std::abort();
+    if (parser && parser.value()->parse(input.substr(end + 1), {}, json) &&
+        !(json.starts_with('{') && flexi::runtime::is_json(json)))
+      std::abort();
   }
   return 0;
 }

@@ -31,39 +31,49 @@ TEST(FieldParser, Csv) {
 }
 
 TEST(FieldParser, Logfmt) {
-  EXPECT_EQ(fields_of("logfmt", "t=a msg=\"x \\\"y\\\"\" t=b cached e=\n"), R"({"t":["a","b"],"msg":"x \"y\"","cached":"true","e":""})");
-  for (const auto* text : {"plain words", "a=\"open", "", "a=\xff"}) EXPECT_THAT(fields_of("logfmt", text), HasSubstr("!is not")) << text;
+  EXPECT_EQ(fields_of("logfmt", "t=a msg=\"x \\\"y\\\"\" t=b cached e=\n"),
+            R"({"t":["a","b"],"msg":"x \"y\"","cached":"true","e":""})");
+  for (const auto* text : {"plain words", "a=\"open", "", "a=\xff"})
+    EXPECT_THAT(fields_of("logfmt", text), HasSubstr("!is not")) << text;
   EXPECT_THAT(fields_of("logfmt", "a=1", "x"), HasSubstr("no argument"));
 }
 
 TEST(FieldParser, Form) {
-  EXPECT_EQ(fields_of("form", "n=J%C3%B6+B%2B&t=1&&t=a=b&p=5%&flag"), R"({"n":"Jö B+","t":["1","a=b"],"p":"5%","flag":""})");
-  for (const auto* text : {"n=%F6", R"({"a":"b=c"})", "words"}) EXPECT_THAT(fields_of("form", text), HasSubstr("!is not")) << text;
+  EXPECT_EQ(fields_of("form", "n=J%C3%B6+B%2B&t=1&&t=a=b&p=5%&flag"),
+            R"({"n":"Jö B+","t":["1","a=b"],"p":"5%","flag":""})");
+  for (const auto* text : {"n=%F6", R"({"a":"b=c"})", "words"})
+    EXPECT_THAT(fields_of("form", text), HasSubstr("!is not")) << text;
   const std::string part = "--b\r\nContent-Disposition: form-data; name=";
-  EXPECT_EQ(fields_of("form", part + "\"a;b\"\r\n\r\n1+\r\n\r\n2\r\n" + part + "f; filename=\"\"\r\n\r\n\r\n--b--\r\n"), R"({"a;b":"1+\r\n\r\n2","f":""})");
-  EXPECT_THAT(fields_of("form", part + "\"f\"; filename=\"x\"\r\n\r\n1\r\n--b--"), HasSubstr("!has a file in the field \"f\""));
+  EXPECT_EQ(fields_of("form", part + "\"a;b\"\r\n\r\n1+\r\n\r\n2\r\n" + part + "f; filename=\"\"\r\n\r\n\r\n--b--\r\n"),
+            R"({"a;b":"1+\r\n\r\n2","f":""})");
+  EXPECT_THAT(fields_of("form", part + "\"f\"; filename=\"x\"\r\n\r\n1\r\n--b--"),
+              HasSubstr("!has a file in the field \"f\""));
   EXPECT_THAT(fields_of("form", part + "a\r\n\r\ncut"), HasSubstr("does not end with its boundary"));
 }
 
 TEST(FieldParser, Syslog) {
-  EXPECT_EQ(fields_of("syslog", "2026-04-03T15:30:00Z web shop: up\n"), R"({"time":"2026-04-03T15:30:00.000000Z","host":"web","app":"shop","message":"up"})");
+  EXPECT_EQ(fields_of("syslog", "2026-04-03T15:30:00Z web shop: up\n"),
+            R"({"time":"2026-04-03T15:30:00.000000Z","host":"web","app":"shop","message":"up"})");
   EXPECT_THAT(fields_of("syslog", "up"), HasSubstr("!is not syslog"));
 }
 
 TEST(FieldParser, AccessLog) {
   const std::string start = "::1 - ada l [03/Apr/2026:17:30:00 +0200] ";
-  EXPECT_EQ(fields_of("access_log", start + R"("GET /\xC3\xA4 b?q=\x22 HTTP/1.1" 200 - "-" "a \"b\" \\" "x" 0.5)"),
-            R"({"client":"::1","ident":null,"user":"ada l","time":"2026-04-03T17:30:00+02:00","method":"GET","path":"/ä b?q=\"","protocol":"HTTP/1.1",)"
-            R"("status":200,"bytes":null,"referer":null,"user_agent":"a \"b\" \\","extra":"\"x\" 0.5"})");
+  EXPECT_EQ(
+      fields_of("access_log", start + R"("GET /\xC3\xA4 b?q=\x22 HTTP/1.1" 200 - "-" "a \"b\" \\" "x" 0.5)"),
+      R"({"client":"::1","ident":null,"user":"ada l","time":"2026-04-03T17:30:00+02:00","method":"GET","path":"/ä b?q=\"","protocol":"HTTP/1.1",)"
+      R"("status":200,"bytes":null,"referer":null,"user_agent":"a \"b\" \\","extra":"\"x\" 0.5"})");
   EXPECT_THAT(fields_of("access_log", start + R"("\x16\x00\xFF" 400 0)"),
               HasSubstr(R"("method":null,"path":"\u0016\\x00\\xff","protocol":null,"status":400,"bytes":0,)"));
-  for (const auto& text : {start, start + "\"GET", start + "\"-\" ok 1", start + "\"-\" 200"}) EXPECT_EQ(fields_of("access_log", text).front(), '!') << text;
+  for (const auto& text : {start, start + "\"GET", start + "\"-\" ok 1", start + "\"-\" 200"})
+    EXPECT_EQ(fields_of("access_log", text).front(), '!') << text;
 }
 
 TEST(FieldParser, Regex) {
   EXPECT_EQ(fields_of("regex", "x <ä\r\n", R"(\(?<(?<z>.)(?P<a>!)?(?<e>.*)$)"), R"({"z":"ä","a":null,"e":""})");
   EXPECT_EQ(fields_of("regex", "a", R"((?P<n>\d))"), "!does not match the pattern");
-  for (const auto* pattern : {"", "(a)", "(?P<n>", "(?<=a)(?P<n>b)", "(?P<n>a)|(?P<n>b)"}) EXPECT_EQ(fields_of("regex", "ab", pattern).front(), '!') << pattern;
+  for (const auto* pattern : {"", "(a)", "(?P<n>", "(?<=a)(?P<n>b)", "(?P<n>a)|(?P<n>b)"})
+    EXPECT_EQ(fields_of("regex", "ab", pattern).front(), '!') << pattern;
 }
 
 }  // namespace

@@ -16,9 +16,11 @@ std::vector<std::string> parse_in_pieces(std::string_view text, const std::strin
   if (!choice || !choice.value().parser) return records;
   text.remove_prefix(choice.value().data_begin);
   for (std::size_t known = 0; !text.empty();) {
-    const auto parsed = choice.value().parser->parse(text.substr(0, known), known >= text.size() ? More::none : More::coming);
+    const auto parsed =
+        choice.value().parser->parse(text.substr(0, known), known >= text.size() ? More::none : More::coming);
     if (parsed.bytes > text.size() || (parsed.bytes == 0 && known >= text.size())) std::abort();
-    if (format != "lines" && !parsed.value.empty() && parsed.defect.empty() && !flexi::runtime::is_json(parsed.value)) std::abort();
+    if (format != "lines" && !parsed.value.empty() && parsed.defect.empty() && !flexi::runtime::is_json(parsed.value))
+      std::abort();
     for (const auto& record : parsed.earlier) records.push_back(record.value);
     if (!parsed.value.empty()) records.push_back(std::string(parsed.value).append(parsed.defect));
     known = parsed.bytes == 0 ? known + piece : known - parsed.bytes;
@@ -31,7 +33,13 @@ std::vector<std::string> parse_in_pieces(std::string_view text, const std::strin
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
-  const auto format = data[0] == 'j' ? "json" : data[0] == 'l' ? "lines" : data[0] == 't' ? "tsv" : data[0] == 'd' ? "docker" : data[0] == 'r' ? "cri" : "csv";
+  const auto format =
+      data[0] == 'j'   ? "json"
+      : data[0] == 'l' ? "lines"
+      : data[0] == 't' ? "tsv"
+      : data[0] == 'd' ? "docker"
+      : data[0] == 'r' ? "cri"
+                       : "csv";
   const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
   const auto whole = parse_in_pieces(text, format, size), pieces = parse_in_pieces(text, format, 3);
   if (whole.size() != pieces.size()) std::abort();

@@ -53,7 +53,8 @@ class TextFileWriter final : public FileWriter {
 
 }  // namespace
 
-core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& options, std::string_view path, ByteSink sink) {
+core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& options, std::string_view path,
+                                                           ByteSink sink) {
   if (const auto* container = container_format(options.format, path)) {
     FLEXI_TRY(const auto codec, options.codec_for(*container, path));
     FLEXI_TRY(container->check_installed());
@@ -62,7 +63,8 @@ core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& 
     return writer;
   }
   FLEXI_TRY(auto encoder, options.make_encoder(path));
-  return std::unique_ptr<FileWriter>(std::make_unique<TextFileWriter>(std::move(encoder), compression_of_path(path), std::move(sink)));
+  return std::unique_ptr<FileWriter>(std::make_unique<TextFileWriter>(std::move(encoder), compression_of_path(path),
+                                                                      std::move(sink)));
 }
 
 }  // namespace flexi::formats

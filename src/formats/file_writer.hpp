@@ -29,14 +29,15 @@ struct FileColumn {
 /// Receives a file's bytes in order. Its errors are never invalid_argument.
 using ByteSink = std::function<core::Result<void>(std::string_view bytes)>;
 
-/// Writes one whole file in bounded memory. The same records give the same rejections, but not necessarily the same bytes.
-/// Lifetime/threads: one thread at a time
+/// Writes one whole file in bounded memory. The same records give the same rejections, but not necessarily the same
+/// bytes. Lifetime/threads: one thread at a time
 class FileWriter {
  public:
   virtual ~FileWriter() = default;
   /// Takes the option `types`, before the first record. @return invalid_argument
   virtual core::Result<void> fix_types(std::string_view /*text*/) { return core::invalid_argument(kTypesNotTaken); }
-  /// @return invalid_argument: this record is left out, and others may follow. After any other error the file must be discarded
+  /// @return invalid_argument: this record is left out, and others may follow. After any other error the file must be
+  /// discarded
   virtual core::Result<void> add(const FileRecord& record) = 0;
   /// Writes the rest, which may be everything and take long. If no record was accepted, the sink gets nothing.
   virtual core::Result<void> finish() = 0;
@@ -51,6 +52,7 @@ class FileWriter {
 /// A writer of any format. It does no work until the first record, so it also serves to validate an address.
 /// @param path its extensions decide `format=auto`, and the compression of a text format
 /// @return invalid_argument, also if the format's library is not installed
-core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& options, std::string_view path, ByteSink sink);
+core::Result<std::unique_ptr<FileWriter>> make_file_writer(const EncodeOptions& options, std::string_view path,
+                                                           ByteSink sink);
 
 }  // namespace flexi::formats

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the boundaries of JSON values by their brackets and quotes, so that an array of any size is read one element at a time.
-// Each value is then validated, and its line breaks are removed.
+// Finds the boundaries of JSON values by their brackets and quotes, so that an array of any size is read one element at
+// a time. Each value is then validated, and its line breaks are removed.
 //
-// A value that was cut never closes its brackets. Once it is known to be damaged, it ends before its first line that looks like the start of a
-// record: one that opens the same bracket, and is indented no more than the text's first record.
+// A value that was cut never closes its brackets. Once it is known to be damaged, it ends before its first line that
+// looks like the start of a record: one that opens the same bracket, and is indented no more than the text's first
+// record.
 
 #include <optional>
 #include <utility>
@@ -21,7 +22,8 @@ using runtime::is_json_space;
 
 /// Within a string. It stops at the last byte at the latest.
 std::size_t skip_plain_characters(std::string_view text, std::size_t at) {
-  while (at + 1 < text.size() && text[at] != '"' && text[at] != '\\' && static_cast<unsigned char>(text[at]) >= ' ') ++at;
+  while (at + 1 < text.size() && text[at] != '"' && text[at] != '\\' && static_cast<unsigned char>(text[at]) >= ' ')
+    ++at;
   return at;
 }
 
@@ -34,7 +36,10 @@ class JsonParser final : public RecordParser {
     in_array_ = has_arrays_ && resumes;
     if (has_arrays_) at += unit_;
     while (at + unit_ <= head.size() && is_json_space(form_.unit_at(head, at))) at += unit_;
-    for (; at >= form_.start.mark_bytes + unit_ && form_.unit_at(head, at - unit_) != static_cast<unsigned>(form_.line_end); at -= unit_) ++indent_;
+    for (; at >= form_.start.mark_bytes + unit_ &&
+           form_.unit_at(head, at - unit_) != static_cast<unsigned>(form_.line_end);
+         at -= unit_)
+      ++indent_;
     starts_lines_ = !has_arrays_ || at > form_.start.mark_bytes;
   }
 
@@ -49,14 +54,18 @@ class JsonParser final : public RecordParser {
       scan_.brackets = static_cast<char>(form_.unit_at(text, 0));
       complete = scan(text);
     }
-    if (!complete && (more == More::none || (in_array_ && text.size() > kMaxRecordBytes))) complete = end_before_next_record();
+    if (!complete && (more == More::none || (in_array_ && text.size() > kMaxRecordBytes)))
+      complete = end_before_next_record();
     if (!complete && more != More::none) return {};
-    Parsed parsed{.bytes = complete ? scan_.position : text.size(), .line_ends = scan_.line_ends, .unterminated = !complete};
+    Parsed parsed{.bytes = complete ? scan_.position : text.size(),
+                  .line_ends = scan_.line_ends,
+                  .unterminated = !complete};
     reset();
     parsed.value = text.substr(0, parsed.bytes);
     const auto json = form_.decode(parsed.value, decoded_);
     if (!json || !runtime::is_utf8(*json)) parsed.defect = defect_ = form_.encoding_problem();
-    else if (!runtime::is_json(*json)) parsed.defect = complete ? "the value is not valid JSON" : "the JSON value is not closed";
+    else if (!runtime::is_json(*json))
+      parsed.defect = complete ? "the value is not valid JSON" : "the JSON value is not closed";
     if (json) parsed.value = *json;
     if (parsed.defect.empty() && has_line_break(parsed.value)) {
       one_line_.clear();
@@ -69,7 +78,9 @@ class JsonParser final : public RecordParser {
   std::optional<Parsed> skip(std::string_view text) override {
     scan_.next_record.reset();
     const bool complete = scan(text);
-    return Parsed{.bytes = std::exchange(scan_.position, 0), .line_ends = std::exchange(scan_.line_ends, 0), .unterminated = !complete};
+    return Parsed{.bytes = std::exchange(scan_.position, 0),
+                  .line_ends = std::exchange(scan_.line_ends, 0),
+                  .unterminated = !complete};
   }
 
   void reset() override { scan_ = {}; }
@@ -84,8 +95,8 @@ class JsonParser final : public RecordParser {
   struct Scan {
     std::size_t position = 0;
     std::uint64_t line_ends = 0;
-    std::string brackets{};  ///< those that are open
-    unsigned previous = 0;   ///< the last character outside strings that is not white space
+    std::string brackets{};                    ///< those that are open
+    unsigned previous = 0;                     ///< the last character outside strings that is not white space
     std::optional<std::size_t> line_indent{};  ///< while the line has had only white space
     std::optional<Place> next_record{};
     bool in_string = false, escaped = false, damaged = false, misquoted = false;
@@ -119,7 +130,8 @@ class JsonParser final : public RecordParser {
         s.escaped = s.in_string && !s.escaped && c == '\\';
         s.damaged |= c == '\n';
         ends_value = !s.in_string && s.brackets.empty();
-      } else if (s.brackets.empty() && s.previous != 0 && (c == '{' || c == '[' || c == '}' || c == ']' || c == ',' || is_json_space(c))) {
+      } else if (s.brackets.empty() && s.previous != 0 &&
+                 (c == '{' || c == '[' || c == '}' || c == ']' || c == ',' || is_json_space(c))) {
         return true;
       } else if (!is_json_space(c)) {
         ends_value = scan_token(c);
@@ -144,12 +156,14 @@ class JsonParser final : public RecordParser {
     s.in_string = c == '"';
     // After a quote that is out of place, the line's brackets may be within strings.
     if (line_indent) s.misquoted = false;
-    if (s.in_string && previous != ':' && previous != ',' && previous != '{' && previous != '[' && !s.brackets.empty() && starts_lines_ && !s.is_flat &&
-        !line_indent)
+    if (s.in_string && previous != ':' && previous != ',' && previous != '{' && previous != '[' &&
+        !s.brackets.empty() && starts_lines_ && !s.is_flat && !line_indent)
       s.damaged = s.misquoted = true;
     if (s.misquoted) return false;
     if (c == '{' || c == '[') {
-      if (!s.brackets.empty()) s.damaged |= s.brackets.size() > kMaxDepth || (s.brackets.back() == '{' ? previous != ':' : previous != '[' && previous != ',');
+      if (!s.brackets.empty())
+        s.damaged |= s.brackets.size() > kMaxDepth ||
+                     (s.brackets.back() == '{' ? previous != ':' : previous != '[' && previous != ',');
       if (s.brackets.size() < kMaxRecordBytes) s.brackets += static_cast<char>(c);
     }
     if (c != '}' && c != ']') return false;
@@ -164,7 +178,8 @@ class JsonParser final : public RecordParser {
     auto& s = scan_;
     const bool opens_alike = c == static_cast<unsigned>(s.brackets.front());
     // Outside an array, no comma stands between records.
-    s.is_flat |= c == '"' || (opens_alike && s.next_record && !in_array_ && s.previous == ',' && s.brackets.back() == '[');
+    s.is_flat |=
+        c == '"' || (opens_alike && s.next_record && !in_array_ && s.previous == ',' && s.brackets.back() == '[');
     if (s.is_flat) s.next_record.reset();
     else if (opens_alike && !s.next_record) s.next_record = {.position = s.position, .line_ends = s.line_ends};
   }

@@ -56,6 +56,8 @@ core::Result<void> LineEncoder::append(std::string& out, std::string_view value,
   return core::ok();
 }
 
-std::string LineEncoder::header() { return (has_bom ? "\xEF\xBB\xBF" : "") + (is_table(format) && has_header ? table.header() : ""); }
+std::string LineEncoder::header() {
+  return (has_bom ? "\xEF\xBB\xBF" : "") + (is_table(format) && has_header ? table.header() : "");
+}
 
 }  // namespace flexi::formats

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A line holds a record's value unchanged if reading the line gives that value again. Any other value is written as a `$message` envelope.
-// In the JSON formats, JSON that spans lines is put on one line instead.
+// A line holds a record's value unchanged if reading the line gives that value again. Any other value is written as a
+// `$message` envelope. In the JSON formats, JSON that spans lines is put on one line instead.
 
 #include <optional>
 #include <string>
@@ -18,7 +18,9 @@ namespace flexi::formats {
 /// The message in a line that is a valid envelope.
 std::optional<drivers::wire::Content> unwrap(std::string_view line);
 
-inline bool has_line_break(std::string_view text) { return text.find('\n') != text.npos || text.find('\r') != text.npos; }
+inline bool has_line_break(std::string_view text) {
+  return text.find('\n') != text.npos || text.find('\r') != text.npos;
+}
 
 /// Turns values into lines, CSV rows or the elements of a JSON array.
 struct LineEncoder {

@@ -22,7 +22,8 @@ class LineParser final : public RecordParser {
     Parsed parsed{.bytes = raw.size(), .line_ends = unterminated ? 0U : 1U, .value = raw, .unterminated = unterminated};
     if (const auto line = form_.decode(raw, decoded_)) parsed.value = form_.without_line_end(*line);
     else parsed.defect = encoding_problem_;
-    if (unterminated && parsed.value.starts_with("{\"") && !parsed.value.ends_with('}') && !runtime::is_json(parsed.value))
+    if (unterminated && parsed.value.starts_with("{\"") && !parsed.value.ends_with('}') &&
+        !runtime::is_json(parsed.value))
       parsed.defect = "the JSON object is not closed";
     return parsed;
   }

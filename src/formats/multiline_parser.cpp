@@ -21,16 +21,18 @@ bool is_part_of_trace(std::string_view line) {
   if (std::ranges::any_of(kStarts, [line](auto start) { return line.starts_with(start); })) return true;
   if (line.size() > 2 && line.front() == '#' && std::isdigit(static_cast<unsigned char>(line[1]))) return true;
   const auto word = line.substr(0, line.find_first_of(": "));
-  const bool is_call =
-      std::isalpha(static_cast<unsigned char>(line.front())) && line.ends_with(')') && word.find('(') != word.npos && word.find('.') < word.find('(');
-  const bool names_exception = word.ends_with("Exception") || (word.ends_with("Error") && word != "Error") || word == "KeyboardInterrupt";
+  const bool is_call = std::isalpha(static_cast<unsigned char>(line.front())) && line.ends_with(')') &&
+                       word.find('(') != word.npos && word.find('.') < word.find('(');
+  const bool names_exception =
+      word.ends_with("Exception") || (word.ends_with("Error") && word != "Error") || word == "KeyboardInterrupt";
   return is_call || (names_exception && (word.size() == line.size() || line[word.size()] == ':'));
 }
 
 bool starts_with_time(std::string_view line) {
   const auto start = line.substr(0, 40);
   for (auto at = start.find(':', 2); at != start.npos && at + 2 < start.size(); at = start.find(':', at + 1))
-    if (std::ranges::all_of(std::array{start[at - 2], start[at - 1], start[at + 1], start[at + 2]}, [](unsigned char c) { return std::isdigit(c); }))
+    if (std::ranges::all_of(std::array{start[at - 2], start[at - 1], start[at + 1], start[at + 2]},
+                            [](unsigned char c) { return std::isdigit(c); }))
       return line.front() != ' ' && line.front() != '\t';
   return false;
 }
@@ -58,7 +60,8 @@ class MultilineParser final : public RecordParser {
 
  private:
   bool continues(const Parsed& line) const {
-    return line.defect.empty() && (line.value.empty() || (by_time_ ? !starts_with_time(line.value) : is_part_of_trace(line.value)));
+    return line.defect.empty() &&
+           (line.value.empty() || (by_time_ ? !starts_with_time(line.value) : is_part_of_trace(line.value)));
   }
 
   Parsed finish() {
@@ -75,6 +78,8 @@ class MultilineParser final : public RecordParser {
 
 }  // namespace
 
-std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time) { return std::make_unique<MultilineParser>(std::move(form), by_time); }
+std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time) {
+  return std::make_unique<MultilineParser>(std::move(form), by_time);
+}
 
 }  // namespace flexi::formats

@@ -32,7 +32,8 @@ bool looks_like_table(const std::vector<std::string>& lines) {
   if (lines.size() < 3 || lines.front().find_first_of("0123456789{[=:") != std::string::npos) return false;
   return std::ranges::any_of(",;\t"sv, [&](char delimiter) {
     const auto count = std::ranges::count(lines.front(), delimiter);
-    return count > 0 && std::ranges::all_of(lines, [&](auto& line) { return std::ranges::count(line, delimiter) == count; });
+    return count > 0 &&
+           std::ranges::all_of(lines, [&](auto& line) { return std::ranges::count(line, delimiter) == count; });
   });
 }
 
@@ -40,7 +41,8 @@ bool looks_like_table(const std::vector<std::string>& lines) {
 Format apparent_format(std::string_view head, const TextForm& form, std::string_view path) {
   const auto lines = first_lines(head, form, 3);
   const auto first = lines.empty() ? "" : lines.front();
-  if (first == "[" || first == "{" || (first.starts_with("[{") && (lines.size() == 1 || !first.ends_with(']')))) return Format::json;
+  if (first == "[" || first == "{" || (first.starts_with("[{") && (lines.size() == 1 || !first.ends_with(']'))))
+    return Format::json;
   if (is_table(format_of_path(path))) return format_of_path(path);
   return looks_like_table(lines) ? Format::csv : Format::lines;
 }
@@ -54,38 +56,45 @@ Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
   const bool is_whole = head.size() < kHeadBytes;
   FLEXI_TRY(auto layout, detect_layout(head, is_whole ? more : More::coming, choice.form, format, options));
   if (layout.names.empty() && !is_whole)
-    return core::invalid_argument("the first row does not end within 256 KiB: is this a CSV file, and are its quotes closed?");
+    return core::invalid_argument(
+        "the first row does not end within 256 KiB: is this a CSV file, and are its quotes closed?");
   const bool has_row = choice.form.find_line_end(head, layout.data_begin) != head.npos;
   if (layout.names.empty() || (!has_row && is_whole && more != More::none)) return core::ok();
   choice.data_begin = layout.data_begin;
   choice.notice = layout.notice;
-  if (options.cells.decimal.empty() && layout.may_have_decimal_commas()) choice.cell_format += runtime::cell_format_of({.decimal = "strict"});
+  if (options.cells.decimal.empty() && layout.may_have_decimal_commas())
+    choice.cell_format += runtime::cell_format_of({.decimal = "strict"});
   FLEXI_TRY(choice.parser, make_csv_parser(choice.form, std::move(layout), options));
   return core::ok();
 }
 
 Result<void> choose_json(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
-  const bool has_value = head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
+  const bool has_value =
+      head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
   if (has_value || is_all_there(text)) choice.parser = make_json_parser(choice.form, head, resumes);
   return core::ok();
 }
 
 Result<void> choose_lines(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
-    // In logs and pipes, lone CRs usually redraw a progress line.
+  // In logs and pipes, lone CRs usually redraw a progress line.
   const bool has_feed = head.find('\n') != head.npos;
   if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
-  if (!has_feed && !is_all_there(text) && (options.follow || more == More::coming || choice.form.line_end != '\r')) return core::ok();
-  choice.parser = options.multiline == "no" ? make_line_parser(choice.form) : make_multiline_parser(choice.form, options.multiline == "time");
+  if (!has_feed && !is_all_there(text) && (options.follow || more == More::coming || choice.form.line_end != '\r'))
+    return core::ok();
+  choice.parser = options.multiline == "no" ? make_line_parser(choice.form)
+                                            : make_multiline_parser(choice.form, options.multiline == "time");
   const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
   if (apparent != Format::lines)
     choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
-                    ", but is read line by line (add ?format=" + std::string(name_of(apparent)) + ", or ?format=lines to silence this)";
+                    ", but is read line by line (add ?format=" + std::string(name_of(apparent)) +
+                    ", or ?format=lines to silence this)";
   return core::ok();
 }
 
-Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options, std::string_view path, bool resumes) {
+Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options,
+                                   std::string_view path, bool resumes) {
   if (head.starts_with(kSqliteHeader)) return core::invalid_argument(kIsSqliteDatabase);
   if (options.format == "auto") {
     FLEXI_TRY(check_extension(path));
@@ -94,7 +103,8 @@ Result<ParserChoice> choose_parser(std::string_view head, More more, Format form
   choice.data_begin = choice.form.start.mark_bytes;
   choice.cell_format = runtime::cell_format_of(options.cells);
   const auto& row = options.format == "auto" ? record_format_of_path(path) : record_format(options.format, format);
-  FLEXI_TRY(row.choose(choice, {.bytes = head, .more = more, .kind = row.kind, .options = options, .path = path, .resumes = resumes}));
+  FLEXI_TRY(row.choose(
+      choice, {.bytes = head, .more = more, .kind = row.kind, .options = options, .path = path, .resumes = resumes}));
   return choice;
 }
 

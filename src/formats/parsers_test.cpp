@@ -20,8 +20,10 @@ Texts parse_all(std::string_view file, Format format, const ReadOptions& options
     Texts values;
     auto text = file.substr(choice.value().data_begin);
     for (std::size_t known = 0; !text.empty();) {
-      const auto parsed = choice.value().parser->parse(text.substr(0, known), known >= text.size() ? More::none : More::coming);
-      if (!parsed.value.empty()) values.push_back(parsed.defect.empty() ? std::string(parsed.value) : "!" + std::string(parsed.defect));
+      const auto parsed =
+          choice.value().parser->parse(text.substr(0, known), known >= text.size() ? More::none : More::coming);
+      if (!parsed.value.empty())
+        values.push_back(parsed.defect.empty() ? std::string(parsed.value) : "!" + std::string(parsed.defect));
       known = parsed.bytes == 0 ? known + piece : known - parsed.bytes;
       text.remove_prefix(parsed.bytes);
     }
@@ -33,46 +35,55 @@ Texts parse_all(std::string_view file, Format format, const ReadOptions& options
 
 std::string utf16(std::u16string_view text, bool little) {
   std::string bytes;
-  for (const char16_t c : text) bytes.append({static_cast<char>(little ? c : c >> 8), static_cast<char>(little ? c >> 8 : c)});
+  for (const char16_t c : text)
+    bytes.append({static_cast<char>(little ? c : c >> 8), static_cast<char>(little ? c >> 8 : c)});
   return bytes;
 }
 
 TEST(LineParser, ReadsAsPeopleSave) {
   const Texts wanted{"one", "zwölf 上"};
-  for (const auto* file : {"one\nzwölf 上\n", "\uFEFFone\r\n\r\nzwölf 上", "one\rzwölf 上\r"}) EXPECT_EQ(parse_all(file, Format::lines), wanted) << file;
+  for (const auto* file : {"one\nzwölf 上\n", "\uFEFFone\r\n\r\nzwölf 上", "one\rzwölf 上\r"})
+    EXPECT_EQ(parse_all(file, Format::lines), wanted) << file;
   EXPECT_THAT(parse_all("a\rb\rone \n word\r", Format::lines), ElementsAre("a", "b", "one \n word"));
   // U+4E0A has the byte of a line end, and U+0A00 that of half of one.
   for (const bool little : {true, false}) {
     EXPECT_EQ(parse_all(utf16(u"\uFEFFone\r\nzwölf 上\r\n", little), Format::lines), wanted);
     EXPECT_EQ(parse_all(utf16(u"one\nzwölf 上", little), Format::lines), wanted);
-    EXPECT_THAT(parse_all(utf16(u"one\n\u0A0A\u0A00\u000A", little), Format::lines), ElementsAre("one", "\u0A0A\u0A00"));
+    EXPECT_THAT(parse_all(utf16(u"one\n\u0A0A\u0A00\u000A", little), Format::lines),
+                ElementsAre("one", "\u0A0A\u0A00"));
   }
-  EXPECT_THAT(parse_all(utf16(u"one\n", true) + std::string("\x00\xDC\n\x00", 4), Format::lines), ElementsAre("one", "!the text is not valid UTF-16"));
+  EXPECT_THAT(parse_all(utf16(u"one\n", true) + std::string("\x00\xDC\n\x00", 4), Format::lines),
+              ElementsAre("one", "!the text is not valid UTF-16"));
 }
 
 TEST(CsvParser, ReadsQuotesAsTheirWriterMeantThem) {
-  EXPECT_THAT(parse_all("id,text\n1,\"a \"\"word\"\", and\r\nanother line\"\n2,\n3,24\"\n4,\"Heroes\" live\n", Format::csv),
-              ElementsAre(R"({"id":"1","text":"a \"word\", and\r\nanother line"})", R"({"id":"2","text":""})", R"({"id":"3","text":"24\""})",
-                          R"({"id":"4","text":"\"Heroes\" live"})"));
+  EXPECT_THAT(parse_all("id,text\n1,\"a \"\"word\"\", and\r\nanother line\"\n2,\n3,24\"\n4,\"Heroes\" live\n",
+                        Format::csv),
+              ElementsAre(R"({"id":"1","text":"a \"word\", and\r\nanother line"})", R"({"id":"2","text":""})",
+                          R"({"id":"3","text":"24\""})", R"({"id":"4","text":"\"Heroes\" live"})"));
 }
 
 TEST(CsvParser, KnowsWhatSpreadsheetsWrite) {
-  EXPECT_THAT(parse_all("Name;Preis\nMüller;3,50\n;;\n", Format::csv), ElementsAre(R"({"Name":"Müller","Preis":"3,50"})"));
+  EXPECT_THAT(parse_all("Name;Preis\nMüller;3,50\n;;\n", Format::csv),
+              ElementsAre(R"({"Name":"Müller","Preis":"3,50"})"));
   EXPECT_THAT(parse_all("a\tb\n1\t2", Format::csv), ElementsAre(R"({"a":"1","b":"2"})"));
   EXPECT_THAT(parse_all("a,a,\n1,2,3,,\n", Format::csv), ElementsAre(R"({"a":"1","column 2":"2","column 3":"3"})"));
   EXPECT_THAT(parse_all("a, b ,\n1, \"2\",\n  \n", Format::csv), ElementsAre(R"({"a":"1","b":"2"})"));
-  EXPECT_THAT(parse_all("a, b, c\n1, 2,3\n\"1\",  2, \" 3\"\n", Format::csv), ElementsAre(R"({"a":"1","b":"2","c":"3"})", R"({"a":"1","b":" 2","c":" 3"})"));
+  EXPECT_THAT(parse_all("a, b, c\n1, 2,3\n\"1\",  2, \" 3\"\n", Format::csv),
+              ElementsAre(R"({"a":"1","b":"2","c":"3"})", R"({"a":"1","b":" 2","c":" 3"})"));
   EXPECT_THAT(parse_all("sep=|\na|b,c,d\n1|2\n", Format::csv), ElementsAre(R"({"a":"1","b,c,d":"2"})"));
   EXPECT_THAT(parse_all("Sales;;\n;;\na;b;c\n1;2;3\n", Format::csv), ElementsAre(R"({"a":"1","b":"2","c":"3"})"));
 }
 
 TEST(CsvParser, AnUnclosedQuoteSpoilsOneLine) {
   for (const auto* later : {"2,b\n", "2,\"b\"\n"})
-    EXPECT_THAT(parse_all(std::string("id,name\n1,\"a\n") + later, Format::csv), ElementsAre(HasSubstr("!a quote is not closed"), R"({"id":"2","name":"b"})"));
+    EXPECT_THAT(parse_all(std::string("id,name\n1,\"a\n") + later, Format::csv),
+                ElementsAre(HasSubstr("!a quote is not closed"), R"({"id":"2","name":"b"})"));
 }
 
 TEST(CsvParser, AnUnclosedQuoteDoesNotDecideTheWidth) {
-  EXPECT_THAT(parse_all("1,\"a\n2,b\n", Format::csv, {.header = false}), ElementsAre(HasSubstr("!"), R"({"column 1":"2","column 2":"b"})"));
+  EXPECT_THAT(parse_all("1,\"a\n2,b\n", Format::csv, {.header = false}),
+              ElementsAre(HasSubstr("!"), R"({"column 1":"2","column 2":"b"})"));
 }
 
 TEST(JsonParser, SplitsArraysAndSequences) {
@@ -84,28 +95,33 @@ TEST(JsonParser, SplitsArraysAndSequences) {
 TEST(JsonParser, ALineCutAnywhereSpoilsOnlyItself) {
   const std::string line = R"({"a": [1, {"b": "x\"y"}, [2]], "c": {"d": null}})";
   for (std::size_t size = 1; size < line.size(); ++size)
-    for (const auto& text : {"{}\n" + line.substr(0, size) + "\n" + line + "\n{}\n", "[\n  {},\n  " + line.substr(0, size) + "\n  " + line + ",\n  {}\n]"})
+    for (const auto& text : {"{}\n" + line.substr(0, size) + "\n" + line + "\n{}\n",
+                             "[\n  {},\n  " + line.substr(0, size) + "\n  " + line + ",\n  {}\n]"})
       EXPECT_THAT(parse_all(text, Format::json), ElementsAre("{}", HasSubstr("!"), line, "{}")) << text;
 }
 
 TEST(JsonParser, PartsOfAValueAreNotTakenForRecords) {
   EXPECT_THAT(parse_all("{\"a\":[\n{},\n{}\n  ]\n  }\n{}", Format::json), ElementsAre(R"({"a":[{},{}]})", "{}"));
   EXPECT_THAT(parse_all("{\"a\":[\n{},\n{},\n{", Format::json), ElementsAre(HasSubstr("!")));
-  EXPECT_THAT(parse_all("{\n  \"a\":\n    \"b\": 1\n  },\n  \"c\": 2\n}\n{}", Format::json), ElementsAre(HasSubstr("!"), "{}"));
+  EXPECT_THAT(parse_all("{\n  \"a\":\n    \"b\": 1\n  },\n  \"c\": 2\n}\n{}", Format::json),
+              ElementsAre(HasSubstr("!"), "{}"));
 }
 
 TEST(CsvWriter, WritesWhatItReads) {
   CsvWriter table;
   std::string text;
-  ASSERT_TRUE(table.append(text, R"({"id": 12345678901234567890.10, "text":"a \"word\";\nand, more", "more":{"a": [1]}, "none":null})"));
+  ASSERT_TRUE(table.append(
+      text, R"({"id": 12345678901234567890.10, "text":"a \"word\";\nand, more", "more":{"a": [1]}, "none":null})"));
   EXPECT_EQ(table.header(), "id,text,more,none\r\n");
   EXPECT_EQ(text, "12345678901234567890.10,\"a \"\"word\"\";\nand, more\",\"{\"\"a\"\": [1]}\",\r\n");
   text.clear();
   ASSERT_TRUE(table.append(text, R"({"text":"b","id":true})"));
   EXPECT_EQ(text, "true,b,,\r\n");
   EXPECT_EQ(table.append(text, R"({"other":1})").error().message,
-            "the file has no column \"other\": its header is id,text,more,none (list all columns of a new file with ?columns=)");
-  for (const auto* wrong : {"[1]", "{", "3", R"({"id":1} 2)", R"({"id":01})", R"({"id":[1,]})"}) EXPECT_FALSE(table.append(text, wrong)) << wrong;
+            "the file has no column \"other\": its header is id,text,more,none (list all columns of a new file with "
+            "?columns=)");
+  for (const auto* wrong : {"[1]", "{", "3", R"({"id":1} 2)", R"({"id":01})", R"({"id":[1,]})"})
+    EXPECT_FALSE(table.append(text, wrong)) << wrong;
 }
 
 }  // namespace

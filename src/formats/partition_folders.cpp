@@ -16,10 +16,16 @@ void PartitionFolders::check(std::string_view path, std::string_view schema, cor
   for (const auto& folder : std::filesystem::path(path).parent_path()) {
     const auto name = folder.native().substr(0, folder.native().find('='));
     if (name.empty() || name == folder.native() || table.value().find(name)) continue;
-    fields.append(fields.empty() ? "$." : ", $.").append(name).append(" = regexp_extract(origin('file'), '\\b").append(name).append("=([^/]*)')");
+    fields.append(fields.empty() ? "$." : ", $.")
+        .append(name)
+        .append(" = regexp_extract(origin('file'), '\\b")
+        .append(name)
+        .append("=([^/]*)')");
   }
   has_warned_ = !fields.empty();
-  if (has_warned_) intake.report_notice("warning: " + std::string(path) + ": its rows lack the values in its folder names. This step adds them: set " + fields);
+  if (has_warned_)
+    intake.report_notice("warning: " + std::string(path) +
+                         ": its rows lack the values in its folder names. This step adds them: set " + fields);
 }
 
 }  // namespace flexi::formats

@@ -7,7 +7,8 @@
 
 namespace flexi::formats {
 
-/// Spark, Hive and Arrow leave a partition's column out of the files in a folder such as day=2026-01-01. This warns of the first such file.
+/// Spark, Hive and Arrow leave a partition's column out of the files in a folder such as day=2026-01-01. This warns of
+/// the first such file.
 class PartitionFolders {
  public:
   /// @param schema ContainerRecord::schema

@@ -13,28 +13,39 @@ void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("format", format, format_help, {.one_of = readable_format_names().c_str()});
   v.field("charset", charset, "The encoding, such as windows-1252; UTF-8 and UTF-16 are detected");
   v.field("multiline", multiline,
-          "Lines: no, or yes, which keeps a stack trace with the line before it, or time, which starts a message only at a line with a time of day",
+          "Lines: no, or yes, which keeps a stack trace with the line before it, or time, which starts a message only "
+          "at a line with a time of day",
           {.one_of = "no, yes, time"});
   v.field("delimiter", delimiter, "CSV: the character between cells, or tab; detected by default");
   v.field("header", header, "CSV: whether the first row names the columns");
   v.field("skip", skip, "CSV: the number of lines above the table; -1 detects a title", {.least = -1, .most = 1000});
   v.field("columns", columns, "CSV: column names, separated by commas, which replace those of the header");
   v.field("quotes", quotes, "CSV: whether cells may be quoted; with no, quotation marks are ordinary characters");
-  v.field("escape", escape, "CSV: whether a backslash escapes quotes and backslashes in a quoted cell; by default, a row that seems to do so is refused",
+  v.field("escape", escape,
+          "CSV: whether a backslash escapes quotes and backslashes in a quoted cell; by default, a row that seems to "
+          "do so is refused",
           {.one_of = "backslash, none"});
-  v.field("types", types, "CSV: typed columns, as in total:number,paid:boolean; the types are text, number, integer, boolean, date and json");
+  v.field("types", types,
+          "CSV: typed columns, as in total:number,paid:boolean; the types are text, number, integer, boolean, date and "
+          "json");
   cells.describe(v);
 }
 
 core::Result<void> ReadOptions::check() const {
-  if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) && !runtime::is_many_byte_charset(charset))
-    return core::invalid_argument("the charset " + charset + " is unknown: use a name such as iso-8859-1 or windows-1252; UTF-8 and UTF-16 are detected");
+  if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) &&
+      !runtime::is_many_byte_charset(charset))
+    return core::invalid_argument(
+        "the charset " + charset +
+        " is unknown: use a name such as iso-8859-1 or windows-1252; UTF-8 and UTF-16 are detected");
   FLEXI_TRY(parse_delimiter(delimiter));
   FLEXI_TRY(parse_cell_types(types));
-  const bool has_csv_options = !(delimiter + escape + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header || !quotes || skip >= 0;
+  const bool has_csv_options =
+      !(delimiter + escape + columns + types + cells.dates + cells.decimal + cells.null).empty() || !header ||
+      !quotes || skip >= 0;
   if (has_csv_options && format != "auto" && !is_table(format_named(format, {})))
     return core::invalid_argument("has options for CSV, but another format: add format=csv");
-  if (multiline != "no" && record_format(format).choose != choose_lines) return core::invalid_argument("option multiline applies only to lines");
+  if (multiline != "no" && record_format(format).choose != choose_lines)
+    return core::invalid_argument("option multiline applies only to lines");
   return cells.check();
 }
 

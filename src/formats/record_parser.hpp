@@ -36,7 +36,7 @@ struct Parsed {
   std::string_view value{};     ///< empty: there is no record in them
   std::string_view defect{};    ///< Origin::defect
   bool unterminated = false;    ///< it ends with the input, so more of it may follow
-  bool is_fatal = false;  ///< the defect makes the rest of the text unreadable too
+  bool is_fatal = false;        ///< the defect makes the rest of the text unreadable too
   /// Records before `value` whose lines interleave with it, so that no position lies between them.
   std::span<const JoinedRecord> earlier{};
   std::uint64_t line = 0;  ///< the line ends before `value`
@@ -47,11 +47,13 @@ struct Parsed {
 class RecordParser {
  public:
   virtual ~RecordParser() = default;
-  /// @param text starts after the last piece. If there was none, it starts as in the last call, and the parser resumes its scan
+  /// @param text starts after the last piece. If there was none, it starts as in the last call, and the parser resumes
+  /// its scan
   virtual Parsed parse(std::string_view text, More more) = 0;
   /// Forgets the record that it was scanning.
   virtual void reset() = 0;
-  /// Passes over the record that it was scanning, which is too long. @return unterminated until its end; none: it ends with its line
+  /// Passes over the record that it was scanning, which is too long. @return unterminated until its end; none: it ends
+  /// with its line
   virtual std::optional<Parsed> skip(std::string_view /*text*/) { return std::nullopt; }
   /// After the last piece. @return what the text still lacks; empty: nothing
   virtual std::string_view missing_end() const { return {}; }
@@ -59,7 +61,8 @@ class RecordParser {
 
 /// Each non-empty line is a record.
 std::unique_ptr<RecordParser> make_line_parser(TextForm form);
-/// A line and those that continue it are a record. @param by_time each line without a time of day near its start continues; otherwise stack traces do
+/// A line and those that continue it are a record. @param by_time each line without a time of day near its start
+/// continues; otherwise stack traces do
 std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time);
 /// The records are the elements of arrays if the text starts with one, and otherwise the top-level values.
 /// @param head the start of the text @param resumes whether parsing starts after a record

@@ -21,7 +21,8 @@ std::string temporary_folder() {
 
 core::Error temporary_file_failure() {
   const std::string reason = std::strerror(errno);
-  return core::unavailable("a temporary file in " + temporary_folder() + " can't be used: " + reason + " (TMPDIR names another folder)");
+  return core::unavailable("a temporary file in " + temporary_folder() + " can't be used: " + reason +
+                           " (TMPDIR names another folder)");
 }
 
 }  // namespace

@@ -10,7 +10,8 @@
 
 namespace flexi::formats {
 
-/// A file without a name in $TMPDIR, or else in /var/tmp or /tmp, which vanishes with the process. All errors are unavailable.
+/// A file without a name in $TMPDIR, or else in /var/tmp or /tmp, which vanishes with the process. All errors are
+/// unavailable.
 class TemporaryFile {
  public:
   static core::Result<TemporaryFile> create();

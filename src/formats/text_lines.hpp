@@ -20,13 +20,17 @@ struct TextForm {
   std::size_t unit_bytes() const { return start.encoding == runtime::Encoding::utf8 ? 1 : 2; }
   /// The code unit at a byte position.
   unsigned unit_at(std::string_view bytes, std::size_t position) const {
-    const auto byte = [&](std::size_t i) { return static_cast<unsigned>(static_cast<unsigned char>(bytes[position + i])); };
+    const auto byte = [&](std::size_t i) {
+      return static_cast<unsigned>(static_cast<unsigned char>(bytes[position + i]));
+    };
     if (start.encoding == runtime::Encoding::utf8) return byte(0);
     return start.encoding == runtime::Encoding::utf16_le ? byte(0) | byte(1) << 8 : byte(0) << 8 | byte(1);
   }
-  /// @param bytes start at a code unit @return the position after the first line end at or after `from`; npos if there is none
+  /// @param bytes start at a code unit @return the position after the first line end at or after `from`; npos if there
+  /// is none
   std::size_t find_line_end(std::string_view bytes, std::size_t from) const;
-  /// The bytes as UTF-8, which is not validated if they are UTF-8 already. @return none if they are not in this encoding
+  /// The bytes as UTF-8, which is not validated if they are UTF-8 already. @return none if they are not in this
+  /// encoding
   std::optional<std::string_view> decode(std::string_view bytes, std::string& buffer) const;
   std::string encoding_problem() const;
   /// @param line decoded

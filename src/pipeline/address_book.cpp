@@ -21,12 +21,15 @@ std::pair<std::string_view, std::string_view> without_hosts(std::string_view add
 
 }  // namespace
 
-bool differs_only_in_hosts(std::string_view one, std::string_view other) { return without_hosts(one) == without_hosts(other); }
+bool differs_only_in_hosts(std::string_view one, std::string_view other) {
+  return without_hosts(one) == without_hosts(other);
+}
 
 AddressBook::AddressBook(const std::vector<core::SourceRow>& stored) {
   for (const auto& row : stored)
     if (row.flow == 0 && row.identity.kind == kAddressKind)
-      endpoints_[std::stoll(row.identity.name)][row.identity.address] = {.number = row.id, .checkpoint = row.checkpoint};
+      endpoints_[std::stoll(row.identity.name)][row.identity.address] = {.number = row.id,
+                                                                         .checkpoint = row.checkpoint};
 }
 
 std::optional<core::RowId> AddressBook::number_of(core::RowId endpoint, const core::EndpointIdentity& identity) const {
@@ -36,13 +39,14 @@ std::optional<core::RowId> AddressBook::number_of(core::RowId endpoint, const co
   return found == addresses->second.end() ? std::nullopt : std::optional(found->second.number);
 }
 
-bool AddressBook::may_replace(core::RowId endpoint, const core::EndpointIdentity& current, const core::EndpointIdentity& own,
-                              const OtherProcesses& others) const {
+bool AddressBook::may_replace(core::RowId endpoint, const core::EndpointIdentity& current,
+                              const core::EndpointIdentity& own, const OtherProcesses& others) const {
   const auto& addresses = endpoints_.at(endpoint);
   const auto own_number = addresses.at(own.address).number;
   return std::ranges::none_of(addresses, [&](const auto& entry) {
     // A member of 0.2.0 lists no numbers, but offers an endpoint only at its current address.
-    const bool is_named = others.configured.contains(entry.second.number) || (entry.first == current.address && others.offered.contains(endpoint));
+    const bool is_named = others.configured.contains(entry.second.number) ||
+                          (entry.first == current.address && others.offered.contains(endpoint));
     return is_named && entry.second.number > own_number;
   });
 }
@@ -58,7 +62,9 @@ std::optional<std::string> AddressBook::exchange_position(const core::SourceRow&
   // Other spellings of the same data advance too, or returning to one would read it again.
   for (auto& [address, saved] : addresses) {
     const auto is_same = lineage ? lineage->is_same_data(saved.checkpoint, source.checkpoint) : std::nullopt;
-    if (address != source.identity.address && !is_same.value_or(differs_only_in_hosts(address, source.identity.address))) continue;
+    if (address != source.identity.address &&
+        !is_same.value_or(differs_only_in_hosts(address, source.identity.address)))
+      continue;
     saved.checkpoint = source.checkpoint;
     saved.is_changed = true;
   }
@@ -70,10 +76,11 @@ void AddressBook::stage(core::Transaction& transaction) const {
   for (const auto& [endpoint, addresses] : endpoints_)
     for (const auto& [address, saved] : addresses)
       if (saved.is_changed)
-        transaction.sources.push_back({.id = saved.number,
-                                       .identity = {.name = std::to_string(endpoint), .kind = kAddressKind, .address = address},
-                                       .retired = true,
-                                       .checkpoint = saved.checkpoint});
+        transaction.sources
+            .push_back({.id = saved.number,
+                        .identity = {.name = std::to_string(endpoint), .kind = kAddressKind, .address = address},
+                        .retired = true,
+                        .checkpoint = saved.checkpoint});
 }
 
 }  // namespace flexi::pipeline

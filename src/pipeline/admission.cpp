@@ -25,7 +25,8 @@ bool frees_id(const Disposition& disposition) {
 }  // namespace
 
 Admission::Admission(Flow& flow, core::Transaction& transaction, Appender& appender, bool write_through)
-    : flow_(flow), transaction_(transaction), appender_(appender), active_(flow.input_cursors()), source_targets_(write_through ? Targets() : active_) {}
+    : flow_(flow), transaction_(transaction), appender_(appender), active_(flow.input_cursors()),
+      source_targets_(write_through ? Targets() : active_) {}
 
 Result<void> Admission::look_up(std::span<const std::string_view> ids) {
   if (ids.empty()) return core::ok();
@@ -44,13 +45,16 @@ void Admission::count(const Targets& targets, std::int64_t CursorCounts::*field,
   for (const auto target : targets) transaction_.change(target).added.*field += static_cast<std::int64_t>(amount);
 }
 
-bool Admission::is_recent(core::Timestamp time) const { return time + flow_.environment().limits.keep_ids > appender_.now(); }
+bool Admission::is_recent(core::Timestamp time) const {
+  return time + flow_.environment().limits.keep_ids > appender_.now();
+}
 
 bool Admission::is_in_use(const History& history, const std::vector<Disposition>& dispositions) const {
   if (dispositions.empty()) return is_recent(history.keys.back().at);
   return std::any_of(dispositions.begin(), dispositions.end(), [this](auto& disposition) {
     const auto state = disposition.receipt.state;
-    return state == ReceiptState::queued || state == ReceiptState::dead_lettered || (!frees_id(disposition) && is_recent(disposition.receipt.at));
+    return state == ReceiptState::queued || state == ReceiptState::dead_lettered ||
+           (!frees_id(disposition) && is_recent(disposition.receipt.at));
   });
 }
 
@@ -90,11 +94,13 @@ Result<bool> Admission::admit_indexed(const core::Entry& entry, const std::strin
   const auto digest = payload_digest(entry.record);
   if (!entry.text_id.empty()) {
     auto& history = histories_[std::string(entry.text_id)];
-    if (history.staged_digest) return *history.staged_digest == digest ? Result<bool>(true) : set_aside_conflict(entry, hops);
+    if (history.staged_digest)
+      return *history.staged_digest == digest ? Result<bool>(true) : set_aside_conflict(entry, hops);
     if (!history.keys.empty()) {
       const auto& key = history.keys.back();
       // Keys that were imported from the request queue have the digest of the whole envelope.
-      const bool same = key.digest == digest || key.digest == payload_digest(core::Json{drivers::wire::digest_text_of(entry.record)});
+      const bool same =
+          key.digest == digest || key.digest == payload_digest(core::Json{drivers::wire::digest_text_of(entry.record)});
       if (same && !has_freed_ids_ && is_recent(key.at)) return true;
       FLEXI_TRY(const auto dispositions, find_dispositions(flow_, entry.text_id, history.keys));
       if (is_in_use(history, dispositions)) return same ? Result<bool>(true) : set_aside_conflict(entry, hops);
@@ -108,7 +114,8 @@ Result<bool> Admission::admit_indexed(const core::Entry& entry, const std::strin
 
 /// The dead letter gets an id of its own, or destinations would drop its replay as a duplicate.
 Result<bool> Admission::set_aside_conflict(core::Entry entry, const std::string& hops) {
-  const auto reason = "conflict: message " + entry.id() + " has the same id and another payload; replay this one to deliver it as well";
+  const auto reason =
+      "conflict: message " + entry.id() + " has the same id and another payload; replay this one to deliver it as well";
   const auto id = digest_id({entry.text_id, entry.record.value_bytes()});
   entry.text_id = id;
   FLEXI_TRY(look_up({&entry.text_id, 1}));
@@ -124,25 +131,35 @@ Result<bool> Admission::set_aside_conflict(core::Entry entry, const std::string&
   entry.accepted_at = appender_.now();
   entry.hops = hops;
   for (const auto cursor : active_)
-    hold(transaction_, {.flow = flow_.id(), .cursor = cursor, .id = id, .at = appender_.now(), .reason = reason, .entry = entry.encode()});
+    hold(transaction_,
+         {.flow = flow_.id(),
+          .cursor = cursor,
+          .id = id,
+          .at = appender_.now(),
+          .reason = reason,
+          .entry = entry.encode()});
   count(active_, &CursorCounts::accepted, 1);
   return false;
 }
 
 Result<Admission::Verdict> Admission::admit(const CallerMessage& message) {
   const auto entry = core::Entry::decode(message.entry);
-  if (active_.empty()) return Verdict{core::unavailable("no destination accepts messages of " + flow_.row().action + " any more")};
+  if (active_.empty())
+    return Verdict{core::unavailable("no destination accepts messages of " + flow_.row().action + " any more")};
   if (entry.expires_at != core::Timestamp{} && flow_.is_for_steps(active_))
-    return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action + ": it has steps, use accepted")};
+    return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action +
+                                          ": it has steps, use accepted")};
   if (entry.expires_at != core::Timestamp{} && active_.size() > 1)
-    return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action + ": it has several destinations, use accepted")};
+    return Verdict{core::invalid_argument("ack \"stored\" is not possible for " + flow_.row().action +
+                                          ": it has several destinations, use accepted")};
 
   const auto& history = histories_[std::string(entry.text_id)];
   if (history.staged_digest) return Verdict{.answer = core::Reply{}, .deferred = true};
   if (history.keys.empty()) return accept(message, entry, active_);
   FLEXI_TRY(const auto dispositions, find_dispositions(flow_, entry.text_id, history.keys));
   if (!is_in_use(history, dispositions)) return accept(message, entry, active_);
-  if (history.keys.back().digest != message.digest) return Verdict{core::conflict("this id was used for another payload")};
+  if (history.keys.back().digest != message.digest)
+    return Verdict{core::conflict("this id was used for another payload")};
   return repeat(message, entry, dispositions);
 }
 
@@ -156,27 +173,37 @@ Admission::Verdict Admission::accept(const CallerMessage& message, const core::E
     const auto offset = appender_.add(entry, message.digest, targets);
     if (waits) verdict.awaited = offset;
     using drivers::wire::QueryId;
-    if (const auto id = QueryId::parse(entry.text_id); id && !entry.id_from_caller) appender_.add_key(QueryId::alias_of(id->delivery_id), id->digest);
+    if (const auto id = QueryId::parse(entry.text_id); id && !entry.id_from_caller)
+      appender_.add_key(QueryId::alias_of(id->delivery_id), id->digest);
     return verdict;
   }
   appender_.add_key(entry.id(), message.digest);
   for (const auto cursor : targets)
     hold(transaction_,
-         {.flow = flow_.id(), .cursor = cursor, .id = entry.id(), .state = core::HeldRow::State::delayed, .at = message.deliver_at, .entry = message.entry});
+         {.flow = flow_.id(),
+          .cursor = cursor,
+          .id = entry.id(),
+          .state = core::HeldRow::State::delayed,
+          .at = message.deliver_at,
+          .entry = message.entry});
   return verdict;
 }
 
 /// The same message again: it goes only to destinations that have given it up.
-Admission::Verdict Admission::repeat(const CallerMessage& message, const core::Entry& entry, const std::vector<Disposition>& dispositions) {
+Admission::Verdict Admission::repeat(const CallerMessage& message, const core::Entry& entry,
+                                     const std::vector<Disposition>& dispositions) {
   const bool waits = entry.expires_at != core::Timestamp{};
   Verdict verdict{core::Reply{.message = waits ? "stored" : "queued", .duplicate = true}};
   Targets again;
   for (const auto& disposition : dispositions) {
     const auto state = disposition.receipt.state;
-    if (frees_id(disposition) && std::count(active_.begin(), active_.end(), disposition.cursor) > 0) again.push_back(disposition.cursor);
-    if (state == ReceiptState::dead_lettered && active_.size() == 1) return {core::conflict("this message is among the dead letters: replay or discard it")};
+    if (frees_id(disposition) && std::count(active_.begin(), active_.end(), disposition.cursor) > 0)
+      again.push_back(disposition.cursor);
+    if (state == ReceiptState::dead_lettered && active_.size() == 1)
+      return {core::conflict("this message is among the dead letters: replay or discard it")};
     if (state != ReceiptState::queued) continue;
-    if (waits && !disposition.key) return {core::conflict("this message is delayed, so it cannot be answered once it is stored: use ack accepted")};
+    if (waits && !disposition.key)
+      return {core::conflict("this message is delayed, so it cannot be answered once it is stored: use ack accepted")};
     if (waits) verdict.awaited = disposition.key->offset;
     if (disposition.key && disposition.key->expires_at != core::Timestamp{}) {
       auto& extended = transaction_.keys.emplace_back(*disposition.key);

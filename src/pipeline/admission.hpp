@@ -38,8 +38,8 @@ struct CallerMessage {
   RequestTarget::Done done{};
 };
 
-/// Decides for the records of one commit whether each is new, a duplicate or in conflict with an earlier one, and stages the result.
-/// Lifetime/threads: as Appender
+/// Decides for the records of one commit whether each is new, a duplicate or in conflict with an earlier one, and
+/// stages the result. Lifetime/threads: as Appender
 class Admission {
  public:
   /// @param write_through records from sources get no targets
@@ -54,7 +54,7 @@ class Admission {
   struct Verdict {
     core::Result<core::Reply> answer;
     std::optional<core::Offset> awaited{};  ///< the caller waits for this record instead
-    bool deferred = false;                   ///< its id is new in this very commit, so it is decided in the next
+    bool deferred = false;                  ///< its id is new in this very commit, so it is decided in the next
   };
   core::Result<Verdict> admit(const CallerMessage& message);
 

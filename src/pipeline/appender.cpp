@@ -41,7 +41,8 @@ void release(core::Transaction& transaction, const core::HeldRow& row) {
 Appender::Appender(Flow& flow, core::Transaction& transaction)
     : flow_(flow), transaction_(transaction), flow_row_(flow.row()), now_(flow.environment().scheduler.now()) {}
 
-core::Offset Appender::add(const core::Entry& entry, std::uint64_t digest, const Targets& targets, std::string_view hops) {
+core::Offset Appender::add(const core::Entry& entry, std::uint64_t digest, const Targets& targets,
+                           std::string_view hops) {
   auto& batch = open_batch(targets, hops);
   const auto offset = row_.first + batch.size();
   batch.add(entry);
@@ -54,11 +55,13 @@ core::Offset Appender::add(const core::Entry& entry, std::uint64_t digest, const
                                  .targets = targets,
                                  .at = now_,
                                  .expires_at = entry.expires_at});
-  if (!entry.text_id.empty() && !entry.input_id.empty()) spans_.add(output_position(entry.input_id));  // so that its input finds it
+  // So that its input finds it.
+  if (!entry.text_id.empty() && !entry.input_id.empty()) spans_.add(output_position(entry.input_id));
   return offset;
 }
 
-void Appender::add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets, std::string_view hops) {
+void Appender::add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets,
+                         std::string_view hops) {
   if (batch->empty()) return;
   if (batch->bytes().size() >= kMinSharedBytes) {
     begin_row(std::move(batch), targets, hops);
@@ -77,7 +80,9 @@ core::Result<void> Appender::add_again(core::Entry entry, core::RowId cursor, st
     FLEXI_TRY(const auto keys, flow_.environment().journal.find_keys(flow_.id(), {&entry.text_id, 1}));
     if (!keys.empty()) digest = keys.back().digest;
   }
-  if (!digest) digest = entry.is_payload ? payload_digest(core::Json{std::string(entry.record.value_bytes()), true}) : payload_digest(entry.record);
+  if (!digest)
+    digest = entry.is_payload ? payload_digest(core::Json{std::string(entry.record.value_bytes()), true})
+                              : payload_digest(entry.record);
   const auto id = entry.id();
   entry.text_id = id;
   entry.expires_at = {};
@@ -90,7 +95,8 @@ void Appender::add_key(std::string id, std::uint64_t digest) {
 }
 
 core::Batch& Appender::open_batch(const Targets& targets, std::string_view hops) {
-  if (!open_ || row_.targets != targets || row_.hops != hops || open_->size() >= kMaxBatchRecords || open_->bytes().size() >= kMaxBatchBytes) {
+  if (!open_ || row_.targets != targets || row_.hops != hops || open_->size() >= kMaxBatchRecords ||
+      open_->bytes().size() >= kMaxBatchBytes) {
     auto batch = std::make_shared<core::Batch>();
     begin_row(batch, targets, hops);
     open_ = std::move(batch);
@@ -100,7 +106,12 @@ core::Batch& Appender::open_batch(const Targets& targets, std::string_view hops)
 
 void Appender::begin_row(std::shared_ptr<const core::Batch> batch, const Targets& targets, std::string_view hops) {
   end_row();
-  row_ = {.flow = flow_row_.id, .first = flow_row_.end, .targets = targets, .appended_at = now_, .hops = std::string(hops), .batch = std::move(batch)};
+  row_ = {.flow = flow_row_.id,
+          .first = flow_row_.end,
+          .targets = targets,
+          .appended_at = now_,
+          .hops = std::string(hops),
+          .batch = std::move(batch)};
 }
 
 void Appender::end_row() {

@@ -27,8 +27,10 @@ class Appender {
   /// @param hops   BatchRow::hops
   core::Offset add(const core::Entry& entry, std::uint64_t digest, const Targets& targets, std::string_view hops = {});
   /// Adds entries that all have position ids.
-  void add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets, std::string_view hops);
-  /// Appends a record that has been in a journal before, for one cursor. It gets a text id, so that destinations recognise it by that.
+  void add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets,
+                 std::string_view hops);
+  /// Appends a record that has been in a journal before, for one cursor. It gets a text id, so that destinations
+  /// recognise it by that.
   /// @param digest none: the digest that the id already has
   core::Result<void> add_again(core::Entry entry, core::RowId cursor, std::optional<std::uint64_t> digest = {});
   /// Indexes the id of a record that is held instead of appended.

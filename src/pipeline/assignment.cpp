@@ -6,8 +6,12 @@
 namespace flexi::pipeline {
 
 core::LeaseRow find_lease(const core::Members& members, core::RowId endpoint, std::int64_t slot) {
-  const auto found = std::ranges::lower_bound(members.leases, std::pair(endpoint, slot), {}, [](auto& row) { return std::pair(row.endpoint, row.slot); });
-  return found != members.leases.end() && found->endpoint == endpoint && found->slot == slot ? *found : core::LeaseRow{endpoint, slot};
+  const auto found = std::ranges::lower_bound(members.leases, std::pair(endpoint, slot), {}, [](auto& row) {
+    return std::pair(row.endpoint, row.slot);
+  });
+  return found != members.leases.end() && found->endpoint == endpoint && found->slot == slot
+             ? *found
+             : core::LeaseRow{endpoint, slot};
 }
 
 const core::NodeRow* holder_of(const core::Members& members, const core::LeaseRow& lease) {
@@ -19,14 +23,19 @@ std::map<core::RowId, std::string> assign(const core::Members& members, std::chr
   using Node = const core::NodeRow*;
   std::map<core::RowId, std::vector<Node>> candidates;
   for (const auto& node : members.nodes)
-    for (const auto endpoint : node.expired ? std::span<const core::RowId>() : node.offered) candidates[endpoint].push_back(&node);
+    for (const auto endpoint : node.expired ? std::span<const core::RowId>() : node.offered)
+      candidates[endpoint].push_back(&node);
 
   std::map<core::RowId, Node> owners;
   std::map<Node, std::int64_t> load;
   for (const auto& [endpoint, nodes] : candidates)
-    if (const auto* holder = holder_of(members, find_lease(members, endpoint, 0)); std::ranges::count(nodes, holder) > 0) ++load[owners[endpoint] = holder];
+    if (const auto* holder = holder_of(members, find_lease(members, endpoint, 0));
+        std::ranges::count(nodes, holder) > 0)
+      ++load[owners[endpoint] = holder];
   const auto least_loaded = [&](const std::vector<Node>& nodes) {
-    return std::ranges::min(nodes, {}, [&](Node node) { return std::pair(node->silent_for > max_silence, load[node]); });
+    return std::ranges::min(nodes, {}, [&](Node node) {
+      return std::pair(node->silent_for > max_silence, load[node]);
+    });
   };
   for (const auto& [endpoint, nodes] : candidates)
     if (!owners.contains(endpoint)) ++load[owners[endpoint] = least_loaded(nodes)];

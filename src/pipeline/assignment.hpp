@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides which process runs which endpoint. Every process computes the same result from the same rows, so there is no coordinator.
+// Decides which process runs which endpoint. Every process computes the same result from the same rows, so there is no
+// coordinator.
 
 #include <map>
 
@@ -14,8 +15,8 @@ core::LeaseRow find_lease(const core::Members& members, core::RowId endpoint, st
 /// The unexpired process that holds the lease, if any.
 const core::NodeRow* holder_of(const core::Members& members, const core::LeaseRow& lease);
 
-/// The process that should hold slot 0 of each endpoint that any process offers. An endpoint stays where it is, unless its holder has at least
-/// two more than another.
+/// The process that should hold slot 0 of each endpoint that any process offers. An endpoint stays where it is, unless
+/// its holder has at least two more than another.
 /// @param max_silence a process that has been silent for longer gets nothing new, because it may be dead
 std::map<core::RowId, std::string> assign(const core::Members& members, std::chrono::milliseconds max_silence);
 

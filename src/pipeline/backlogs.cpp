@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of Pipeline that empties a backlog without delivering it. Each step is one transaction, so a crash neither loses nor doubles a record.
+// The part of Pipeline that empties a backlog without delivering it. Each step is one transaction, so a crash neither
+// loses nor doubles a record.
 #include <algorithm>
 
 #include "pipeline/pipeline_impl.hpp"
@@ -16,7 +17,8 @@ struct Pipeline::Impl::Evacuation {
 
   /// @param appender of the flow that receives the records
   /// @return how many it has staged; 0: the backlog is empty
-  Result<std::size_t> stage(const Flow& from, core::RowId cursor, Window& window, core::Transaction& transaction, Appender& appender) const {
+  Result<std::size_t> stage(const Flow& from, core::RowId cursor, Window& window, core::Transaction& transaction,
+                            Appender& appender) const {
     constexpr std::size_t kStepRecords = 4096;
     auto& journal = from.environment().journal;
     // The receiving action may have used the same key for another message.
@@ -38,7 +40,8 @@ struct Pipeline::Impl::Evacuation {
     window.stage(transaction);
     if (!window.items().empty()) return window.items().size();
 
-    FLEXI_TRY(auto rows, journal.list_held({.state = HeldRow::State::delayed, .cursor = cursor, .limit = kStepRecords}));
+    FLEXI_TRY(auto rows,
+              journal.list_held({.state = HeldRow::State::delayed, .cursor = cursor, .limit = kStepRecords}));
     if (rows.empty() && outcome == Outcome::moved) {
       FLEXI_TRY(rows, journal.list_held({.state = HeldRow::State::dead, .cursor = cursor, .limit = kStepRecords}));
     }
@@ -66,9 +69,12 @@ namespace {
 
 enum class Wanted { parked, configured };
 
-Result<std::vector<core::CursorRow>> cursors_labelled(std::vector<core::CursorRow> cursors, Wanted wanted, const std::string& label) {
+Result<std::vector<core::CursorRow>> cursors_labelled(std::vector<core::CursorRow> cursors, Wanted wanted,
+                                                      const std::string& label) {
   const bool parked = wanted == Wanted::parked;
-  std::erase_if(cursors, [parked](auto& row) { return row.parked != parked || (parked && row.counts.pending + row.counts.delayed + row.counts.dead == 0); });
+  std::erase_if(cursors, [parked](auto& row) {
+    return row.parked != parked || (parked && row.counts.pending + row.counts.delayed + row.counts.dead == 0);
+  });
   std::string labels;
   for (const auto& row : cursors) labels += (labels.empty() ? "" : ", ") + row.identity.label;
   std::erase_if(cursors, [&label](auto& row) { return row.identity.label != label; });
@@ -79,7 +85,8 @@ Result<std::vector<core::CursorRow>> cursors_labelled(std::vector<core::CursorRo
 
 }  // namespace
 
-Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how, const core::CallContext& context) {
+Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how,
+                                                 const core::CallContext& context) {
   const auto budget = context.limited_to(context.remaining() / 2);  // the rest is for the last step and the answer
   Moved moved;
   for (const auto& cursor : cursors) {
@@ -89,7 +96,8 @@ Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorR
     for (;;) {
       auto writes = to.flow.lock_writes();
       FLEXI_TRY(const auto lock, lock_journal({from.id(), to.flow.id()}));
-      if (cursor.parked && !from.cursor(cursor.id).parked) return core::conflict(cursor.identity.label + " is configured again in another process");
+      if (cursor.parked && !from.cursor(cursor.id).parked)
+        return core::conflict(cursor.identity.label + " is configured again in another process");
       Window window(from, cursor.id);
       core::Transaction transaction;
       Appender appender(to.flow, transaction);
@@ -109,24 +117,32 @@ Result<Pipeline::Moved> Pipeline::Impl::evacuate(const std::vector<core::CursorR
   return moved;
 }
 
-Result<Pipeline::Moved> Pipeline::reassign_backlog(const std::string& label, const std::string& to_label, const core::CallContext& context) {
+Result<Pipeline::Moved> Pipeline::reassign_backlog(const std::string& label, const std::string& to_label,
+                                                   const core::CallContext& context) {
   std::lock_guard lock(impl_->administration);
   FLEXI_TRY(const auto parked, cursors_labelled(impl_->all_cursors(), Wanted::parked, label));
   FLEXI_TRY(const auto to, cursors_labelled(impl_->all_cursors(), Wanted::configured, to_label));
   const auto action = impl_->flow(parked.front().flow).row().action;
-  const auto reshapes = [&action](const FlowSpec& spec) { return spec.action == action && spec.destinations.front().shape; };
+  const auto reshapes = [&action](const FlowSpec& spec) {
+    return spec.action == action && spec.destinations.front().shape;
+  };
   if (to.front().flow != parked.front().flow && std::any_of(impl_->specs.begin(), impl_->specs.end(), reshapes))
-    return core::conflict(label + " would bypass the `when` and `shape` of " + action + ": reassign it to a destination of that action");
+    return core::conflict(label + " would bypass the `when` and `shape` of " + action +
+                          ": reassign it to a destination of that action");
   if (const auto& into = impl_->flow(to.front().flow);
-      into.id() != parked.front().flow && !into.is_for_steps({to.front().id}) && into.is_for_steps(into.input_cursors()))
-    return core::conflict(label + " would bypass the steps of " + into.row().action + ": reassign it to " + into.row().action + "@steps");
+      into.id() != parked.front().flow && !into.is_for_steps({to.front().id}) &&
+      into.is_for_steps(into.input_cursors()))
+    return core::conflict(label + " would bypass the steps of " + into.row().action + ": reassign it to " +
+                          into.row().action + "@steps");
   return impl_->evacuate(parked, {.outcome = Outcome::moved, .to = to.front()}, context);
 }
 
 Result<Pipeline::Moved> Pipeline::discard_backlog(const std::string& label, const core::CallContext& context) {
   std::lock_guard lock(impl_->administration);
   FLEXI_TRY(const auto parked, cursors_labelled(impl_->all_cursors(), Wanted::parked, label));
-  return impl_->evacuate(parked, {Outcome::discarded, "discarded by an operator; its destination was no longer configured"}, context);
+  return impl_->evacuate(parked,
+                         {Outcome::discarded, "discarded by an operator; its destination was no longer configured"},
+                         context);
 }
 
 Result<void> Pipeline::dead_letter_backlogs(const std::string& reason) {

@@ -15,7 +15,8 @@ constexpr std::size_t kMinDeliveryRecords = 64;
 constexpr int kMaxFailuresAlone = 3;
 constexpr std::size_t kDiagnosisRecords = 16;
 constexpr std::chrono::seconds kReleaseAfter{20};
-/// A destination whose pauses are shorter keeps its connection even beyond ServerSlots::kMaxIdle, or it would connect for each message.
+/// A destination whose pauses are shorter keeps its connection even beyond ServerSlots::kMaxIdle, or it would connect
+/// for each message.
 constexpr std::chrono::seconds kBusyPause{2};
 
 }  // namespace
@@ -29,11 +30,13 @@ void BatchSender::reset() {
 }
 
 Result<Timestamp> BatchSender::send() {
-  const auto limit = std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
+  const auto limit =
+      std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
   FLEXI_TRY(cursor_.fill_window(limit, kMaxDeliveryBytes, Window::Storage::shared));
   if (cursor_.window().items().empty()) return release_when_idle();
   if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
-  if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.retries().is_failing())) return Scheduler::kWhenWoken;
+  if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.retries().is_failing()))
+    return Scheduler::kWhenWoken;
   release_at_ = cursor_.now() + kReleaseAfter;
   if (std::exchange(is_idle_, false)) is_busy_ = cursor_.now() < idle_since_ + kBusyPause;
 
@@ -46,9 +49,9 @@ Result<Timestamp> BatchSender::send() {
   if (cursor_.may_send()) {  // the process may have been stalled since the last check
     deliver_batch(count);
     if (!cursor_.may_send())
-      cursor_.environment().log.warning(
-          "the lease expired during a delivery, so without fencing that batch may have overwritten later changes: if the destination is a mirror, verify it",
-          {{"destination", cursor_.destination()->identity.label}});
+      cursor_.environment().log.warning("the lease expired during a delivery, so without fencing that batch may have "
+                                        "overwritten later changes: if the destination is a mirror, verify it",
+                                        {{"destination", cursor_.destination()->identity.label}});
   }
   cursor_.disarm();
   return Scheduler::kAgain;
@@ -58,7 +61,8 @@ Timestamp BatchSender::release_when_idle() {
   auto* resources = dynamic_cast<core::IdleResources*>(cursor_.destination()->ordered.get());
   if (!std::exchange(is_idle_, true)) {
     idle_since_ = cursor_.now();
-    if (resources && !slot_.keep_idle(cursor_.destination()->identity.address)) release_at_ = is_busy_ ? idle_since_ + kBusyPause : idle_since_;
+    if (resources && !slot_.keep_idle(cursor_.destination()->identity.address))
+      release_at_ = is_busy_ ? idle_since_ + kBusyPause : idle_since_;
   }
   if (cursor_.now() < release_at_) return release_at_;
   if (resources) resources->release();
@@ -70,7 +74,10 @@ Timestamp BatchSender::release_when_idle() {
 
 void BatchSender::resume_destination() try {
   const auto& progress = cursor_.window().progress();
-  const auto resumed = cursor_.destination()->ordered->resume(progress.checkpoint_address == cursor_.destination()->identity.address ? progress.checkpoint : "");
+  const auto resumed =
+      cursor_.destination()->ordered->resume(progress.checkpoint_address == cursor_.destination()->identity.address
+                                                 ? progress.checkpoint
+                                                 : "");
   if (!resumed) return cursor_.back_off(resumed.error());
   resumed_ = true;
   save_checkpoint();
@@ -128,7 +135,8 @@ void BatchSender::deliver_batch(std::size_t count) {
   // A destination that takes few records at a time is not offered thousands again and again.
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)
-    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords) : std::max(4 * finished, kMinDeliveryRecords);
+    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
+                                                          : std::max(4 * finished, kMinDeliveryRecords);
   if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});
@@ -143,10 +151,9 @@ void BatchSender::warn_of_known_ids() {
   };
   warned_of_known_ids_ = std::ranges::all_of(outgoing_.records(), may_reuse_id);
   if (warned_of_known_ids_)
-    cursor_.environment()
-        .log
-        .warning("a destination already had the id of a new message, which was skipped: if their payloads may differ, use unique ids or raise queue.keep_ids",
-                 {{"destination", cursor_.destination()->identity.label}});
+    cursor_.environment().log.warning("a destination already had the id of a new message, which was skipped: if their "
+                                      "payloads may differ, use unique ids or raise queue.keep_ids",
+                                      {{"destination", cursor_.destination()->identity.label}});
 }
 
 void BatchSender::handle_failure(core::Error error) {
@@ -163,19 +170,25 @@ void BatchSender::handle_failure(core::Error error) {
   if (diagnosis && is_at_fault(*diagnosis, suspect_)) {
     cursor_.retries().report_progress();
     cursor_.flow().waiters().set_outage({});
-    return cursor_.fail(item, core::invalid_argument("this message of " + size + " fails although the destination works: " + error.message, error.detail),
+    return cursor_.fail(item,
+                        core::invalid_argument("this message of " + size +
+                                                   " fails although the destination works: " + error.message,
+                                               error.detail),
                         Fault::record);
   }
-  error.message = "the message " + item.entry().id() + " (" + size + ") also fails alone, and later ones wait behind it: " + error.message;
+  error.message = "the message " + item.entry().id() + " (" + size +
+                  ") also fails alone, and later ones wait behind it: " + error.message;
   cursor_.back_off(std::move(error));
 }
 
 bool BatchSender::is_at_fault(core::RecordDiagnosis& diagnosis, core::Offset suspect) try {
   outgoing_.reset(cursor_.action(), *cursor_.destination(), kDiagnosisRecords);
   for (const auto& item : cursor_.window().items())
-    if (item.offset >= suspect && outgoing_.records().size() < kDiagnosisRecords) (void)outgoing_.add(item.entry(), item.offset);  // reported in its turn
+    if (item.offset >= suspect && outgoing_.records().size() < kDiagnosisRecords)
+      (void)outgoing_.add(item.entry(), item.offset);  // reported in its turn
   const auto records = outgoing_.records();
-  return !records.empty() && records.front().offset == suspect && cursor_.may_send() && diagnosis.is_at_fault(records.front(), records.subspan(1));
+  return !records.empty() && records.front().offset == suspect && cursor_.may_send() &&
+         diagnosis.is_at_fault(records.front(), records.subspan(1));
 } catch (const std::exception&) {
   return false;
 }

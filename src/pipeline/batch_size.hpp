@@ -9,8 +9,8 @@
 
 namespace flexi::pipeline {
 
-/// The bytes that a destination is offered at once. They shrink after a time-out or a lost connection, down to a single record, and grow
-/// as fast as the deliveries' durations allow.
+/// The bytes that a destination is offered at once. They shrink after a time-out or a lost connection, down to a single
+/// record, and grow as fast as the deliveries' durations allow.
 class BatchSize {
  public:
   explicit BatchSize(std::size_t max_bytes) : max_bytes_(max_bytes), bytes_(max_bytes) {}

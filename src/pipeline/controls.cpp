@@ -13,7 +13,8 @@ core::Error Pipeline::Impl::unknown_endpoint(const std::string& name) const {
   std::string labels;
   for (const auto& spec : specs) {
     for (const auto& source : spec.sources) labels += (labels.empty() ? "" : ", ") + source.identity.label;
-    for (const auto& destination : spec.destinations) labels += (labels.empty() ? "" : ", ") + destination.identity.label;
+    for (const auto& destination : spec.destinations)
+      labels += (labels.empty() ? "" : ", ") + destination.identity.label;
   }
   return core::not_found(name + " is not a source or destination to which this applies" +
                          (labels.empty() ? "; there are no flows" : "; the labels are " + labels));
@@ -24,13 +25,15 @@ Result<std::vector<core::CursorRow>> Pipeline::Impl::destinations_named(const st
   for (const auto& spec : specs)
     for (auto& cursor : configured.at(spec.action)->flow.cursors()) {
       if (cursor.parked || (name != spec.action && name != cursor.identity.label)) continue;
-      if (spec.write_through) return core::conflict("RabbitMQ holds the messages of " + name + ", and this applies only to the journal");
+      if (spec.write_through)
+        return core::conflict("RabbitMQ holds the messages of " + name + ", and this applies only to the journal");
       found.push_back(std::move(cursor));
     }
   return found;
 }
 
-Result<void> Pipeline::Impl::change_sources(const std::vector<core::RowId>& ids, const std::function<Result<core::Transaction>()>& change) {
+Result<void> Pipeline::Impl::change_sources(const std::vector<core::RowId>& ids,
+                                            const std::function<Result<core::Transaction>()>& change) {
   for (const auto id : ids) {
     std::unique_lock lock(mutex);
     const auto removed = readers.extract(id);
@@ -62,7 +65,9 @@ Result<std::vector<core::RowId>> Pipeline::Impl::rows_of(const ConfiguredSource&
 Result<std::vector<std::string>> Pipeline::set_paused(const std::string& name, bool paused) {
   std::lock_guard lock(impl_->administration);
   const std::string reason =
-      paused ? "an operator paused it at " + core::to_rfc3339(std::chrono::floor<std::chrono::seconds>(impl_->environment.scheduler.now())) : "";
+      paused ? "an operator paused it at " +
+                   core::to_rfc3339(std::chrono::floor<std::chrono::seconds>(impl_->environment.scheduler.now()))
+             : "";
   core::Transaction transaction;
   std::vector<std::string> labels;
   std::vector<core::RowId> sources;
@@ -103,7 +108,9 @@ Result<std::vector<std::string>> Pipeline::retry_now(const std::string& name) {
   core::Transaction transaction;
   for (const auto& source : impl_->sources) {
     const auto& label = source.spec.identity.label;
-    if ((name != label && name != source.action) || std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0) continue;
+    if ((name != label && name != source.action) ||
+        std::ranges::count(impl_->paused_sources, label, &SourceStatus::label) > 0)
+      continue;
     FLEXI_TRY(const auto ids, impl_->rows_of(source));
     transaction.retried.insert(transaction.retried.end(), ids.begin(), ids.end());
     labels.push_back(label);
@@ -111,7 +118,8 @@ Result<std::vector<std::string>> Pipeline::retry_now(const std::string& name) {
   const auto destinations = impl_->destinations_named(name);
   if (!destinations && labels.empty()) return destinations.error();
   for (const auto& cursor : destinations ? destinations.value() : std::vector<core::CursorRow>()) {
-    if (!cursor.paused.empty() && name == cursor.identity.label) return core::conflict(name + " is paused: resume it instead");
+    if (!cursor.paused.empty() && name == cursor.identity.label)
+      return core::conflict(name + " is paused: resume it instead");
     transaction.retried.push_back(cursor.id);
     labels.push_back(cursor.identity.label);
   }
@@ -137,7 +145,8 @@ Result<void> Pipeline::reset_tables(const std::string& label, const std::vector<
     for (const auto& table : tables) {
       FLEXI_TRY(checkpoint, source.spec.reset_table(checkpoint, table));
     }
-    for (const auto& table : tables) impl_->environment.log.info("a table is read again", {{"label", label}, {"table", table}});
+    for (const auto& table : tables)
+      impl_->environment.log.info("a table is read again", {{"label", label}, {"table", table}});
     return transaction;
   });
 }
@@ -148,8 +157,11 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
   if (found == impl_->sources.end()) return impl_->unknown_endpoint(label);
   const auto source = *found;
   if (source.spec.reset == SourceSpec::Reset::impossible)
-    return core::conflict(label + " cannot be reset: its server keeps no history, or its `group` may be shared (name a new group instead)");
-  if (new_ids && !source.spec.id_field.empty()) return core::conflict(label + " takes its ids from `id=`, so they cannot be new");
+    return core::conflict(
+        label +
+        " cannot be reset: its server keeps no history, or its `group` may be shared (name a new group instead)");
+  if (new_ids && !source.spec.id_field.empty())
+    return core::conflict(label + " takes its ids from `id=`, so they cannot be new");
   auto& journal = impl_->environment.journal;
   return impl_->change_sources({source.id}, [&]() -> Result<core::Transaction> {
     FLEXI_TRY(const auto stored, journal.load());
@@ -158,10 +170,13 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
     // One delivery must not hold an id twice.
     for (const auto& cursor : impl_->flow(row.flow).cursors())
       if (!new_ids && !cursor.parked && cursor.counts.pending > 0)
-        return core::conflict(cursor.identity.label + " still has a backlog, which would hold messages twice: reset once it has drained, or with new ids");
+        return core::conflict(
+            cursor.identity.label +
+            " still has a backlog, which would hold messages twice: reset once it has drained, or with new ids");
     const auto generation = std::to_string(core::to_unix_micros(impl_->environment.scheduler.now()) / 1000);
     row.checkpoint.clear();
-    if (source.spec.reset == SourceSpec::Reset::reader) row.reader = source.spec.reader(row.first_action) + "-" + generation;
+    if (source.spec.reset == SourceSpec::Reset::reader)
+      row.reader = source.spec.reader(row.first_action) + "-" + generation;
     if (new_ids) {
       row.id_seed += "\n" + generation;
       row.first_display += "~" + generation;
@@ -169,7 +184,8 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
     }
     FLEXI_TRY(transaction.seen, journal.load_seen(row.id));
     for (auto& seen : transaction.seen) seen.ids.clear();
-    impl_->environment.log.warning("a source is read again from its beginning", {{"label", label}, {"new_ids", new_ids}});
+    impl_->environment.log.warning("a source is read again from its beginning",
+                                   {{"label", label}, {"new_ids", new_ids}});
     return transaction;
   });
 }

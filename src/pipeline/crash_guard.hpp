@@ -11,11 +11,13 @@ namespace flexi::pipeline {
 
 /// Finds a record that crashes the process, without a commit before every delivery.
 ///
-/// Such a record is in the first delivery after a restart, so only that one is armed: marked in the journal until it returns. A mark that
-/// survives counts as a crash. From the second on, the suspects go in ever smaller armed deliveries, and at last one by one.
+/// Such a record is in the first delivery after a restart, so only that one is armed: marked in the journal until it
+/// returns. A mark that survives counts as a crash. From the second on, the suspects go in ever smaller armed
+/// deliveries, and at last one by one.
 class CrashGuard {
  public:
-  CrashGuard(CrashState& state, std::int64_t delivery_limit) : state_(state), limit_(static_cast<std::uint64_t>(delivery_limit)) {
+  CrashGuard(CrashState& state, std::int64_t delivery_limit)
+      : state_(state), limit_(static_cast<std::uint64_t>(delivery_limit)) {
     if (state_.armed_records == 0) return;
     state_.crashes += 1;
     state_.suspects_end = state_.armed_end;

@@ -28,7 +28,8 @@ Result<void> CursorCommitter::commit() {
     for (const auto& [offset, result] : for_waiters_)
       if (window_.at(offset).entry().expires_at != Timestamp{}) store_reply(transaction, offset, result);
   }
-  if (const auto committed = forwarder_ ? forwarder_->commit(flow_, transaction) : flow_.commit(transaction); !committed) {
+  if (const auto committed = forwarder_ ? forwarder_->commit(flow_, transaction) : flow_.commit(transaction);
+      !committed) {
     if (lease_ && forfeits_lease(committed.error())) lease_->forfeit();
     return committed;
   }
@@ -51,8 +52,11 @@ void CursorCommitter::commit_later() {
 }
 
 Timestamp CursorCommitter::back_off(const core::Error& error) {
-  flow_.environment().log.write(journal_failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "delivery progress cannot be saved",
-                                {{"action", flow_.cursor(cursor_).identity.label}, {"because", error.message}, {"detail", error.detail}});
+  flow_.environment().log.write(journal_failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug,
+                                "delivery progress cannot be saved",
+                                {{"action", flow_.cursor(cursor_).identity.label},
+                                 {"because", error.message},
+                                 {"detail", error.detail}});
   return flow_.environment().scheduler.now() + kJournalBackoff.delay(++journal_failures_);
 }
 

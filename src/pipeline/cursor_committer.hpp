@@ -27,9 +27,13 @@ class CursorCommitter {
   // These take effect with the next commit.
   void count_attempt(const Window::Item& item) { redelivered_ += item.failures != nullptr; }
   void add_failed_attempt(core::AttemptRow attempt) { attempts_.push_back(std::move(attempt)); }
-  void answer(core::Offset offset, core::Result<core::Reply> result) { for_waiters_.emplace_back(offset, std::move(result)); }
+  void answer(core::Offset offset, core::Result<core::Reply> result) {
+    for_waiters_.emplace_back(offset, std::move(result));
+  }
   void pause(std::string reason);
-  Forwarder& start_forwarding(const DestinationSpec& destination, const std::string& action) { return forwarder_.emplace(destination, action); }
+  Forwarder& start_forwarding(const DestinationSpec& destination, const std::string& action) {
+    return forwarder_.emplace(destination, action);
+  }
 
   core::Result<void> commit();
   void commit_soon() { commit_at_ = Scheduler::kAgain; }

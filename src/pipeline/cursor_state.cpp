@@ -12,9 +12,11 @@ namespace flexi::pipeline {
 using core::Result;
 using core::Timestamp;
 
-CursorState::CursorState(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease)
-    : flow_(flow), environment_(flow.environment()), metrics_(metrics), cursor_(cursor), writer_(std::move(writer)), lease_(std::move(lease)),
-      window_(flow, cursor), guard_(window_.progress().crash, environment_.limits.delivery_limit) {}
+CursorState::CursorState(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer,
+                         std::shared_ptr<Lease> lease)
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), cursor_(cursor), writer_(std::move(writer)),
+      lease_(std::move(lease)), window_(flow, cursor),
+      guard_(window_.progress().crash, environment_.limits.delivery_limit) {}
 
 bool CursorState::adopt(std::optional<DestinationSpec> destination) {
   const auto former = std::exchange(destination_, std::move(destination));
@@ -22,8 +24,11 @@ bool CursorState::adopt(std::optional<DestinationSpec> destination) {
   action_ = flow.first_action;
   if (destination_) retries_.set_policy(destination_->retry);
   if (destination_ && (destination_->shape || destination_->steps))
-    filtered_counter_ = environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", flow.action}});
-  if (former && destination_ && former->ordered == destination_->ordered && former->requests == destination_->requests && former->steps == destination_->steps)
+    filtered_counter_ =
+        environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out",
+                                     {{"action", flow.action}});
+  if (former && destination_ && former->ordered == destination_->ordered &&
+      former->requests == destination_->requests && former->steps == destination_->steps)
     return false;
   retries_.report_progress();
   flow_.waiters().set_outage({});
@@ -62,7 +67,8 @@ Result<void> CursorState::fill_window(std::size_t max_records, std::size_t max_b
   } else {
     const auto& oldest = window_.items().front();
     // After a restart, the next attempt may be an hour away.
-    if (oldest_.exchange(oldest.row->appended_at) == Timestamp{} && oldest.failures && oldest.outcome == Outcome::pending)
+    if (oldest_.exchange(oldest.row->appended_at) == Timestamp{} && oldest.failures &&
+        oldest.outcome == Outcome::pending)
       health_.restore_failure(oldest.failures->reason);
   }
   return core::ok();
@@ -87,8 +93,10 @@ void CursorState::check_origin(const core::Entry& entry, DestinationSpec& destin
     }
     const auto name = names[i];
     std::erase(names, name);
-    environment_.log.warning("origin('" + name + "') is null for messages that arrived before an expression named it: to get it, read their source again",
-                             {{"destination", destination.identity.label}});
+    environment_.log.warning(
+        "origin('" + name +
+            "') is null for messages that arrived before an expression named it: to get it, read their source again",
+        {{"destination", destination.identity.label}});
   }
 }
 
@@ -96,7 +104,8 @@ bool CursorState::withhold(Item& item, const core::Entry& entry) {
   if (destination_ && !destination_->origin_names.empty()) check_origin(entry, *destination_);
   if (guard_.is_culprit(item.offset)) {
     auto& failures = item.edit_failures();
-    failures.reason = "internal: the process died " + std::to_string(guard_.crashes()) + " times while it handled this message";
+    failures.reason =
+        "internal: the process died " + std::to_string(guard_.crashes()) + " times while it handled this message";
     failures.counted += static_cast<std::int64_t>(guard_.crashes());
     guard_.acquit_all();
     finish(item, Outcome::dead);
@@ -116,7 +125,10 @@ bool CursorState::abandon(const Item& item, const core::Entry& entry, Timestamp 
   auto keys = environment_.journal.find_keys(flow_.id(), {&entry.text_id, 1});
   if (!keys) return false;
   std::erase_if(keys.value(), [&item](auto& key) { return key.offset != item.offset; });
-  if (std::ranges::any_of(keys.value(), [time](auto& key) { return key.expires_at == Timestamp{} || key.expires_at > time; })) return false;
+  if (std::ranges::any_of(keys.value(), [time](auto& key) {
+        return key.expires_at == Timestamp{} || key.expires_at > time;
+      }))
+    return false;
   if (lease_) {
     // Callers of other processes see only the journal.
     for (auto& key : keys.value()) key.expires_at = core::KeyRow::kAbandoned;
@@ -157,7 +169,8 @@ void CursorState::fail(Item& item, core::Error error, Fault fault, std::chrono::
                                    .duration = duration,
                                    .status = error.status,
                                    .reason = failures.reason,
-                                   .body = error.status == 0 ? drivers::wire::limited_answer(error.answer, answer_bytes) : error.detail});
+                                   .body = error.status == 0 ? drivers::wire::limited_answer(error.answer, answer_bytes)
+                                                             : error.detail});
   const bool exhausted = fault == Fault::maybe_record && retries_.is_exhausted(failures.counted);
   // A caller that waits for `stored` gets one attempt and decides about the next.
   if (const bool abandoned = abandon(item, entry, Timestamp::max()); abandoned || exhausted || fault == Fault::record) {
@@ -173,7 +186,8 @@ void CursorState::fail(Item& item, core::Error error, Fault fault, std::chrono::
 
 void CursorState::back_off(core::Error error) {
   const auto fault = error.sent == core::Sent::maybe ? Fault::maybe_record : Fault::destination;
-  if (error.kind != core::ErrorKind::deadline_exceeded) error.kind = core::ErrorKind::unavailable;  // a refused login is not the caller's login
+  // A refused login is not the caller's login.
+  if (error.kind != core::ErrorKind::deadline_exceeded) error.kind = core::ErrorKind::unavailable;
   report_health(&error);
   const bool has_waiters = lease_ || flow_.waiters().size() > 0;
   bool is_oldest = true;
@@ -188,7 +202,9 @@ void CursorState::back_off(core::Error error) {
   auto refusal = core::unavailable(error.message);
   refusal.answered = true;
   refusal.retry_after = std::chrono::seconds(1);
-  const bool has_backlog = std::any_of(window_.items().begin(), window_.items().end(), [](auto& item) { return item.outcome == Outcome::pending; });
+  const bool has_backlog = std::any_of(window_.items().begin(), window_.items().end(), [](auto& item) {
+    return item.outcome == Outcome::pending;
+  });
   flow_.waiters().set_outage(has_backlog ? std::optional(std::move(refusal)) : std::nullopt);
 }
 

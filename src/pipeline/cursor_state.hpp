@@ -64,7 +64,8 @@ class CursorState {
   /// @return when to try again
   core::Timestamp report_journal_failure(const core::Error& error);
 
-  /// Delays all records. The failure is recorded for the oldest, which holds up the others, and for those whose callers are waiting.
+  /// Delays all records. The failure is recorded for the oldest, which holds up the others, and for those whose callers
+  /// are waiting.
   void back_off(core::Error error);
   /// Makes all records due, even after a Retry-After.
   void end_back_off();
@@ -76,7 +77,8 @@ class CursorState {
  private:
   /// Warns once of each part that an expression reads, but that was not kept.
   void check_origin(const core::Entry& entry, DestinationSpec& destination) const;
-  /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a deadline after `time`
+  /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a
+  /// deadline after `time`
   bool abandon(const Item& item, const core::Entry& entry, core::Timestamp time);
 
   Flow& flow_;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of Pipeline that lists, replays and discards dead letters. A replay appends the record again, for its destination only.
+// The part of Pipeline that lists, replays and discards dead letters. A replay appends the record again, for its
+// destination only.
 #include <charconv>
 #include <set>
 
@@ -33,7 +34,8 @@ Result<std::pair<core::Timestamp, core::RowId>> parse_page_cursor(std::string_vi
 }
 
 /// @param payload replaces that of the replayed letters
-Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate, const std::optional<std::string>& payload = {}) {
+Result<void> end_letters(Flow& flow, std::span<const HeldRow> letters, Fate fate,
+                         const std::optional<std::string>& payload = {}) {
   const auto writes = flow.lock_writes();
   FLEXI_TRY(const auto lock, flow.lock_journal());
   core::Transaction transaction;
@@ -109,7 +111,8 @@ Result<core::DeadLetterPage> Pipeline::list_dead_letters(unsigned limit, const s
     for (const auto& row : rows) {
       FLEXI_TRY(auto letter, impl_->letter_of(row));
       if (page.letters.size() == limit || !budget.take({letter.payload, letter.reason})) {
-        page.next = std::to_string(core::to_unix_micros(query.before.first)) + "." + std::to_string(query.before.second);
+        page.next =
+            std::to_string(core::to_unix_micros(query.before.first)) + "." + std::to_string(query.before.second);
         return page;
       }
       page.letters.push_back(std::move(letter));
@@ -123,7 +126,8 @@ Result<core::DeadLetter> Pipeline::get_dead_letter(const core::DeadLetterKey& ke
   FLEXI_TRY(auto letter, impl_->letter_of(row));
   FLEXI_TRY(const auto attempts, impl_->environment.journal.find_attempts(row.id));
   for (const auto& attempt : attempts)
-    if (attempt.cursor == row.cursor && attempt.status == 0 && attempt.reason == row.reason) letter.answer = attempt.body;
+    if (attempt.cursor == row.cursor && attempt.status == 0 && attempt.reason == row.reason)
+      letter.answer = attempt.body;
   return letter;
 }
 
@@ -132,7 +136,8 @@ Result<void> Pipeline::replay(const core::DeadLetterKey& key, const std::optiona
   FLEXI_TRY(const auto row, impl_->find_dead_letter(key));
   auto& flow = impl_->flow(row.flow);
   const auto growth = payload ? std::ssize(*payload) - std::ssize(row.entry) : 0;
-  if (growth > 0 && flow.quota().bytes + growth > impl_->environment.limits.max_bytes) return core::overloaded("the queue is full");
+  if (growth > 0 && flow.quota().bytes + growth > impl_->environment.limits.max_bytes)
+    return core::overloaded("the queue is full");
   return end_letters(flow, {&row, 1}, Fate::replay, payload);
 }
 
@@ -147,7 +152,9 @@ Result<core::DeadLettersSwept> Pipeline::sweep(const core::DeadLetterSweep& what
   std::lock_guard lock(impl_->administration);
   core::DeadLettersSwept swept;
   for (const auto& cursor : impl_->all_cursors()) {
-    core::Journal::HeldQuery query{.cursor = cursor.id, .before = {what.before, std::numeric_limits<core::RowId>::max()}, .limit = kSweepStep};
+    core::Journal::HeldQuery query{.cursor = cursor.id,
+                                   .before = {what.before, std::numeric_limits<core::RowId>::max()},
+                                   .limit = kSweepStep};
     while (is_of_action(cursor.identity.label, what.action)) {
       FLEXI_TRY(auto rows, impl_->environment.journal.list_held(query));
       if (rows.empty()) break;

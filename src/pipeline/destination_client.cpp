@@ -22,9 +22,10 @@ namespace {
 
 class DestinationClient final : public core::Client {
  public:
-  DestinationClient(std::unique_ptr<core::Destination> destination, std::string action, std::string name, runtime::LogSink& log,
-                    DestinationClientOptions options)
-      : destination_(std::move(destination)), action_(std::move(action)), name_(std::move(name)), log_(log), options_(options) {}
+  DestinationClient(std::unique_ptr<core::Destination> destination, std::string action, std::string name,
+                    runtime::LogSink& log, DestinationClientOptions options)
+      : destination_(std::move(destination)), action_(std::move(action)), name_(std::move(name)), log_(log),
+        options_(options) {}
   ~DestinationClient() override { join(); }
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
@@ -33,13 +34,17 @@ class DestinationClient final : public core::Client {
     FLEXI_CO_TRY(auto content, drivers::wire::content_of(*payload));
     request.payload = core::Json{};
     auto id = id_of(request);
-    Call call{.id = std::move(id), .request = std::move(request), .content = std::move(content), .hops = std::move(context.hops)};
+    Call call{.id = std::move(id),
+              .request = std::move(request),
+              .content = std::move(content),
+              .hops = std::move(context.hops)};
     call.cells = drivers::wire::CellHop::take_from(call.hops);
     auto start = [this, &call](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
       call.completion = std::move(completion);
       enqueue(std::move(call));
     };
-    co_return co_await runtime::wait_for_completion<core::Reply>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
+    co_return co_await runtime::wait_for_completion<core::Reply>(std::move(start),
+                                                                 runtime::cancelled_error(core::Sent::maybe));
   }
 
   core::awaitable<void> stop(core::StopOptions) override {
@@ -73,12 +78,14 @@ class DestinationClient final : public core::Client {
   void enqueue(Call call) {
     std::lock_guard lock(mutex_);
     if (stopping_) return call.completion->complete(core::unavailable("the process is stopping"));
-    if (in_delivery_ > 0 && in_delivery_ + ready_.size() >= kMaxCallsWhileStuck && SteadyClock::now() - busy_since_ > options_.stuck_after) {
+    if (in_delivery_ > 0 && in_delivery_ + ready_.size() >= kMaxCallsWhileStuck &&
+        SteadyClock::now() - busy_since_ > options_.stuck_after) {
       auto error = core::unavailable(name_ + " has not answered for a while");
       error.retry_after = std::chrono::seconds(1);
       return call.completion->complete(std::move(error));
     }
-    // The post runs after the calls that were started together with this one, so the thread receives all of them or none.
+    // The post runs after the calls that were started together with this one, so the thread receives all of them or
+    // none.
     if (arriving_.empty()) boost::asio::post(call.completion->executor(), [this] { release_arrivals(); });
     arriving_.push_back(std::move(call));
   }
@@ -142,7 +149,9 @@ class DestinationClient final : public core::Client {
     std::unordered_set<std::string_view> ids;
     std::size_t bytes = 0;
     for (auto& call : calls) {
-      if (records.size() >= destination_->max_batch_records() || (!records.empty() && bytes >= size_.bytes()) || !ids.insert(call.id).second) break;
+      if (records.size() >= destination_->max_batch_records() || (!records.empty() && bytes >= size_.bytes()) ||
+          !ids.insert(call.id).second)
+        break;
       bytes += call.content.bytes.size();
       call.header_buffer.clear();
       records.push_back({.record = drivers::wire::view_of(call.content, call.header_buffer),
@@ -164,7 +173,8 @@ class DestinationClient final : public core::Client {
       if (!resumed_) result = destination_->resume({});
       resumed_ = result.has_value();
       if (resumed_) result = destination_->deliver(delivery);
-      if (!result) result.error().kind = core::ErrorKind::unavailable;  // a refused login or a missing table is not the message's fault
+      // A refused login or a missing table is not the message's fault.
+      if (!result) result.error().kind = core::ErrorKind::unavailable;
       return result;
     } catch (const std::exception& e) {
       log_.error("a destination failed", {{"destination", name_}, {"detail", e.what()}});
@@ -177,7 +187,8 @@ class DestinationClient final : public core::Client {
   static core::Result<core::Reply> reply_to(const core::Outgoing& record) {
     if (record.stored) return core::Reply{.message = "delivered"};
     auto error = *record.rejection;
-    if (core::is_transient(error.kind) || error.kind == core::ErrorKind::internal) error.kind = core::ErrorKind::invalid_argument;
+    if (core::is_transient(error.kind) || error.kind == core::ErrorKind::internal)
+      error.kind = core::ErrorKind::invalid_argument;
     return error;
   }
 
@@ -194,7 +205,9 @@ class DestinationClient final : public core::Client {
   void log_change(const core::Result<void>& result) {
     const auto reason = result ? std::nullopt : std::optional(result.error().message);
     if (reason == std::exchange(down_because_, reason)) return;
-    if (reason) log_.warning("a destination is down", {{"destination", name_}, {"because", *reason}, {"detail", result.error().detail}});
+    if (reason)
+      log_.warning("a destination is down",
+                   {{"destination", name_}, {"because", *reason}, {"detail", result.error().detail}});
     else log_.info("a destination has recovered", {{"destination", name_}});
   }
 
@@ -228,8 +241,9 @@ class DestinationClient final : public core::Client {
 
 }  // namespace
 
-std::unique_ptr<core::Client> make_destination_client(std::unique_ptr<core::Destination> destination, std::string action, std::string name,
-                                                      runtime::LogSink& log, DestinationClientOptions options) {
+std::unique_ptr<core::Client> make_destination_client(std::unique_ptr<core::Destination> destination,
+                                                      std::string action, std::string name, runtime::LogSink& log,
+                                                      DestinationClientOptions options) {
   return std::make_unique<DestinationClient>(std::move(destination), std::move(action), std::move(name), log, options);
 }
 

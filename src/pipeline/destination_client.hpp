@@ -18,14 +18,16 @@ struct DestinationClientOptions {
   std::chrono::milliseconds stuck_after = core::Destination::kTimeout;
 };
 
-/// Adapts a destination to callers that have no journal: the RabbitMQ listener and alerts. Concurrent calls are delivered as one batch, in the
-/// order in which they were made.
+/// Adapts a destination to callers that have no journal: the RabbitMQ listener and alerts. Concurrent calls are
+/// delivered as one batch, in the order in which they were made.
 ///
-/// Calls that start together on one executor fail together: if the destination fails, all that are unfinished return `unavailable`, so a caller
-/// that retries them before it sends more keeps their order. A rejected record never returns a transient error.
+/// Calls that start together on one executor fail together: if the destination fails, all that are unfinished return
+/// `unavailable`, so a caller that retries them before it sends more keeps their order. A rejected record never returns
+/// a transient error.
 /// @param action "orders"
 /// @param name   of the destination, for the log
-std::unique_ptr<core::Client> make_destination_client(std::unique_ptr<core::Destination> destination, std::string action, std::string name,
-                                                      runtime::LogSink& log, DestinationClientOptions options = {});
+std::unique_ptr<core::Client> make_destination_client(std::unique_ptr<core::Destination> destination,
+                                                      std::string action, std::string name, runtime::LogSink& log,
+                                                      DestinationClientOptions options = {});
 
 }  // namespace flexi::pipeline

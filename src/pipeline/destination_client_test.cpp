@@ -53,7 +53,9 @@ struct DestinationClientTest : testing::Test {
   Answer send(std::string text) {
     auto work = [](core::Client* to, std::string json) -> core::awaitable<std::shared_ptr<Result<core::Reply>>> {
       const auto key = core::MessageId::parse(json);
-      core::Request request{.id = key ? key.value() : core::MessageId::generate(), .action = "x@y", .id_from_caller = key.has_value()};
+      core::Request request{.id = key ? key.value() : core::MessageId::generate(),
+                            .action = "x@y",
+                            .id_from_caller = key.has_value()};
       request.payload = core::Json{std::move(json)};
       co_return std::make_shared<Result<core::Reply>>(co_await to->handle(std::move(request), {}));
     };
@@ -71,7 +73,8 @@ struct DestinationClientTest : testing::Test {
     return succeeded;
   }
   std::unique_ptr<core::Client> make(DestinationClientOptions options) {
-    return make_destination_client(std::make_unique<ClientTestDestination>(script), "x", "x://y", runtime::LogSink::none(), options);
+    return make_destination_client(std::make_unique<ClientTestDestination>(script), "x", "x://y",
+                                   runtime::LogSink::none(), options);
   }
   runtime::Shards shards{1};
   ClientScript script;
@@ -113,7 +116,8 @@ TEST_F(DestinationClientTest, FewCallsWaitForAStuckDestination) {
   std::vector<Answer> answers;
   for (int i = 0; i < 20; ++i) answers.push_back(send("1"));
   // Until it is known to be stuck, further calls are queued.
-  for (const auto until = std::chrono::steady_clock::now() + 20s; answers.back().wait_for(50ms) != std::future_status::ready;) {
+  for (const auto until = std::chrono::steady_clock::now() + 20s;
+       answers.back().wait_for(50ms) != std::future_status::ready;) {
     ASSERT_LT(std::chrono::steady_clock::now(), until);
     answers.push_back(send("1"));
   }

@@ -17,7 +17,9 @@ void DestinationHealth::report(const std::optional<DestinationSpec>& destination
   if (former == failure_ || !destination || destination->requests) return;
   const auto& name = destination->identity.display;
   if (error && destination->on_failure) destination->on_failure(*error);
-  else if (error) environment_.log.warning("a destination is down", {{"destination", name}, {"because", error->message}, {"detail", error->detail}});
+  else if (error)
+    environment_.log.warning("a destination is down",
+                             {{"destination", name}, {"because", error->message}, {"detail", error->detail}});
   else environment_.log.info("a destination has recovered", {{"destination", name}});
 }
 
@@ -32,13 +34,15 @@ void DestinationHealth::restore_failure(const std::string& reason) {
 }
 
 void DestinationHealth::describe(DestinationStatus& status) const {
-  // A webhook that rejects everything has no backlog. Once no more messages come, its failure says less and less about the present.
+  // A webhook that rejects everything has no backlog. Once no more messages come, its failure says less and less about
+  // the present.
   constexpr std::chrono::hours kFailureHolds{1};
   const auto now = environment_.scheduler.now();
   std::lock_guard lock(mutex_);
   status.last_error = last_error_;
   status.last_error_at = last_error_at_;
-  if (status.counts.pending > 0 || (failure_outlasts_backlog_ && now < last_error_at_ + kFailureHolds)) status.failure = failure_;
+  if (status.counts.pending > 0 || (failure_outlasts_backlog_ && now < last_error_at_ + kFailureHolds))
+    status.failure = failure_;
 }
 
 }  // namespace flexi::pipeline

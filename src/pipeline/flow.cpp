@@ -17,7 +17,8 @@ constexpr std::size_t kMaxCachedBatches = 1024;
 
 }  // namespace
 
-Flow::Flow(const Environment& environment, core::FlowRow row) : environment_(environment), id_(row.id), row_(std::move(row)) {}
+Flow::Flow(const Environment& environment, core::FlowRow row)
+    : environment_(environment), id_(row.id), row_(std::move(row)) {}
 
 core::FlowRow Flow::row() const {
   std::lock_guard lock(mutex_);
@@ -122,7 +123,8 @@ void Flow::set_collecting(core::RowId cursor, bool collecting) {
 Result<std::unique_ptr<core::SharedJournal::Lock>> Flow::lock_journal() {
   if (!environment_.shared) return nullptr;
   FLEXI_TRY(auto lock, environment_.shared->lock({&id_, 1}));
-  if (lock->state.flows.empty() || !has_generation(lock->state, generation_of(row().version))) return other_generation();
+  if (lock->state.flows.empty() || !has_generation(lock->state, generation_of(row().version)))
+    return other_generation();
   apply({}, lock->state);
   return lock;
 }
@@ -218,11 +220,17 @@ bool Flow::replace_rows(const core::Journal::Snapshot& changed, Tasks& with_work
 }
 
 void Flow::evict_cached_batches() {
-  const bool has_steps = std::ranges::any_of(cursors_, [](auto& entry) { return !entry.second.row.parked && entry.second.row.identity.kind == kStepsKind; });
+  const bool has_steps = std::ranges::any_of(cursors_, [](auto& entry) {
+    return !entry.second.row.parked && entry.second.row.identity.kind == kStepsKind;
+  });
   while (!cache_.empty()) {
     const auto& oldest = *cache_.front();
-    const bool unread = std::any_of(oldest.targets.begin(), oldest.targets.end(), [&](auto target) { return cursors_.at(target).next < oldest.end; });
-    if (unread && cached_bytes_ <= (has_steps ? kMaxCachedBytesWithSteps : kMaxCachedBytes) && cache_.size() <= kMaxCachedBatches) return;
+    const bool unread = std::any_of(oldest.targets.begin(), oldest.targets.end(), [&](auto target) {
+      return cursors_.at(target).next < oldest.end;
+    });
+    if (unread && cached_bytes_ <= (has_steps ? kMaxCachedBytesWithSteps : kMaxCachedBytes) &&
+        cache_.size() <= kMaxCachedBatches)
+      return;
     cached_bytes_ -= oldest.bytes;
     cache_.pop_front();
   }
@@ -231,14 +239,16 @@ void Flow::evict_cached_batches() {
 /// The batches of other processes are missing from the cache.
 std::shared_ptr<const core::BatchRow> Flow::find_cached(core::Offset offset) const {
   std::lock_guard lock(mutex_);
-  const auto cached = std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
+  const auto cached =
+      std::partition_point(cache_.begin(), cache_.end(), [offset](auto& batch) { return batch->end <= offset; });
   return cached != cache_.end() && (*cached)->first <= offset ? *cached : nullptr;
 }
 
 Result<std::shared_ptr<const core::BatchRow>> Flow::read_for(core::RowId cursor, core::Offset offset) const {
   constexpr std::size_t kMaxListed = 512;
   // Only steps make most batches those of another cursor.
-  for (std::size_t limit = 4; !find_cached(offset) && is_for_steps(input_cursors()); limit = std::min(4 * limit, kMaxListed)) {
+  for (std::size_t limit = 4; !find_cached(offset) && is_for_steps(input_cursors());
+       limit = std::min(4 * limit, kMaxListed)) {
     FLEXI_TRY(const auto rows, environment_.journal.list_batches(id_, offset, limit));
     if (rows.empty()) break;
     for (const auto& row : rows)

@@ -22,10 +22,11 @@ inline constexpr std::size_t kMaxBatchRecords = 16'384, kMaxBatchBytes = 1 << 20
 /// The newest batches stay in memory, up to this size, until their cursors have passed them.
 inline constexpr std::int64_t kMaxCachedBytes = 16 << 20, kMaxCachedBytesWithSteps = 32 << 20;
 /// Between attempts to use a journal that fails, for example because the disk is full.
-inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono::milliseconds(50), .longest = std::chrono::seconds(2)};
+inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono::milliseconds(50),
+                                                            .longest = std::chrono::seconds(2)};
 
-/// The committed state of one action, mirrored in memory and shared by its writer, sources and senders. It changes only by transactions.
-/// Lifetime/threads: any thread
+/// The committed state of one action, mirrored in memory and shared by its writer, sources and senders. It changes only
+/// by transactions. Lifetime/threads: any thread
 class Flow {
  public:
   Flow(const Environment& environment, core::FlowRow row);
@@ -44,7 +45,8 @@ class Flow {
   Targets destination_cursors() const;
   /// Whether the steps get these records, or got them before they were removed.
   bool is_for_steps(const Targets& targets) const;
-  /// How many more outputs the destinations' quota allows. The steps' own backlog does not count, or it could never drain.
+  /// How many more outputs the destinations' quota allows. The steps' own backlog does not count, or it could never
+  /// drain.
   std::int64_t output_room() const;
   /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.
   QuotaStatus quota() const;
@@ -60,20 +62,23 @@ class Flow {
   /// Increases with every transaction.
   std::uint64_t version() const { return version_; }
 
-  /// Held while building and committing a transaction that appends, trims, releases held rows or changes cursors' identities.
-  /// A sender commits its own progress without it.
+  /// Held while building and committing a transaction that appends, trims, releases held rows or changes cursors'
+  /// identities. A sender commits its own progress without it.
   [[nodiscard]] std::unique_lock<std::mutex> lock_writes() { return std::unique_lock(write_mutex_); }
-  /// Extends the write lock to the other processes of a cluster, until the next commit, and brings the mirror up to date. Null: there are none.
+  /// Extends the write lock to the other processes of a cluster, until the next commit, and brings the mirror up to
+  /// date. Null: there are none.
   core::Result<std::unique_ptr<core::SharedJournal::Lock>> lock_journal();
   core::Result<void> commit(const core::Transaction& transaction);
   /// Takes over this flow's part of a committed transaction, and wakes those whom it concerns.
   /// @param changed rows of a shared journal, which replace older ones
   void apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed);
-  /// Replaces the mirror with the rows of a later generation, which may lack this flow. Requires the write lock, and that it has no senders.
+  /// Replaces the mirror with the rows of a later generation, which may lack this flow. Requires the write lock, and
+  /// that it has no senders.
   /// @return whether commits that the mirror had seen are missing
   bool reset(std::uint64_t generation, const core::Journal::Snapshot& stored);
 
-  /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is none
+  /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is
+  /// none
   core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
   /// The same, but may skip batches of other cursors without loading them. The cursor has a batch at or after `offset`.
   core::Result<std::shared_ptr<const core::BatchRow>> read_for(core::RowId cursor, core::Offset offset) const;

@@ -6,10 +6,12 @@ namespace flexi::pipeline {
 FlowMetrics::FlowMetrics(runtime::Metrics& metrics)
     : published(metrics.counter("flexi_queue_published_total", "Messages committed to the embedded queue")),
       duplicates(metrics.counter("flexi_queue_duplicates_total", "Messages that the embedded queue had already")),
-      delivered(metrics.counter("flexi_queue_delivered_total", "Messages of the embedded queue that their service has stored")),
+      delivered(metrics.counter("flexi_queue_delivered_total",
+                                "Messages of the embedded queue that their service has stored")),
       retried(metrics.counter("flexi_queue_retried_total", "Failed attempts that are followed by another")),
       dead_lettered(metrics.counter("flexi_queue_dead_lettered_total", "Messages that the embedded queue gave up on")),
-      expired(metrics.counter("flexi_queue_expired_total", "Messages whose caller's deadline passed before their turn")),
+      expired(metrics.counter("flexi_queue_expired_total",
+                              "Messages whose caller's deadline passed before their turn")),
       refused(metrics.counter("flexi_queue_full_total", "Messages refused because the embedded queue was full")) {}
 
 void FlowMetrics::count(const core::Transaction& transaction, const Flow& flow) {

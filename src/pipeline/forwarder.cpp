@@ -28,7 +28,8 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
                     .traceparent = input.traceparent,
                     .caller = input.caller,
                     .hops = by_id ? input.hops : ""};
-  entry.position_id = {by_id ? output_position(input.text_id) : input.position_id.position, output_checksum(producer_, entry.input_id, 0, output.record)};
+  entry.position_id = {by_id ? output_position(input.text_id) : input.position_id.position,
+                       output_checksum(producer_, entry.input_id, 0, output.record)};
   // Only equal outputs are numbered, so that one keeps its id if changed steps add or drop others.
   if (index == 0) first_checksum_ = entry.position_id.checksum;
   if (index == 1) occurrences_ = {{first_checksum_, 1}};
@@ -41,9 +42,11 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
 
   const auto hops = by_id ? "" : input.hops;
   const auto fits = [&](const Part& part) {
-    return part.has_text_ids == by_id && part.hops == hops && part.batch->size() < kMaxBatchRecords && part.batch->bytes().size() < kMaxBatchBytes;
+    return part.has_text_ids == by_id && part.hops == hops && part.batch->size() < kMaxBatchRecords &&
+           part.batch->bytes().size() < kMaxBatchBytes;
   };
-  if (parts_.empty() || !fits(parts_.back())) parts_.push_back({.batch = std::make_shared<core::Batch>(), .hops = std::string(hops), .has_text_ids = by_id});
+  if (parts_.empty() || !fits(parts_.back()))
+    parts_.push_back({.batch = std::make_shared<core::Batch>(), .hops = std::string(hops), .has_text_ids = by_id});
   auto& part = parts_.back();
   part.batch->add(entry);
   if (!by_id) part.spans.add(entry.position_id.position);

@@ -8,8 +8,8 @@
 
 namespace flexi::pipeline {
 
-/// Collects the outputs of one cursor's steps or `action:` destination, and appends them in the transaction that advances that cursor.
-/// Lifetime/threads: one thread, for one commit
+/// Collects the outputs of one cursor's steps or `action:` destination, and appends them in the transaction that
+/// advances that cursor. Lifetime/threads: one thread, for one commit
 class Forwarder {
  public:
   /// @param action FlowRow::first_action
@@ -37,7 +37,8 @@ class Forwarder {
   const bool is_steps_;
   const std::string producer_;
   std::vector<Part> parts_;
-  std::map<std::uint64_t, std::uint64_t> occurrences_;  ///< of each content among the outputs of the current input, once it has two
+  /// Of each content among the outputs of the current input, once it has two.
+  std::map<std::uint64_t, std::uint64_t> occurrences_;
   std::uint64_t first_checksum_ = 0;
   std::size_t size_ = 0, bytes_ = 0;
 };

@@ -6,9 +6,12 @@
 namespace flexi::pipeline {
 
 core::Result<void> GroupFilter::refresh(core::SharedJournal& journal) {
-  const auto first_serial = [](std::size_t slot) { return static_cast<std::int64_t>(slot) << core::SeenRow::kSlotShift; };
+  const auto first_serial = [](std::size_t slot) {
+    return static_cast<std::int64_t>(slot) << core::SeenRow::kSlotShift;
+  };
   const auto track_up_to = [&](std::size_t last) {
-    for (auto slot = next_serials_.size(); slot <= last; ++slot) next_serials_.push_back(first_serial(slot == slot_ ? slot + 1 : slot));
+    for (auto slot = next_serials_.size(); slot <= last; ++slot)
+      next_serials_.push_back(first_serial(slot == slot_ ? slot + 1 : slot));
   };
   const bool afresh = ids_.size() >= limit_;
   if (afresh) {

@@ -15,11 +15,15 @@ namespace flexi::pipeline {
 
 namespace {
 
-std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed) { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
+std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed) {
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
+}
 
 }  // namespace
 
-std::uint64_t partition_base(std::string_view id_seed, std::string_view partition) { return hash_bytes(partition, hash_bytes(id_seed, 0)); }
+std::uint64_t partition_base(std::string_view id_seed, std::string_view partition) {
+  return hash_bytes(partition, hash_bytes(id_seed, 0));
+}
 
 core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const core::Record& record) {
   // Each field changes the seed by its own number, so the same bytes in another field give another checksum.
@@ -27,7 +31,8 @@ core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const c
   if (record.key) checksum = hash_bytes(*record.key, checksum + 1);
   if (!record.content_type.empty()) checksum = hash_bytes(record.content_type, checksum + 2);
   if (!record.headers.empty()) checksum = hash_bytes(record.headers.encoded, checksum + 3);
-  if (record.event_time != core::Timestamp{}) checksum += static_cast<std::uint64_t>(core::to_unix_micros(record.event_time));
+  if (record.event_time != core::Timestamp{})
+    checksum += static_cast<std::uint64_t>(core::to_unix_micros(record.event_time));
   return {base + sequence, checksum};
 }
 
@@ -36,11 +41,13 @@ std::uint64_t output_position(std::string_view input_id) {
   return id ? id->position : hash_bytes(input_id, 0);
 }
 
-std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index, const core::Record& output) {
+std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index,
+                              const core::Record& output) {
   return position_id(hash_bytes(input_id, hash_bytes(producer, index)), 0, output).checksum;
 }
 
-std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin, const core::Record& record) {
+std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin,
+                             const core::Record& record) {
   auto id = digest_id({action, source, origin.dedup_key, drivers::wire::digest_text_of(record)});
   if (origin.sequence != 0) core::PositionId{origin.sequence, core::PositionId::parse(id)->checksum}.write(id.data());
   return id;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An entry stores only the parts of its origin that expressions named when it arrived. Those that it did not have are stored as null,
-// so a part that is missing altogether was not kept.
+// An entry stores only the parts of its origin that expressions named when it arrived. Those that it did not have are
+// stored as null, so a part that is missing altogether was not kept.
 
 #include <span>
 #include <string>

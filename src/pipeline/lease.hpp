@@ -7,13 +7,13 @@
 
 namespace flexi::pipeline {
 
-/// A lease as its holder sees it. The journal's fence decides what is committed; this only keeps a former holder from doing needless or
-/// repeated work.
-/// Lifetime/threads: any thread
+/// A lease as its holder sees it. The journal's fence decides what is committed; this only keeps a former holder from
+/// doing needless or repeated work. Lifetime/threads: any thread
 class Lease {
  public:
   /// @param valid_until of the process, renewed by its heartbeats; outlives the lease
-  Lease(core::LeaseRow row, const std::atomic<core::Timestamp>& valid_until) : row_(std::move(row)), valid_until_(valid_until) {}
+  Lease(core::LeaseRow row, const std::atomic<core::Timestamp>& valid_until)
+      : row_(std::move(row)), valid_until_(valid_until) {}
 
   const core::LeaseRow& row() const { return row_; }
   /// Whether no other process can have taken it yet.
@@ -29,6 +29,8 @@ class Lease {
 };
 
 /// A commit that was fenced cannot succeed, and one whose outcome is unknown must not be repeated.
-inline bool forfeits_lease(const core::Error& commit_error) { return commit_error.kind == core::ErrorKind::conflict || commit_error.sent == core::Sent::maybe; }
+inline bool forfeits_lease(const core::Error& commit_error) {
+  return commit_error.kind == core::ErrorKind::conflict || commit_error.sent == core::Sent::maybe;
+}
 
 }  // namespace flexi::pipeline

@@ -32,7 +32,8 @@ core::Result<Outputs> find_outputs(const Flow& flow, const std::set<core::Offset
       const auto entry = (*row->batch)[i];
       if (entry.input_id != input_id) continue;
       const auto id = entry.id();
-      if (outputs.listed.size() < kMaxListedOutputs && std::ranges::count(outputs.listed, id) == 0) outputs.listed.push_back(id);
+      if (outputs.listed.size() < kMaxListedOutputs && std::ranges::count(outputs.listed, id) == 0)
+        outputs.listed.push_back(id);
       for (const auto cursor : row->targets) {
         FLEXI_TRY(outputs.states[states.label_of(cursor)][id], states.state_of(cursor, row->first + i, entry));
       }
@@ -59,10 +60,13 @@ void add_summaries(MessageDetails& message, core::Receipt receipt, const Outputs
 
 }  // namespace
 
-core::Result<void> add_outputs(MessageDetails& message, const Flow& flow, const std::function<const Flow&(core::RowId)>& flow_of) {
+core::Result<void> add_outputs(MessageDetails& message, const Flow& flow,
+                               const std::function<const Flow&(core::RowId)>& flow_of) {
   for (const auto& cursor : flow.cursors()) {
     const bool is_steps = cursor.identity.kind == kStepsKind;
-    const auto own = std::ranges::find(message.destinations, cursor.identity.label, [](auto& destination) { return destination.receipt.action; });
+    const auto own = std::ranges::find(message.destinations, cursor.identity.label, [](auto& destination) {
+      return destination.receipt.action;
+    });
     if ((!is_steps && cursor.identity.kind != kActionKind) || own == message.destinations.end()) continue;
     const auto id = own->receipt.id.str();
     FLEXI_TRY(const auto spans, flow.environment().journal.find_spans(output_position(id)));
@@ -70,7 +74,9 @@ core::Result<void> add_outputs(MessageDetails& message, const Flow& flow, const 
     std::set<core::Offset> batches;
     for (const auto& span : spans) {
       const auto& candidate = flow_of(span.flow);
-      if (is_steps ? &candidate != &flow : cursor.identity.address != cursor.identity.kind + ":" + candidate.row().action) continue;
+      if (is_steps ? &candidate != &flow
+                   : cursor.identity.address != cursor.identity.kind + ":" + candidate.row().action)
+        continue;
       into = &candidate;
       batches.insert(span.batch);
     }

@@ -24,10 +24,13 @@ std::string new_node_id(const Environment& environment) {
 }  // namespace
 
 Membership::Membership(const Environment& environment, Hooks hooks)
-    : environment_(environment), hooks_(std::move(hooks)), id_(new_node_id(environment)), self_{id_, environment.cluster.name},
+    : environment_(environment), hooks_(std::move(hooks)), id_(new_node_id(environment)),
+      self_{id_, environment.cluster.name},
       task_(environment.scheduler.create_dedicated_task("membership", [this] { return step(); })) {}
 
-milliseconds Membership::heartbeat_interval() const { return std::min(environment_.cluster.lease / 6, milliseconds(1000)); }
+milliseconds Membership::heartbeat_interval() const {
+  return std::min(environment_.cluster.lease / 6, milliseconds(1000));
+}
 
 std::uint64_t Membership::generation() const { return generation_of(std::max<std::int64_t>(configuration_, 0)); }
 
@@ -37,7 +40,8 @@ Timestamp Membership::step() {
   forfeit_lost_leases();
   if (!done) return environment_.scheduler.now() + kPollDuringOutage;
   const bool has_peers = std::ranges::count(members()->nodes, false, &core::NodeRow::expired) > 1;
-  poll_interval_ = is_active_.exchange(false) && has_peers ? kActivePoll : std::clamp(poll_interval_ * 3 / 2, kActivePoll, kIdlePoll);
+  poll_interval_ = is_active_.exchange(false) && has_peers ? kActivePoll
+                                                           : std::clamp(poll_interval_ * 3 / 2, kActivePoll, kIdlePoll);
   return environment_.scheduler.now() + poll_interval_;
 }
 
@@ -84,7 +88,10 @@ Result<void> Membership::send_heartbeat() {
   if (sent_at >= valid_until_.load()) connected_since_ = sent_at;
   self_.report = hooks_.report();
   // After an outage of the database everybody has expired, and the first to return must not forget the others.
-  auto members = environment_.shared->heartbeat(self_, lease, sent_at >= connected_since_ + kGrace ? std::optional<milliseconds>(kGrace) : std::nullopt);
+  auto members =
+      environment_.shared->heartbeat(self_, lease,
+                                     sent_at >= connected_since_ + kGrace ? std::optional<milliseconds>(kGrace)
+                                                                          : std::nullopt);
   if (!members) {
     set_outage(members.error());
     return members.error();

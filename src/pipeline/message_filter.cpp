@@ -19,10 +19,14 @@ using core::Result;
 namespace {
 
 void lower_ascii(std::string& text) {
-  std::ranges::transform(text, text.begin(), [](char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c); });
+  std::ranges::transform(text, text.begin(), [](char c) {
+    return static_cast<char>(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c);
+  });
 }
 
-bool contains_bytes(std::string_view text, std::string_view part) { return !text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size()); }
+bool contains_bytes(std::string_view text, std::string_view part) {
+  return !text.empty() && ::memmem(text.data(), text.size(), part.data(), part.size());
+}
 
 /// As JSON writers spell it that escape everything beyond ASCII: "m\u00fcller".
 std::string with_unicode_escapes(std::string_view word) {
@@ -51,7 +55,9 @@ std::string with_unicode_escapes(std::string_view word) {
 
 /// Whether every JSON writer spells it as it is.
 bool needs_no_escapes(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) { return c < 0x80 && (std::isalnum(c) || c == '-' || c == '_' || c == ' '); });
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
+    return c < 0x80 && (std::isalnum(c) || c == '-' || c == '_' || c == ' ');
+  });
 }
 
 /// The characters that JSON must escape; PHP also escapes slashes.
@@ -63,7 +69,8 @@ std::string with_backslashes(std::string_view word, bool slashes) {
 
 }  // namespace
 
-Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row, core::Offset offset, const core::Entry& entry) {
+Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row,
+                            core::Offset offset, const core::Entry& entry) {
   for (const auto cursor : row.targets) {
     if (!query.destination.empty() && states.label_of(cursor) != query.destination) continue;
     if (!query.state) return true;
@@ -88,7 +95,8 @@ ContentFilter::ContentFilter(const MessageQuery& query) : query_(query) {
 
 bool ContentFilter::load(std::string_view encoded) {
   loaded_ = encoded;
-  if (!std::ranges::all_of(required_, [encoded](auto& literal) { return contains_bytes(encoded, literal); })) return false;
+  if (!std::ranges::all_of(required_, [encoded](auto& literal) { return contains_bytes(encoded, literal); }))
+    return false;
   if (words_.empty()) return true;
   lower_ascii(lowered_.assign(encoded));
   const auto occurs = [this](auto& spelling) { return contains_bytes(lowered_, spelling); };
@@ -97,11 +105,17 @@ bool ContentFilter::load(std::string_view encoded) {
 
 bool ContentFilter::has_words(const core::Entry& entry) const {
   const auto occurs = [&](auto& spelling) {
-    return std::ranges::any_of(std::array{entry.record.value_bytes(), entry.record.key_bytes(), entry.record.headers.encoded, entry.text_id}, [&](auto part) {
-      const bool is_id = part.data() == entry.text_id.data();  // generated ids would contain any short number
-      if (part.empty() || (is_id && !entry.id_from_caller)) return false;
-      return contains_bytes(std::string_view(lowered_).substr(part.data() - loaded_.data(), part.size()), spelling);
-    });
+    return std::ranges::any_of(std::array{entry.record.value_bytes(), entry.record.key_bytes(),
+                                          entry.record.headers.encoded, entry.text_id},
+                               [&](auto part) {
+                                 const bool is_id =
+                                     part.data() ==
+                                     entry.text_id.data();  // generated ids would contain any short number
+                                 if (part.empty() || (is_id && !entry.id_from_caller)) return false;
+                                 return contains_bytes(std::string_view(lowered_).substr(part.data() - loaded_.data(),
+                                                                                         part.size()),
+                                                       spelling);
+                               });
   };
   return std::ranges::all_of(words_, [&](auto& spellings) { return std::ranges::any_of(spellings, occurs); });
 }
@@ -126,22 +140,29 @@ bool ContentFilter::matches(const core::Entry& entry) {
   if (query_.key.empty() && query_.field.empty()) return true;
   auto value = entry.record.value_bytes(), key = entry.record.key_bytes();
   Result<drivers::wire::Content> unwrapped = drivers::wire::Content{};
-  if (entry.is_payload && contains_bytes(value, "$message") && (unwrapped = drivers::wire::content_of(payload_of(entry)))) {
+  if (entry.is_payload && contains_bytes(value, "$message") &&
+      (unwrapped = drivers::wire::content_of(payload_of(entry)))) {
     value = unwrapped.value().bytes;
     key = unwrapped.value().key;
   }
   if (!query_.key.empty() && key != query_.key) return false;
-  return query_.field.empty() || ((!needs_no_escapes(query_.field_value) || contains_bytes(value, query_.field_value)) && has_field(value));
+  return query_.field.empty() ||
+         ((!needs_no_escapes(query_.field_value) || contains_bytes(value, query_.field_value)) && has_field(value));
 }
 
 StateReader::StateReader(const Flow& flow) : flow_(flow), first_waiting_(flow.row().end) {
   for (const auto& row : flow.cursors()) {
-    const auto& progress = cursors_.emplace(row.id, Cursor{row.identity.label, Progress::decode(row.progress)}).first->second.progress;
-    if (row.counts.pending > 0) first_waiting_ = std::min(first_waiting_, progress.pending.empty() ? progress.next : progress.pending.front().offset);
+    const auto& progress =
+        cursors_.emplace(row.id, Cursor{row.identity.label, Progress::decode(row.progress)}).first->second.progress;
+    if (row.counts.pending > 0)
+      first_waiting_ =
+          std::min(first_waiting_, progress.pending.empty() ? progress.next : progress.pending.front().offset);
   }
 }
 
-bool StateReader::is_waiting(core::RowId cursor, core::Offset offset) const { return cursors_.at(cursor).progress.is_unfinished(offset); }
+bool StateReader::is_waiting(core::RowId cursor, core::Offset offset) const {
+  return cursors_.at(cursor).progress.is_unfinished(offset);
+}
 
 Result<MessageState> StateReader::state_of_dead(core::RowId cursor, const core::Entry& entry) const {
   FLEXI_TRY(const auto held, flow_.environment().journal.find_held(entry.id()));
@@ -171,8 +192,9 @@ Result<MessageState> StateReader::state_of(core::RowId cursor, core::Offset offs
   return state_of_dead(cursor, entry);
 }
 
-Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan range, const MessageQuery& query, StateReader& states,
-                                         const core::CallContext& budget, const MatchVisitor& visit) {
+Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan range, const MessageQuery& query,
+                                         StateReader& states, const core::CallContext& budget,
+                                         const MatchVisitor& visit) {
   if (query.state == MessageState::waiting) range.first = std::max(range.first, states.first_waiting());
   if (query.state == MessageState::delayed || range.first >= range.end) {
     range.first = range.end;

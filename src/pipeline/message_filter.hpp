@@ -62,13 +62,16 @@ class StateReader {
 };
 
 /// The conditions of a query that concern a record's destinations and its states there.
-core::Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row, core::Offset offset, const core::Entry& entry);
+core::Result<bool> matches_states(const MessageQuery& query, StateReader& states, const core::BatchRow& row,
+                                  core::Offset offset, const core::Entry& entry);
 
 /// Calls `visit` for each record of the range that matches the query, until it returns false or the time is over.
 /// @return the rest of the range, which is empty if all of it was read
-using MatchVisitor = std::function<core::Result<bool>(const core::BatchRow& row, core::Offset offset, const core::Entry& entry)>;
-core::Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan range, const MessageQuery& query, StateReader& states,
-                                               const core::CallContext& budget, const MatchVisitor& visit);
+using MatchVisitor =
+    std::function<core::Result<bool>(const core::BatchRow& row, core::Offset offset, const core::Entry& entry)>;
+core::Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::Scan range, const MessageQuery& query,
+                                               StateReader& states, const core::CallContext& budget,
+                                               const MatchVisitor& visit);
 
 /// The numbers of a cursor, which are separated by dots. @return invalid_argument
 core::Result<std::vector<std::uint64_t>> parse_numbers(std::string_view cursor);

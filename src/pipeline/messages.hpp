@@ -76,7 +76,8 @@ struct ReplayOrder {
 struct ReplayProgress {
   std::uint64_t messages = 0;
   std::string cursor{};  ///< where the next call continues; empty: it is complete
-  std::string start{};   ///< the cursor that covers the same range from its beginning, without messages that have arrived since
+  /// The cursor that covers the same range from its beginning, without messages that have arrived since.
+  std::string start{};
   bool is_full = false;  ///< it stopped at the action's quota: continue later
 };
 

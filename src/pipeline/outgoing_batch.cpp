@@ -12,7 +12,8 @@ namespace flexi::pipeline {
 using core::Result;
 
 core::Json payload_of(const core::Entry& entry) {
-  return entry.is_payload ? core::Json{std::string(entry.record.value_bytes())} : drivers::wire::payload_of(entry.record);
+  return entry.is_payload ? core::Json{std::string(entry.record.value_bytes())}
+                          : drivers::wire::payload_of(entry.record);
 }
 
 core::Error located(core::Error error, const core::Entry& entry) {
@@ -23,7 +24,8 @@ core::Error located(core::Error error, const core::Entry& entry) {
     for (const std::string_view prefix : {"file:", "//"})
       if (file.starts_with(prefix)) file.remove_prefix(prefix.size());
   }
-  error.message = std::string(file == "-" ? "stdin" : file) + ":" + std::to_string(entry.location.line) + ": " + error.message;
+  error.message =
+      std::string(file == "-" ? "stdin" : file) + ":" + std::to_string(entry.location.line) + ": " + error.message;
   return error;
 }
 
@@ -51,7 +53,8 @@ void OutgoingBatch::reset(std::string_view action, const DestinationSpec& destin
 
 Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::Offset offset) {
   if (!entry.defect.empty()) return core::invalid_argument(std::string(entry.defect));
-  if (entry.is_control && !(destination_->ordered && destination_->ordered->takes_control_events())) return Added::filtered;
+  if (entry.is_control && !(destination_->ordered && destination_->ordered->takes_control_events()))
+    return Added::filtered;
   auto id = entry.text_id;
   if (id.empty()) {
     char* digits = position_ids_.data() + records_.size() * core::PositionId::kDigits;
@@ -60,7 +63,8 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
   } else if (!text_ids_.insert(id).second) {
     return Added::repeated_id;
   } else if (!records_.empty() && !records_.back().by_id && core::PositionId::parse(entry.input_id)) {
-    return Added::repeated_id;  // an input that is replayed through the steps may repeat an output that is still waiting
+    // An input that is replayed through the steps may repeat an output that is still waiting.
+    return Added::repeated_id;
   }
 
   auto record = entry.record;
@@ -69,7 +73,8 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
     auto plain = entry;
     FLEXI_TRY(unwrap(plain, texts_));
     const std::string_view label = destination_->identity.label;
-    FLEXI_TRY(const auto shaped, destination_->shape ? destination_->shape->evaluate(plain, label, texts_) : std::optional(plain.record));
+    FLEXI_TRY(const auto shaped,
+              destination_->shape ? destination_->shape->evaluate(plain, label, texts_) : std::optional(plain.record));
     if (!shaped) return Added::filtered;
     record = *shaped;
     if (destination_->target) {
@@ -77,7 +82,8 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
       target = texts_.emplace_back(std::move(rendered));
     }
   }
-  if (auto* warnings = entry.is_copy ? dynamic_cast<drivers::DestinationWarnings*>(destination_->ordered.get()) : nullptr)
+  if (auto* warnings =
+          entry.is_copy ? dynamic_cast<drivers::DestinationWarnings*>(destination_->ordered.get()) : nullptr)
     warnings->note_replay(destination_->identity.display);
   // A caller's key is unique only within its action, and two actions may share a destination.
   const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
@@ -103,7 +109,8 @@ Result<void> OutgoingBatch::deliver(std::string_view writer) {
   const auto& identity = destination_->identity;
   const auto checkpoint = destination_->target ? destination_->ordered->checkpoint() : "";
   try {
-    FLEXI_TRY(destination_->ordered->deliver({records_, destination_->owner.empty() ? action_ : destination_->owner, identity.label, writer}));
+    FLEXI_TRY(destination_->ordered->deliver({records_, destination_->owner.empty() ? action_ : destination_->owner,
+                                              identity.label, writer}));
   } catch (const std::exception& exception) {
     auto error = core::internal("internal error", exception.what());
     error.sent = core::Sent::maybe;

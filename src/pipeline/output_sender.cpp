@@ -47,7 +47,9 @@ class OutputSender::StepSink final : public core::Steps::Sink {
     return has_room();
   }
 
-  void reject(const core::Entry&, core::Error error) override { cursor_.fail(*items_[finished_++], std::move(error), Fault::record); }
+  void reject(const core::Entry&, core::Error error) override {
+    cursor_.fail(*items_[finished_++], std::move(error), Fault::record);
+  }
 
   bool stopping() const override { return interrupted_ || !cursor_.may_send(); }
 
@@ -67,13 +69,16 @@ class OutputSender::StepSink final : public core::Steps::Sink {
 core::Result<core::Timestamp> OutputSender::send() {
   constexpr std::chrono::milliseconds kQuotaCheckInterval{50};
   const auto& steps = cursor_.destination()->steps;
-  const auto limit = std::min(steps && steps->has_side_effects() ? steps->max_inputs() : kMaxBatchRecords, cursor_.guard().max_records());
+  const auto limit = std::min(steps && steps->has_side_effects() ? steps->max_inputs() : kMaxBatchRecords,
+                              cursor_.guard().max_records());
   FLEXI_TRY(cursor_.fill_window(limit, kMaxCachedBytesWithSteps / 4, Window::Storage::shared));
   if (cursor_.window().items().empty()) return Scheduler::kWhenWoken;
   const auto now = cursor_.now();
   if (now < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
   const auto quota = cursor_.destination()->into->quota();
-  const auto room = steps ? cursor_.flow().output_room() : quota.full ? 0 : cursor_.environment().limits.max_messages - quota.messages;
+  const auto room = steps        ? cursor_.flow().output_room()
+                    : quota.full ? 0
+                                 : cursor_.environment().limits.max_messages - quota.messages;
   if (room <= 0) return now + kQuotaCheckInterval;
 
   const auto count = std::min({limit, cursor_.window().items().size(), steps ? limit : static_cast<std::size_t>(room)});

@@ -8,11 +8,13 @@
 
 namespace flexi::pipeline {
 
-/// Runs an action's steps, or passes its records to another action. The outputs are appended in the transaction that finishes their inputs.
+/// Runs an action's steps, or passes its records to another action. The outputs are appended in the transaction that
+/// finishes their inputs.
 class OutputSender {
  public:
   /// @param interrupted ends a step's wait for a service
-  OutputSender(CursorState& cursor, const std::atomic<bool>& interrupted) : cursor_(cursor), interrupted_(interrupted) {}
+  OutputSender(CursorState& cursor, const std::atomic<bool>& interrupted)
+      : cursor_(cursor), interrupted_(interrupted) {}
 
   /// @return when to call it next; an Error is the journal's
   core::Result<core::Timestamp> send();

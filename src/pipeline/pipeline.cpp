@@ -25,7 +25,8 @@ constexpr Retention kRetentionOfRemovedActions{std::chrono::days(7), 1 << 30};
 
 }  // namespace
 
-SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason) {
+SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row,
+                           const std::string& reason) {
   SourceStatus status{action, spec.identity.display, spec.identity.label, SourceStatus::State::paused, reason};
   if (spec.describe_position) status.position = spec.describe_position(row.checkpoint, row.reader);
   return status;
@@ -56,7 +57,8 @@ void Pipeline::Impl::apply(const core::Transaction& transaction, const core::Jou
     if (std::shared_lock lock(mutex); flows.contains(row.id)) continue;
     std::unique_lock lock(mutex);
     if (generation_of(row.version) != generation) continue;
-    if (auto& added = flows[row.id]; !added) added = std::make_unique<RunningFlow>(environment, metrics, std::move(row));
+    if (auto& added = flows[row.id]; !added)
+      added = std::make_unique<RunningFlow>(environment, metrics, std::move(row));
   }
   for (auto* each : all_flows()) each->flow.apply(transaction, changed);
 }
@@ -70,7 +72,8 @@ Result<void> Pipeline::Impl::commit(const core::Transaction& transaction) {
 Result<std::unique_ptr<core::SharedJournal::Lock>> Pipeline::Impl::lock_journal(const std::vector<core::RowId>& ids) {
   if (!environment.shared) return nullptr;
   FLEXI_TRY(auto lock, environment.shared->lock(ids));
-  if (lock->state.flows.size() < std::set(ids.begin(), ids.end()).size() || !has_generation(lock->state, generation)) return other_generation();
+  if (lock->state.flows.size() < std::set(ids.begin(), ids.end()).size() || !has_generation(lock->state, generation))
+    return other_generation();
   apply({}, lock->state);
   return lock;
 }
@@ -84,8 +87,11 @@ void Pipeline::Impl::stop_readers_missing_from(const std::vector<FlowSpec>& want
     };
     const auto keeps_it = [&](const FlowSpec& action) {
       // A rename that has not taken effect yet may give the action another flow.
-      const auto is_former = [&action](auto& entry) { return !action.renamed_from.empty() && entry.second->flow.row().action == action.renamed_from; };
-      return std::any_of(action.sources.begin(), action.sources.end(), is_same) && std::none_of(flows.begin(), flows.end(), is_former);
+      const auto is_former = [&action](auto& entry) {
+        return !action.renamed_from.empty() && entry.second->flow.row().action == action.renamed_from;
+      };
+      return std::any_of(action.sources.begin(), action.sources.end(), is_same) &&
+             std::none_of(flows.begin(), flows.end(), is_former);
     };
     if (std::none_of(wanted.begin(), wanted.end(), keeps_it)) stopping.emplace_back(std::move(reader))->request_stop();
   }
@@ -101,14 +107,17 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   for (auto* each : locked) write_locks.push_back(each->flow.lock_writes());
   FLEXI_TRY(auto journal_lock, lock_journal({}));
   FLEXI_TRY(const auto others, supervisor ? supervisor->other_processes() : OtherProcesses());
-  if (const auto newer = std::ranges::find_if(wanted, &FlowSpec::needs_extended_entries); newer != wanted.end() && !environment.journal.has_extended_entries())
-    return core::conflict(newer->action + " uses steps, origin(), hook_keep or action:, which need the new format of the journal: first upgrade all "
-                                          "processes that share it (docs/deployment/cluster.md)");
+  if (const auto newer = std::ranges::find_if(wanted, &FlowSpec::needs_extended_entries);
+      newer != wanted.end() && !environment.journal.has_extended_entries())
+    return core::conflict(newer->action +
+                          " uses steps, origin(), hook_keep or action:, which need the new format of the journal: "
+                          "first upgrade all processes that share it (docs/deployment/cluster.md)");
   FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices, others));
   if (supervisor) {
     FLEXI_TRY(supervisor->prepare(plan));
   }
-  if (const auto& changes = plan.changes; !changes.flows.empty() || !changes.cursors.empty() || !changes.sources.empty()) {
+  if (const auto& changes = plan.changes;
+      !changes.flows.empty() || !changes.cursors.empty() || !changes.sources.empty()) {
     FLEXI_TRY(commit(changes));
   }
   journal_lock.reset();
@@ -122,15 +131,18 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
 void Pipeline::Impl::configure_writers(const Reconciliation& plan, const std::vector<RunningFlow*>& locked) {
   for (auto* running : all_flows()) {
     const auto id = running->flow.id();
-    const auto writes = std::ranges::count(locked, running) > 0 ? std::unique_lock<std::mutex>() : running->flow.lock_writes();
-    const auto action = std::find_if(plan.actions.begin(), plan.actions.end(), [id](auto& planned) { return planned.flow == id; });
+    const auto writes =
+        std::ranges::count(locked, running) > 0 ? std::unique_lock<std::mutex>() : running->flow.lock_writes();
+    const auto action =
+        std::find_if(plan.actions.begin(), plan.actions.end(), [id](auto& planned) { return planned.flow == id; });
     if (action == plan.actions.end()) {
       if (running->flow.row().bytes > 0 || supervisor) running->writer.configure(kRetentionOfRemovedActions, {});
       continue;
     }
     const auto& spec = specs[action - plan.actions.begin()];
     WriteThrough::Queues queues;
-    for (std::size_t i = 0; spec.write_through && i < spec.destinations.size(); ++i) queues.emplace(action->cursors[i], spec.destinations[i]);
+    for (std::size_t i = 0; spec.write_through && i < spec.destinations.size(); ++i)
+      queues.emplace(action->cursors[i], spec.destinations[i]);
     running->writer.configure(spec.retention, std::move(queues));
   }
 }
@@ -151,23 +163,28 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
     running.origin_host = spec.origin_host;
     running.origin_names = spec.origin_names;
     for (auto& destination : spec.destinations)
-      if (destination.steps || !destination.action.empty()) destination.into = &configured.at(destination.steps ? spec.action : destination.action)->flow;
+      if (destination.steps || !destination.action.empty())
+        destination.into = &configured.at(destination.steps ? spec.action : destination.action)->flow;
     for (std::size_t j = 0; j < spec.destinations.size(); ++j) {
       const auto cursor = *active.insert(action.cursors[j]).first;
       destinations.push_back({cursor, action.flow, spec.destinations[j]});
       if (supervisor) continue;
       auto& sender = senders[cursor];
-      if (!sender) sender = std::make_unique<Sender>(running.flow, metrics, cursor, epoch + "-" + std::to_string(cursor), nullptr);
+      if (!sender)
+        sender = std::make_unique<Sender>(running.flow, metrics, cursor, epoch + "-" + std::to_string(cursor), nullptr);
       sender->set_destination(spec.destinations[j]);
     }
     for (std::size_t j = 0; j < spec.sources.size(); ++j) {
       const auto& [row, waiting, paused] = action.sources[j];
       const auto& source = spec.sources[j];
       if (waiting.empty()) sources.push_back({row.id, action.flow, spec.action, source});
-      if (!waiting.empty()) waiting_sources.push_back({spec.action, source.identity.display, source.identity.label, SourceStatus::State::waiting, waiting});
+      if (!waiting.empty())
+        waiting_sources.push_back({spec.action, source.identity.display, source.identity.label,
+                                   SourceStatus::State::waiting, waiting});
       else if (!paused.empty()) paused_sources.push_back(paused_status(spec.action, source, row, paused));
       else if (!supervisor && !readers.contains(row.id))
-        readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through, nullptr);
+        readers[row.id] =
+            std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through, nullptr);
     }
   }
   for (const auto& [cursor, sender] : senders)
@@ -192,7 +209,10 @@ Result<std::unique_ptr<Pipeline>> Pipeline::open(Environment environment) {
   } else {
     FLEXI_TRY(auto stored, environment.journal.load());
     impl->epoch = std::move(stored.epoch);
-    impl->apply({.flows = std::move(stored.flows), .cursors = std::move(stored.cursors), .pauses = std::move(stored.pauses)}, {});
+    impl->apply({.flows = std::move(stored.flows),
+                 .cursors = std::move(stored.cursors),
+                 .pauses = std::move(stored.pauses)},
+                {});
   }
   return std::unique_ptr<Pipeline>(new Pipeline(std::move(impl)));
 }
@@ -201,7 +221,8 @@ Result<std::vector<std::string>> Pipeline::configure(std::vector<FlowSpec> flows
   std::lock_guard lock(impl_->administration);
   if (impl_->supervisor) return impl_->supervisor->configure(std::move(flows));
   auto notes = impl_->configure(std::move(flows), {});
-  if (!notes && !impl_->specs.empty()) (void)impl_->configure(impl_->specs, {});  // restarts the sources that were stopped for nothing
+  // Restarts the sources that were stopped for nothing.
+  if (!notes && !impl_->specs.empty()) (void)impl_->configure(impl_->specs, {});
   return notes;
 }
 
@@ -209,8 +230,10 @@ Result<void> Pipeline::resume_source(const std::string& label, const std::string
   std::lock_guard lock(impl_->administration);
   std::string labels;
   for (const auto& source : impl_->waiting_sources) labels += (labels.empty() ? "" : ", ") + source.label;
-  if (std::none_of(impl_->waiting_sources.begin(), impl_->waiting_sources.end(), [&label](auto& source) { return source.label == label; }))
-    return core::not_found(label + " is not a waiting source; " + (labels.empty() ? "no source is waiting" : "these are waiting: " + labels));
+  if (std::none_of(impl_->waiting_sources.begin(), impl_->waiting_sources.end(),
+                   [&label](auto& source) { return source.label == label; }))
+    return core::not_found(label + " is not a waiting source; " +
+                           (labels.empty() ? "no source is waiting" : "these are waiting: " + labels));
   FLEXI_TRY(impl_->configure(impl_->specs, {{label, from_label}}));
   if (impl_->supervisor) impl_->supervisor->update();
   return core::ok();
@@ -245,7 +268,8 @@ void Pipeline::stop(std::chrono::milliseconds grace) {
   for (const auto& cursor : impl_->all_cursors()) {
     const auto sender = impl_->senders.find(cursor.id);
     if (sender == impl_->senders.end()) continue;
-    if (!until.expired()) impl_->flow(cursor.flow).wait(until.remaining(), [&sender] { return !sender->second->has_requests_in_flight(); });
+    if (!until.expired())
+      impl_->flow(cursor.flow).wait(until.remaining(), [&sender] { return !sender->second->has_requests_in_flight(); });
     impl_->remove_sender(cursor.id);
   }
   if (impl_->supervisor) impl_->supervisor->leave();
@@ -254,7 +278,8 @@ void Pipeline::stop(std::chrono::milliseconds grace) {
 
 void Pipeline::publish(core::Request request, const core::CallContext& context, RequestTarget::Done done) {
   const auto* payload = request.payload.get_if<core::Json>();
-  if (!payload || !runtime::is_utf8(payload->text)) return done(core::invalid_argument("the payload of " + request.action + " must be JSON in UTF-8"));
+  if (!payload || !runtime::is_utf8(payload->text))
+    return done(core::invalid_argument("the payload of " + request.action + " must be JSON in UTF-8"));
   if (context.expired()) return done(runtime::cancelled_error(core::Sent::no));
   if (request.id.empty()) request.id = core::MessageId::generate();
 
@@ -262,11 +287,13 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   std::shared_lock lock(impl_->mutex);
   if (const auto outage = impl_->supervisor ? impl_->supervisor->outage() : std::nullopt) return done(*outage);
   const auto running = impl_->configured.find(request.action);
-  if (running == impl_->configured.end()) return done(core::unavailable("no destination accepts messages of " + request.action + " any more"));
+  if (running == impl_->configured.end())
+    return done(core::unavailable("no destination accepts messages of " + request.action + " any more"));
   const auto scope = request.id_from_caller ? running->second->flow.row().first_action : "";
   const auto now = impl_->environment.scheduler.now();
   const auto traceparent = context.trace.to_traceparent();
-  if (const auto& host = running->second->origin_host; !host.empty()) core::append_header(request.origin, {.name = "host", .value = host});
+  if (const auto& host = running->second->origin_host; !host.empty())
+    core::append_header(request.origin, {.name = "host", .value = host});
   add_null_origins(request.origin, running->second->origin_names);
   if (!impl_->environment.journal.has_extended_entries()) request.origin.clear();
   auto hops = context.hops;
@@ -281,7 +308,9 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
       .origin = {request.origin},
       .cell_format = impl_->environment.journal.has_extended_entries() ? std::string_view(cells.cell_format) : "",
       .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
-      .expires_at = request.ack == core::Ack::stored ? now + std::min(context.remaining(), impl_->environment.limits.max_wait) : core::Timestamp{},
+      .expires_at = request.ack == core::Ack::stored
+                        ? now + std::min(context.remaining(), impl_->environment.limits.max_wait)
+                        : core::Timestamp{},
       .traceparent = traceparent,
       .caller = context.caller,
       .hops = hops};
@@ -299,7 +328,8 @@ Status Pipeline::Impl::local_status() const {
   for (const auto& [id, running] : flows) {
     const auto action = running->flow.row().action;
     for (const auto& cursor : running->flow.cursors()) {
-      auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display, cursor.identity.label, cursor.parked});
+      auto& destination = status.destinations.emplace_back(DestinationStatus{action, cursor.identity.display,
+                                                                             cursor.identity.label, cursor.parked});
       destination.counts = cursor.counts;
       destination.paused = cursor.paused;
       destination.is_steps = cursor.identity.kind == kStepsKind;
@@ -379,7 +409,9 @@ Result<std::vector<MessageDetails>> Pipeline::Impl::find_messages(const core::Me
   return all;
 }
 
-Result<std::vector<MessageDetails>> Pipeline::find_messages(const core::MessageId& id) { return impl_->find_messages(id, Detail::all); }
+Result<std::vector<MessageDetails>> Pipeline::find_messages(const core::MessageId& id) {
+  return impl_->find_messages(id, Detail::all);
+}
 
 Result<std::vector<core::Receipt>> Pipeline::find_receipts(const core::MessageId& id) {
   FLEXI_TRY(auto messages, impl_->find_messages(id, Detail::receipts));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Moves records from sources and callers through one journal per action to its destinations. README.md states the invariants.
+// Moves records from sources and callers through one journal per action to its destinations. README.md states the
+// invariants.
 
 #include <functional>
 #include <memory>
@@ -19,10 +20,12 @@
 
 namespace flexi::pipeline {
 
-/// Lifetime/threads: any thread. Every call may block, except publish(), status() and account(). The environment outlives it
+/// Lifetime/threads: any thread. Every call may block, except publish(), status() and account(). The environment
+/// outlives it
 class Pipeline {
  public:
-  /// Loads the stored flows. Nothing runs before configure(). A shared journal may be unavailable: the flows then start once it is back.
+  /// Loads the stored flows. Nothing runs before configure(). A shared journal may be unavailable: the flows then start
+  /// once it is back.
   static core::Result<std::unique_ptr<Pipeline>> open(Environment environment);
   ~Pipeline();
 
@@ -36,7 +39,8 @@ class Pipeline {
   /// Waits up to `grace` for requests in flight, and saves all progress.
   void stop(std::chrono::milliseconds grace);
 
-  /// Accepts a caller's message. `done` is called once, on any thread: after the commit, or for Ack::stored after the first attempt.
+  /// Accepts a caller's message. `done` is called once, on any thread: after the commit, or for Ack::stored after the
+  /// first attempt.
   void publish(core::Request request, const core::CallContext& context, RequestTarget::Done done);
 
   bool is_shared() const;
@@ -51,10 +55,12 @@ class Pipeline {
 
   /// Reads for at most a second, so a page may be short or empty although it has a `next`. Does not delay deliveries.
   core::Result<SearchPage> search(const MessageQuery& query, const SearchRange& range);
-  /// Counts, or appends again for one destination, the retained messages of its action that match. Works for at most a few seconds.
+  /// Counts, or appends again for one destination, the retained messages of its action that match. Works for at most a
+  /// few seconds.
   core::Result<ReplayProgress> replay_messages(MessageQuery query, const ReplayOrder& order);
 
-  // `name` is a label, or an action for all of its destinations. These return the labels that they concern, or not_found.
+  // `name` is a label, or an action for all of its destinations. These return the labels that they concern, or
+  // not_found.
   /// A pause survives restarts. Resuming an action also resumes its sources.
   core::Result<std::vector<std::string>> set_paused(const std::string& name, bool paused);
   /// Ends the back-off and any Retry-After.
@@ -75,9 +81,11 @@ class Pipeline {
     std::uint64_t messages = 0;
     bool more = false;  ///< the deadline came first: call again
   };
-  /// Appends a parked backlog to a configured destination of any action. Its delayed messages and dead letters move too.
+  /// Appends a parked backlog to a configured destination of any action. Its delayed messages and dead letters move
+  /// too.
   /// @return not_found, listing the valid labels
-  core::Result<Moved> reassign_backlog(const std::string& label, const std::string& to_label, const core::CallContext& context);
+  core::Result<Moved> reassign_backlog(const std::string& label, const std::string& to_label,
+                                       const core::CallContext& context);
   /// Discards the pending and delayed messages of a parked backlog.
   core::Result<Moved> discard_backlog(const std::string& label, const core::CallContext& context);
   /// Turns all pending and delayed messages into dead letters, for a restored backup. Only before configure().

@@ -20,14 +20,16 @@ namespace flexi::pipeline {
 
 /// A flow and its tasks. It lives as long as the pipeline, even if its action is removed.
 struct RunningFlow {
-  RunningFlow(const Environment& environment, FlowMetrics& metrics, core::FlowRow row) : flow(environment, std::move(row)), writer(flow, metrics) {}
+  RunningFlow(const Environment& environment, FlowMetrics& metrics, core::FlowRow row)
+      : flow(environment, std::move(row)), writer(flow, metrics) {}
   Flow flow;
   Writer writer;
-  std::string origin_host;  ///< FlowSpec::origin_host; guarded by Pipeline::Impl::mutex
+  std::string origin_host;                ///< FlowSpec::origin_host; guarded by Pipeline::Impl::mutex
   std::vector<std::string> origin_names;  ///< likewise
 };
 
-SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row, const std::string& reason);
+SourceStatus paused_status(const std::string& action, const SourceSpec& spec, const core::SourceRow& row,
+                           const std::string& reason);
 
 struct Pipeline::Impl {
   explicit Impl(Environment given) : environment(given), metrics(environment.metrics) {}
@@ -65,9 +67,11 @@ struct Pipeline::Impl {
   /// Its own row, and those of the same source on other hosts.
   core::Result<std::vector<core::RowId>> rows_of(const ConfiguredSource& source) const;
   struct Evacuation;
-  core::Result<Moved> evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how, const core::CallContext& context);
+  core::Result<Moved> evacuate(const std::vector<core::CursorRow>& cursors, const Evacuation& how,
+                               const core::CallContext& context);
   /// Stops these sources, commits what `change` then makes, and starts those that may run.
-  core::Result<void> change_sources(const std::vector<core::RowId>& ids, const std::function<core::Result<core::Transaction>()>& change);
+  core::Result<void> change_sources(const std::vector<core::RowId>& ids,
+                                    const std::function<core::Result<core::Transaction>()>& change);
   /// The configured destinations with this label or of this action. @return conflict if RabbitMQ holds their backlog
   core::Result<std::vector<core::CursorRow>> destinations_named(const std::string& name) const;
   core::Error unknown_endpoint(const std::string& name) const;
@@ -83,7 +87,8 @@ struct Pipeline::Impl {
   std::vector<FlowSpec> specs;
   bool reading = false, stopped = false;
 
-  mutable std::shared_mutex mutex;  ///< the remaining members change only under this and, except for `flows`, `administration`
+  /// The remaining members change only under this and, except for `flows`, `administration`.
+  mutable std::shared_mutex mutex;
   std::string epoch;
   std::atomic<std::uint64_t> generation = 0;  ///< of `flows`; see generation.hpp
   std::map<core::RowId, std::unique_ptr<RunningFlow>> flows;

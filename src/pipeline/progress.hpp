@@ -16,10 +16,20 @@ using core::Failures;
 using core::Progress;
 
 /// An error as receipts and dead letters show it.
-inline std::string reason_of(const core::Error& error) { return std::string(core::to_string(error.kind)) + ": " + error.message; }
+inline std::string reason_of(const core::Error& error) {
+  return std::string(core::to_string(error.kind)) + ": " + error.message;
+}
 
 /// The numbers are stored.
-enum class Outcome : std::uint8_t { pending = 0, delivered = 1, filtered = 2, dead = 3, expired = 4, discarded = 5, moved = 6 };
+enum class Outcome : std::uint8_t {
+  pending = 0,
+  delivered = 1,
+  filtered = 2,
+  dead = 3,
+  expired = 4,
+  discarded = 5,
+  moved = 6
+};
 
 /// The outcomes of consecutive records, run-length encoded.
 class OutcomeRuns {

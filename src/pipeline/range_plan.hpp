@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The checkpoint of a core::ObjectDestination, in the primitives of core/bytes.hpp: the manifest, then for each run of offsets from 0 its length,
-// and its object's index plus one, or 0.
+// The checkpoint of a core::ObjectDestination, in the primitives of core/bytes.hpp: the manifest, then for each run of
+// offsets from 0 its length, and its object's index plus one, or 0.
 
 #include <cstddef>
 #include <optional>

@@ -63,16 +63,18 @@ Result<Timestamp> RangeSender::begin(ObjectDestination& destination) {
     former = RangePlan();
     // Any waiting record may be the one that crashes the process.
     const auto suspects = std::min(items.size(), cursor_.guard().max_records());
-    FLEXI_TRY(cursor_.arm(suspects, cursor_.guard().is_searching() ? items[suspects - 1].offset : cursor_.flow().cursor_end(cursor_.id()) - 1));
+    FLEXI_TRY(cursor_.arm(suspects, cursor_.guard().is_searching() ? items[suspects - 1].offset
+                                                                   : cursor_.flow().cursor_end(cursor_.id()) - 1));
   }
   cursor_.committer().count_attempt(items.front());
   cursor_.flow().set_collecting(cursor_.id(), true);
   const bool is_urgent = items.front().failures || cursor_.guard().is_searching();
-  range_ = std::make_unique<Range>(Range{.ahead = Window(cursor_.flow(), cursor_.id()),
-                                         .former = std::move(former),
-                                         .states = std::move(states).value(),
-                                         .due = is_urgent ? Scheduler::kAgain : items.front().row->appended_at + destination.policy().max_age,
-                                         .checked_end = items.back().offset + 1});
+  range_ = std::make_unique<Range>(Range{
+      .ahead = Window(cursor_.flow(), cursor_.id()),
+      .former = std::move(former),
+      .states = std::move(states).value(),
+      .due = is_urgent ? Scheduler::kAgain : items.front().row->appended_at + destination.policy().max_age,
+      .checked_end = items.back().offset + 1});
   return Scheduler::kAgain;
 }
 
@@ -105,7 +107,8 @@ Result<Timestamp> RangeSender::collect(ObjectDestination& destination) {
   return Scheduler::kAgain;
 }
 
-Result<RangePlan::Object> RangeSender::add(ObjectDestination& destination, const core::Entry& entry, core::Offset offset) {
+Result<RangePlan::Object> RangeSender::add(ObjectDestination& destination, const core::Entry& entry,
+                                           core::Offset offset) {
   auto& range = *range_;
   auto object = range.former.object_of(offset);
   if (object && range.states.at(*object) == ObjectDestination::State::stored) return object;
@@ -132,8 +135,9 @@ void RangeSender::Range::reject(core::Offset offset, std::string reason) {
 }
 
 bool RangeSender::is_complete(const ObjectDestination& destination) const {
-  return range_->bytes >= destination.policy().max_bytes || destination.is_full() || range_->plan.runs() >= kMaxPlanRuns ||
-         range_->rejections.size() >= kMaxRangeRejections || range_->records >= cursor_.guard().max_records();
+  return range_->bytes >= destination.policy().max_bytes || destination.is_full() ||
+         range_->plan.runs() >= kMaxPlanRuns || range_->rejections.size() >= kMaxRangeRejections ||
+         range_->records >= cursor_.guard().max_records();
 }
 
 Timestamp RangeSender::due_at() const {
@@ -148,7 +152,8 @@ Timestamp RangeSender::due_at() const {
     return Scheduler::kAgain;
   if (!input_ended_) return range_->due;
   const auto inputs = flow.input_cursors();
-  const bool has_more = (flow.is_for_steps(inputs) && flow.cursor(inputs.front()).counts.pending > 0) || flow.cursor_end(cursor_.id()) > range_->plan.end();
+  const bool has_more = (flow.is_for_steps(inputs) && flow.cursor(inputs.front()).counts.pending > 0) ||
+                        flow.cursor_end(cursor_.id()) > range_->plan.end();
   return has_more ? std::min<Timestamp>(range_->due, cursor_.now() + kStepsPollInterval) : Scheduler::kAgain;
 }
 
@@ -160,7 +165,9 @@ Timestamp RangeSender::close() {
 
 Result<Timestamp> RangeSender::seal(ObjectDestination& destination) {
   auto& range = *range_;
-  const auto sealed = destination.seal([&range](core::Offset offset, core::Error error) { range.reject(offset, std::move(error.message)); });
+  const auto sealed = destination.seal([&range](core::Offset offset, core::Error error) {
+    range.reject(offset, std::move(error.message));
+  });
   if (!sealed) return back_off(sealed.error());
   if (!sealed.value()) return Scheduler::kAgain;
 
@@ -196,9 +203,13 @@ Result<Timestamp> RangeSender::finish() {
     if (item.offset >= plan.end()) break;
     if (plan.object_of(item.offset)) {
       cursor_.finish(item, Outcome::delivered);
-      if (range_->has_callers && item.entry().is_payload) cursor_.committer().answer(item.offset, core::Reply{.message = "delivered"});
+      if (range_->has_callers && item.entry().is_payload)
+        cursor_.committer().answer(item.offset, core::Reply{.message = "delivered"});
     } else if (const auto found = range_->rejections.find(item.offset); found != range_->rejections.end()) {
-      cursor_.fail(item, core::invalid_argument(found->second.empty() ? "rejected like thousands before it: replay it to see why" : found->second),
+      cursor_.fail(item,
+                   core::invalid_argument(found->second.empty()
+                                              ? "rejected like thousands before it: replay it to see why"
+                                              : found->second),
                    Fault::record);
     } else {
       cursor_.filter(item, item.entry());

@@ -15,11 +15,12 @@
 
 namespace flexi::pipeline {
 
-/// Sends a core::ObjectDestination one range at a time. It collects records ahead of the cursor, commits a RangePlan, publishes the objects, and
-/// then moves the cursor through the range. After a crash or a failure it starts again from the committed plan.
+/// Sends a core::ObjectDestination one range at a time. It collects records ahead of the cursor, commits a RangePlan,
+/// publishes the objects, and then moves the cursor through the range. After a crash or a failure it starts again from
+/// the committed plan.
 ///
-/// An object never gains a record after its first plan. So whichever attempt created it, even that of a former owner in a cluster, it holds all
-/// the records that the current plan gives it.
+/// An object never gains a record after its first plan. So whichever attempt created it, even that of a former owner in
+/// a cluster, it holds all the records that the current plan gives it.
 class RangeSender {
  public:
   explicit RangeSender(CursorState& cursor) : cursor_(cursor) {}
@@ -52,7 +53,8 @@ class RangeSender {
   core::Result<core::Timestamp> begin(core::ObjectDestination& destination);
   core::Result<core::Timestamp> collect(core::ObjectDestination& destination);
   /// @return an Error of the destination
-  core::Result<RangePlan::Object> add(core::ObjectDestination& destination, const core::Entry& entry, core::Offset offset);
+  core::Result<RangePlan::Object> add(core::ObjectDestination& destination, const core::Entry& entry,
+                                      core::Offset offset);
   bool is_complete(const core::ObjectDestination& destination) const;
   /// When a range that has all available records must be written, or examined again.
   core::Timestamp due_at() const;

@@ -16,8 +16,13 @@ namespace {
 
 Disposition held_disposition(const core::HeldRow& row) {
   using Held = core::HeldRow::State;
-  const auto state = row.state == Held::delayed ? Receipt::State::queued : row.state == Held::dead ? Receipt::State::dead_lettered : Receipt::State::discarded;
-  return {row.cursor, {.state = state, .reason = row.reason, .attempts = static_cast<unsigned>(row.attempts), .at = row.at}, nullptr, row.entry};
+  const auto state = row.state == Held::delayed ? Receipt::State::queued
+                     : row.state == Held::dead  ? Receipt::State::dead_lettered
+                                                : Receipt::State::discarded;
+  return {row.cursor,
+          {.state = state, .reason = row.reason, .attempts = static_cast<unsigned>(row.attempts), .at = row.at},
+          nullptr,
+          row.entry};
 }
 
 /// Dead and moved records have no state here: their held row, or their next occurrence, has it.
@@ -37,7 +42,10 @@ Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, const
   FLEXI_TRY(const auto delivery, flow.environment().journal.find_delivery(flow.id(), cursor.id, offset));
   if (delivery) {
     const auto run = OutcomeRuns::at(delivery->outcomes, offset - delivery->first);
-    return Receipt{.state = state_of(run.outcome), .reason = std::string(run.reason), .attempts = static_cast<unsigned>(run.attempts), .at = delivery->at};
+    return Receipt{.state = state_of(run.outcome),
+                   .reason = std::string(run.reason),
+                   .attempts = static_cast<unsigned>(run.attempts),
+                   .at = delivery->at};
   }
   const auto progress = Progress::decode(cursor.progress);
   if (!progress.is_unfinished(offset)) return Receipt{};
@@ -60,12 +68,14 @@ Result<Receipt> journal_receipt(Flow& flow, const core::CursorRow& cursor, const
 }
 
 /// Position ids have no index entries, so the batches that may contain one are scanned.
-Result<void> add_scanned_occurrences(Flow& flow, core::PositionId id, std::span<const core::SpanRow> spans, std::vector<core::KeyRow>& occurrences) {
+Result<void> add_scanned_occurrences(Flow& flow, core::PositionId id, std::span<const core::SpanRow> spans,
+                                     std::vector<core::KeyRow>& occurrences) {
   for (const auto& span : spans) {
     if (span.flow != flow.id()) continue;
     FLEXI_TRY(const auto row, flow.read(span.batch));
     for (std::size_t i = 0; row && i < row->batch->size(); ++i)
-      if ((*row->batch)[i].position_id == id) occurrences.push_back({.offset = row->first + i, .targets = row->targets, .at = row->appended_at});
+      if ((*row->batch)[i].position_id == id)
+        occurrences.push_back({.offset = row->first + i, .targets = row->targets, .at = row->appended_at});
   }
   std::sort(occurrences.begin(), occurrences.end(), [](auto& a, auto& b) { return a.offset < b.offset; });
   return core::ok();
@@ -80,10 +90,13 @@ void describe_origin(Receipt& receipt, const core::Entry& entry) {
 
 }  // namespace
 
-Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view id, std::span<const core::KeyRow> occurrences) {
+Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view id,
+                                                   std::span<const core::KeyRow> occurrences) {
   std::map<core::RowId, Disposition> by_cursor;
   for (const auto& cursor : flow.cursors()) {
-    const auto is_addressed = [&cursor](auto& key) { return std::count(key.targets.begin(), key.targets.end(), cursor.id) > 0; };
+    const auto is_addressed = [&cursor](auto& key) {
+      return std::count(key.targets.begin(), key.targets.end(), cursor.id) > 0;
+    };
     const auto newest = std::find_if(occurrences.rbegin(), occurrences.rend(), is_addressed);
     if (newest == occurrences.rend()) continue;
     FLEXI_TRY(auto receipt, journal_receipt(flow, cursor, *newest));
@@ -119,7 +132,8 @@ Message copy_message(std::string action, const core::Entry& entry, std::size_t m
   return message;
 }
 
-Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans, Detail detail) {
+Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, std::span<const core::SpanRow> spans,
+                                         Detail detail) {
   const std::string_view text = id.str();
   const auto writes = flow.lock_writes();
   FLEXI_TRY(const auto lock, flow.lock_journal());
@@ -149,10 +163,13 @@ Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, 
     if (key) {
       receipt.accepted_at = key->at;
       FLEXI_TRY(const auto row, flow.read(key->offset));
-      if (row && row->first <= key->offset) describe(receipt, with_context((*row->batch)[key->offset - row->first], *row));
+      if (row && row->first <= key->offset)
+        describe(receipt, with_context((*row->batch)[key->offset - row->first], *row));
     }
     auto& destination = details.destinations.emplace_back(MessageDetails::Destination{std::move(receipt)});
-    std::ranges::copy_if(attempts, std::back_inserter(destination.attempts), [cursor = cursor](auto& attempt) { return attempt.cursor == cursor; });
+    std::ranges::copy_if(attempts, std::back_inserter(destination.attempts), [cursor = cursor](auto& attempt) {
+      return attempt.cursor == cursor;
+    });
   }
   return details;
 }

@@ -43,6 +43,7 @@ struct OtherProcesses {
   bool is_cluster = false;
 };
 
-core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs, const SourceChoices& choices, const OtherProcesses& others);
+core::Result<Reconciliation> reconcile(core::Journal& journal, const std::vector<FlowSpec>& specs,
+                                       const SourceChoices& choices, const OtherProcesses& others);
 
 }  // namespace flexi::pipeline

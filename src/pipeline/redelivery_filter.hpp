@@ -9,11 +9,12 @@
 
 namespace flexi::pipeline {
 
-/// Recognises records that a server sends again because a crash or a broken connection came between our commit and the acknowledgement.
+/// Recognises records that a server sends again because a crash or a broken connection came between our commit and the
+/// acknowledgement.
 ///
-/// Only the last records of a run can be unacknowledged, so it keeps the last ids of each recent run; a later run does not displace them, because
-/// they may return after any number of others. It compares whole ids rather than ranges of positions, so that different records at the
-/// positions that a restored server reuses are not dropped.
+/// Only the last records of a run can be unacknowledged, so it keeps the last ids of each recent run; a later run does
+/// not displace them, because they may return after any number of others. It compares whole ids rather than ranges of
+/// positions, so that different records at the positions that a restored server reuses are not dropped.
 ///
 /// Lifetime/threads: the source's thread
 class RedeliveryFilter {

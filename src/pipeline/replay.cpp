@@ -18,20 +18,25 @@ constexpr std::chrono::milliseconds kReplayTime{2000};
 constexpr std::size_t kReplayStepRecords = 4096;
 
 /// Copies are left out, so that each message is replayed once. So are those that the destination will get anyway.
-bool is_replayable(const StateReader& states, core::RowId to, const core::BatchRow& row, core::Offset offset, const core::Entry& entry) {
-  return !entry.is_copy && entry.defect.empty() && !(std::ranges::count(row.targets, to) > 0 && states.is_waiting(to, offset));
+bool is_replayable(const StateReader& states, core::RowId to, const core::BatchRow& row, core::Offset offset,
+                   const core::Entry& entry) {
+  return !entry.is_copy && entry.defect.empty() &&
+         !(std::ranges::count(row.targets, to) > 0 && states.is_waiting(to, offset));
 }
 
 /// Inputs must not bypass the steps, and outputs must not pass them twice.
 bool is_on_same_side_of_steps(const Flow& flow, core::RowId to, const core::BatchRow& row, const core::Entry& entry) {
-  const bool is_input = flow.is_for_steps(row.targets) || (entry.input_id.empty() && flow.is_for_steps(flow.input_cursors()));
+  const bool is_input =
+      flow.is_for_steps(row.targets) || (entry.input_id.empty() && flow.is_for_steps(flow.input_cursors()));
   return is_input == flow.is_for_steps({to});
 }
 
-/// After a reset of a source, the journal holds its records twice under one id. This finds the second reading of a record whose first one matches too.
+/// After a reset of a source, the journal holds its records twice under one id. This finds the second reading of a
+/// record whose first one matches too.
 class RereadFilter {
  public:
-  RereadFilter(const Flow& flow, const MessageQuery& query, StateReader& states) : flow_(flow), query_(query), states_(states) {}
+  RereadFilter(const Flow& flow, const MessageQuery& query, StateReader& states)
+      : flow_(flow), query_(query), states_(states) {}
 
   Result<bool> is_repeat(const core::BatchRow& row, const core::Entry& entry) {
     if (!entry.text_id.empty()) return false;
@@ -114,28 +119,32 @@ Result<void> append_copies(Flow& flow, const core::Batch& records, core::RowId t
 }
 
 /// @param range becomes what is left of it
-Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, const ReplayOrder& order, const core::CallContext& budget,
-                         core::Journal::Scan& range, ReplayProgress& progress) {
+Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, const ReplayOrder& order,
+                         const core::CallContext& budget, core::Journal::Scan& range, ReplayProgress& progress) {
   const auto quota = flow.quota();
   progress.is_full = quota.full && !order.count_only;
   if (progress.is_full) return core::ok();
   const auto room =
       std::min<std::size_t>(kReplayStepRecords,
-                            flow.environment().limits.max_messages - std::min<std::int64_t>(quota.messages, flow.environment().limits.max_messages));
+                            flow.environment().limits.max_messages -
+                                std::min<std::int64_t>(quota.messages, flow.environment().limits.max_messages));
   StateReader states(flow);
   RereadFilter rereads(flow, query, states);
   core::Batch records;
-  FLEXI_TRY(range, scan_matches(flow, range, query, states, budget, [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
-              if (!is_replayable(states, to, row, offset, entry) || !is_on_same_side_of_steps(flow, to, row, entry)) return true;
-              FLEXI_TRY(const bool is_repeat, rereads.is_repeat(row, entry));
-              if (is_repeat) return true;
-              if (order.count_only) {
-                ++progress.messages;
-                return true;
-              }
-              records.add(with_context(entry, row));
-              return records.size() < room && records.bytes().size() < kMaxBatchBytes;
-            }));
+  FLEXI_TRY(range, scan_matches(flow, range, query, states, budget,
+                                [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
+                                  if (!is_replayable(states, to, row, offset, entry) ||
+                                      !is_on_same_side_of_steps(flow, to, row, entry))
+                                    return true;
+                                  FLEXI_TRY(const bool is_repeat, rereads.is_repeat(row, entry));
+                                  if (is_repeat) return true;
+                                  if (order.count_only) {
+                                    ++progress.messages;
+                                    return true;
+                                  }
+                                  records.add(with_context(entry, row));
+                                  return records.size() < room && records.bytes().size() < kMaxBatchBytes;
+                                }));
   if (records.empty()) return core::ok();
   FLEXI_TRY(append_copies(flow, records, to, order.new_ids));
   progress.messages += records.size();
@@ -151,9 +160,11 @@ Result<ReplayProgress> Pipeline::replay_messages(MessageQuery query, const Repla
   if (destinations.empty()) return impl_->unknown_endpoint(order.to);
   auto& flow = impl_->flow(destinations.front().flow);
   if (const auto action = flow.row().action; !query.action.empty() && query.action != action)
-    return core::invalid_argument("messages are replayed within their action, and " + order.to + " belongs to " + action);
+    return core::invalid_argument("messages are replayed within their action, and " + order.to + " belongs to " +
+                                  action);
   if (const auto cursors = flow.cursors();
-      !query.destination.empty() && std::ranges::count(cursors, query.destination, [](auto& row) { return row.identity.label; }) == 0)
+      !query.destination.empty() &&
+      std::ranges::count(cursors, query.destination, [](auto& row) { return row.identity.label; }) == 0)
     return impl_->unknown_endpoint(query.destination);
 
   FLEXI_TRY(const auto cursor, parse_numbers(order.cursor));
@@ -169,7 +180,8 @@ Result<ReplayProgress> Pipeline::replay_messages(MessageQuery query, const Repla
   const auto budget = core::CallContext::with_timeout(kReplayTime);
   while (range.first < range.end && !progress.is_full && !budget.expired()) {
     const auto before = range;
-    if (const auto stepped = replay_step(flow, destinations.front().id, query, order, budget, range, progress); !stepped) {
+    if (const auto stepped = replay_step(flow, destinations.front().id, query, order, budget, range, progress);
+        !stepped) {
       if (progress.messages == 0) return stepped.error();
       range = before;  // the caller must learn how far it got; its next call meets the error
       break;

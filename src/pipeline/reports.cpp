@@ -58,7 +58,9 @@ struct FieldWriter {
 struct FieldReader {
   core::ByteReader& in;
   void operator()(std::string& text) const { text = in.sized(); }
-  void operator()(core::Timestamp& time) const { time = core::from_unix_micros(static_cast<std::int64_t>(in.varint())); }
+  void operator()(core::Timestamp& time) const {
+    time = core::from_unix_micros(static_cast<std::int64_t>(in.varint()));
+  }
   void operator()(std::optional<std::uint64_t>& number) const {
     if (const auto stored = in.varint(); stored > 0) number = stored - 1;
   }
@@ -94,9 +96,13 @@ void FieldWriter::operator()(const std::vector<core::TableProgress>& tables) con
   append_report_rows(out, tables, [](auto&) { return false; });
 }
 
-void FieldReader::operator()(std::vector<core::TableProgress>& tables) const { tables = read_report_rows<core::TableProgress>(in); }
+void FieldReader::operator()(std::vector<core::TableProgress>& tables) const {
+  tables = read_report_rows<core::TableProgress>(in);
+}
 
-bool has_reader(const SourceStatus& row) { return row.state != SourceStatus::State::waiting && row.state != SourceStatus::State::paused; }
+bool has_reader(const SourceStatus& row) {
+  return row.state != SourceStatus::State::waiting && row.state != SourceStatus::State::paused;
+}
 
 void merge_source(std::vector<SourceStatus>& rows, SourceStatus other) {
   const auto row = std::ranges::find(rows, other.label, &SourceStatus::label);
@@ -120,7 +126,8 @@ void merge_source(std::vector<SourceStatus>& rows, SourceStatus other) {
 }
 
 void merge_destination(std::vector<DestinationStatus>& rows, DestinationStatus other, const std::string& owner) {
-  const auto row = std::ranges::find_if(rows, [&other](auto& each) { return !each.parked && each.label == other.label; });
+  const auto row =
+      std::ranges::find_if(rows, [&other](auto& each) { return !each.parked && each.label == other.label; });
   if (row == rows.end() || !row->owner.empty()) return;
   other.action = row->action;
   other.destination = row->destination;
@@ -146,14 +153,16 @@ void merge_reports(Status& local, const core::Members& members, const core::Node
   for (auto& row : local.sources)
     if (has_reader(row)) row.owner = self.name;
   for (const auto& node : members.nodes) {
-    local.nodes.push_back({node.name, node.id == self.id, node.expired, node.expired ? 0 : std::ranges::count(members.leases, node.id, &core::LeaseRow::node)});
+    local.nodes.push_back({node.name, node.id == self.id, node.expired,
+                           node.expired ? 0 : std::ranges::count(members.leases, node.id, &core::LeaseRow::node)});
     if (node.expired || node.id == self.id) continue;
     core::ByteReader report(node.report);
     for (auto& row : read_report_rows<SourceStatus>(report)) {
       row.owner = node.name;
       merge_source(local.sources, std::move(row));
     }
-    for (auto& row : read_report_rows<DestinationStatus>(report)) merge_destination(local.destinations, std::move(row), node.name);
+    for (auto& row : read_report_rows<DestinationStatus>(report))
+      merge_destination(local.destinations, std::move(row), node.name);
     if (local.outage.empty()) local.outage = report.sized();
   }
 }

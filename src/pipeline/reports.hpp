@@ -3,8 +3,9 @@
 
 // What only the owner of an endpoint knows, such as why it is failing, reaches the other processes in NodeRow::report.
 //
-// Format, in the primitives of core/bytes.hpp: the sources, then the destinations, each as a count and one string per row. A row lists the fields
-// in the order of visit_fields(); a later release may append some. Then follows Status::outage, which 0.2.0 omits.
+// Format, in the primitives of core/bytes.hpp: the sources, then the destinations, each as a count and one string per
+// row. A row lists the fields in the order of visit_fields(); a later release may append some. Then follows
+// Status::outage, which 0.2.0 omits.
 
 #include "core/shared_journal.hpp"
 #include "pipeline/status.hpp"

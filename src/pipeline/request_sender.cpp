@@ -29,7 +29,9 @@ std::size_t key_hash_of(const core::Entry& entry) {
   return key.empty() ? 0 : std::hash<std::string>()(key) | 1;
 }
 
-bool may_pass(core::ErrorKind kind) { return core::is_transient(kind) || kind == core::ErrorKind::internal || kind == core::ErrorKind::cancelled; }
+bool may_pass(core::ErrorKind kind) {
+  return core::is_transient(kind) || kind == core::ErrorKind::internal || kind == core::ErrorKind::cancelled;
+}
 
 /// A value that is not JSON, or that looks like an envelope, becomes a `$message` envelope.
 Result<std::string> json_line_of(const core::Request& request) {
@@ -46,10 +48,13 @@ Result<std::string> json_line_of(const core::Request& request) {
 
 Result<Timestamp> RequestSender::send() {
   FLEXI_TRY(cursor_.fill_window(kMaxPendingRecords, kMaxPendingBytes, Window::Storage::copied));
-  if (cursor_.window().items().empty() || (cursor_.guard().is_searching() && in_flight_ > 0)) return Scheduler::kWhenWoken;
+  if (cursor_.window().items().empty() || (cursor_.guard().is_searching() && in_flight_ > 0))
+    return Scheduler::kWhenWoken;
   auto next = Scheduler::kWhenWoken;
   const auto batch = std::min(cursor_.destination()->sending.batch, batch_limit_);
-  const auto selected = select_requests(std::min(request_allowance(next) * std::max<std::size_t>(batch, 1), cursor_.guard().max_records()), next);
+  const auto selected = select_requests(std::min(request_allowance(next) * std::max<std::size_t>(batch, 1),
+                                                 cursor_.guard().max_records()),
+                                        next);
   if (selected.empty()) return next;
   FLEXI_TRY(cursor_.arm(selected.size(), selected.back()));
   if (!cursor_.may_send()) return Scheduler::kAgain;
@@ -69,11 +74,14 @@ std::size_t RequestSender::request_allowance(Timestamp& next) {
     next = allowed_at;
     return 0;
   }
-  const auto slots = policy.batch > 0 ? 1 : policy.concurrency > 0 ? policy.concurrency : cursor_.environment().limits.concurrency;
+  const auto slots = policy.batch > 0         ? 1
+                     : policy.concurrency > 0 ? policy.concurrency
+                                              : cursor_.environment().limits.concurrency;
   const auto free = static_cast<std::size_t>(std::max<std::int64_t>(slots - in_flight_, 0));
   if (policy.rate <= 0) return free;
   next_request_at_ = std::max(next_request_at_, now - kCatchUp);
-  return std::min(free, 1 + static_cast<std::size_t>(std::chrono::duration<double>(now - next_request_at_).count() * policy.rate));
+  return std::min(free, 1 + static_cast<std::size_t>(std::chrono::duration<double>(now - next_request_at_).count() *
+                                                     policy.rate));
 }
 
 std::vector<core::Offset> RequestSender::select_requests(std::size_t limit, Timestamp& next_retry) {
@@ -122,7 +130,8 @@ std::optional<core::Request> RequestSender::prepare_request(Item& item) {
   else if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
   if (outgoing_.records().empty()) return std::nullopt;
   const auto& outgoing = outgoing_.records().front();
-  if (cursor_.destination()->shape && cursor_.destination()->shape->reshapes()) request.payload = drivers::wire::payload_of(outgoing.record);
+  if (cursor_.destination()->shape && cursor_.destination()->shape->reshapes())
+    request.payload = drivers::wire::payload_of(outgoing.record);
   request.target = outgoing.target;
   return request;
 }
@@ -131,7 +140,8 @@ std::optional<core::Request> RequestSender::prepare_request(Item& item) {
 void RequestSender::send_lines(std::span<const core::Offset> selected) {
   const auto& policy = cursor_.destination()->sending;
   const bool is_array = !policy.array_prefix.empty();
-  drivers::wire::Content lines{.bytes = policy.array_prefix, .type = is_array ? "application/json" : "application/x-ndjson"};
+  drivers::wire::Content lines{.bytes = policy.array_prefix,
+                               .type = is_array ? "application/json" : "application/x-ndjson"};
   std::vector<core::Offset> offsets;
   std::string ids, target;
   for (const auto offset : selected) {
@@ -143,7 +153,9 @@ void RequestSender::send_lines(std::span<const core::Offset> selected) {
       cursor_.fail(item, line.error(), Fault::record);
       continue;
     }
-    if (!offsets.empty() && (lines.bytes.size() + line.value().size() + policy.array_suffix.size() > kMaxLinesBytes || request->target != target)) break;
+    if (!offsets.empty() && (lines.bytes.size() + line.value().size() + policy.array_suffix.size() > kMaxLinesBytes ||
+                             request->target != target))
+      break;
     target = request->target;
     lines.bytes += line.value();
     if (is_array) lines.bytes.back() = ',';
@@ -165,8 +177,11 @@ void RequestSender::send_request(core::Request request, std::vector<core::Offset
   const auto& policy = cursor_.destination()->sending;
   const auto entry = cursor_.window().at(offsets.front()).entry();
   const auto now = cursor_.now();
-  auto context = core::CallContext::with_timeout(policy.timeout.count() > 0 ? policy.timeout : cursor_.environment().limits.attempt_timeout);
-  if (entry.expires_at > now && offsets.size() == 1) context = context.limited_to(std::chrono::ceil<std::chrono::milliseconds>(entry.expires_at - now));
+  auto context =
+      core::CallContext::with_timeout(policy.timeout.count() > 0 ? policy.timeout
+                                                                 : cursor_.environment().limits.attempt_timeout);
+  if (entry.expires_at > now && offsets.size() == 1)
+    context = context.limited_to(std::chrono::ceil<std::chrono::milliseconds>(entry.expires_at - now));
   context.trace = trace_of(entry);
   if (policy.batch == 0) context.caller = entry.caller;  // a batch mixes callers
   context.hops = entry.hops;
@@ -180,9 +195,12 @@ void RequestSender::send_request(core::Request request, std::vector<core::Offset
   ++in_flight_;
   constexpr double kLongestIntervalSeconds = 1e6;
   if (policy.rate > 0)
-    next_request_at_ += std::chrono::duration_cast<Timestamp::duration>(std::chrono::duration<double>(std::min(1 / policy.rate, kLongestIntervalSeconds)));
-  auto done = [inbox = inbox_, task = task_, offsets = std::move(offsets), began = std::chrono::steady_clock::now()](Result<core::Reply> result) {
-    const auto duration = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
+    next_request_at_ += std::chrono::duration_cast<
+        Timestamp::duration>(std::chrono::duration<double>(std::min(1 / policy.rate, kLongestIntervalSeconds)));
+  auto done = [inbox = inbox_, task = task_, offsets = std::move(offsets),
+               began = std::chrono::steady_clock::now()](Result<core::Reply> result) {
+    const auto duration =
+        std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began);
     {
       std::lock_guard lock(inbox->mutex);
       inbox->responses.push_back({offsets, std::move(result), duration});
@@ -198,31 +216,39 @@ Fault RequestSender::judge_failure(const core::Error& error) {
   const bool waits = core::is_untaken(error) || error.status == 401 || error.status == 403 || is_gone;
   const auto fault = waits ? Fault::destination : may_pass(error.kind) ? Fault::maybe_record : Fault::record;
   rejections_ = fault == Fault::record ? rejections_ + 1 : 0;
-  const bool is_failing = fault != Fault::record || error.status == 404 || error.status == 405 || rejections_ >= kFailingRejections;
+  const bool is_failing =
+      fault != Fault::record || error.status == 404 || error.status == 405 || rejections_ >= kFailingRejections;
   cursor_.report_health(is_failing ? &error : nullptr);
   if (error.status != 0 && error.retry_after && fault != Fault::record)
-    cursor_.retries().hold_until(cursor_.now() + std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
-  if (is_gone) cursor_.committer().pause("it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label");
+    cursor_.retries().hold_until(cursor_.now() +
+                                 std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
+  if (is_gone)
+    cursor_.committer()
+        .pause("it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label");
   return fault;
 }
 
 void RequestSender::collect_failure(const Response& response) {
   const auto& error = response.result.error();
   const auto fault = judge_failure(error);
-  // The same batch is sent again, so that its id is recognised. If it keeps failing, halving it finds the record that the receiver refuses.
+  // The same batch is sent again, so that its id is recognised. If it keeps failing, halving it finds the record that
+  // the receiver refuses.
   const auto& earlier = cursor_.window().at(response.offsets.front()).failures;
-  const bool splits = fault == Fault::record || (fault == Fault::maybe_record && earlier && earlier->attempts >= kWholeBatchAttempts - 1);
+  const bool splits = fault == Fault::record ||
+                      (fault == Fault::maybe_record && earlier && earlier->attempts >= kWholeBatchAttempts - 1);
   batch_limit_ = std::max<std::size_t>(response.offsets.size() / (splits ? 2 : 1), 1);
   if (response.offsets.size() > 1 && fault == Fault::record) {
     rejections_ = 0;
     return;
   }
   for (const auto offset : response.offsets)
-    cursor_.fail(cursor_.window().at(offset), error, response.offsets.size() > 1 ? Fault::destination : fault, response.duration);
+    cursor_.fail(cursor_.window().at(offset), error, response.offsets.size() > 1 ? Fault::destination : fault,
+                 response.duration);
   const auto& item = cursor_.window().at(response.offsets.front());
   if (!cursor_.destination() || item.outcome != Outcome::pending) return;
   if (const auto& on_failure = cursor_.destination()->on_failure)
-    on_failure(core::unavailable(cursor_.destination()->identity.display + ": " + error.message, error.status == 0 ? error.detail : ""));
+    on_failure(core::unavailable(cursor_.destination()->identity.display + ": " + error.message,
+                                 error.status == 0 ? error.detail : ""));
   else if (item.failures->attempts == 1)
     cursor_.environment().log.warning("message will be retried",
                                       {{"id", item.entry().id()},
@@ -249,8 +275,10 @@ void RequestSender::collect_answers() {
     cursor_.report_health(nullptr);
     rejections_ = 0;
     batch_limit_ = std::min(2 * batch_limit_, kMaxDeliveryRecords);
-    for (const auto offset : offsets) cursor_.finish(cursor_.window().at(offset), result.value().filtered ? Outcome::filtered : Outcome::delivered);
-    for (const auto offset : std::span(offsets).subspan(1)) cursor_.committer().answer(offset, core::Reply{.message = "delivered"});
+    for (const auto offset : offsets)
+      cursor_.finish(cursor_.window().at(offset), result.value().filtered ? Outcome::filtered : Outcome::delivered);
+    for (const auto offset : std::span(offsets).subspan(1))
+      cursor_.committer().answer(offset, core::Reply{.message = "delivered"});
     cursor_.committer().answer(offsets.front(), std::move(result));
   }
   in_flight_ -= std::ssize(responses);

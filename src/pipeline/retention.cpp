@@ -18,7 +18,8 @@ constexpr std::int64_t kMaxTrimmedBytes = 32 << 20;
 constexpr std::chrono::minutes kFullPurgeInterval{10};
 
 /// The ranges of offsets that no cursor needs, in ascending order.
-std::vector<core::Transaction::Range> finished_ranges(const core::FlowRow& flow, const std::vector<core::CursorRow>& cursors) {
+std::vector<core::Transaction::Range> finished_ranges(const core::FlowRow& flow,
+                                                      const std::vector<core::CursorRow>& cursors) {
   std::vector<std::pair<core::Offset, core::Offset>> needed{{flow.end, flow.end}};
   for (const auto& cursor : cursors) {
     const auto progress = Progress::decode(cursor.progress);
@@ -56,14 +57,17 @@ Result<bool> Trimmer::is_older_than(const core::BatchRow& batch, core::Timestamp
   return true;
 }
 
-Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction, std::vector<Range>& empty) const {
+Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction,
+                                    std::vector<Range>& empty) const {
   const auto cursors = flow_.cursors();
   auto& flow = transaction.flows.emplace_back(flow_.row());
   const auto allowed_bytes = retention.age.count() == 0 ? 0 : undelivered_bytes(cursors) + retention.max_bytes;
   const auto stop_at_bytes = flow.bytes - kMaxTrimmedBytes;
   for (const auto& finished : finished_ranges(flow, cursors)) {
     FLEXI_TRY(const auto batches,
-              flow_.environment().journal.list_batches(flow.id, finished.first, std::min<std::size_t>(kMaxTrimmedRows + 2, finished.end - finished.first)));
+              flow_.environment().journal.list_batches(flow.id, finished.first,
+                                                       std::min<std::size_t>(kMaxTrimmedRows + 2,
+                                                                             finished.end - finished.first)));
     auto& range = empty.emplace_back(finished);
     for (const auto& batch : batches) {
       if (batch.first < finished.first) {
@@ -85,9 +89,11 @@ Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp 
   return false;
 }
 
-Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Timestamp now, core::Transaction& transaction) const {
+Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Timestamp now,
+                                           core::Transaction& transaction) const {
   const auto cursors = flow_.cursors();
-  const auto steps = std::ranges::find(cursors, kStepsKind, [](auto& cursor) -> std::string_view { return cursor.identity.kind; });
+  const auto steps =
+      std::ranges::find(cursors, kStepsKind, [](auto& cursor) -> std::string_view { return cursor.identity.kind; });
   auto reached = inputs_trimmed_to_;
   if (steps == cursors.end() || !transaction.trimmed.empty()) return reached;
   const auto progress = Progress::decode(steps->progress);
@@ -100,7 +106,8 @@ Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Tim
   for (const auto& batch : batches) {
     if (batch.end > finished_end || flow.bytes <= stop_at_bytes) break;
     if (batch.targets == Targets{steps->id}) {
-      FLEXI_TRY(const bool is_due, flow.bytes > allowed_bytes ? Result<bool>(true) : is_older_than(batch, now - retention.age));
+      FLEXI_TRY(const bool is_due,
+                flow.bytes > allowed_bytes ? Result<bool>(true) : is_older_than(batch, now - retention.age));
       if (!is_due) break;
       transaction.trimmed.push_back({flow.id, batch.first, batch.end});
       flow.bytes -= batch.bytes;
@@ -121,12 +128,16 @@ Result<bool> Trimmer::trim(const Retention& retention) {
   for (const auto& cursor : flow_.cursors()) {
     if (cursor.counts.discarded == 0) continue;
     const auto before = now - std::max(retention.age, environment.limits.keep_ids);
-    FLEXI_TRY(const auto rows,
-              environment.journal.list_held({.state = core::HeldRow::State::discarded, .cursor = cursor.id, .before = {before, 0}, .limit = kMaxTrimmedRows}));
+    FLEXI_TRY(const auto rows, environment.journal.list_held({.state = core::HeldRow::State::discarded,
+                                                              .cursor = cursor.id,
+                                                              .before = {before, 0},
+                                                              .limit = kMaxTrimmedRows}));
     for (const auto& row : rows) release(transaction, row);
   }
   // A flow that has never had a failure is spared the commit.
-  const auto has_failed = [](auto& cursor) { return cursor.counts.redelivered + cursor.counts.dead + cursor.counts.discarded > 0; };
+  const auto has_failed = [](auto& cursor) {
+    return cursor.counts.redelivered + cursor.counts.dead + cursor.counts.discarded > 0;
+  };
   if (now >= next_full_purge_ && std::ranges::any_of(flow_.cursors(), has_failed))
     transaction.expired_attempts.emplace_back(flow_.id(), now - std::max(retention.age, environment.limits.keep_ids));
   if (!transaction.trimmed.empty() || !transaction.released.empty() || !transaction.expired_attempts.empty()) {

@@ -5,8 +5,8 @@
 
 namespace flexi::pipeline {
 
-/// Deletes a flow's delivered history once it is too old or too large. It never deletes a batch that has an unfinished record, but does
-/// delete later ones, so a parked backlog or one failing record does not make the journal grow.
+/// Deletes a flow's delivered history once it is too old or too large. It never deletes a batch that has an unfinished
+/// record, but does delete later ones, so a parked backlog or one failing record does not make the journal grow.
 /// Lifetime/threads: used under the flow's write lock
 class Trimmer {
  public:
@@ -19,9 +19,12 @@ class Trimmer {
   using Range = core::Transaction::Range;
   core::Result<bool> is_older_than(const core::BatchRow& batch, core::Timestamp time) const;
   /// @param empty receives the ranges that have no batches once the transaction is committed
-  core::Result<bool> stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction, std::vector<Range>& empty) const;
-  /// Stages the finished inputs of steps, which may lie between the outputs that a destination still needs. @return the offset that it has reached
-  core::Result<core::Offset> stage_inputs(const Retention& retention, core::Timestamp now, core::Transaction& transaction) const;
+  core::Result<bool> stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction,
+                                   std::vector<Range>& empty) const;
+  /// Stages the finished inputs of steps, which may lie between the outputs that a destination still needs. @return the
+  /// offset that it has reached
+  core::Result<core::Offset> stage_inputs(const Retention& retention, core::Timestamp now,
+                                          core::Transaction& transaction) const;
   core::Result<bool> purge(const std::vector<Range>& empty, core::Timestamp now);
 
   Flow& flow_;

@@ -20,9 +20,13 @@ class RetrySchedule {
   void set_policy(const RetryPolicy& policy) { policy_ = policy; }
 
   /// @param failures those that may be the record's fault
-  bool is_exhausted(std::int64_t failures) const { return policy_.max_attempts > 0 && failures >= policy_.max_attempts; }
+  bool is_exhausted(std::int64_t failures) const {
+    return policy_.max_attempts > 0 && failures >= policy_.max_attempts;
+  }
   /// For a record that has just failed.
-  core::Timestamp next_attempt(std::int64_t attempts, const core::Error& error) { return std::max(after_delay(attempts, error), held_until()); }
+  core::Timestamp next_attempt(std::int64_t attempts, const core::Error& error) {
+    return std::max(after_delay(attempts, error), held_until());
+  }
 
   /// Delays all records until retry_at().
   void back_off(const core::Error& error) { retry_at_ = after_delay(++failures_, error); }
@@ -40,7 +44,8 @@ class RetrySchedule {
  private:
   core::Timestamp after_delay(std::int64_t failures, const core::Error& error) {
     const auto delay = policy_.backoff.delay(failures, static_cast<double>(scheduler_.random() % 1001) / 1000);
-    return scheduler_.now() + (error.retry_after ? std::max(delay, std::min(*error.retry_after, policy_.backoff.longest)) : delay);
+    return scheduler_.now() +
+           (error.retry_after ? std::max(delay, std::min(*error.retry_after, policy_.backoff.longest)) : delay);
   }
 
   Scheduler& scheduler_;

@@ -32,7 +32,9 @@ class Scheduler {
   virtual std::unique_ptr<Task> create_task(Step step) = 0;
   /// For a step that runs indefinitely, or must never wait behind others.
   /// @param name a literal of at most 15 characters, for debuggers and profilers
-  virtual std::unique_ptr<Task> create_dedicated_task(const char* /*name*/, Step step) { return create_task(std::move(step)); }
+  virtual std::unique_ptr<Task> create_dedicated_task(const char* /*name*/, Step step) {
+    return create_task(std::move(step));
+  }
   /// Whether the system has just refused a thread.
   virtual bool lacks_threads() const { return false; }
   virtual core::Timestamp now() const = 0;
@@ -40,7 +42,8 @@ class Scheduler {
 };
 
 inline constexpr const char* kThreadLimitMessage =
-    "the system allows no more threads; each source needs one. Raise the limit: pids in Compose, TasksMax in systemd, or `ulimit -u`";
+    "the system allows no more threads; each source needs one. Raise "
+    "the limit: pids in Compose, TasksMax in systemd, or `ulimit -u`";
 
 /// Tasks share threads, and a blocked one delays no other.
 std::unique_ptr<Scheduler> make_thread_scheduler();

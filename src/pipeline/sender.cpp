@@ -9,7 +9,8 @@ using core::Result;
 using core::Timestamp;
 
 Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease)
-    : task_(flow.environment().scheduler.create_task([this] { return step(); })), cursor_(flow, metrics, cursor, std::move(writer), std::move(lease)) {
+    : task_(flow.environment().scheduler.create_task([this] { return step(); })),
+      cursor_(flow, metrics, cursor, std::move(writer), std::move(lease)) {
   flow.subscribe(cursor, task_);
 }
 
@@ -20,7 +21,8 @@ Sender::~Sender() {
   slot_.cancel();
   requests_.collect_answers();
   cursor_.disarm();
-  if (cursor_.committer().commit_at() != Timestamp::max()) (void)cursor_.committer().commit();  // a failure is like a crash
+  // A failure is like a crash.
+  if (cursor_.committer().commit_at() != Timestamp::max()) (void)cursor_.committer().commit();
 }
 
 void Sender::set_destination(std::optional<DestinationSpec> destination) {

@@ -24,12 +24,14 @@ struct Shape::Impl {
 
 namespace {
 
-Result<std::shared_ptr<const Expression>> compile_setting(const std::string& name, const std::string& text, expressions::Use use) {
+Result<std::shared_ptr<const Expression>> compile_setting(const std::string& name, const std::string& text,
+                                                          expressions::Use use) {
   if (text.empty()) return nullptr;
   auto compiled = Expression::compile(text, use, Expression::Dialect::compatible);
   if (compiled) return std::move(compiled).value();
   const auto& [offset, message] = compiled.error();
-  return core::invalid_argument(name + " is not an SQL expression: " + message + ", at column " + std::to_string(expressions::column_at(text, offset)));
+  return core::invalid_argument(name + " is not an SQL expression: " + message + ", at column " +
+                                std::to_string(expressions::column_at(text, offset)));
 }
 
 /// As in `action LIKE 'orders@%'` or `instr(action, '@')`.
@@ -37,8 +39,11 @@ bool matches_label(const std::string& text) {
   const auto tokens = expressions::tokenize(text).value();
   bool follows_action = false;
   for (const auto& token : tokens) {
-    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.find('@') != std::string::npos) return true;
-    follows_action = token.is("action") || (follows_action && token.is_any({"=", "==", "!=", "<>", "is", "not", "like", "glob", "in", "when", "(", ","}));
+    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.find('@') != std::string::npos)
+      return true;
+    follows_action =
+        token.is("action") ||
+        (follows_action && token.is_any({"=", "==", "!=", "<>", "is", "not", "like", "glob", "in", "when", "(", ","}));
   }
   return false;
 }
@@ -75,7 +80,8 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
 
 bool Shape::reshapes() const { return impl_->shape != nullptr; }
 
-Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, std::string_view label, std::deque<std::string>& texts) const {
+Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, std::string_view label,
+                                                    std::deque<std::string>& texts) const {
   thread_local expressions::Arena arena;
   arena.clear();
   expressions::Document document(entry, impl_->names_label ? label : label.substr(0, label.find('@')), arena);
@@ -93,14 +99,16 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
 
   auto json = json_of(*impl_->shape, document);
   if (!json) return unreadable("shape", json.error());
-  if (const auto payload = document.bytes(); payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
-                                             is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
+  if (const auto payload = document.bytes();
+      payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
+      is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
     return std::optional(entry.record);  // the expression yields the payload itself
   if (impl_->warnings) impl_->warnings->check_result(document, json.value(), is_sampled);
   document.set_root({});  // gives it the type and headers of JSON
   auto record = document.record();
   record.value = texts.emplace_back(std::move(json).value());
-  if (record.headers.encoded.data() != entry.record.headers.encoded.data()) record.headers.encoded = texts.emplace_back(record.headers.encoded);
+  if (record.headers.encoded.data() != entry.record.headers.encoded.data())
+    record.headers.encoded = texts.emplace_back(record.headers.encoded);
   return std::optional(record);
 }
 
@@ -149,9 +157,10 @@ class Shaped final : public core::Client {
 
 }  // namespace
 
-std::unique_ptr<core::Client> shaped(std::shared_ptr<const Shape> shape, std::unique_ptr<core::Client> inner, runtime::Metrics& metrics,
-                                     const std::string& action) {
-  auto filtered = metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", action}});
+std::unique_ptr<core::Client> shaped(std::shared_ptr<const Shape> shape, std::unique_ptr<core::Client> inner,
+                                     runtime::Metrics& metrics, const std::string& action) {
+  auto filtered =
+      metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out", {{"action", action}});
   return std::make_unique<Shaped>(std::move(shape), std::move(inner), filtered);
 }
 

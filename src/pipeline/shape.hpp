@@ -14,20 +14,22 @@
 
 namespace flexi::pipeline {
 
-/// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape` says. Both are SQL
-/// expressions over payload, key, type, headers, id and action; empty: all, as they are.
+/// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape`
+/// says. Both are SQL expressions over payload, key, type, headers, id and action; empty: all, as they are.
 class Shape {
  public:
   using Warn = std::function<void(const std::string&)>;
   /// @param warn called on any thread; see ShapeWarnings
   /// @return invalid_argument that names the expression
-  static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape, Warn warn = {});
+  static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape,
+                                                         Warn warn = {});
   ~Shape();
 
   bool reshapes() const;
   /// @param entry without an envelope @param texts owns what the result views besides the entry
   /// @return none if the record is left out; invalid_argument if an expression cannot read it
-  core::Result<std::optional<core::Record>> evaluate(const core::Entry& entry, std::string_view label, std::deque<std::string>& texts) const;
+  core::Result<std::optional<core::Record>> evaluate(const core::Entry& entry, std::string_view label,
+                                                     std::deque<std::string>& texts) const;
 
  private:
   struct Impl;
@@ -36,7 +38,7 @@ class Shape {
 };
 
 /// `inner` behind a shape. What is left out is answered "filtered".
-std::unique_ptr<core::Client> shaped(std::shared_ptr<const Shape> shape, std::unique_ptr<core::Client> inner, runtime::Metrics& metrics,
-                                     const std::string& action);
+std::unique_ptr<core::Client> shaped(std::shared_ptr<const Shape> shape, std::unique_ptr<core::Client> inner,
+                                     runtime::Metrics& metrics, const std::string& action);
 
 }  // namespace flexi::pipeline

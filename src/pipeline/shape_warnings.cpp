@@ -12,11 +12,14 @@ namespace {
 
 using expressions::Token;
 
-/// An expression that names the first JSON field that `when` compares with a number although its value is text. Empty: it compares none.
+/// An expression that names the first JSON field that `when` compares with a number although its value is text. Empty:
+/// it compares none.
 std::string find_text_operand(const std::string& when) {
-  const std::string field = R"re(((?:payload(?:\s*->\s*'[^']*')*\s*->>\s*'[^']*')|json_extract\s*\(\s*payload\s*,\s*'[^']*'\s*\)))re";
+  const std::string field =
+      R"re(((?:payload(?:\s*->\s*'[^']*')*\s*->>\s*'[^']*')|json_extract\s*\(\s*payload\s*,\s*'[^']*'\s*\)))re";
   const std::string compares = R"re(\s*(?:[<>]=?|[=!]=|=|<>)\s*)re";
-  const std::regex pattern(field + R"re(\s*\)*(?:)re" + compares + R"re(|\s+(?:not\s+)?(?:between\s+|in\s*\(\s*))[-+.]*\d|\d)re" + compares + field,
+  const std::regex pattern(field + R"re(\s*\)*(?:)re" + compares +
+                               R"re(|\s+(?:not\s+)?(?:between\s+|in\s*\(\s*))[-+.]*\d|\d)re" + compares + field,
                            std::regex::icase);
   std::string cases;
   for (std::sregex_iterator match(when.begin(), when.end(), pattern), end; match != end; ++match) {
@@ -28,13 +31,18 @@ std::string find_text_operand(const std::string& when) {
 
 /// In `"total" > 100`, SQLite takes the unknown name for a string, and so selects every message.
 void warn_of_quoted_name(const std::string& when, const Shape::Warn& warn) {
-  const std::regex pattern(R"re((?:^|\(|\b(?:and|or|not)\b)\s*(["'])([^"']*)\1\s*(?:[<>]=?|[=!]=|=|<>)\s*[-+.]*\d)re", std::regex::icase);
+  const std::regex pattern(R"re((?:^|\(|\b(?:and|or|not)\b)\s*(["'])([^"']*)\1\s*(?:[<>]=?|[=!]=|=|<>)\s*[-+.]*\d)re",
+                           std::regex::icase);
   std::smatch match;
-  if (!std::regex_search(when, match, pattern) || (match[1] == '"' && std::ranges::count(expressions::kColumns, match[2].str()) > 0)) return;
-  warn("when compares text with a number: \"" + match[2].str() + "\" is a constant (a field is written payload ->> '$." + match[2].str() + "')");
+  if (!std::regex_search(when, match, pattern) ||
+      (match[1] == '"' && std::ranges::count(expressions::kColumns, match[2].str()) > 0))
+    return;
+  warn("when compares text with a number: \"" + match[2].str() +
+       "\" is a constant (a field is written payload ->> '$." + match[2].str() + "')");
 }
 
-/// Whether a subquery that is used as a value may have several rows, of which SQLite takes the first. @param tokens from its SELECT on
+/// Whether a subquery that is used as a value may have several rows, of which SQLite takes the first. @param tokens
+/// from its SELECT on
 bool may_drop_rows(std::span<const Token> tokens) {
   bool has_rows = false, has_aggregate = false;
   for (std::size_t i = 0, depth = 1; depth > 0 && i + 1 < tokens.size(); ++i) {
@@ -42,7 +50,8 @@ bool may_drop_rows(std::span<const Token> tokens) {
     if (token.is("(")) ++depth;
     if (token.is(")")) --depth;
     has_rows |= token.is_any({"json_each", "json_tree", "union"});
-    has_aggregate |= !has_rows && token.is_any({"count", "sum", "total", "avg", "min", "max", "group_concat", "json_group_array", "json_group_object"});
+    has_aggregate |= !has_rows && token.is_any({"count", "sum", "total", "avg", "min", "max", "group_concat",
+                                                "json_group_array", "json_group_object"});
     if (depth == 1 && token.is("group")) has_aggregate = false;
     if (depth == 1 && token.is("limit")) return false;
   }
@@ -52,7 +61,9 @@ bool may_drop_rows(std::span<const Token> tokens) {
 /// SQLite prints 15 digits.
 bool has_long_number(std::string_view json) {
   constexpr std::size_t kRun = 16;
-  const auto is_numeric = [json](std::size_t at) { return at < json.size() && ((json[at] >= '0' && json[at] <= '9') || json[at] == '.'); };
+  const auto is_numeric = [json](std::size_t at) {
+    return at < json.size() && ((json[at] >= '0' && json[at] <= '9') || json[at] == '.');
+  };
   for (std::size_t at = 0; at < json.size(); at += kRun) {
     auto begin = at, end = at;
     while (is_numeric(end)) ++end;
@@ -64,12 +75,15 @@ bool has_long_number(std::string_view json) {
 
 }  // namespace
 
-ShapeWarnings::ShapeWarnings(const expressions::Expression* when, const expressions::Expression* shape, Shape::Warn warn) : warn_(std::move(warn)) {
+ShapeWarnings::ShapeWarnings(const expressions::Expression* when, const expressions::Expression* shape,
+                             Shape::Warn warn)
+    : warn_(std::move(warn)) {
   if (when) fields_.assign(when->fields().begin(), when->fields().end());
   if (when && !when->is_strict()) {
     warn_of_quoted_name(when->text(), warn_);
     // The match may have been inside a string.
-    if (auto operand = expressions::Expression::compile(find_text_operand(when->text()), expressions::Use::value, expressions::Expression::Dialect::compatible))
+    if (auto operand = expressions::Expression::compile(find_text_operand(when->text()), expressions::Use::value,
+                                                        expressions::Expression::Dialect::compatible))
       text_operand_ = std::move(operand).value();
   }
   if (shape) inspect_shape(*shape);
@@ -82,19 +96,24 @@ void ShapeWarnings::inspect_shape(const expressions::Expression& shape) {
   std::atomic<bool> warned_of_rows = false;
   for (std::size_t i = 0; i + 2 < tokens.size(); ++i) {
     if (tokens[i].is("json_quote")) warned_of_text_ = true;
-    if (tokens[i].is("select") && !(i >= 2 && tokens[i - 2].is_any({"exists", "in", "from", "join"})) && may_drop_rows(std::span(tokens).subspan(i)))
-      warn_once(warned_of_rows, "shape takes only the first row of its SELECT: for one message per element, use the step `split` (or add LIMIT 1)");
+    if (tokens[i].is("select") && !(i >= 2 && tokens[i - 2].is_any({"exists", "in", "from", "join"})) &&
+        may_drop_rows(std::span(tokens).subspan(i)))
+      warn_once(warned_of_rows, "shape takes only the first row of its SELECT: for one message per element, use the "
+                                "step `split` (or add LIMIT 1)");
     if (!tokens[i].is("payload")) continue;
     const bool is_extracted = i >= 2 && tokens[i - 2].is("json_extract");
     std::string path = "$";
     auto at = i + 1;
-    for (; (tokens[at].is_any({"->", "->>"}) || (is_extracted && at == i + 1)) && tokens[at + 1].kind == Token::Kind::string; at += 2) {
+    for (; (tokens[at].is_any({"->", "->>"}) || (is_extracted && at == i + 1)) &&
+           tokens[at + 1].kind == Token::Kind::string;
+         at += 2) {
       const auto& part = tokens[at + 1].value;
       path += part.starts_with('$') ? part.substr(1) : ".\"" + part + "\"";
     }
     if (const auto parsed = expressions::tokenize(path); at > i + 1 && parsed && parsed.value().size() == 2)
       extractions_.push_back({.path = parsed.value().front().path,
-                              .converts = !tokens[at - 2].is("->") && (tokens[at].is_any({",", ")"}) || at + 1 == tokens.size())});
+                              .converts = !tokens[at - 2].is("->") &&
+                                          (tokens[at].is_any({",", ")"}) || at + 1 == tokens.size())});
   }
 }
 
@@ -107,14 +126,16 @@ bool ShapeWarnings::check_input(expressions::Document& document) {
   const auto count = evaluations_.fetch_add(1, std::memory_order_relaxed);
   if (count >= kAlwaysChecked && count % kSampleInterval != 0) return false;
   if (count == 0)
-    for (const auto& warning : expressions::ambiguity_warnings(ambiguous_names_, document)) warn_("in when or shape, " + warning);
+    for (const auto& warning : expressions::ambiguity_warnings(ambiguous_names_, document))
+      warn_("in when or shape, " + warning);
   if (!text_operand_ || warned_of_operand_) return true;
   const auto json = text_operand_->evaluate(document);
   const auto operand = json ? parse_json(json.value().text, document.arena()) : json;
   if (!operand || operand.value().is_null()) return true;
   const std::string text(operand.value().text);
-  warn_once(warned_of_operand_, "when compares text with a number: " + text + " is text, which is greater than any number. Write CAST(" + text +
-                                    " AS REAL), or add ?types=COLUMN:number to a CSV source");
+  warn_once(warned_of_operand_,
+            "when compares text with a number: " + text + " is text, which is greater than any number. Write CAST(" +
+                text + " AS REAL), or add ?types=COLUMN:number to a CSV source");
   return true;
 }
 
@@ -125,20 +146,24 @@ void ShapeWarnings::check_fields() {
 
 void ShapeWarnings::check_result(expressions::Document& document, std::string_view json, bool is_sampled) {
   if (json.starts_with('"') && !warned_of_text_)
-    warn_once(warned_of_text_, "shape yields text, which is delivered in quotes, as JSON: for bare text, use the step `text`");
+    warn_once(warned_of_text_,
+              "shape yields text, which is delivered in quotes, as JSON: for bare text, use the step `text`");
   const bool may_lack = !warned_of_null_ && json.find("null") != json.npos;
-  const bool may_round =
-      !warned_of_rounding_ && std::ranges::any_of(extractions_, &Extraction::converts) && (is_sampled || has_long_number(document.record().value_bytes()));
+  const bool may_round = !warned_of_rounding_ && std::ranges::any_of(extractions_, &Extraction::converts) &&
+                         (is_sampled || has_long_number(document.record().value_bytes()));
   if (extractions_.empty() || (!may_lack && !may_round)) return;
   const auto root = document.root();
   if (!root) return;
   for (const auto& [path, converts] : extractions_) {
     const auto* value = path.find(root.value());
-    if (!value && may_lack) warn_once(warned_of_null_, "shape turns the missing field " + path.text + " into null: the step `select` leaves it out");
+    if (!value && may_lack)
+      warn_once(warned_of_null_,
+                "shape turns the missing field " + path.text + " into null: the step `select` leaves it out");
     if (!value || !converts || value->to_integer() || json.find(value->text) != json.npos) continue;
     if (value->kind == expressions::Value::Kind::number || value->kind == expressions::Value::Kind::boolean)
       warn_once(warned_of_rounding_, "shape changes " + path.text +
-                                         ", because ->> and json_extract() round numbers and make booleans 1 or 0: the step `select` keeps values exactly");
+                                         ", because ->> and json_extract() round numbers and make booleans 1 or 0: the "
+                                         "step `select` keeps values exactly");
   }
 }
 

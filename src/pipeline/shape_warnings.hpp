@@ -8,8 +8,8 @@
 
 namespace flexi::pipeline {
 
-/// `when` and `shape` keep their released results, also where those lose data. This warns of such results, once for each kind.
-/// Lifetime/threads: any thread
+/// `when` and `shape` keep their released results, also where those lose data. This warns of such results, once for
+/// each kind. Lifetime/threads: any thread
 class ShapeWarnings {
  public:
   /// Warns of what the text alone shows. Either expression may be null.
@@ -37,7 +37,8 @@ class ShapeWarnings {
   std::vector<expressions::Path> fields_;
   std::vector<std::string> ambiguous_names_;
   std::atomic<std::uint64_t> evaluations_ = 0;
-  std::atomic<bool> warned_of_operand_ = false, warned_of_text_ = false, warned_of_null_ = false, warned_of_rounding_ = false;
+  std::atomic<bool> warned_of_operand_ = false, warned_of_text_ = false, warned_of_null_ = false,
+                    warned_of_rounding_ = false;
 };
 
 }  // namespace flexi::pipeline

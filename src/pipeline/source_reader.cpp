@@ -14,8 +14,10 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::seconds(1), .longest = std::chrono::seconds(30)};
-// What one source may have waiting for a commit. This also bounds how long the commit delays other users of the database.
+constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::seconds(1),
+                                                    .longest = std::chrono::seconds(30)};
+// What one source may have waiting for a commit. This also bounds how long the commit delays other users of the
+// database.
 constexpr std::size_t kMaxUncommittedFullBatches = 2, kMaxUncommittedBatches = 4096;
 /// A full batch while requests share the journal's commits.
 constexpr std::size_t kContendedBatchBytes = 64 << 10;
@@ -25,17 +27,21 @@ constexpr std::size_t kIndexEntryCost = 512;
 constexpr milliseconds kFinalCommitTimeout{3000};
 constexpr milliseconds kPauseWorthReporting{5000}, kMaxYield{50};
 
-std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) { return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0); }
+std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) {
+  return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0);
+}
 
 }  // namespace
 
-SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through, std::shared_ptr<Lease> lease)
-    : flow_(flow), environment_(flow.environment()), writer_(writer), spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through),
-      lease_(std::move(lease)), reader_name_(row.reader),
+SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
+                           std::shared_ptr<Lease> lease)
+    : flow_(flow), environment_(flow.environment()), writer_(writer), spec_(std::move(spec)), flow_row_(flow.row()),
+      write_through_(write_through), lease_(std::move(lease)), reader_name_(row.reader),
       counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
                                             {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
-      row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()), status_{flow_row_.action, spec_.identity.display, spec_.identity.label},
-      committed_checkpoint_(row_.checkpoint), task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {}
+      row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()),
+      status_{flow_row_.action, spec_.identity.display, spec_.identity.label}, committed_checkpoint_(row_.checkpoint),
+      task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {}
 
 void SourceReader::request_stop() {
   stopping_ = true;
@@ -62,7 +68,8 @@ SourceStatus SourceReader::status() const {
   }
   const auto checkpoint = committed_checkpoint_;
   lock.unlock();
-  if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing) status.lag = lag;
+  if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing)
+    status.lag = lag;
   if (spec_.describe_position) status.position = spec_.describe_position(checkpoint, reader_name_);
   return status;
 }
@@ -95,7 +102,9 @@ Timestamp SourceReader::step() {
   const auto& error = result.error();
   if (spec_.on_failure) spec_.on_failure(error);
   std::lock_guard lock(mutex_);
-  environment_.log.write(spec_.on_failure || status_.reason == error.message ? runtime::LogLevel::debug : runtime::LogLevel::warning, "a source can't be read",
+  environment_.log.write(spec_.on_failure || status_.reason == error.message ? runtime::LogLevel::debug
+                                                                             : runtime::LogLevel::warning,
+                         "a source can't be read",
                          {{"source", status_.source},
                           {"action", status_.action},
                           {"because", error.message},
@@ -117,7 +126,8 @@ Result<void> SourceReader::load() {
   if (row_.digest_ids_left > 0) {
     FLEXI_TRY(const auto former, environment_.journal.find_former_source(row_.first_action, row_.first_display));
     if (former) in_doubt_.insert(former->in_doubt.begin(), former->in_doubt.end());
-    // A checkpoint was at most a quarter of a second late, whereas a server may redeliver after any number of other records.
+    // A checkpoint was at most a quarter of a second late, whereas a server may redeliver after any number of other
+    // records.
     if (!filter_) row_.digest_ids_left = std::min<std::int64_t>(row_.digest_ids_left, 2 * kMaxUnacknowledged);
   }
   source_ = std::move(source);
@@ -148,13 +158,17 @@ void SourceReader::begin_batch() {
   max_batch_bytes_ = !partition_.empty() && environment_.journal.is_contended() ? kContendedBatchBytes : kMaxBatchBytes;
 }
 
-std::size_t SourceReader::records_until_limit() const { return spec_.limit == 0 ? kMaxBatchRecords : spec_.limit - std::min(spec_.limit, pushed_); }
+std::size_t SourceReader::records_until_limit() const {
+  return spec_.limit == 0 ? kMaxBatchRecords : spec_.limit - std::min(spec_.limit, pushed_);
+}
 
 std::string SourceReader::text_id_of(const core::Record& record, const core::Origin& origin) const {
   if (!spec_.id_field.empty() && origin.defect.empty())
-    if (const auto text = id_field_text(record, spec_.id_field); !text.empty()) return digest_id({flow_row_.first_action, text});
+    if (const auto text = id_field_text(record, spec_.id_field); !text.empty())
+      return digest_id({flow_row_.first_action, text});
   if (origin.dedup_key.empty() || !(origin.partition.empty() || needs_dedup_keys())) return {};
-  return origin_digest_id(row_.first_action, row_.first_display, origin, origin.stable_form ? *origin.stable_form : record);
+  return origin_digest_id(row_.first_action, row_.first_display, origin,
+                          origin.stable_form ? *origin.stable_form : record);
 }
 
 void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
@@ -172,18 +186,24 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
   if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;
   if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
   else if (!std::exchange(warned_of_cell_format_, true))
-    report_notice("warning: until all processes are upgraded, decimal, dates and null apply only if the destination's address has them too");
+    report_notice("warning: until all processes are upgraded, decimal, dates and null apply only if the destination's "
+                  "address has them too");
 }
 
 bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
-  if (batch_limit_ == 0) batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
+  if (batch_limit_ == 0)
+    batch_limit_ =
+        std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
   const bool has_position = !origin.partition.empty();
-  if (has_position && origin.partition != partition_) partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
-  core::Entry entry{.record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
+  if (has_position && origin.partition != partition_)
+    partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
+  core::Entry entry{
+      .record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
   extend(entry, origin);
   open_.control_events += origin.is_control;
-  entry.position_id = has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
-                                   : position_id(next_unnumbered_++, 0, record);
+  entry.position_id =
+      has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
+                   : position_id(next_unnumbered_++, 0, record);
 
   if (has_position && filter_ && !filter_->add(entry.position_id)) {
     ++open_.redeliveries;
@@ -193,12 +213,14 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   } else {
     entry.text_id = text_id;
     // Destinations search for a record that may have been delivered from the time when it was first read.
-    if (const auto read_before = in_doubt_.find(text_id); read_before != in_doubt_.end()) entry.accepted_at = read_before->second;
+    if (const auto read_before = in_doubt_.find(text_id); read_before != in_doubt_.end())
+      entry.accepted_at = read_before->second;
     open_.has_text_ids = true;
     batch_->add(entry);
   }
   complete_ |= spec_.limit != 0 && batch_->size() >= records_until_limit();
-  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ && commit_cost(*batch_, open_.has_text_ids) < max_batch_bytes_;
+  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ &&
+         commit_cost(*batch_, open_.has_text_ids) < max_batch_bytes_;
 }
 
 void SourceReader::wait_for_room() {
@@ -206,8 +228,10 @@ void SourceReader::wait_for_room() {
     if (flow_.quota().full && !std::exchange(reported, true))
       environment_.log.warning("a source waits for the queue",
                                {{"source", spec_.identity.display},
-                                {"because", "waiting messages and dead letters of " + flow_row_.action + " have reached queue.max_messages or queue.max_bytes"}});
-  // A source that is only a little faster than its fastest destination yields to it. Their batches then come from memory, and the journal stays short.
+                                {"because", "waiting messages and dead letters of " + flow_row_.action +
+                                                " have reached queue.max_messages or queue.max_bytes"}});
+  // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
+  // memory, and the journal stays short.
   if (batch_->bytes().size() < max_batch_bytes_ / 2) return;
   // Half of the cache holds two deliveries, so the next is complete when one ends.
   const auto cache_bytes = flow_.is_for_steps(flow_.input_cursors()) ? kMaxCachedBytesWithSteps : kMaxCachedBytes;
@@ -218,7 +242,8 @@ void SourceReader::wait_for_room() {
 }
 
 bool SourceReader::push(std::string_view checkpoint) {
-  if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint)) return !stopping_;
+  if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint))
+    return !stopping_;
   if (records_until_limit() == 0) return false;
   if (auto caught_up = std::uint64_t{0}; !batch_->empty()) lag_.compare_exchange_strong(caught_up, kUnknownLag);
   wait_for_room();
@@ -256,14 +281,20 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
 }
 
 std::size_t SourceReader::capacity() const {
-  if (uncommitted_bytes_ >= kMaxUncommittedFullBatches * max_batch_bytes_ || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
+  if (uncommitted_bytes_ >= kMaxUncommittedFullBatches * max_batch_bytes_ ||
+      uncommitted_batches_ >= kMaxUncommittedBatches)
+    return 0;
   const auto quota = flow_.quota();
-  return quota.full ? 0 : std::min({static_cast<std::size_t>(environment_.limits.max_messages - quota.messages), kMaxBatchRecords, records_until_limit()});
+  return quota.full ? 0
+                    : std::min({static_cast<std::size_t>(environment_.limits.max_messages - quota.messages),
+                                kMaxBatchRecords, records_until_limit()});
 }
 
 bool SourceReader::wait_for_commits(milliseconds timeout, const std::function<bool()>& ready) {
   if (!flow_.wait(timeout, [&] { return stopping_ || ready(); })) return false;
-  return flow_.wait(std::min(timeout, kFinalCommitTimeout), [&] { return ready() || (lease_ && lease_->is_forfeited()); }) && ready();
+  return flow_.wait(std::min(timeout, kFinalCommitTimeout), [&] {
+    return ready() || (lease_ && lease_->is_forfeited());
+  }) && ready();
 }
 
 bool SourceReader::wait_committed(std::uint64_t count, milliseconds timeout) {
@@ -291,7 +322,8 @@ bool SourceReader::sleep(milliseconds time) {
 void SourceReader::report_connected() {
   failures_ = 0;
   std::lock_guard lock(mutex_);
-  if (!status_.reason.empty()) environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
+  if (!status_.reason.empty())
+    environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
   status_.state = SourceStatus::State::reading;
   status_.reason.clear();
 }
@@ -315,16 +347,22 @@ void SourceReader::report_tables(std::span<const core::TableProgress> tables) {
 void SourceReader::report_notice(std::string_view text) {
   if (spec_.notice) spec_.notice(text);
   else if (text.find("warning: ") != text.npos)
-    environment_.log.warning("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
-  else environment_.log.info("a source reports", {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
+    environment_.log.warning("a source reports",
+                             {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
+  else
+    environment_.log.info("a source reports",
+                          {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
 }
 
 void SourceReader::report_partial_failure(std::string_view reason) {
   std::lock_guard lock(mutex_);
   if (reason == partial_failure_) return;
   partial_failure_ = reason;
-  if (reason.empty()) environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
-  else environment_.log.warning("a source can't be read", {{"source", status_.source}, {"action", status_.action}, {"because", reason}});
+  if (reason.empty())
+    environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
+  else
+    environment_.log.warning("a source can't be read",
+                             {{"source", status_.source}, {"action", status_.action}, {"because", reason}});
 }
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
@@ -332,11 +370,13 @@ void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
   if (spec_.notice && count == 0) {
     spec_.notice("warning: " + std::string(reason));
   } else {
-    environment_.log.warning("records were removed before they were read",
-                             {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
+    environment_.log
+        .warning("records were removed before they were read",
+                 {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
   }
   environment_.metrics
-      .counter("flexi_source_lost_total", "Records that a server removed before they were read; an unknown number counts as one",
+      .counter("flexi_source_lost_total",
+               "Records that a server removed before they were read; an unknown number counts as one",
                {{"action", flow_row_.action}, {"source", source}})
       .add(static_cast<double>(std::max<std::uint64_t>(count, 1)));
   std::lock_guard lock(mutex_);

@@ -12,13 +12,14 @@
 
 namespace flexi::pipeline {
 
-/// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the flow's writer.
-/// Lifetime/threads: any thread; the destructor stops it
+/// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the
+/// flow's writer. Lifetime/threads: any thread; the destructor stops it
 class SourceReader final : private core::Intake {
  public:
   /// @param write_through FlowSpec::write_through
   /// @param lease         null outside a cluster
-  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through, std::shared_ptr<Lease> lease);
+  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
+               std::shared_ptr<Lease> lease);
   ~SourceReader() override { stop(); }
 
   void start() { task_->wake(); }
@@ -46,7 +47,9 @@ class SourceReader final : private core::Intake {
   void report_lost(std::uint64_t count, std::string_view reason) override;
   void report_caught_up() override;
   void report_lag(std::uint64_t records) override { lag_ = records; }
-  std::optional<std::uint64_t> remaining() const override { return spec_.limit == 0 ? std::nullopt : std::optional(records_until_limit()); }
+  std::optional<std::uint64_t> remaining() const override {
+    return spec_.limit == 0 ? std::nullopt : std::optional(records_until_limit());
+  }
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
   void report_retained(std::uint64_t bytes) override;
@@ -81,7 +84,7 @@ class SourceReader final : private core::Intake {
   core::SourceRow row_;  ///< as of the last push
   std::unique_ptr<core::Source> source_;
   std::optional<RedeliveryFilter> filter_;
-  std::shared_ptr<GroupFilter> group_filter_;  ///< used by the writer
+  std::shared_ptr<GroupFilter> group_filter_;                  ///< used by the writer
   std::unordered_map<std::string, core::Timestamp> in_doubt_;  ///< Journal::FormerSource::in_doubt
   std::shared_ptr<core::Batch> batch_;
   SourceBatch open_;  ///< describes batch_

@@ -7,7 +7,8 @@
 
 namespace flexi::pipeline {
 
-/// The ranges that cover the positions in a batch. Partitions have random bases, so grouping by the leading bits gives one range for each.
+/// The ranges that cover the positions in a batch. Partitions have random bases, so grouping by the leading bits gives
+/// one range for each.
 class Spans {
  public:
   struct Span {
@@ -17,7 +18,9 @@ class Spans {
   void add(std::uint64_t position) {
     const auto is_near = [position](const Span& span) { return (span.low ^ position) >> kGroupBits == 0; };
     if (spans_.empty() || !is_near(spans_[last_])) {
-      const auto place = std::partition_point(spans_.begin(), spans_.end(), [=](auto& span) { return span.low >> kGroupBits < position >> kGroupBits; });
+      const auto place = std::partition_point(spans_.begin(), spans_.end(), [=](auto& span) {
+        return span.low >> kGroupBits < position >> kGroupBits;
+      });
       last_ = static_cast<std::size_t>(place - spans_.begin());
       if (place == spans_.end() || !is_near(*place)) spans_.insert(place, {position, position});
     }

@@ -37,7 +37,8 @@ class RequestTarget {
 
 struct RetryPolicy {
   runtime::policies::Backoff backoff{};
-  std::int64_t max_attempts = 0;  ///< failures that may be the record's fault, after which it is a dead letter; 0: no limit
+  /// Failures that may be the record's fault, after which it is a dead letter; 0: no limit.
+  std::int64_t max_attempts = 0;
 };
 
 /// How requests are sent to a RequestTarget.
@@ -61,17 +62,19 @@ struct DestinationSpec {
   std::shared_ptr<const Shape> shape{};  ///< null: all records, unchanged
   RetryPolicy retry{};
   RequestPolicy sending{};
-  /// Makes another object like `ordered`, which has not written anything. In a cluster, each lease gets its own. Null: `ordered` keeps no state.
+  /// Makes another object like `ordered`, which has not written anything. In a cluster, each lease gets its own. Null:
+  /// `ordered` keeps no state.
   std::function<core::Result<std::unique_ptr<core::Destination>>()> reopen{};
   std::shared_ptr<const expressions::Template> target{};  ///< gives Outgoing::target, before `shape`
   /// It alone gets the action's input, and the other destinations get its outputs.
   std::shared_ptr<core::Steps> steps{};
   std::string action{};  ///< its records become the input of that action
   Flow* into = nullptr;  ///< set by the pipeline: where these two append
-  std::string owner{};  ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
-  std::function<void(const core::Error&)> on_failure{};  ///< receives each new reason why `ordered` is down; null: the log does
+  std::string owner{};   ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
+  /// Receives each new reason why `ordered` is down; null: the log does.
+  std::function<void(const core::Error&)> on_failure{};
   std::vector<std::string> origin_names{};  ///< what its expressions pass to origin()
-  bool warns_of_known_ids = true;  ///< when `ordered` skips a new record
+  bool warns_of_known_ids = true;           ///< when `ordered` skips a new record
 };
 
 /// What is stored of a record's origin, because an expression reads it.
@@ -87,17 +90,19 @@ struct SourceSpec {
   std::string renamed_from{};
   std::string settings{};  ///< the address as written; a reload restarts the source if it differs
   std::string id_field{};  ///< the header or JSON field that `id=` names
-  /// The name by which the server knows a new source of this action (a consumer group). A source that has state keeps the name that it started with.
+  /// The name by which the server knows a new source of this action (a consumer group). A source that has state keeps
+  /// the name that it started with.
   std::function<std::string(const std::string& action)> reader{};
   std::function<core::Result<std::unique_ptr<core::Source>>(const std::string& reader)> open{};
-  std::string first_checkpoint{};  ///< where it starts if it has no state
-  bool drain = false;       ///< it ends once it has caught up
-  std::uint64_t limit = 0;  ///< it ends after this many records; 0: no limit
+  std::string first_checkpoint{};                  ///< where it starts if it has no state
+  bool drain = false;                              ///< it ends once it has caught up
+  std::uint64_t limit = 0;                         ///< it ends after this many records; 0: no limit
   std::function<void(std::string_view)> notice{};  ///< receives Intake::report_notice(); null: the log does
   /// What makes it read from the beginning: an empty checkpoint, or a new reader name as well.
   enum class Reset { impossible, checkpoint, reader } reset = Reset::impossible;
   std::function<std::string(const std::string& checkpoint, const std::string& reader)> describe_position{};
-  bool has_group = false;  ///< its server divides the records among several readers, so every process of a cluster runs one
+  /// Its server divides the records among several readers, so every process of a cluster runs one.
+  bool has_group = false;
   KeptOrigin origin{};
   bool needs_control_events = false;
   /// The checkpoint from which it takes a new snapshot of one table. Null: it reads no tables.
@@ -117,20 +122,21 @@ struct FlowSpec {
   std::vector<SourceSpec> sources{};
   std::vector<DestinationSpec> destinations{};
   Retention retention{};
-  /// The destinations are queues that replace the journal as the buffer. Records from sources are published to them before the checkpoint is
-  /// committed, and are not kept locally. Such destinations must allow calls from two threads.
+  /// The destinations are queues that replace the journal as the buffer. Records from sources are published to them
+  /// before the checkpoint is committed, and are not kept locally. Such destinations must allow calls from two threads.
   bool write_through = false;
-  std::string origin_host{};            ///< KeptOrigin::host, for callers' messages
+  std::string origin_host{};                ///< KeptOrigin::host, for callers' messages
   std::vector<std::string> origin_names{};  ///< KeptOrigin::names, likewise
-  bool needs_extended_entries = false;  ///< see Journal::has_extended_entries()
+  bool needs_extended_entries = false;      ///< see Journal::has_extended_entries()
 };
 
 /// Limits that apply to each action separately.
 struct Limits {
-  std::int64_t max_messages = 1'000'000, max_bytes = 1 << 30;                 ///< undelivered, including dead letters
-  std::int64_t max_waiting_writes = 20'000, max_waiting_bytes = 256 << 20;  ///< callers' messages that wait for a commit
-  std::int64_t max_waiters = 10'000;                                          ///< callers that wait for `stored`
-  std::int64_t concurrency = 64;                                              ///< requests in flight to one RequestTarget
+  std::int64_t max_messages = 1'000'000, max_bytes = 1 << 30;  ///< undelivered, including dead letters
+  /// callers' messages that wait for a commit.
+  std::int64_t max_waiting_writes = 20'000, max_waiting_bytes = 256 << 20;
+  std::int64_t max_waiters = 10'000;  ///< callers that wait for `stored`
+  std::int64_t concurrency = 64;      ///< requests in flight to one RequestTarget
   std::chrono::milliseconds attempt_timeout{30'000}, max_wait{300'000};
   std::int64_t delivery_limit = 10;  ///< crashes during a record's delivery after which it is a dead letter
   std::chrono::milliseconds keep_ids{86'400'000};

@@ -15,15 +15,16 @@ struct SourceStatus {
   enum class State { reading, failing, ended, waiting, paused };
   std::string action, source, label;
   State state = State::reading;
-  std::string reason{};                       ///< why it is failing or waiting, and what to do
-  std::uint64_t committed = 0, duplicates = 0;  ///< records since the process started; `committed` includes the duplicates
-  std::string last_loss{};                    ///< the last Intake::report_lost()
+  std::string reason{};  ///< why it is failing or waiting, and what to do
+  /// Records since the process started; `committed` includes the duplicates.
+  std::uint64_t committed = 0, duplicates = 0;
+  std::string last_loss{};  ///< the last Intake::report_lost()
   core::Timestamp last_loss_at{};
-  bool is_input_wrong = false;           ///< it is failing because its input is missing or invalid, rather than unreachable
-  std::uint64_t done = 0, total = 0;  ///< Intake::report_progress()
+  bool is_input_wrong = false;  ///< it is failing because its input is missing or invalid, rather than unreachable
+  std::uint64_t done = 0, total = 0;   ///< Intake::report_progress()
   std::optional<std::uint64_t> lag{};  ///< unread records, if known
   std::string position{};
-  std::string owner{};  ///< in a cluster, the processes that read it
+  std::string owner{};                            ///< in a cluster, the processes that read it
   std::optional<std::uint64_t> retained_bytes{};  ///< Intake::report_retained()
   std::vector<core::TableProgress> tables{};
   std::uint64_t control_events = 0;  ///< of `committed`, in this process

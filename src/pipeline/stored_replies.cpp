@@ -38,9 +38,16 @@ Result<core::Reply> reply_in(const core::DeliveryRow& delivery, core::Offset wan
     const auto next = reader.remaining() > 0 ? StoredReply::read(reader) : StoredReply();
     const std::string message(stored.message), rest(next.offset == wanted ? next.data : "");
     if (stored.kind == 0)
-      return core::Reply{
-          .message = message, .data = std::string(stored.data), .duplicate = stored.duplicate != 0, .remarks = std::string(stored.remarks), .extra = rest};
-    core::Error error{.kind = static_cast<core::ErrorKind>(stored.kind - 1), .message = message, .sent = core::Sent::maybe, .answered = true, .answer = rest};
+      return core::Reply{.message = message,
+                         .data = std::string(stored.data),
+                         .duplicate = stored.duplicate != 0,
+                         .remarks = std::string(stored.remarks),
+                         .extra = rest};
+    core::Error error{.kind = static_cast<core::ErrorKind>(stored.kind - 1),
+                      .message = message,
+                      .sent = core::Sent::maybe,
+                      .answered = true,
+                      .answer = rest};
     if (stored.retry_after_ms != 0) error.retry_after = std::chrono::milliseconds(stored.retry_after_ms);
     return error;
   }
@@ -54,18 +61,30 @@ Result<core::Reply> reply_in(const core::DeliveryRow& delivery, core::Offset wan
 }  // namespace
 
 void store_reply(core::Transaction& transaction, core::Offset offset, const Result<core::Reply>& result) {
-  const auto delivery = std::partition_point(transaction.deliveries.begin(), transaction.deliveries.end(), [offset](auto& row) { return row.end <= offset; });
+  const auto delivery = std::partition_point(transaction.deliveries.begin(), transaction.deliveries.end(),
+                                             [offset](auto& row) { return row.end <= offset; });
   if (delivery == transaction.deliveries.end()) return;
   auto& out = delivery->replies;
   if (result) {
     const auto& reply = result.value();
-    StoredReply{.offset = offset, .message = reply.message, .data = reply.data, .remarks = reply.remarks, .duplicate = reply.duplicate}.append_to(out);
+    StoredReply{.offset = offset,
+                .message = reply.message,
+                .data = reply.data,
+                .remarks = reply.remarks,
+                .duplicate = reply.duplicate}
+        .append_to(out);
   } else {
     const auto& error = result.error();
-    const auto retry_after_ms = static_cast<std::uint64_t>(error.retry_after.value_or(std::chrono::milliseconds()).count());
-    StoredReply{.offset = offset, .kind = 1 + static_cast<unsigned>(error.kind), .message = error.message, .retry_after_ms = retry_after_ms}.append_to(out);
+    const auto retry_after_ms =
+        static_cast<std::uint64_t>(error.retry_after.value_or(std::chrono::milliseconds()).count());
+    StoredReply{.offset = offset,
+                .kind = 1 + static_cast<unsigned>(error.kind),
+                .message = error.message,
+                .retry_after_ms = retry_after_ms}
+        .append_to(out);
   }
-  if (const auto& rest = result ? result.value().extra : result.error().answer; !rest.empty()) StoredReply{.offset = offset, .data = rest}.append_to(out);
+  if (const auto& rest = result ? result.value().extra : result.error().answer; !rest.empty())
+    StoredReply{.offset = offset, .data = rest}.append_to(out);
 }
 
 Result<void> answer_finished_waiters(Flow& flow) {

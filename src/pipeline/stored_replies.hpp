@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// In a cluster, a caller may wait for `stored` in another process than the one that delivers its record. The answer travels in DeliveryRow::replies.
+// In a cluster, a caller may wait for `stored` in another process than the one that delivers its record. The answer
+// travels in DeliveryRow::replies.
 //
-// Format, in the primitives of core/bytes.hpp, for each record: offset, 0 or 1 + ErrorKind, message, data, remarks, duplicate, retry_after in ms.
-// Reply::extra or Error::answer is the data of a second item with the same offset, which 0.2.0 skips.
+// Format, in the primitives of core/bytes.hpp, for each record: offset, 0 or 1 + ErrorKind, message, data, remarks,
+// duplicate, retry_after in ms. Reply::extra or Error::answer is the data of a second item with the same offset, which
+// 0.2.0 skips.
 
 #include "pipeline/flow.hpp"
 

@@ -33,7 +33,8 @@ Supervisor::Slots Supervisor::wanted_slots(const core::Members& members) const {
 }
 
 void Supervisor::stop_tasks(const Slots* wanted) {
-  std::vector<std::unique_ptr<SourceReader>> readers;  // both are destroyed after the lock is released, which waits for the tasks
+  // Both are destroyed after the lock is released, which waits for the tasks.
+  std::vector<std::unique_ptr<SourceReader>> readers;
   std::vector<std::unique_ptr<Sender>> senders;
   std::unique_lock lock(pipeline_.mutex);
   for (auto next = holdings_.begin(); next != holdings_.end();) {
@@ -58,7 +59,8 @@ Result<void> Supervisor::change_leases(const core::Members& members, const Slots
   for (const auto& row : members.leases) {
     const auto held = holdings_.find(row.endpoint);
     if (held != holdings_.end() && held->second.lease->row().slot == row.slot) {
-      if (row.token == held->second.lease->row().token && std::exchange(held->second.retries, row.retries) != row.retries)
+      if (row.token == held->second.lease->row().token &&
+          std::exchange(held->second.retries, row.retries) != row.retries)
         pipeline_.retry_locally(row.endpoint);
     } else if (row.node == self && (!wanted.contains(row.endpoint) || wanted.at(row.endpoint) != row.slot)) {
       changes.emplace_back(row).node.clear();
@@ -66,30 +68,38 @@ Result<void> Supervisor::change_leases(const core::Members& members, const Slots
   }
   for (const auto& [endpoint, slot] : wanted) {
     const auto row = find_lease(members, endpoint, slot);
-    if (const auto* holder = holder_of(members, row); !holdings_.contains(endpoint) && (!holder || holder->id == self)) changes.emplace_back(row).node = self;
+    if (const auto* holder = holder_of(members, row); !holdings_.contains(endpoint) && (!holder || holder->id == self))
+      changes.emplace_back(row).node = self;
   }
   if (changes.empty()) return core::ok();
   FLEXI_TRY(const auto changed, environment_.shared->change_leases(self, changes));
   for (const auto& row : changed)
-    if (row.node == self) holdings_[row.endpoint] = {membership_.track(row, stored_source(row.endpoint) != nullptr), row.retries};
+    if (row.node == self)
+      holdings_[row.endpoint] = {membership_.track(row, stored_source(row.endpoint) != nullptr), row.retries};
   return membership_.heartbeat();
 }
 
 Result<void> Supervisor::start_tasks() {
-  const auto is_unstarted = [this](auto& entry) { return !pipeline_.readers.contains(entry.first) && !pipeline_.senders.contains(entry.first); };
+  const auto is_unstarted = [this](auto& entry) {
+    return !pipeline_.readers.contains(entry.first) && !pipeline_.senders.contains(entry.first);
+  };
   if (std::ranges::any_of(holdings_, is_unstarted)) {
     FLEXI_TRY(load());
     FLEXI_TRY(announce());  // a pause or another address may have come before the acquisition
   }
   for (const auto& source : pipeline_.sources) {
     const auto held = holdings_.find(source.id);
-    if (held == holdings_.end() || pipeline_.readers.contains(source.id) || !std::ranges::binary_search(offered_, source.id)) continue;
+    if (held == holdings_.end() || pipeline_.readers.contains(source.id) ||
+        !std::ranges::binary_search(offered_, source.id))
+      continue;
     const auto& lease = held->second.lease;
     auto row = *stored_source(source.id);
     if (lease->row().slot > 0) row.checkpoint.clear();
     auto& running = pipeline_.running(row.flow);
     std::unique_lock lock(pipeline_.mutex);
-    (pipeline_.readers[source.id] = std::make_unique<SourceReader>(running.flow, running.writer, row, source.spec, false, lease))->start();
+    (pipeline_.readers[source.id] =
+         std::make_unique<SourceReader>(running.flow, running.writer, row, source.spec, false, lease))
+        ->start();
     membership_.report_soon();
   }
   return start_senders();
@@ -98,7 +108,8 @@ Result<void> Supervisor::start_tasks() {
 Result<void> Supervisor::start_senders() {
   for (const auto& destination : pipeline_.destinations) {
     const auto held = holdings_.find(destination.id);
-    if (held == holdings_.end() || held->second.is_leaving || held->second.generation == generation_ || !std::ranges::binary_search(offered_, destination.id))
+    if (held == holdings_.end() || held->second.is_leaving || held->second.generation == generation_ ||
+        !std::ranges::binary_search(offered_, destination.id))
       continue;
     auto& holding = held->second;
     const auto writer = stored_.epoch + "-" + std::to_string(destination.id);
@@ -122,7 +133,8 @@ Result<void> Supervisor::start_senders() {
   return core::ok();
 }
 
-/// A flow is maintained by the owner of its first destination that has one, and otherwise by the first process that knows its settings.
+/// A flow is maintained by the owner of its first destination that has one, and otherwise by the first process that
+/// knows its settings.
 void Supervisor::choose_maintainers(const core::Members& members) {
   const auto flows = pipeline_.all_flows();
   for (auto* running : flows) {
@@ -131,8 +143,10 @@ void Supervisor::choose_maintainers(const core::Members& members) {
     for (const auto cursor : cursors)
       if (!maintainer) maintainer = holder_of(members, find_lease(members, cursor, 0));
     for (const auto& node : members.nodes)
-      if (!maintainer && !node.expired && (cursors.empty() || std::ranges::count(node.configured, cursors.front()) > 0)) maintainer = &node;
-    running->writer.set_maintainer(maintainer && maintainer->id == membership_.id(), kIdleTrimShare * (std::ssize(flows) - 1));
+      if (!maintainer && !node.expired && (cursors.empty() || std::ranges::count(node.configured, cursors.front()) > 0))
+        maintainer = &node;
+    running->writer.set_maintainer(maintainer && maintainer->id == membership_.id(),
+                                   kIdleTrimShare * (std::ssize(flows) - 1));
   }
 }
 

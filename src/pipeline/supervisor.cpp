@@ -23,14 +23,18 @@ bool has_same_address(const core::EndpointIdentity& stored, const core::Endpoint
 }
 
 bool is_offered(const core::Members& members, core::RowId endpoint) {
-  return std::ranges::any_of(members.nodes, [endpoint](auto& node) { return !node.expired && std::ranges::count(node.offered, endpoint) > 0; });
+  return std::ranges::any_of(members.nodes, [endpoint](auto& node) {
+    return !node.expired && std::ranges::count(node.offered, endpoint) > 0;
+  });
 }
 
 std::set<core::RowId> configured_by(const core::Members& members, const std::string& except) {
   std::set<core::RowId> all;
   const auto is_replaced = [&members](const core::NodeRow& node) {
     const auto place = node.id.substr(0, node.id.size() / 2);
-    return node.expired && std::ranges::any_of(members.nodes, [&place](auto& other) { return !other.expired && other.id.starts_with(place); });
+    return node.expired && std::ranges::any_of(members.nodes, [&place](auto& other) {
+             return !other.expired && other.id.starts_with(place);
+           });
   };
   for (const auto& node : members.nodes)
     if (node.id != except && !is_replaced(node)) all.insert(node.configured.begin(), node.configured.end());
@@ -47,7 +51,8 @@ OtherProcesses others_among(const core::Members& members, const std::string& sel
 }  // namespace
 
 Supervisor::Supervisor(Pipeline::Impl& pipeline)
-    : pipeline_(pipeline), environment_(pipeline.environment), task_(environment_.scheduler.create_dedicated_task("supervisor", [this] { return step(); })),
+    : pipeline_(pipeline), environment_(pipeline.environment),
+      task_(environment_.scheduler.create_dedicated_task("supervisor", [this] { return step(); })),
       membership_(environment_, {.adopt = [this](auto& changed) { pipeline_.apply({}, changed); },
                                  .report = [this] { return encode_report(own_status()); },
                                  .changed = [this] { wake(); }}) {
@@ -103,9 +108,12 @@ Timestamp Supervisor::step() {
   const auto done = supervise();
   const auto now = environment_.scheduler.now();
   if (!done && !membership_.outage() && !pipeline_.stopped)
-    environment_.log.warning("the flows of this process cannot be updated", {{"because", done.error().message}, {"detail", done.error().detail}});
+    environment_.log.warning("the flows of this process cannot be updated",
+                             {{"because", done.error().message}, {"detail", done.error().detail}});
   if (!done) return now + kSupervisorRetry;
-  return std::ranges::any_of(holdings_, [](auto& entry) { return entry.second.is_leaving; }) ? now + kDrainCheckInterval : Scheduler::kWhenWoken;
+  return std::ranges::any_of(holdings_, [](auto& entry) { return entry.second.is_leaving; })
+             ? now + kDrainCheckInterval
+             : Scheduler::kWhenWoken;
 }
 
 Result<void> Supervisor::supervise() {
@@ -154,7 +162,8 @@ Result<void> Supervisor::enter_generation() {
   }
   if (is_rewound)
     environment_.log.warning("the journal was rewound",
-                             {{"note", "a restore or failover has lost commits, and the flows resume from the earlier state: docs/deployment/cluster.md"}});
+                             {{"note", "a restore or failover has lost commits, and the flows resume from the earlier "
+                                       "state: docs/deployment/cluster.md"}});
   return core::ok();
 }
 
@@ -172,7 +181,8 @@ Result<void> Supervisor::load() {
   for (const auto& source : pipeline_.sources) {
     const auto* row = stored_source(source.id);
     const auto pause = std::ranges::find(stored_.pauses, source.id, &core::PauseRow::endpoint);
-    if (row && pause != stored_.pauses.end()) pipeline_.paused_sources.push_back(paused_status(source.action, source.spec, *row, pause->reason));
+    if (row && pause != stored_.pauses.end())
+      pipeline_.paused_sources.push_back(paused_status(source.action, source.spec, *row, pause->reason));
   }
   return core::ok();
 }
@@ -182,11 +192,13 @@ const core::SourceRow* Supervisor::stored_source(core::RowId id) const {
   return found == stored_.sources.end() ? nullptr : &*found;
 }
 
-/// Others may have parked this process's endpoints while it was away, decided on a waiting source, or left with their newer settings.
+/// Others may have parked this process's endpoints while it was away, decided on a waiting source, or left with their
+/// newer settings.
 Result<void> Supervisor::reconfigure_if_needed() {
   if (pipeline_.stopped) return core::ok();
   const auto members = membership_.members();
-  bool needed = !pipeline_.waiting_sources.empty() && reconciled_configuration_ != membership_.configuration(), outdated = false;
+  bool needed = !pipeline_.waiting_sources.empty() && reconciled_configuration_ != membership_.configuration(),
+       outdated = false;
   const auto others = others_among(*members, membership_.id(), environment_.cluster.host);
   const auto compare = [&](core::RowId id, const core::EndpointIdentity& stored, const core::EndpointIdentity& own) {
     if (has_same_address(stored, own)) return;
@@ -224,12 +236,14 @@ Result<void> Supervisor::announce() {
   };
   for (const auto& source : pipeline_.sources) {
     const auto* row = stored_source(source.id);
-    const bool may_read = row && pipeline_.reading && !pipeline_.stopped && std::ranges::count(stored_.pauses, source.id, &core::PauseRow::endpoint) == 0;
+    const bool may_read = row && pipeline_.reading && !pipeline_.stopped &&
+                          std::ranges::count(stored_.pauses, source.id, &core::PauseRow::endpoint) == 0;
     add(source.id, may_read ? &row->identity : nullptr, source.spec.identity);
   }
   for (const auto& destination : pipeline_.destinations) {
     const auto row = std::ranges::find(stored_.cursors, destination.id, &core::CursorRow::id);
-    const bool may_send = row != stored_.cursors.end() && !row->parked && (!pipeline_.stopped || holdings_.contains(destination.id));
+    const bool may_send =
+        row != stored_.cursors.end() && !row->parked && (!pipeline_.stopped || holdings_.contains(destination.id));
     add(destination.id, may_send ? &row->identity : nullptr, destination.spec.identity);
   }
   std::ranges::sort(configured);
@@ -241,7 +255,9 @@ Result<void> Supervisor::announce() {
 Result<void> Supervisor::park_abandoned() {
   const auto find_abandoned = [this] {
     auto cursors = pipeline_.all_cursors();
-    std::erase_if(cursors, [named = configured_by(*membership_.members(), {})](auto& row) { return row.parked || named.contains(row.id); });
+    std::erase_if(cursors, [named = configured_by(*membership_.members(), {})](auto& row) {
+      return row.parked || named.contains(row.id);
+    });
     return cursors;
   };
   if (pipeline_.stopped || find_abandoned().empty()) return core::ok();
@@ -255,8 +271,10 @@ Result<void> Supervisor::park_abandoned() {
   }
   FLEXI_TRY(pipeline_.commit(transaction));
   for (const auto& row : transaction.cursors)
-    environment_.log.warning("the flows have changed", {{"note", row.identity.label + " is no longer a destination in any process, so its backlog of " +
-                                                                     std::to_string(row.counts.pending + row.counts.delayed) + " is parked"}});
+    environment_.log.warning("the flows have changed",
+                             {{"note",
+                               row.identity.label + " is no longer a destination in any process, so its backlog of " +
+                                   std::to_string(row.counts.pending + row.counts.delayed) + " is parked"}});
   return core::ok();
 }
 
@@ -277,7 +295,8 @@ std::optional<core::Error> Supervisor::outage() const {
 
 Status Supervisor::own_status() const {
   auto status = pipeline_.local_status();
-  if (const auto* health = dynamic_cast<const core::WriteHealth*>(environment_.shared)) status.outage = health->write_failure();
+  if (const auto* health = dynamic_cast<const core::WriteHealth*>(environment_.shared))
+    status.outage = health->write_failure();
   return status;
 }
 
@@ -289,7 +308,8 @@ Status Supervisor::status() const {
   if (error) status.outage = error->message;
   std::shared_lock lock(pipeline_.mutex);
   for (const auto& source : pipeline_.sources)
-    if (const auto& identity = source.spec.identity; std::ranges::count(status.sources, identity.label, &SourceStatus::label) == 0)
+    if (const auto& identity = source.spec.identity;
+        std::ranges::count(status.sources, identity.label, &SourceStatus::label) == 0)
       status.sources.push_back({source.action, identity.display, identity.label});
   for (auto& row : status.sources) {
     if (error && row.state == SourceStatus::State::reading) {
@@ -299,11 +319,14 @@ Status Supervisor::status() const {
   }
   lock.unlock();
   for (const auto& cursor : pipeline_.all_cursors()) {
-    const auto row = std::ranges::find_if(status.destinations, [&cursor](auto& each) { return !each.parked && each.label == cursor.identity.label; });
+    const auto row = std::ranges::find_if(status.destinations, [&cursor](auto& each) {
+      return !each.parked && each.label == cursor.identity.label;
+    });
     if (cursor.parked || row == status.destinations.end()) continue;
     if (error) row->failure = error->message;
     else if (row->owner.empty() && !cursor.identity.host.empty() && !is_offered(*members, cursor.id))
-      row->failure = "its file belongs to the host " + cursor.identity.host + ", where no process delivers to it: start one there, or add ?shared=yes";
+      row->failure = "its file belongs to the host " + cursor.identity.host +
+                     ", where no process delivers to it: start one there, or add ?shared=yes";
   }
   return status;
 }

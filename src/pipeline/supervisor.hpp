@@ -6,7 +6,8 @@
 // Invariants
 //   - A task starts from state that was read after its lease was acquired, and all its commits carry the lease's token.
 //   - A lease is released only after its task has stopped and committed.
-//   - A process offers an endpoint only while the journal has the address that its own settings give it; AddressBook decides which that is.
+//   - A process offers an endpoint only while the journal has the address that its own settings give it; AddressBook
+//   decides which that is.
 // Recovery: whatever goes wrong forfeits the lease. Its task is stopped, and is started again like any other.
 
 #include "pipeline/address_book.hpp"
@@ -35,7 +36,8 @@ class Supervisor {
   core::Result<std::vector<std::string>> configure(std::vector<FlowSpec> specs);
   /// Before reconciling, under the lock of all flows.
   core::Result<OtherProcesses> other_processes();
-  /// Before committing the plan: tells the other processes of its endpoints, and revokes the leases of those that it changes.
+  /// Before committing the plan: tells the other processes of its endpoints, and revokes the leases of those that it
+  /// changes.
   core::Result<void> prepare(Reconciliation& plan);
   /// Reads the stored endpoints, and starts and stops tasks accordingly. After a failure, the task continues.
   void update();
@@ -88,7 +90,8 @@ class Supervisor {
   std::int64_t reconciled_configuration_ = -1;
   std::uint64_t generation_ = 1;
   std::vector<core::RowId> offered_;
-  std::optional<core::Timestamp> outdated_since_;  ///< an endpoint has another address in the journal, and nobody offers it
+  /// An endpoint has another address in the journal, and nobody offers it.
+  std::optional<core::Timestamp> outdated_since_;
   std::map<core::RowId, Holding> holdings_;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tasks share a pool of threads. A step that has run for kBlockedAfter no longer counts against the pool's size, so blocked connectors delay
-// no other task for longer than that. Dedicated tasks stay out of the pool, so they cannot take its last threads when the system refuses more.
+// Tasks share a pool of threads. A step that has run for kBlockedAfter no longer counts against the pool's size, so
+// blocked connectors delay no other task for longer than that. Dedicated tasks stay out of the pool, so they cannot
+// take its last threads when the system refuses more.
 
 #include <pthread.h>
 
@@ -29,7 +30,8 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::size_t kReservedWorkers = 4, kMaxActiveWorkers = 16;
 constexpr std::chrono::milliseconds kBlockedAfter{100}, kWorkerIdleTimeout{5'000}, kThreadRetryInterval{1'000};
-/// Tasks that are due by the clock can wait a moment for a busy worker. Otherwise a thousand timers would keep the whole pool alive.
+/// Tasks that are due by the clock can wait a moment for a busy worker. Otherwise a thousand timers would keep the
+/// whole pool alive.
 constexpr std::chrono::milliseconds kQueueCheckInterval{5};
 
 /// @return not joinable if the system refuses
@@ -88,7 +90,9 @@ class WorkerPool {
   }
 
   void report_refusal() { refused_at_ = SteadyClock::now(); }
-  bool was_refused_within(std::chrono::milliseconds time) const { return SteadyClock::now() - time < refused_at_.load(); }
+  bool was_refused_within(std::chrono::milliseconds time) const {
+    return SteadyClock::now() - time < refused_at_.load();
+  }
 
  private:
   struct Worker {
@@ -114,8 +118,11 @@ class WorkerPool {
   }
 
   bool has_room() const {
-    const auto is_active = [since = SteadyClock::now() - kBlockedAfter](const Worker& worker) { return worker.step_started > since; };
-    return static_cast<std::size_t>(std::ranges::count_if(workers_, is_active)) < kMaxActiveWorkers && !was_refused_within(kThreadRetryInterval);
+    const auto is_active = [since = SteadyClock::now() - kBlockedAfter](const Worker& worker) {
+      return worker.step_started > since;
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(workers_, is_active)) < kMaxActiveWorkers &&
+           !was_refused_within(kThreadRetryInterval);
   }
 
   bool add_worker() {
@@ -217,7 +224,10 @@ class WorkerPool {
 /// Shares ownership of the pool, because a request in flight may wake a stopped task after the scheduler has gone.
 class PooledTask final : public Scheduler::Task {
  public:
-  PooledTask(std::shared_ptr<WorkerPool> pool, Scheduler::Step step) : pool_(std::move(pool)), job_{.step = std::move(step)} { pool_->start(); }
+  PooledTask(std::shared_ptr<WorkerPool> pool, Scheduler::Step step)
+      : pool_(std::move(pool)), job_{.step = std::move(step)} {
+    pool_->start();
+  }
   ~PooledTask() override { stop(); }
 
   void wake() override { pool_->wake(job_); }
@@ -294,10 +304,14 @@ class ThreadScheduler final : public Scheduler {
   ~ThreadScheduler() override { pool_->shut_down(); }
 
   std::unique_ptr<Task> create_task(Step step) override { return std::make_unique<PooledTask>(pool_, std::move(step)); }
-  std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) override { return std::make_unique<DedicatedTask>(pool_, name, std::move(step)); }
+  std::unique_ptr<Task> create_dedicated_task(const char* name, Step step) override {
+    return std::make_unique<DedicatedTask>(pool_, name, std::move(step));
+  }
   bool lacks_threads() const override { return pool_->was_refused_within(3 * kThreadRetryInterval); }
   /// In the journal's resolution, so that a time is the same before and after a restart.
-  core::Timestamp now() const override { return std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now()); }
+  core::Timestamp now() const override {
+    return std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now());
+  }
   std::uint64_t random() override {
     std::array<std::uint8_t, 8> bytes{};
     core::fill_random(bytes);

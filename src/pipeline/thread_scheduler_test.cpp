@@ -65,7 +65,9 @@ TEST(ServerSlots, FailingDestinationsGetOnlySomeAndWaitersAreWokenInTurn) {
   };
   ServerSlots slots;
   std::deque<Waiter> waiters;
-  const auto acquire = [&](const char* address, bool is_failing) { return waiters.emplace_back(slots).claim.acquire(address, is_failing); };
+  const auto acquire = [&](const char* address, bool is_failing) {
+    return waiters.emplace_back(slots).claim.acquire(address, is_failing);
+  };
   for (std::size_t i = 0; i < 8; ++i) EXPECT_EQ(acquire("db://a/locked", true), i < 6);
   for (std::size_t i = 0; i < 8; ++i) EXPECT_EQ(acquire("db://a/free", false), i < 6);
   EXPECT_TRUE(acquire("db://b/free", false));

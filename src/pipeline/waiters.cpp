@@ -19,8 +19,12 @@ void Waiters::answer(core::Offset offset, const core::Result<core::Reply>& resul
       continue;
     }
     const auto& reply = result.value();
-    waiter->second.done(core::Reply{
-        .message = reply.message, .data = reply.data, .next = reply.next, .duplicate = reply.duplicate, .remarks = reply.remarks, .extra = reply.extra});
+    waiter->second.done(core::Reply{.message = reply.message,
+                                    .data = reply.data,
+                                    .next = reply.next,
+                                    .duplicate = reply.duplicate,
+                                    .remarks = reply.remarks,
+                                    .extra = reply.extra});
   }
 }
 

@@ -24,11 +24,13 @@ class Waiters {
   /// In ascending order.
   std::vector<core::Offset> offsets() const;
 
-  /// A sender has decided to drop this record, so a caller who repeats its id must not rely on it. answer() clears the mark.
+  /// A sender has decided to drop this record, so a caller who repeats its id must not rely on it. answer() clears the
+  /// mark.
   void mark_abandoned(core::Offset offset);
   bool is_abandoned(core::Offset offset) const;
 
-  /// While an ordered destination is failing, a new record could only queue behind the backlog, so its caller gets this error at once.
+  /// While an ordered destination is failing, a new record could only queue behind the backlog, so its caller gets this
+  /// error at once.
   void set_outage(std::optional<core::Error> error);
   std::optional<core::Error> outage() const;
 

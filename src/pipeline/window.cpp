@@ -9,12 +9,15 @@ using core::Result;
 
 namespace {
 
-core::Error missing_records() { return core::internal("undelivered records are missing from the journal: restore a backup"); }
+core::Error missing_records() {
+  return core::internal("undelivered records are missing from the journal: restore a backup");
+}
 
 }  // namespace
 
 Window::Window(Flow& flow, core::RowId cursor)
-    : flow_(flow), cursor_(cursor), progress_(Progress::decode(flow.cursor(cursor).progress)), unread_(progress_.next) {}
+    : flow_(flow), cursor_(cursor), progress_(Progress::decode(flow.cursor(cursor).progress)), unread_(progress_.next) {
+}
 
 Window::Item& Window::at(core::Offset offset) {
   return *std::partition_point(items_.begin(), items_.end(), [offset](auto& item) { return item.offset < offset; });
@@ -28,13 +31,18 @@ Result<void> Window::seek(core::Offset offset) {
 }
 
 Window::Item& Window::add(core::Offset offset, Storage storage) {
-  auto& item = items_.emplace_back(Item{.offset = offset, .row = row_, .bytes = row_->batch->entry_bytes(offset - row_->first)});
+  auto& item =
+      items_.emplace_back(Item{.offset = offset, .row = row_, .bytes = row_->batch->entry_bytes(offset - row_->first)});
   bytes_ += item.bytes;
   if (storage == Storage::shared || row_->batch->size() == 1) return item;
   auto batch = std::make_shared<core::Batch>();
   batch->add((*row_->batch)[offset - row_->first]);
   item.row = std::make_shared<core::BatchRow>(core::BatchRow{
-      .first = offset, .end = offset + 1, .appended_at = row_->appended_at, .hops = row_->hops, .batch = std::move(batch)});
+      .first = offset,
+      .end = offset + 1,
+      .appended_at = row_->appended_at,
+      .hops = row_->hops,
+      .batch = std::move(batch)});
   return item;
 }
 
@@ -52,7 +60,8 @@ Result<void> Window::fill(std::size_t max_records, std::size_t max_bytes, Storag
   for (const auto end = flow_.cursor_end(cursor_); unread_ < end && has_room();) {
     FLEXI_TRY(seek(unread_));
     const bool addressed = std::count(row_->targets.begin(), row_->targets.end(), cursor_) > 0;
-    for (unread_ = addressed ? std::max(unread_, row_->first) : row_->end; unread_ < row_->end && has_room(); ++unread_) add(unread_, storage);
+    for (unread_ = addressed ? std::max(unread_, row_->first) : row_->end; unread_ < row_->end && has_room(); ++unread_)
+      add(unread_, storage);
     if (unread_ == row_->end) row_.reset();
   }
   return core::ok();
@@ -112,12 +121,15 @@ void Window::stage(core::Transaction& transaction) {
 
 void Window::stage_progress(core::Transaction& transaction) {
   // The untouched records at the end need no entries, because `next` covers them.
-  const auto is_touched = [this](const Item& item) { return item.outcome != Outcome::pending || item.failures || item.offset < progress_.next; };
+  const auto is_touched = [this](const Item& item) {
+    return item.outcome != Outcome::pending || item.failures || item.offset < progress_.next;
+  };
   const auto untouched = std::find_if(items_.rbegin(), items_.rend(), is_touched).base();
   progress_.next = untouched == items_.end() ? unread_ : untouched->offset;
   progress_.pending.clear();
   for (auto item = items_.begin(); item != untouched; ++item)
-    if (item->outcome == Outcome::pending) progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
+    if (item->outcome == Outcome::pending)
+      progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
   transaction.change(cursor_).progress = progress_.encode();
 }
 

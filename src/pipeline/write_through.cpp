@@ -7,7 +7,8 @@
 
 namespace flexi::pipeline {
 
-core::Result<void> WriteThrough::publish(const core::BatchRow& batch, const std::string& action, core::Transaction& transaction) {
+core::Result<void> WriteThrough::publish(const core::BatchRow& batch, const std::string& action,
+                                         core::Transaction& transaction) {
   OutgoingBatch outgoing;
   for (const auto& [cursor, queue] : queues_) {
     auto& confirmed = confirmed_[cursor];
@@ -27,7 +28,8 @@ core::Result<void> WriteThrough::publish(const core::BatchRow& batch, const std:
     };
     for (std::size_t first = 0; first < batch.batch->size();) {
       outgoing.reset(action, queue, batch.batch->size());
-      for (auto i = first; i < batch.batch->size() && outgoing.records().size() < queue.ordered->max_batch_records(); ++i) {
+      for (auto i = first; i < batch.batch->size() && outgoing.records().size() < queue.ordered->max_batch_records();
+           ++i) {
         const auto entry = with_context((*batch.batch)[i], batch);
         if (!rejected[i] && !confirmed.contains(entry.id())) {
           if (const auto added = outgoing.add(entry, i); !added) reject(i, added.error());

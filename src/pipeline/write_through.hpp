@@ -21,7 +21,8 @@ class WriteThrough {
 
   /// Publishes the batch to every queue. Records that a queue rejects are added to `transaction` as dead letters.
   core::Result<void> publish(const core::BatchRow& batch, const std::string& action, core::Transaction& transaction);
-  /// Until this call, a repeated publish() skips what is confirmed, so that one full queue does not flood the others with copies.
+  /// Until this call, a repeated publish() skips what is confirmed, so that one full queue does not flood the others
+  /// with copies.
   void committed() { confirmed_.clear(); }
 
  private:

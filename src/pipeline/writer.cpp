@@ -26,10 +26,12 @@ core::Error try_later(std::string message) {
   return error;
 }
 
-std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches, const std::deque<CallerMessage>& callers) {
+std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches,
+                                          const std::deque<CallerMessage>& callers) {
   std::vector<std::string_view> ids;
   for (const auto& batch : batches)
-    for (std::size_t i = 0; batch.has_text_ids && i < batch.batch->size(); ++i) ids.push_back((*batch.batch)[i].text_id);
+    for (std::size_t i = 0; batch.has_text_ids && i < batch.batch->size(); ++i)
+      ids.push_back((*batch.batch)[i].text_id);
   for (const auto& caller : callers) ids.push_back(core::Entry::decode(caller.entry).text_id);
   return ids;
 }
@@ -45,8 +47,8 @@ void prepend(std::deque<T>& queue, std::deque<T>& older) {
 }  // namespace
 
 Writer::Writer(Flow& flow, FlowMetrics& metrics)
-    : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow), maintains_(!environment_.shared),
-      task_(environment_.scheduler.create_task([this] { return step(); })) {
+    : flow_(flow), environment_(flow.environment()), metrics_(metrics), trimmer_(flow),
+      maintains_(!environment_.shared), task_(environment_.scheduler.create_task([this] { return step(); })) {
   flow_.subscribe_writer(task_);
 }
 
@@ -75,11 +77,13 @@ Result<void> Writer::publish(CallerMessage message) {
   const auto& limits = environment_.limits;
   const auto bytes = std::ssize(message.entry);
   const bool waits = core::Entry::decode(message.entry).expires_at != Timestamp{};
-  if (waits && std::ssize(flow_.waiters()) >= limits.max_waiters) return try_later("too many callers are waiting for the queue");
+  if (waits && std::ssize(flow_.waiters()) >= limits.max_waiters)
+    return try_later("too many callers are waiting for the queue");
   {
     std::lock_guard lock(mutex_);
     if (stopped_) return core::unavailable("the service is stopping");
-    if (caller_count_ >= limits.max_waiting_writes || caller_bytes_ + bytes > limits.max_waiting_bytes) return try_later("the queue is busy, try again later");
+    if (caller_count_ >= limits.max_waiting_writes || caller_bytes_ + bytes > limits.max_waiting_bytes)
+      return try_later("the queue is busy, try again later");
     if (const auto quota = flow_.quota(); quota.full || quota.bytes + bytes > limits.max_bytes) {
       metrics_.refused.add();
       return try_later("the queue is full");
@@ -102,7 +106,9 @@ void Writer::withdraw(core::RowId source) {
     if (batch.source.id != source) return false;
     flow_.reserve(-std::ssize(*batch.batch), -std::ssize(batch.batch->bytes()));
     environment_.log.warning("a source stopped before its records were saved",
-                             {{"source", batch.source.identity.label}, {"records", batch.batch->size()}, {"because", committed.error().message}});
+                             {{"source", batch.source.identity.label},
+                              {"records", batch.batch->size()},
+                              {"because", committed.error().message}});
     return true;
   });
 }
@@ -119,7 +125,8 @@ void Writer::stop() {
   const auto writes = flow_.lock_writes();
   while (!callers_.empty()) (void)commit_waiting();  // a failure is the callers' answer
   flow_.waiters().expire(Timestamp::max());
-  for (Result<bool> more = maintains_ && retention_ && retention_->age.count() == 0; more && more.value();) more = trimmer_.trim(*retention_);
+  for (Result<bool> more = maintains_ && retention_ && retention_->age.count() == 0; more && more.value();)
+    more = trimmer_.trim(*retention_);
 }
 
 Timestamp Writer::step() {
@@ -132,8 +139,9 @@ Timestamp Writer::step() {
     failures_ = 0;
     return maintains_ ? std::min(next_delayed_, next_maintenance_) : next_maintenance_;
   }
-  environment_.log.write(failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "records cannot be saved",
-                         {{"action", flow_.row().action}, {"because", done.error().message}, {"detail", done.error().detail}});
+  environment_.log
+      .write(failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "records cannot be saved",
+             {{"action", flow_.row().action}, {"because", done.error().message}, {"detail", done.error().detail}});
   return now + kJournalBackoff.delay(++failures_);
 }
 
@@ -149,7 +157,8 @@ Result<void> Writer::commit_waiting() {
   if (!committed && environment_.shared && !batches.empty() && forfeits_lease(committed.error())) {
     for (const auto& batch : batches) batch.lease->forfeit();
     drop_unleased(batches);
-    if (committed.error().kind == core::ErrorKind::conflict) committed = core::ok();  // the callers are not at fault, and go with the next commit
+    // The callers are not at fault, and go with the next commit.
+    if (committed.error().kind == core::ErrorKind::conflict) committed = core::ok();
   }
   while (!committed && !callers.empty())
     if (const auto done = take_first(callers)) done(committed.error());
@@ -290,7 +299,8 @@ Result<void> Writer::maintain(Timestamp now) {
     flow_.waiters().expire(now);
     if (maintains_ && retention_ && flow_.row().end > 0) {
       const auto version = flow_.version();
-      const auto idle_interval = std::max(std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval), idle_interval_.load());
+      const auto idle_interval =
+          std::max(std::min<std::chrono::milliseconds>(retention_->age / 10, kIdleTrimInterval), idle_interval_.load());
       if (version != trimmed_version_ || now - trimmed_at_ >= idle_interval) {
         FLEXI_TRY(const bool more, trimmer_.trim(*retention_));
         if (more) {

@@ -12,9 +12,8 @@
 
 namespace flexi::pipeline {
 
-/// Appends to one flow's journal. Each commit holds whatever arrived during the previous one. Between commits, it releases delayed
-/// records and trims the history.
-/// Lifetime/threads: any thread
+/// Appends to one flow's journal. Each commit holds whatever arrived during the previous one. Between commits, it
+/// releases delayed records and trims the history. Lifetime/threads: any thread
 class Writer {
  public:
   Writer(Flow& flow, FlowMetrics& metrics);

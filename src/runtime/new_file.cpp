@@ -32,7 +32,9 @@ int sync(const char* path) {
   return code;
 }
 
-core::Error cant_write(const std::string& path, int code) { return core::unavailable("can't write " + path + ": " + std::strerror(code)); }
+core::Error cant_write(const std::string& path, int code) {
+  return core::unavailable("can't write " + path + ": " + std::strerror(code));
+}
 
 }  // namespace
 

@@ -11,7 +11,8 @@ namespace flexi::runtime {
 /// @return conflict where `to` exists; unavailable
 core::Result<void> rename_to_new(const std::string& from, const std::string& to);
 
-/// Gives a file its name when it is whole: what was cut short must not look like it. Both are on the disk when this returns.
+/// Gives a file its name when it is whole: what was cut short must not look like it. Both are on the disk when this
+/// returns.
 /// @return as rename_to_new()
 core::Result<void> publish_file(const std::string& partial, const std::string& file);
 

@@ -50,7 +50,8 @@ TEST_P(NewFile, LeavesNoEmptyOneWhereItFails) {
 }
 
 INSTANTIATE_TEST_SUITE_P(FileSystems, NewFile,
-                         testing::Values(flexi::tests::FailingCalls{}, flexi::tests::kNoHardLinks, flexi::tests::no_hard_links_nor_flags()));
+                         testing::Values(flexi::tests::FailingCalls{}, flexi::tests::kNoHardLinks,
+                                         flexi::tests::no_hard_links_nor_flags()));
 
 }  // namespace
 }  // namespace flexi::runtime

@@ -24,7 +24,8 @@ std::string list(const std::set<std::string>& owners) {
 
 }  // namespace
 
-RetentionGuard::RetentionGuard(RetentionGuardOptions options, LogSink& log, Now now) : options_(std::move(options)), log_(log), now_(std::move(now)) {}
+RetentionGuard::RetentionGuard(RetentionGuardOptions options, LogSink& log, Now now)
+    : options_(std::move(options)), log_(log), now_(std::move(now)) {}
 
 RetentionGuard::~RetentionGuard() { say(); }
 
@@ -42,12 +43,14 @@ bool RetentionGuard::may_remove(const std::function<core::Result<Removal>()>& co
 }
 
 void RetentionGuard::announce(const Removal& removal) {
-  const auto share = (removal.estimated ? "about " : "") + std::to_string(removal.going) + " of " + std::to_string(removal.there) + " " + options_.what;
+  const auto share = (removal.estimated ? "about " : "") + std::to_string(removal.going) + " of " +
+                     std::to_string(removal.there) + " " + options_.what;
   log_.warning("retention will remove more than half of the stored data",
                {{"removes", share},
                 {"whose", list(removal.owners)},
                 {"begins_in", to_text(options_.notice)},
-                {"to_keep_them", "stop this process before then, and start it with another " + options_.settings + "; 0 keeps all"}});
+                {"to_keep_them",
+                 "stop this process before then, and start it with another " + options_.settings + "; 0 keeps all"}});
 }
 
 void RetentionGuard::removed(std::uint64_t entries, bool run_is_over) {
@@ -57,7 +60,8 @@ void RetentionGuard::removed(std::uint64_t entries, bool run_is_over) {
 
 void RetentionGuard::say() {
   if (unsaid_ == 0) return;
-  log_.info("retention has removed expired or excess data", {{"removed", std::exchange(unsaid_, 0)}, {"what", options_.what}});
+  log_.info("retention has removed expired or excess data",
+            {{"removed", std::exchange(unsaid_, 0)}, {"what", options_.what}});
   said_ = now_();
 }
 

@@ -16,7 +16,7 @@ namespace flexi::runtime {
 /// What a retention would remove if it ran now.
 struct Removal {
   std::uint64_t going = 0;
-  std::uint64_t there = 0;         ///< those that go included; not counted further than twice `going`
+  std::uint64_t there = 0;  ///< those that go included; not counted further than twice `going`
   bool estimated = false;
   std::set<std::string> owners{};  ///< whose some of them are
 
@@ -30,9 +30,9 @@ struct RetentionGuardOptions {
   std::chrono::milliseconds notice{std::chrono::minutes(10)};
 };
 
-/// Stands between a retention and what it removes. A first run that would take more than half of what is there looks like
-/// a mistake: it is announced, and begins later. What is removed is said, too.
-/// Lifetime/threads: one thread at a time; `log` outlives it
+/// Stands between a retention and what it removes. A first run that would take more than half of what is there looks
+/// like a mistake: it is announced, and begins later. What is removed is said, too. Lifetime/threads: one thread at a
+/// time; `log` outlives it
 class RetentionGuard {
  public:
   using Clock = std::chrono::steady_clock;

@@ -31,8 +31,9 @@ struct RetentionGuardTest : testing::Test {
   int asked_ = 0;
   RetentionGuard::Clock::time_point time_{};
   LogSink log_{LogLevel::info, LogFormat::json};
-  std::optional<RetentionGuard> guard_{std::in_place, RetentionGuardOptions{.what = "log entries in ./data", .settings = "logs.retention_age"}, log_,
-                                       [this] { return time_; }};
+  std::optional<RetentionGuard> guard_{
+      std::in_place, RetentionGuardOptions{.what = "log entries in ./data", .settings = "logs.retention_age"}, log_,
+      [this] { return time_; }};
 };
 
 TEST_F(RetentionGuardTest, MoreThanHalfIsAnnouncedAndBeginsTenMinutesLater) {
@@ -43,7 +44,8 @@ TEST_F(RetentionGuardTest, MoreThanHalfIsAnnouncedAndBeginsTenMinutesLater) {
   EXPECT_TRUE(guard_->may_remove(removing(39, 40)));
   EXPECT_EQ(asked_, 1);
   const auto log = said();
-  for (auto* part : {"\"39 of 40 log entries in ./data\"", "\"order, stock\"", "\"10m\"", "another logs.retention_age; 0 keeps all"})
+  for (auto* part :
+       {"\"39 of 40 log entries in ./data\"", "\"order, stock\"", "\"10m\"", "another logs.retention_age; 0 keeps all"})
     EXPECT_THAT(log, HasSubstr(part));
   EXPECT_EQ(std::count(log.begin(), log.end(), '\n'), 1) << log;
 }

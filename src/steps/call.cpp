@@ -27,7 +27,8 @@ struct Calls {
 
 bool is_rejection(const core::Error& error) {
   using Kind = core::ErrorKind;
-  return !core::is_untaken(error) && (error.kind == Kind::invalid_argument || error.kind == Kind::not_found || error.kind == Kind::conflict);
+  return !core::is_untaken(error) &&
+         (error.kind == Kind::invalid_argument || error.kind == Kind::not_found || error.kind == Kind::conflict);
 }
 
 /// The `data` of an envelope and its further members, or else the whole body.
@@ -36,7 +37,9 @@ core::Result<Value> value_of_reply(const core::Reply& reply, expressions::Arena&
   FLEXI_TRY(const auto data, reply.data.empty() ? Value() : parse_json(reply.data, arena));
   if (reply.extra.empty()) return data;
   FLEXI_TRY(const auto extra, parse_json(reply.extra, arena));
-  return data.is_null() || data.kind == Value::Kind::object ? merge(extra, data, arena) : data_path.assign(extra, data, arena);
+  return data.is_null() || data.kind == Value::Kind::object
+             ? merge(extra, data, arena)
+             : data_path.assign(extra, data, arena);
 }
 
 class CallService final : public Step {
@@ -62,16 +65,20 @@ class CallService final : public Step {
     auto request = request_for(document, context);
     if (!request) return;  // apply() reports it
     std::unique_lock lock(calls_->mutex);
-    if (const auto known = calls_->states.find(request.value().id.str()); known != calls_->states.end()) known->second.is_wanted = true;
-    if (!wait(lock, context, [this] { return calls_->is_failing || calls_->in_flight < environment_->concurrency; })) return;
-    if (!calls_->is_failing && calls_->answer_bytes < kMaxAnswerBytes) send(lock, std::move(request).value(), document.entry());
+    if (const auto known = calls_->states.find(request.value().id.str()); known != calls_->states.end())
+      known->second.is_wanted = true;
+    if (!wait(lock, context, [this] { return calls_->is_failing || calls_->in_flight < environment_->concurrency; }))
+      return;
+    if (!calls_->is_failing && calls_->answer_bytes < kMaxAnswerBytes)
+      send(lock, std::move(request).value(), document.entry());
   }
 
   core::Result<void> apply(Document& document, Documents& outputs, const Context& context) override {
     FLEXI_TRY(auto request, request_for(document, context));
     std::unique_lock lock(calls_->mutex);
     const auto* state = context.sink.stopping() ? nullptr : &send(lock, std::move(request), document.entry());
-    if (!state || !wait(lock, context, [state] { return state->answer.has_value(); })) return core::cancelled("the flow is stopping");
+    if (!state || !wait(lock, context, [state] { return state->answer.has_value(); }))
+      return core::cancelled("the flow is stopping");
     lock.unlock();
     if (!*state->answer) return classify(state->answer->error());
     const auto answer = value_of_reply(state->answer->value(), document.arena());
@@ -101,7 +108,8 @@ class CallService final : public Step {
     }
     FLEXI_TRY(const auto bytes, document.bytes());
     const auto& entry = document.entry();
-    const auto digest = drivers::wire::digest_id({entry.key_scope, entry.id(), std::to_string(context.step), action_, std::to_string(context.index), bytes});
+    const auto digest = drivers::wire::digest_id({entry.key_scope, entry.id(), std::to_string(context.step), action_,
+                                                  std::to_string(context.index), bytes});
     return core::Request{.id = core::MessageId::parse(digest).value(),
                          .action = action_,
                          .payload = drivers::wire::payload_of(core::Record{.value = bytes}),
@@ -140,8 +148,10 @@ class CallService final : public Step {
 
   core::Error classify(core::Error error) const {
     using Kind = core::ErrorKind;
-    const bool is_refused = error.kind == Kind::unauthenticated || error.kind == Kind::permission_denied || error.kind == Kind::unimplemented;
-    const bool waits = core::is_untaken(error) || is_refused || (error.kind == Kind::deadline_exceeded && !environment_->counts_timeouts);
+    const bool is_refused = error.kind == Kind::unauthenticated || error.kind == Kind::permission_denied ||
+                            error.kind == Kind::unimplemented;
+    const bool waits = core::is_untaken(error) || is_refused ||
+                       (error.kind == Kind::deadline_exceeded && !environment_->counts_timeouts);
     error.kind = is_rejection(error) ? Kind::invalid_argument : Kind::unavailable;
     error.sent = waits ? core::Sent::no : core::Sent::maybe;
     error.message.insert(0, "call " + action_ + ": ");

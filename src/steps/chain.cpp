@@ -18,7 +18,8 @@ SyntaxError unknown_verb(const Token& token) {
   std::string list;
   for (const auto* verb : all_verbs()) list += (list.empty() ? "" : ", ") + *names.emplace(verb->name).first;
   const auto* nearest = runtime::nearest_name(token.value, names);
-  return {token.offset, "a step begins with one of " + list + (nearest && nearest->front() == token.value[0] ? "; did you mean " + *nearest + "?" : "")};
+  return {token.offset, "a step begins with one of " + list +
+                            (nearest && nearest->front() == token.value[0] ? "; did you mean " + *nearest + "?" : "")};
 }
 
 /// A table reads every string of a CSV row by the source's conventions, so it would take a computed "1.234" for 1234.
@@ -27,10 +28,12 @@ core::Result<void> check_computed_cells(Document& document) {
   if (!document.has_cells() || !document.is_changed() || format.find("decimal") != ",") return core::ok();
   FLEXI_TRY(const auto root, document.root());
   for (const auto& [name, literal, value] : root.members())
-    if (value.kind == Value::Kind::string && value.cell != Value::Cell::from_source && value.text.find('.') != value.text.npos &&
-        runtime::is_json_number(value.text) && runtime::read_number(value.text, {.decimal = ","}))
-      return core::invalid_argument(std::string(literal) + " is " + describe(value) +
-                                    ", which is ambiguous in a row with decimal commas (write number(…, ',') or number(…, '.'))");
+    if (value.kind == Value::Kind::string && value.cell != Value::Cell::from_source &&
+        value.text.find('.') != value.text.npos && runtime::is_json_number(value.text) &&
+        runtime::read_number(value.text, {.decimal = ","}))
+      return core::invalid_argument(
+          std::string(literal) + " is " + describe(value) +
+          ", which is ambiguous in a row with decimal commas (write number(…, ',') or number(…, '.'))");
   return core::ok();
 }
 
@@ -57,17 +60,23 @@ class ColumnCheck final : public Step {
 
 }  // namespace
 
-std::string StepError::text() const { return "step " + std::to_string(step) + (column == 0 ? "" : ", column " + std::to_string(column)) + ": " + message; }
+std::string StepError::text() const {
+  return "step " + std::to_string(step) + (column == 0 ? "" : ", column " + std::to_string(column)) + ": " + message;
+}
 
 Chain::Checked<std::unique_ptr<Chain>> Chain::compile(std::span<const std::string> texts, Environment environment) {
-  if (texts.size() > kMaxSteps) return StepError{.step = kMaxSteps + 1, .message = "an action has at most " + std::to_string(kMaxSteps) + " steps"};
+  if (texts.size() > kMaxSteps)
+    return StepError{.step = kMaxSteps + 1, .message = "an action has at most " + std::to_string(kMaxSteps) + " steps"};
   auto chain = std::make_unique<Chain>();
   chain->environment_ = std::move(environment);
   for (std::size_t i = 0; i < texts.size(); ++i) {
     if (const auto added = chain->add(texts[i]); !added)
-      return StepError{.step = i + 1, .column = expressions::column_at(texts[i], added.error().offset), .message = added.error().message};
+      return StepError{.step = i + 1,
+                       .column = expressions::column_at(texts[i], added.error().offset),
+                       .message = added.error().message};
     if (!chain->environment_.read_file) continue;
-    if (const auto opened = chain->links_.back().step->open(); !opened) return StepError{.step = i + 1, .message = opened.error().message};
+    if (const auto opened = chain->links_.back().step->open(); !opened)
+      return StepError{.step = i + 1, .message = opened.error().message};
   }
   return chain;
 }
@@ -90,7 +99,8 @@ Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
-  else if (environment_.warn && !parser.read_columns.empty()) step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
+  else if (environment_.warn && !parser.read_columns.empty())
+    step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
   links_.push_back({std::move(step), std::move(parser.read_fields), text});
   return core::ok();
 }
@@ -111,7 +121,8 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
   core::Result<void> result = core::ok();
   std::size_t finished = 0;
   for (auto& work : work_) {
-    if (const auto written = write_outputs(work.documents, work.input); !written) fail(work, links_.size() - 1, written.error());
+    if (const auto written = write_outputs(work.documents, work.input); !written)
+      fail(work, links_.size() - 1, written.error());
     if (work.failure && work.failure->kind != core::ErrorKind::invalid_argument) result = std::move(*work.failure);
     else if (work.failure) sink.reject(inputs[finished++], std::move(*work.failure));
     else if (!sink.finish(inputs[finished++], outputs_) || arena_.used() > kMaxWorkingBytes) break;
@@ -126,7 +137,8 @@ void Chain::run_step(std::size_t step, const Sink& sink) {
   if (auto& current = *links_[step].step; current.prefetches())
     for (auto& work : work_)
       for (std::size_t i = 0; i < work.documents.size(); ++i)
-        if (!work.documents[i].is_tombstone()) current.prefetch(work.documents[i], {.sink = sink, .step = step, .index = i});
+        if (!work.documents[i].is_tombstone())
+          current.prefetch(work.documents[i], {.sink = sink, .step = step, .index = i});
   const auto byte_limit = arena_.used() + kMaxRunBytes;
   for (std::size_t i = 0, documents = 0; i < work_.size(); ++i) {
     auto& work = work_[i];
@@ -148,10 +160,12 @@ core::Result<void> Chain::apply(Work& work, Context context) {
       next_.push_back(document);
     } else if (auto applied = step.apply(document, next_, context); !applied) {
       if (work.documents.size() > 1 && applied.error().kind == core::ErrorKind::invalid_argument)
-        applied.error().message += " (in part " + std::to_string(context.index + 1) + " of " + std::to_string(work.documents.size()) + ")";
+        applied.error().message +=
+            " (in part " + std::to_string(context.index + 1) + " of " + std::to_string(work.documents.size()) + ")";
       return applied;
     }
-    if (next_.size() > kMaxOutputs) return core::invalid_argument("one message may have at most " + std::to_string(kMaxOutputs) + " outputs");
+    if (next_.size() > kMaxOutputs)
+      return core::invalid_argument("one message may have at most " + std::to_string(kMaxOutputs) + " outputs");
     if (arena_.used() > kMaxWorkingBytes) return core::invalid_argument("the message needs more than 1 GiB of memory");
   }
   work.documents.swap(next_);
@@ -176,9 +190,11 @@ core::Result<void> Chain::write_outputs(Documents& documents, const Value& input
   for (auto& document : documents) {
     FLEXI_TRY(check_computed_cells(document));
     FLEXI_TRY(auto record, document.result(buffer_));
-    bytes += record.value_bytes().size() + record.key_bytes().size() + record.headers.encoded.size() + document.entry().origin.encoded.size();
+    bytes += record.value_bytes().size() + record.key_bytes().size() + record.headers.encoded.size() +
+             document.entry().origin.encoded.size();
     if (bytes > expressions::kMaxValueBytes)
-      return core::invalid_argument("the outputs of one message may have at most 64 MiB (remove large fields before split)");
+      return core::invalid_argument(
+          "the outputs of one message may have at most 64 MiB (remove large fields before split)");
     if (record.value && &document != &documents.back()) record.value = arena_.keep(*record.value);
     FLEXI_TRY(const auto schema, kept_types_.schema_of(document, input));
     outputs_.push_back({.record = record, .is_csv_row = document.has_cells(), .schema = schema});

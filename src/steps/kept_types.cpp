@@ -15,7 +15,9 @@ const expressions::Member* original_of(const expressions::Member& field, const e
   std::size_t count = 0;
   for (const auto& member : input.members()) {
     const auto &a = member.value, &b = field.value;
-    if (a.text.data() != b.text.data() || a.text.size() != b.text.size() || a.first != b.first || a.size != b.size || a.kind != b.kind) continue;
+    if (a.text.data() != b.text.data() || a.text.size() != b.text.size() || a.first != b.first || a.size != b.size ||
+        a.kind != b.kind)
+      continue;
     if (member.name == field.name) return &member;
     found = &member;
     ++count;
@@ -50,7 +52,8 @@ core::Result<std::string_view> KeptTypes::schema_of(expressions::Document& outpu
 core::Result<std::string> KeptTypes::project(std::string_view schema) {
   FLEXI_TRY(const auto* source, schemas_.get(schema));
   // It has no key, because steps may repeat a row.
-  tables::Schema kept{.engine = source->engine, .origin = source->origin, .schema = source->schema, .table = source->table};
+  tables::Schema kept{
+      .engine = source->engine, .origin = source->origin, .schema = source->schema, .table = source->table};
   for (const auto& [before, after] : names_) {
     if (const auto* column = source->find(before)) kept.columns.emplace_back(*column).name = after;
     for (const auto& object : source->objects)

@@ -21,18 +21,21 @@ struct LookupTable {
     std::string json;
     FLEXI_TRY(append_json(json, row));
     bytes += key.size() + json.size() + kBytesPerRow;
-    if (bytes > kMaxBytes) return core::invalid_argument("the table needs more than 256 MiB (use the step `call` instead)");
+    if (bytes > kMaxBytes)
+      return core::invalid_argument("the table needs more than 256 MiB (use the step `call` instead)");
     if (rows.try_emplace(std::string(key), json).first->second == json) return core::ok();
     return core::invalid_argument("the key " + expressions::excerpt(key) + " occurs twice, with different values");
   }
 
-  /// The file's `decimal` does not travel with a cell, so later steps and tables would read its 1.234 with a decimal point.
+  /// The file's `decimal` does not travel with a cell, so later steps and tables would read its 1.234 with a decimal
+  /// point.
   static core::Result<void> check_separators(const Value& row, std::string_view decimal) {
     for (const auto& [name, literal, value] : row.members())
-      if (decimal != "." && value.kind == Value::Kind::string && value.text.find('.') != value.text.npos && runtime::is_json_number(value.text) &&
-          runtime::read_number(value.text, {.decimal = ","}))
+      if (decimal != "." && value.kind == Value::Kind::string && value.text.find('.') != value.text.npos &&
+          runtime::is_json_number(value.text) && runtime::read_number(value.text, {.decimal = ","}))
         return core::invalid_argument(runtime::cell_problem(name, value.text,
-                                                            "is ambiguous (add ?decimal=,&types=" + std::string(name) + ":number, or ?decimal=. to keep it)"));
+                                                            "is ambiguous (add ?decimal=,&types=" + std::string(name) +
+                                                                ":number, or ?decimal=. to keep it)"));
     return core::ok();
   }
 
@@ -42,16 +45,19 @@ struct LookupTable {
     if (origin.is_csv_row) cell = Value::Cell::plain;
     expressions::Arena arena;
     const auto parsed = parse_json(record.value_bytes(), arena);
-    if (!parsed || parsed.value().kind != Value::Kind::object) return core::invalid_argument("expected a CSV row or a JSON object");
+    if (!parsed || parsed.value().kind != Value::Kind::object)
+      return core::invalid_argument("expected a CSV row or a JSON object");
     const auto& row = parsed.value();
     FLEXI_TRY(check_separators(row, core::Headers{origin.cell_format}.find("decimal").value_or(".")));
     if (column) {
       const auto* key = column->find(row);
       if (!key || key->is_container())
-        return core::invalid_argument("there is no column " + column->text + " in " + expressions::excerpt(record.value_bytes()));
+        return core::invalid_argument("there is no column " + column->text + " in " +
+                                      expressions::excerpt(record.value_bytes()));
       return key->is_null() || key->text.empty() ? core::ok() : add(key->text, row);
     }
-    if (origin.is_csv_row || !rows.empty()) return core::invalid_argument("the file has rows, so name their key: add `by COLUMN`");
+    if (origin.is_csv_row || !rows.empty())
+      return core::invalid_argument("the file has rows, so name their key: add `by COLUMN`");
     for (const auto& member : row.members()) {
       FLEXI_TRY(add(member.name, member.value));
     }
@@ -109,7 +115,8 @@ class Lookup final : public EditStep {
     if (now < next_check_) return core::ok();
     if (const auto version = current_version(); version != version_) {
       const auto file_now = std::filesystem::file_time_type::clock::now();
-      if (version.first > file_now - kCheckInterval && version.first <= file_now) return loaded_;  // it may be half written
+      // It may be half written.
+      if (version.first > file_now - kCheckInterval && version.first <= file_now) return loaded_;
       if (const auto opened = open(); !opened) return loaded_ = core::unavailable(opened.error().message);
     }
     loaded_ = core::ok();
@@ -124,9 +131,11 @@ class Lookup final : public EditStep {
     const auto found = key.is_null() ? table_.rows.end() : table_.rows.find(std::string(key.text));
     if (found == table_.rows.end() && is_optional_) return core::ok();
     if (found == table_.rows.end())
-      return key_.error("the key is " + describe(key) + ", which is not in " + path_ + " (to pass such messages on, add `optional`)");
+      return key_.error("the key is " + describe(key) + ", which is not in " + path_ +
+                        " (to pass such messages on, add `optional`)");
     FLEXI_TRY(auto row, parse_json(found->second, document.arena(), table_.cell));
-    if (column_ && !target_) row = column_->erase(row, document.arena());  // a customer's `id` must not replace the order's
+    // A customer's `id` must not replace the order's.
+    if (column_ && !target_) row = column_->erase(row, document.arena());
     FLEXI_TRY(target_ ? core::ok() : warn_of_replaced_field(document, row));
     return store(document, target_, row);
   }
@@ -136,9 +145,12 @@ class Lookup final : public EditStep {
     FLEXI_TRY(const auto root, document.root());
     for (const auto& added : row.members())
       for (const auto& [name, literal, value] : root.members()) {
-        if (name != added.name || value.is_null() || (!value.is_container() && (value.text.empty() || value.text == added.value.text))) continue;
+        if (name != added.name || value.is_null() ||
+            (!value.is_container() && (value.text.empty() || value.text == added.value.text)))
+          continue;
         has_warned_ = true;
-        environment_->warn("the lookup in " + path_ + " replaces the message's field " + expressions::excerpt(name) + " (to keep both, write `as $.name`)");
+        environment_->warn("the lookup in " + path_ + " replaces the message's field " + expressions::excerpt(name) +
+                           " (to keep both, write `as $.name`)");
         return core::ok();
       }
     return core::ok();

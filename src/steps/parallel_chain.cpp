@@ -18,12 +18,15 @@ constexpr std::size_t kMaxBufferedBytes = 2 << 20;  ///< a run ends early once i
 class alignas(64) Chunk final : public core::Steps::Sink {
  public:
   bool finish(const core::Entry&, std::span<const core::Steps::Output> outputs) override {
-    for (const auto& output : outputs) outputs_.add({.record = output.record, .is_csv_row = output.is_csv_row, .schema = output.schema});
+    for (const auto& output : outputs)
+      outputs_.add({.record = output.record, .is_csv_row = output.is_csv_row, .schema = output.schema});
     outcomes_.push_back({.end = outputs_.size()});
     return true;
   }
 
-  void reject(const core::Entry&, core::Error error) override { outcomes_.push_back({outputs_.size(), std::make_unique<core::Error>(std::move(error))}); }
+  void reject(const core::Entry&, core::Error error) override {
+    outcomes_.push_back({outputs_.size(), std::make_unique<core::Error>(std::move(error))});
+  }
 
   std::size_t bytes() const { return outputs_.bytes().size(); }
 
@@ -60,7 +63,8 @@ struct ParallelRun {
     for (; index < chunks.size(); index = take()) {
       auto& chunk = chunks[index];
       const auto end = std::min((index + 1) * kChunkInputs, inputs.size());
-      for (auto i = index * kChunkInputs; i < end && chunk.bytes() < kMaxBufferedBytes; ++i) chain.run(inputs.subspan(i, 1), chunk).value();
+      for (auto i = index * kChunkInputs; i < end && chunk.bytes() < kMaxBufferedBytes; ++i)
+        chain.run(inputs.subspan(i, 1), chunk).value();
       bytes += chunk.bytes();
     }
   }

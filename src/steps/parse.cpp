@@ -50,7 +50,8 @@ class Parse final : public EditStep {
     }
     FLEXI_TRY(const auto text, source_ ? source_.text(document) : document.bytes());
     const auto fields = fields_of(text, document);
-    if (is_optional_ && (!fields || (source_ && !target_ && fields.value().kind != Value::Kind::object))) return core::ok();
+    if (is_optional_ && (!fields || (source_ && !target_ && fields.value().kind != Value::Kind::object)))
+      return core::ok();
     if (!fields) return core::invalid_argument(expressions::excerpt(text) + " " + fields.error().message);
     if (source_ && document.root()) return store(document, target_, fields.value());
     // The message is the text itself, so the fields replace it.

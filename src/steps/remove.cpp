@@ -14,7 +14,9 @@ class Remove final : public EditStep {
       fields_.push_back(std::move(field));
     } while (parser.accept(","));
     // So that each index refers to the array as it was.
-    const auto order = [](const Path& path) { return std::pair(path.segments.size(), std::abs(path.segments.back().index.value_or(0))); };
+    const auto order = [](const Path& path) {
+      return std::pair(path.segments.size(), std::abs(path.segments.back().index.value_or(0)));
+    };
     std::ranges::stable_sort(fields_, std::greater(), order);
     parser.read_fields = fields_;
     return core::ok();

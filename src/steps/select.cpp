@@ -12,8 +12,10 @@ class Select final : public EditStep {
       const auto offset = parser.peek().offset;
       FLEXI_TRY(auto value, parser.argument());
       FLEXI_TRY(auto target, parser.target());
-      if (const auto* field = value.as_field(); !target && field && !field->segments.empty()) target = Path{.segments = {field->segments.back()}};
-      if (!target || target->segments.empty() || std::ranges::any_of(target->segments, [](auto& segment) { return segment.index.has_value(); }))
+      if (const auto* field = value.as_field(); !target && field && !field->segments.empty())
+        target = Path{.segments = {field->segments.back()}};
+      if (!target || target->segments.empty() ||
+          std::ranges::any_of(target->segments, [](auto& segment) { return segment.index.has_value(); }))
         return SyntaxError{offset, "this value needs a name: add `as name`"};
       for (const auto& earlier : items_)
         if (const auto [own, other] = std::ranges::mismatch(target->segments, earlier.target.segments);
@@ -38,7 +40,9 @@ class Select final : public EditStep {
       FLEXI_TRY(const auto value, argument.evaluate(document));
       if (argument.is_missing(value, document)) continue;
       if (is_flat_) {
-        members[object.size++] = {.name = target.segments[0].name, .literal = target.segments[0].literal, .value = value};
+        members[object.size++] = {.name = target.segments[0].name,
+                                  .literal = target.segments[0].literal,
+                                  .value = value};
       } else {
         FLEXI_TRY(object, target.assign(object, value, document.arena()));
       }

@@ -27,7 +27,8 @@ class Step {
   virtual ~Step() = default;
   /// Reads what it needs before the first record.
   virtual core::Result<void> open() { return core::ok(); }
-  /// Appends what becomes of the record. @return invalid_argument if that concerns this record only; see core::Steps::run() for others
+  /// Appends what becomes of the record. @return invalid_argument if that concerns this record only; see
+  /// core::Steps::run() for others
   virtual core::Result<void> apply(Document& document, Documents& outputs, const Context& context) = 0;
   /// Otherwise a record without a value passes unchanged.
   virtual bool takes_tombstones() const { return false; }
@@ -44,7 +45,9 @@ class Step {
 /// A step that has one output for each input.
 class EditStep : public Step {
  public:
-  core::Result<void> apply(Document& document, Documents& outputs, const Context&) final { return edit(outputs.emplace_back(document)); }
+  core::Result<void> apply(Document& document, Documents& outputs, const Context&) final {
+    return edit(outputs.emplace_back(document));
+  }
 
  private:
   virtual core::Result<void> edit(Document& document) = 0;
@@ -71,8 +74,10 @@ inline core::Result<void> store(Document& document, const std::optional<Path>& t
   if (target) return document.set_field(*target, result);
   FLEXI_TRY(const auto root, document.root());
   if (result.kind != Value::Kind::object)
-    return core::invalid_argument("the result is " + describe(result) + ", which has no fields to add (write `as $.name`)");
-  if (root.kind != Value::Kind::object) return core::invalid_argument("the message is " + describe(root) + ", so no fields can be added to it");
+    return core::invalid_argument("the result is " + describe(result) +
+                                  ", which has no fields to add (write `as $.name`)");
+  if (root.kind != Value::Kind::object)
+    return core::invalid_argument("the message is " + describe(root) + ", so no fields can be added to it");
   document.set_root(merge(root, result, document.arena()));
   return core::ok();
 }

@@ -42,7 +42,9 @@ Parsed<std::string> StepParser::name(std::string_view what) {
   if (peek().kind != Token::Kind::word) return expected(what);
   const auto begin = peek().offset;
   auto end = take().end();
-  while (peek().offset == end && (peek().is("-") || peek().kind == Token::Kind::word || peek().kind == Token::Kind::number)) end = take().end();
+  while (peek().offset == end &&
+         (peek().is("-") || peek().kind == Token::Kind::word || peek().kind == Token::Kind::number))
+    end = take().end();
   return std::string(text_.substr(begin, end - begin));
 }
 
@@ -73,6 +75,8 @@ Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use u
   return Argument(std::move(expression).value(), expressions::column_at(text_, begin));
 }
 
-Parsed<Argument> StepParser::source() { return accept("from") || peek().kind == Token::Kind::field ? argument() : Argument(); }
+Parsed<Argument> StepParser::source() {
+  return accept("from") || peek().kind == Token::Kind::field ? argument() : Argument();
+}
 
 }  // namespace flexi::steps

@@ -16,7 +16,8 @@ class Argument {
   static constexpr std::string_view kColumnPrefix = "column ";
 
   Argument() = default;
-  Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column) : expression_(std::move(expression)), column_(column) {}
+  Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column)
+      : expression_(std::move(expression)), column_(column) {}
 
   explicit operator bool() const { return expression_ != nullptr; }
   const Path* as_field() const { return expression_->as_field(); }
@@ -35,7 +36,8 @@ class Argument {
 /// Reads the words of one step, after its verb.
 class StepParser {
  public:
-  StepParser(std::string_view text, std::span<const Token> tokens, std::string_view usage) : text_(text), tokens_(tokens), usage_(usage) {}
+  StepParser(std::string_view text, std::span<const Token> tokens, std::string_view usage)
+      : text_(text), tokens_(tokens), usage_(usage) {}
 
   const Token& peek() const { return tokens_.front(); }
   bool at_end() const { return peek().kind == Token::Kind::end; }
@@ -52,7 +54,7 @@ class StepParser {
   Parsed<Argument> source();
   SyntaxError expected(std::string_view what) const;
 
-  std::vector<Path> read_fields{};  ///< those that records are expected to have
+  std::vector<Path> read_fields{};          ///< those that records are expected to have
   std::vector<std::string> read_columns{};  ///< `id`, `type` and `action`, which are also common names of fields
 
  private:

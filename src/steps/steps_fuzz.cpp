@@ -23,7 +23,9 @@ void check_json(const std::string& record) {
   expressions::Arena arena;
   const auto parsed = expressions::parse_json(record, arena);
   std::string printed;
-  if (parsed && !record.starts_with('\xEF') && !(runtime::is_json(record) && append_json(printed, parsed.value()) && runtime::is_json(printed))) std::abort();
+  if (parsed && !record.starts_with('\xEF') &&
+      !(runtime::is_json(record) && append_json(printed, parsed.value()) && runtime::is_json(printed)))
+    std::abort();
 }
 
 }  // namespace
@@ -38,10 +40,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (std::string line; std::getline(input, line);) texts.push_back(line);
 
   for (const auto& text : texts)
-    if (const auto address = expressions::Template::compile(text, [](auto, auto&) { return core::ok(); })) (void)address.value()->render(entry, "fuzz");
+    if (const auto address = expressions::Template::compile(text, [](auto, auto&) { return core::ok(); }))
+      (void)address.value()->render(entry, "fuzz");
   const auto answer = [&record](auto, auto, auto done) { done(core::Reply{.data = record}); };
-  const auto chain = steps::Chain::compile(texts, {.service = [&answer](auto&) { return steps::Environment::Service(answer); },
-                                                   .read_file = [&entry](auto&, auto& visit) { return visit(entry.record, {}); }});
+  const auto chain =
+      steps::Chain::compile(texts, {.service = [&answer](auto&) { return steps::Environment::Service(answer); },
+                                    .read_file = [&entry](auto&, auto& visit) { return visit(entry.record, {}); }});
   if (CountingSink sink; chain && chain.value()->run({&entry, 1}, sink) && sink.outcomes != 1) std::abort();
   return 0;
 }

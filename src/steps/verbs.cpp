@@ -8,7 +8,8 @@ namespace flexi::steps {
 extern const Verb kWhere, kSet, kRemove, kSelect, kSplit, kKey, kHeader, kText, kParse, kLookup, kCall;
 
 std::span<const Verb* const> all_verbs() {
-  static constexpr std::array kVerbs{&kWhere, &kSet, &kRemove, &kSelect, &kSplit, &kKey, &kHeader, &kText, &kParse, &kLookup, &kCall};
+  static constexpr std::array kVerbs{&kWhere,  &kSet,  &kRemove, &kSelect, &kSplit, &kKey,
+                                     &kHeader, &kText, &kParse,  &kLookup, &kCall};
   return kVerbs;
 }
 

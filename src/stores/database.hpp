@@ -39,7 +39,8 @@ struct DatabaseParts {
 
 /// A database that is connected in the background, with what it keeps for this process; null: nothing.
 struct OpenDatabase {
-  std::function<core::awaitable<void>()> stop{};  ///< on the executor, before the end; none: the end stores what is in hand
+  /// On the executor, before the end; none: the end stores what is in hand.
+  std::function<core::awaitable<void>()> stop{};
   std::shared_ptr<core::UserStore> users{};
   std::shared_ptr<core::KeyStore> keys{};  ///< beside the users
   std::shared_ptr<core::LogStore> logs{};

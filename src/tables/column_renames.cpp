@@ -10,7 +10,9 @@ namespace flexi::tables {
 namespace {
 
 bool has_column_named(const Schema& schema, std::string_view name) {
-  return std::ranges::any_of(schema.columns, [wanted = runtime::in_lower_case(name)](auto& column) { return runtime::in_lower_case(column.name) == wanted; });
+  return std::ranges::any_of(schema.columns, [wanted = runtime::in_lower_case(name)](auto& column) {
+    return runtime::in_lower_case(column.name) == wanted;
+  });
 }
 
 }  // namespace
@@ -25,7 +27,8 @@ std::vector<std::pair<std::string, std::string>> plan_renames(Schema& before, co
     if (is_dropped ? !is_name_used : same->name == column.name) continue;
     if (is_cleared && (is_name_used || exists(same->name))) continue;
     auto name = is_dropped ? column.name + "_dropped" : same->name;
-    for (int number = 2; is_dropped && (exists(name) || has_column_named(now, name)); ++number) name = column.name + "_dropped" + std::to_string(number);
+    for (int number = 2; is_dropped && (exists(name) || has_column_named(now, name)); ++number)
+      name = column.name + "_dropped" + std::to_string(number);
     renames.emplace_back(std::exchange(column.name, name), name);
   }
   return renames;
@@ -34,7 +37,8 @@ std::vector<std::pair<std::string, std::string>> plan_renames(Schema& before, co
 Schema with_dropped_columns(Schema now, const Schema& before) {
   now.objects.clear();
   for (const auto& column : before.columns)
-    if (column.number != 0 && !has_column_named(now, column.name)) now.columns.push_back({.name = column.name, .number = -1});
+    if (column.number != 0 && !has_column_named(now, column.name))
+      now.columns.push_back({.name = column.name, .number = -1});
   return now;
 }
 

@@ -3,8 +3,8 @@
 
 // Read-only access to a database, for `verify` and `mirror --dry-run`.
 //
-// Connector::open_database takes the address of either side of a mirror, ignores the options that do not concern reading,
-// and creates nothing. It returns not_found for a database that a mirror would create, such as a missing file.
+// Connector::open_database takes the address of either side of a mirror, ignores the options that do not concern
+// reading, and creates nothing. It returns not_found for a database that a mirror would create, such as a missing file.
 
 #include <functional>
 #include <optional>
@@ -27,18 +27,22 @@ class Database {
 
   virtual ~Database() = default;
 
-  /// Equal for two addresses of one database, whatever their host names, users and tables; different for its restored copy.
+  /// Equal for two addresses of one database, whatever their host names, users and tables; different for its restored
+  /// copy.
   virtual core::Result<std::string> identity() = 0;
   /// Whether the address names one table instead of a whole database.
   virtual bool names_table() const = 0;
   /// That table, or else all, named as in change events. The caller applies `changes` and `exclude`.
   /// A collection has the key `_id` and a Schema::document.
   virtual core::Result<std::vector<Schema>> tables() = 0;
-  /// The table to which `apply=changes` at this address writes the changes of `source`, as tables() describes it. Empty: it does not exist.
+  /// The table to which `apply=changes` at this address writes the changes of `source`, as tables() describes it.
+  /// Empty: it does not exist.
   virtual core::Result<std::optional<Schema>> mirror_of(const Schema& source) = 0;
-  /// Streams the rows that are committed now, in any order and in bounded memory. Fails if some are hidden from this user.
+  /// Streams the rows that are committed now, in any order and in bounded memory. Fails if some are hidden from this
+  /// user.
   /// @param table from tables() or mirror_of(), possibly with fewer columns and with the source's key
-  /// @param keys  if not empty, only these rows are needed: JSON objects of the columns `table.key`. Passing further rows, or all, is correct too
+  /// @param keys  if not empty, only these rows are needed: JSON objects of the columns `table.key`. Passing further
+  /// rows, or all, is correct too
   virtual core::Result<void> read(const Schema& table, std::span<const std::string> keys, const RowHandler& handle) = 0;
   /// Any text that changes within about a second while rows of this database are being written. Empty: unknown.
   virtual core::Result<std::string> write_marker() { return std::string(); }

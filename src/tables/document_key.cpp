@@ -12,13 +12,15 @@ std::string document_key(const runtime::JsonMember& id) {
   const auto text = id.text;
   if (id.kind == runtime::JsonMember::Kind::null) return "null";
   if (id.kind == runtime::JsonMember::Kind::string) {
-    const bool is_like_object_id = text.size() == kObjectIdDigits && text.find_first_not_of("0123456789abcdef") == text.npos;
+    const bool is_like_object_id =
+        text.size() == kObjectIdDigits && text.find_first_not_of("0123456789abcdef") == text.npos;
     const bool needs_quotes = is_like_object_id || text.find('\0') != text.npos || runtime::is_json(text);
     return needs_quotes ? runtime::JsonWriter().value(text).take() : std::string(text);
   }
   // MongoDB treats numbers of equal value as one id, whatever their types.
   for (const std::string_view prefix : {R"({"$oid":")", R"({"$numberLong":")"})
-    if (text.starts_with(prefix)) return std::string(text.substr(prefix.size(), text.find('"', prefix.size()) - prefix.size()));
+    if (text.starts_with(prefix))
+      return std::string(text.substr(prefix.size(), text.find('"', prefix.size()) - prefix.size()));
   return std::string(text);
 }
 

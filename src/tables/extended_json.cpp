@@ -26,14 +26,16 @@ std::string timestamp_of_milliseconds(std::string_view digits) {
   ::gmtime_r(&seconds, &parts);
   const int year = parts.tm_year + 1900;
   char text[96];
-  std::snprintf(text, sizeof text, "%04d-%02d-%02d %02d:%02d:%02d.%03d+00%s", year > 0 ? year : 1 - year, parts.tm_mon + 1, parts.tm_mday, parts.tm_hour,
-                parts.tm_min, parts.tm_sec, static_cast<int>(fraction), year > 0 ? "" : " BC");
+  std::snprintf(text, sizeof text, "%04d-%02d-%02d %02d:%02d:%02d.%03d+00%s", year > 0 ? year : 1 - year,
+                parts.tm_mon + 1, parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec, static_cast<int>(fraction),
+                year > 0 ? "" : " BC");
   return text;
 }
 
 }  // namespace
 
-std::optional<std::string> ExtendedJson::convert(const JsonMember& field, std::string_view sql_type, bool is_structured) {
+std::optional<std::string> ExtendedJson::convert(const JsonMember& field, std::string_view sql_type,
+                                                 bool is_structured) {
   if (field.kind == JsonMember::Kind::string) return {};
   const auto type = sql_type.substr(0, sql_type.rfind("[]"));
   if (type == "json" || type == "jsonb") return {};
@@ -54,10 +56,13 @@ std::string ExtendedJson::unwrap_elements(std::string_view array, std::string_vi
 }
 
 std::optional<std::string> ExtendedJson::unwrap(std::string_view json, std::string_view type) {
-  if (json.ends_with(".0") && (type == "integer" || type == "bigint" || type == "smallint")) return std::string(json.substr(0, json.size() - 2));
+  if (json.ends_with(".0") && (type == "integer" || type == "bigint" || type == "smallint"))
+    return std::string(json.substr(0, json.size() - 2));
   if (!json.starts_with('{') || !outer_parser_.parse(json) || outer_parser_.members().size() != 1) return {};
   const auto& [name, kind, text] = outer_parser_.members().front();
-  if (kind == JsonMember::Kind::string && (name == "$oid" || name == "$date" || name == "$uuid" || name.starts_with("$number"))) return std::string(text);
+  if (kind == JsonMember::Kind::string &&
+      (name == "$oid" || name == "$date" || name == "$uuid" || name.starts_with("$number")))
+    return std::string(text);
   if (!inner_parser_.parse(text) || inner_parser_.members().empty()) return {};
   const auto& inner = inner_parser_.members().front();
   if (name == "$date" && inner.name == "$numberLong") return timestamp_of_milliseconds(inner.text);

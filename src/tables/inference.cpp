@@ -30,7 +30,9 @@ bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
 /// @param pattern 0 stands for a decimal digit, and x for a lower-case hexadecimal one
 bool has_pattern(std::string_view text, std::string_view pattern) {
   return std::ranges::equal(text, pattern, [](char c, char wanted) {
-    return wanted == '0' ? is_ascii_digit(c) : wanted == 'x' ? is_ascii_digit(c) || (c >= 'a' && c <= 'f') : c == wanted;
+    return wanted == '0'   ? is_ascii_digit(c)
+           : wanted == 'x' ? is_ascii_digit(c) || (c >= 'a' && c <= 'f')
+                           : c == wanted;
   });
 }
 
@@ -42,15 +44,18 @@ Type type_of_number(std::string_view number, Type fallback) {
   std::int64_t integer = 0;
   const auto [end, error] = std::from_chars(number.begin(), number.end(), integer);
   if (error == std::errc() && end == number.end()) return Type::integer;
-  const bool has_long_exponent = number.find_first_of("eE") != number.npos && number.size() - number.find_last_of("eE+-") - 1 > kMaxExponentDigits;
+  const bool has_long_exponent =
+      number.find_first_of("eE") != number.npos && number.size() - number.find_last_of("eE+-") - 1 > kMaxExponentDigits;
   return number.size() > kMaxDigits || has_long_exponent ? fallback : Type::decimal;
 }
 
 std::optional<InferredValue> infer_number_cell(std::string_view cell, const runtime::CellOptions& cells) {
   const auto digits = cell.substr(cell.starts_with('-') ? 1 : 0);
   if (digits.empty() || !is_ascii_digit(digits.front()) || !is_ascii_digit(digits.back())) return std::nullopt;
-  if (!std::ranges::all_of(digits, [](char c) { return is_ascii_digit(c) || c == '.' || c == ','; })) return std::nullopt;
-  const bool has_comma = digits.find(',') != digits.npos, may_be_ip_address = !has_comma && std::ranges::count(digits, '.') == 3;
+  if (!std::ranges::all_of(digits, [](char c) { return is_ascii_digit(c) || c == '.' || c == ','; }))
+    return std::nullopt;
+  const bool has_comma = digits.find(',') != digits.npos,
+             may_be_ip_address = !has_comma && std::ranges::count(digits, '.') == 3;
   if (has_pattern(digits.substr(0, 2), "00") && digits.front() == '0') return std::nullopt;
   if (may_be_ip_address || (has_comma && cells.decimal != "," && cells.decimal != ".")) return std::nullopt;
   auto number = runtime::read_number(cell, cells);
@@ -63,7 +68,9 @@ std::optional<InferredValue> infer_number_cell(std::string_view cell, const runt
 
 bool is_iso_date(std::string_view text) {
   if (!has_pattern(text, "0000-00-00") || text.starts_with("0000")) return false;
-  return (std::chrono::year(two_digits_at(text, 0) * 100 + two_digits_at(text, 2)) / two_digits_at(text, 5) / two_digits_at(text, 8)).ok();
+  return (std::chrono::year(two_digits_at(text, 0) * 100 + two_digits_at(text, 2)) / two_digits_at(text, 5) /
+          two_digits_at(text, 8))
+      .ok();
 }
 
 bool is_iso_zone(std::string_view zone) {
@@ -79,10 +86,14 @@ std::optional<InferredType> infer_iso_time(std::string_view text) {
   if (!is_iso_date(text.substr(0, kDateLength))) return std::nullopt;
   if (text.size() == kDateLength) return InferredType{.type = Type::date};
   if (text[kDateLength] != 'T' && text[kDateLength] != ' ') return std::nullopt;
-  const auto clock = text.substr(kClockAt, text.find_first_of("Z+-", kClockAt) - kClockAt), zone = text.substr(kClockAt + clock.size());
+  const auto clock = text.substr(kClockAt, text.find_first_of("Z+-", kClockAt) - kClockAt),
+             zone = text.substr(kClockAt + clock.size());
   const auto pattern = kClock.substr(0, clock.size());
-  if ((clock.size() != 5 && clock.size() != 8 && clock.size() < 10) || !has_pattern(clock, pattern)) return std::nullopt;
-  if (two_digits_at(clock, 0) > 23 || two_digits_at(clock, 3) > 59 || (clock.size() > 5 && two_digits_at(clock, 6) > 59)) return std::nullopt;
+  if ((clock.size() != 5 && clock.size() != 8 && clock.size() < 10) || !has_pattern(clock, pattern))
+    return std::nullopt;
+  if (two_digits_at(clock, 0) > 23 || two_digits_at(clock, 3) > 59 ||
+      (clock.size() > 5 && two_digits_at(clock, 6) > 59))
+    return std::nullopt;
   if (!zone.empty() && !is_iso_zone(zone)) return std::nullopt;
   return InferredType{.type = zone.empty() ? Type::timestamp : Type::timestamptz,
                       .layout = std::string("0000-00-00").append(1, text[kDateLength]).append(pattern).append(zone)};
@@ -116,7 +127,8 @@ std::optional<InferredType> InferredType::parse(std::string_view text) {
   const auto name = text.substr(0, text.find_first_of(", ")), rest = text.substr(name.size());
   const auto* found = std::ranges::find(kInferredNames, name, &std::pair<Type, std::string_view>::second);
   if (found == kInferredNames.end()) return std::nullopt;
-  if (rest.empty() || rest == kRewrittenSuffix) return InferredType{.type = found->first, .is_rewritten = !rest.empty()};
+  if (rest.empty() || rest == kRewrittenSuffix)
+    return InferredType{.type = found->first, .is_rewritten = !rest.empty()};
   if (!rest.starts_with(kLayoutInfix)) return std::nullopt;
   auto example = infer_iso_time(std::string(rest.substr(kLayoutInfix.size())).replace(0, 10, "2000-01-01"));
   return example && example->str() == text ? example : std::nullopt;
@@ -144,10 +156,13 @@ InferredType widened(const InferredType& column, const InferredType& value) {
   const auto is_exact_number = [](Type type) { return type == Type::integer || type == Type::decimal; };
   const bool is_rewritten = column.is_rewritten || value.is_rewritten || column.layout != value.layout;
   if (column.type == value.type) return {.type = column.type, .is_rewritten = is_rewritten};
-  if (is_exact_number(column.type) && is_exact_number(value.type)) return {.type = Type::decimal, .is_rewritten = is_rewritten};
+  if (is_exact_number(column.type) && is_exact_number(value.type))
+    return {.type = Type::decimal, .is_rewritten = is_rewritten};
   return {.type = Type::text};
 }
 
-bool can_widen(const InferredType& stored, const InferredType& wanted) { return !stored.is_rewritten || wanted.type != Type::text; }
+bool can_widen(const InferredType& stored, const InferredType& wanted) {
+  return !stored.is_rewritten || wanted.type != Type::text;
+}
 
 }  // namespace flexi::tables

@@ -27,12 +27,14 @@ struct MirrorCheckpoint {
   /// For a cursor row that is behind. @param acceptance SQL that advances that row
   static std::string lost_changes_message(const std::string& cause, const std::string& acceptance) {
     return "the mirror has lost changes that were applied: " + cause +
-           ". Use --restart. In a server, first let the backlog drain, then use `flexiconnect sources reset`. Without create=yes, empty the mirror's tables "
-           "before the restart or reset. To let it drain, run: " +
+           ". Use --restart. In a server, first let the backlog drain, then use `flexiconnect sources reset`. Without "
+           "create=yes, empty the mirror's tables before the restart or reset. To let it drain, run: " +
            acceptance;
   }
   /// That SQL in MySQL and SQLite.
-  std::string replace_statement() const { return "REPLACE INTO flexiconnect_cursors VALUES ('" + writer + "', " + std::to_string(offset) + ", 0)"; }
+  std::string replace_statement() const {
+    return "REPLACE INTO flexiconnect_cursors VALUES ('" + writer + "', " + std::to_string(offset) + ", 0)";
+  }
   std::string str(const std::string& samples) const {
     return writer.empty() ? "" : std::to_string(offset) + " " + writer + (samples.empty() ? "" : "\n" + samples);
   }

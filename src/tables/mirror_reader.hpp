@@ -5,7 +5,8 @@
 
 namespace flexi::tables {
 
-/// Starts the Endpoint::reader of `flexiconnect mirror`. Such a reader has one source, so what it creates on a server is not named after its tables.
+/// Starts the Endpoint::reader of `flexiconnect mirror`. Such a reader has one source, so what it creates on a server
+/// is not named after its tables.
 inline constexpr std::string_view kMirrorReaderPrefix = "flexiconnect_mirror_";
 
 }  // namespace flexi::tables

@@ -4,16 +4,20 @@
 namespace flexi::tables {
 
 void ClearOptions::describe(runtime::OptionVisitor& v) {
-  v.field("own", own, "With apply=changes and create: which tables a snapshot or truncate may clear; auto means those that were created or found empty",
+  v.field("own", own,
+          "With apply=changes and create: which tables a snapshot or truncate may clear; auto means those that were "
+          "created or found empty",
           {.one_of = "auto, yes, no"});
-  v.field("truncate", truncate, "With apply=changes: no skips truncates, and new snapshots then keep the rows that a table has");
+  v.field("truncate", truncate,
+          "With apply=changes: no skips truncates, and new snapshots then keep the rows that a table has");
 }
 
 std::string owner_name(std::string_view action, const Schema& source) {
   return std::string(action) + " of " + display_name(source.schema, source.table) + " in " + source.origin;
 }
 
-core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty, const ClearOptions& options, Ownership& ownership) {
+core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty,
+                               const ClearOptions& options, Ownership& ownership) {
   const bool has_other_owner = !ownership.owner.empty() && ownership.owner != flow;
   if (options.never_clears()) {
     if (ownership.owner != flow) ownership.other_writer = flow;
@@ -22,11 +26,14 @@ core::Result<bool> claim_table(const std::string& table, const std::string& flow
   if (ownership.other_writer == flow) ownership.other_writer.clear();
   const auto other = has_other_owner ? ownership.owner : ownership.other_writer;
   if (has_other_owner || (!other.empty() && !is_empty))
-    return core::unavailable(table + " must be cleared, but another flow writes it (" + other +
-                             "). If that is this mirror with another data folder, use that folder. To keep its rows, add ?own=no to the destination. " +
-                             "If that flow has ended, delete the table's entry in flexiconnect_tables, and add ?own=yes");
+    return core::unavailable(
+        table + " must be cleared, but another flow writes it (" + other +
+        "). If that is this mirror with another data folder, use that folder. To keep its rows, add ?own=no to the "
+        "destination. " +
+        "If that flow has ended, delete the table's entry in flexiconnect_tables, and add ?own=yes");
   if (ownership.owner.empty() && !is_empty && options.own != "yes")
-    return core::unavailable(table + " has rows that this mirror did not write. To replace them, add ?own=yes to the destination; to keep them, add ?own=no");
+    return core::unavailable(table + " has rows that this mirror did not write. To replace them, add ?own=yes to the "
+                                     "destination; to keep them, add ?own=no");
   ownership.owner = flow;
   return !is_empty;
 }

@@ -30,6 +30,7 @@ std::string owner_name(std::string_view action, const Schema& source);
 
 /// Decides at a snapshot or a truncate, and updates `ownership`, which the caller stores.
 /// @return whether to clear the table; unavailable, naming the options, if the changes must wait
-core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty, const ClearOptions& options, Ownership& ownership);
+core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty,
+                               const ClearOptions& options, Ownership& ownership);
 
 }  // namespace flexi::tables

@@ -11,11 +11,13 @@ using core::Result;
 namespace {
 
 core::Error cannot_resume_read(const std::string& name, const ScanPosition& position, const std::string& reason) {
-  return core::invalid_argument(name + ": reading was interrupted after " + std::to_string(position.rows) + " rows, and cannot resume, because " + reason +
-                                ". Remove them from the destination and start again, with copy --restart or by resetting the source");
+  return core::invalid_argument(
+      name + ": reading was interrupted after " + std::to_string(position.rows) + " rows, and cannot resume, because " +
+      reason + ". Remove them from the destination and start again, with copy --restart or by resetting the source");
 }
 
-Result<void> read_unordered(RowScan& scanner, const std::string& name, ScanPosition& position, const std::function<void()>& add_row) {
+Result<void> read_unordered(RowScan& scanner, const std::string& name, ScanPosition& position,
+                            const std::function<void()>& add_row) {
   auto to_skip = position.rows, difference = position.checksum;
   FLEXI_TRY(scanner.scan("true", {}, 0, [&] {
     if (to_skip > 0) {
@@ -26,13 +28,15 @@ Result<void> read_unordered(RowScan& scanner, const std::string& name, ScanPosit
       add_row();
     }
   }));
-  if (to_skip > 0 || difference != 0) return cannot_resume_read(name, position, "those rows have changed or moved, and have no key");
+  if (to_skip > 0 || difference != 0)
+    return cannot_resume_read(name, position, "those rows have changed or moved, and have no key");
   return core::ok();
 }
 
 }  // namespace
 
-Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string& name, const std::function<Result<SingleRead>()>& begin) {
+Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string& name,
+                      const std::function<Result<SingleRead>()>& begin) {
   constexpr std::uint64_t kRowsPerReport = 1'024;
   auto position = ScanPosition::parse(intake.checkpoint()).value_or(ScanPosition());
   if (position.is_complete) {
@@ -41,21 +45,25 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
   }
   intake.report_progress(0, 1);
   FLEXI_TRY(const auto plan, begin());
-  if (position.rows > 0 && position.order != plan.identity) return cannot_resume_read(name, position, "the table or its key was replaced");
+  if (position.rows > 0 && position.order != plan.identity)
+    return cannot_resume_read(name, position, "the table or its key was replaced");
   position.order = plan.identity;
   const auto add_row = [&, is_first = true]() mutable {
     if (std::exchange(is_first, false)) intake.report_connected();
     scanner.add_row(intake, position);
-    if (plan.estimated_rows > 0 && position.rows % kRowsPerReport == 0) intake.report_progress(position.rows, std::max(plan.estimated_rows, position.rows + 1));
+    if (plan.estimated_rows > 0 && position.rows % kRowsPerReport == 0)
+      intake.report_progress(position.rows, std::max(plan.estimated_rows, position.rows + 1));
   };
-  FLEXI_TRY(plan.order.empty() ? read_unordered(scanner, name, position, add_row) : scanner.resume(position, "true", plan.order, add_row));
+  FLEXI_TRY(plan.order.empty() ? read_unordered(scanner, name, position, add_row)
+                               : scanner.resume(position, "true", plan.order, add_row));
   if (intake.stopping()) return core::ok();
   position.is_complete = true;
   if (intake.push(position.str())) intake.report_progress(1, 1);
   return core::ok();
 }
 
-Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position, const RowScan::Order& order, const std::string& horizon) {
+Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position, const RowScan::Order& order,
+                          const std::string& horizon) {
   constexpr std::size_t kMaxRowsAhead = 2'000;
   FLEXI_TRY(scanner.resume(position, order.front() + " <= " + horizon, order, [&] {
     if (position.ahead.empty() || !position.ahead.extract(scanner.row_hash())) scanner.add_row(intake, position);

@@ -11,8 +11,9 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::array<std::string_view, 13> kTypeNames{"other", "boolean", "integer",   "decimal",     "real", "text", "bytes",
-                                                      "date",  "time",    "timestamp", "timestamptz", "uuid", "json"};
+constexpr std::array<std::string_view, 13> kTypeNames{"other",       "boolean", "integer", "decimal", "real",
+                                                      "text",        "bytes",   "date",    "time",    "timestamp",
+                                                      "timestamptz", "uuid",    "json"};
 
 template <class Value>
 Value member_or_default(const json::value& object, std::string_view name) {
@@ -50,7 +51,12 @@ const Column* Schema::find(std::string_view name) const {
 
 std::string Schema::str() const {
   json::object object;
-  for (const auto& [name, text] : {std::pair("engine", &engine), {"origin", &origin}, {"schema", &schema}, {"table", &table}, {"document", &document}})
+  for (const auto& [name, text] :
+       {std::pair("engine", &engine),
+        {"origin", &origin},
+        {"schema", &schema},
+        {"table", &table},
+        {"document", &document}})
     if (!text->empty()) object[name] = *text;
   json::array column_list, object_list;
   for (const auto& column : columns) column_list.emplace_back(json_of(column));
@@ -69,8 +75,10 @@ core::Result<Schema> Schema::parse(std::string_view text) try {
                 .table = member_or_default<std::string>(object, "table"),
                 .key = member_or_default<std::vector<std::string>>(object, "key"),
                 .document = member_or_default<std::string>(object, "document")};
-  for (const auto& column : member_or_default<json::array>(object, "columns")) parsed.columns.push_back(column_in(column));
-  for (const auto& [kind, name, definition] : member_or_default<std::vector<std::array<std::string, 3>>>(object, "objects"))
+  for (const auto& column : member_or_default<json::array>(object, "columns"))
+    parsed.columns.push_back(column_in(column));
+  for (const auto& [kind, name, definition] :
+       member_or_default<std::vector<std::array<std::string, 3>>>(object, "objects"))
     parsed.objects.push_back({.kind = kind, .name = name, .definition = definition});
   return parsed;
 } catch (const std::exception& exception) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A table's definition, in terms that all databases share. Format: a JSON object with the members below, without those that have their defaults.
+// A table's definition, in terms that all databases share. Format: a JSON object with the members below, without those
+// that have their defaults.
 
 #include <cstdint>
 #include <string>
@@ -12,8 +13,8 @@
 
 namespace flexi::tables {
 
-/// Values have the JSON forms of docs/guides/changes.md, whatever the engine: `bytes` are "\\x00ff", and times are ISO 8601.
-/// `other` is an engine's own type, which other engines store as text.
+/// Values have the JSON forms of docs/guides/changes.md, whatever the engine: `bytes` are "\\x00ff", and times are ISO
+/// 8601. `other` is an engine's own type, which other engines store as text.
 enum class Type { other, boolean, integer, decimal, real, text, bytes, date, time, timestamp, timestamptz, uuid, json };
 
 struct Column {
@@ -34,8 +35,8 @@ struct NativeObject {
 };
 
 struct Schema {
-  std::string engine{};  ///< as `source.connector` in change events
-  std::string origin{};  ///< identifies the source's database, also after a reset or a failover
+  std::string engine{};           ///< as `source.connector` in change events
+  std::string origin{};           ///< identifies the source's database, also after a reset or a failover
   std::string schema{}, table{};  ///< as in change events
   std::vector<Column> columns{};
   std::vector<std::string> key{};

@@ -10,7 +10,8 @@
 
 namespace flexi::tables {
 
-Selection::Selection(std::string_view include, std::string_view exclude) : included_(runtime::parse_list(include)), excluded_(runtime::parse_list(exclude)) {}
+Selection::Selection(std::string_view include, std::string_view exclude)
+    : included_(runtime::parse_list(include)), excluded_(runtime::parse_list(exclude)) {}
 
 bool Selection::has_patterns() const { return std::ranges::any_of(included_, is_pattern); }
 
@@ -18,7 +19,8 @@ bool Selection::matches(std::string_view pattern, std::string_view schema, std::
   std::string escaped;
   for (const char c : pattern) escaped.append(c == '?' || c == '[' || c == '\\' ? "\\" : "").push_back(c);
   const auto fits = [&escaped](const std::string& name) { return ::fnmatch(escaped.c_str(), name.c_str(), 0) == 0; };
-  return fits(display_name(schema, table)) || (pattern.find('.') != pattern.npos && fits(std::string(schema) + "." + std::string(table)));
+  return fits(display_name(schema, table)) ||
+         (pattern.find('.') != pattern.npos && fits(std::string(schema) + "." + std::string(table)));
 }
 
 bool Selection::excludes(std::string_view schema, std::string_view table) const {
@@ -26,7 +28,9 @@ bool Selection::excludes(std::string_view schema, std::string_view table) const 
 }
 
 bool Selection::contains(std::string_view schema, std::string_view table) const {
-  const auto includes = [&](auto& pattern) { return matches(pattern, schema, table) && !(is_pattern(pattern) && table.starts_with("flexiconnect_")); };
+  const auto includes = [&](auto& pattern) {
+    return matches(pattern, schema, table) && !(is_pattern(pattern) && table.starts_with("flexiconnect_"));
+  };
   return std::ranges::any_of(included_, includes) && !excludes(schema, table);
 }
 

@@ -15,7 +15,8 @@ struct WriterCursor {
 
   /// A data folder that was rolled back reuses offsets, but for records that were accepted later.
   bool covers(const core::Outgoing& outgoing) const {
-    return static_cast<std::int64_t>(outgoing.offset) <= last_offset && core::to_unix_micros(outgoing.accepted_at) <= accepted_until;
+    return static_cast<std::int64_t>(outgoing.offset) <= last_offset &&
+           core::to_unix_micros(outgoing.accepted_at) <= accepted_until;
   }
   void pass(const core::Outgoing& outgoing) {
     last_offset = static_cast<std::int64_t>(outgoing.offset);

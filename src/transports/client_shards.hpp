@@ -30,7 +30,8 @@ class ClientShards {
       std::optional<core::Result<core::Reply>> result;
       auto call = call_there(&part, std::move(request), std::move(context), &result);
       co_await boost::asio::co_spawn(part.executor(), std::move(call),
-                                     boost::asio::bind_cancellation_slot(boost::asio::cancellation_slot(), boost::asio::use_awaitable));
+                                     boost::asio::bind_cancellation_slot(boost::asio::cancellation_slot(),
+                                                                         boost::asio::use_awaitable));
       co_return std::move(*result);
     } catch (const boost::system::system_error& e) {
       if (e.code() != boost::asio::error::operation_aborted) throw;
@@ -48,7 +49,8 @@ class ClientShards {
   }
 
  private:
-  static core::awaitable<void> call_there(Part* part, core::Request request, core::CallContext context, std::optional<core::Result<core::Reply>>* result) {
+  static core::awaitable<void> call_there(Part* part, core::Request request, core::CallContext context,
+                                          std::optional<core::Result<core::Reply>>* result) {
     result->emplace(co_await part->call(std::move(request), std::move(context)));
   }
 

@@ -19,7 +19,9 @@ class EventReader final : public core::EventStream {
  public:
   explicit EventReader(std::shared_ptr<FollowedEvents> events) : events_(std::move(events)) {}
   ~EventReader() override { events_->left = true; }
-  core::awaitable<core::Result<std::optional<std::string>>> next(core::CallContext context) override { return events_->buffer.next(std::move(context)); }
+  core::awaitable<core::Result<std::optional<std::string>>> next(core::CallContext context) override {
+    return events_->buffer.next(std::move(context));
+  }
 
  private:
   const std::shared_ptr<FollowedEvents> events_;

@@ -51,13 +51,22 @@ Result<Meta> read_meta(const std::optional<std::string>& json) {
   if (!json) return meta;
   FLEXI_TRY(const auto fields, JsonObject::parse(*json));
   const std::pair<const char*, std::optional<std::string> Meta::*> texts[] = {
-      {"id", &Meta::id},       {"message_id", &Meta::message_id},   {"via", &Meta::via},   {"ack", &Meta::ack},       {"accepted_at", &Meta::accepted_at},
-      {"token", &Meta::token}, {"process_key", &Meta::process_key}, {"hops", &Meta::hops}, {"client", &Meta::client}, {"traceparent", &Meta::trace}};
+      {"id", &Meta::id},
+      {"message_id", &Meta::message_id},
+      {"via", &Meta::via},
+      {"ack", &Meta::ack},
+      {"accepted_at", &Meta::accepted_at},
+      {"token", &Meta::token},
+      {"process_key", &Meta::process_key},
+      {"hops", &Meta::hops},
+      {"client", &Meta::client},
+      {"traceparent", &Meta::trace}};
   for (auto& [name, text] : texts) {
     FLEXI_TRY(meta.*text, fields.string(name));
   }
   FLEXI_TRY(meta.timeout_ms, fields.integer("timeout_ms"));
-  if (meta.timeout_ms && *meta.timeout_ms < 0) return core::invalid_argument("meta.timeout_ms must be a whole number of milliseconds");
+  if (meta.timeout_ms && *meta.timeout_ms < 0)
+    return core::invalid_argument("meta.timeout_ms must be a whole number of milliseconds");
   // Another broker sends these to the service of its custom action. They prove nothing here.
   FLEXI_TRY(fields.string("caller"));
   FLEXI_TRY(fields.string("caller_email"));
@@ -65,7 +74,9 @@ Result<Meta> read_meta(const std::optional<std::string>& json) {
   return meta;
 }
 
-std::string_view said(const std::optional<std::string>& text) { return text ? std::string_view(*text) : std::string_view(); }
+std::string_view said(const std::optional<std::string>& text) {
+  return text ? std::string_view(*text) : std::string_view();
+}
 
 Claims claims_of(const Meta& meta, std::string_view action, const Caller& caller) {
   Claims claims{.names = kNames,
@@ -148,7 +159,8 @@ core::Error read_error(const JsonObject& error, const JsonObject& data) {
   out.sent = text_of(data, "sent") == "maybe" ? core::Sent::maybe : core::Sent::no;
   out.declined = flag_of(data, "declined");
   out.answered = true;
-  if (const auto after = data.integer("retry_after_ms"); after && after.value()) out.retry_after = std::chrono::milliseconds(*after.value());
+  if (const auto after = data.integer("retry_after_ms"); after && after.value())
+    out.retry_after = std::chrono::milliseconds(*after.value());
   return out;
 }
 
@@ -168,7 +180,8 @@ core::Reply read_result(const std::string& json, const JsonObject& result) {
 
 /// Error::answer of an error's `data`.
 std::string answer_in(const std::string& data) {
-  const bool has_own_members = !other_members(data, {"kind", "retry_after_ms", "sent", "declined", "way", "id", "answer"}).empty();
+  const bool has_own_members =
+      !other_members(data, {"kind", "retry_after_ms", "sent", "declined", "way", "id", "answer"}).empty();
   return has_own_members ? data : runtime::text_of_field(data, "answer");
 }
 
@@ -186,7 +199,8 @@ Result<Call> read_call(std::string_view json, const Caller& caller, std::string&
     call.cancelled = runtime::text_of_field(params, "id");
     return call;
   }
-  if (params.size() > caller.max_payload_bytes) return core::invalid_argument("params must be at most " + std::to_string(caller.max_payload_bytes) + " bytes");
+  if (params.size() > caller.max_payload_bytes)
+    return core::invalid_argument("params must be at most " + std::to_string(caller.max_payload_bytes) + " bytes");
   FLEXI_TRY(call.request.payload, payload_from_json(method, params.empty() ? "{}" : params, &call.ignored));
   call.request.action = method;
   FLEXI_TRY(const auto meta_text, message.json("meta"));
@@ -198,7 +212,8 @@ Result<Call> read_call(std::string_view json, const Caller& caller, std::string&
   return call;
 }
 
-std::string answer_text(std::string_view id, std::string_view message, std::string_view ignored, const Result<core::Reply>& result) {
+std::string answer_text(std::string_view id, std::string_view message, std::string_view ignored,
+                        const Result<core::Reply>& result) {
   auto json = begin_message();
   json.key("id").raw(id.empty() ? "null" : id);
   message = response_id(result, message);
@@ -209,7 +224,12 @@ std::string answer_text(std::string_view id, std::string_view message, std::stri
 
 std::string farewell_text(std::string_view id) {
   auto json = begin_message();
-  json.key("id").raw(id.empty() ? "null" : id).key("error").begin_object().field("code", kGoingAway).field("message", "the server is stopping");
+  json.key("id")
+      .raw(id.empty() ? "null" : id)
+      .key("error")
+      .begin_object()
+      .field("code", kGoingAway)
+      .field("message", "the server is stopping");
   json.key("data").begin_object().field("kind", core::to_string(ErrorKind::unavailable)).end_object().end_object();
   return json.end_object().take();
 }
@@ -224,9 +244,15 @@ std::string end_text(std::string_view id, const core::Error* error) {
   });
 }
 
-std::string call_text(std::uint64_t id, const core::Request& request, const core::CallContext& context, const Shown& shown) {
+std::string call_text(std::uint64_t id, const core::Request& request, const core::CallContext& context,
+                      const Shown& shown) {
   auto json = begin_message();
-  json.field("id", id).field("method", request.action).key("params").raw(payload_to_json(request.payload)).key("meta").begin_object();
+  json.field("id", id)
+      .field("method", request.action)
+      .key("params")
+      .raw(payload_to_json(request.payload))
+      .key("meta")
+      .begin_object();
   if (context.has_deadline()) json.field("timeout_ms", context.remaining().count());
   if (!request.id.empty()) json.field("message_id", request.id.str());
   if (request.id_from_caller) json.field("id", request.id.str());

@@ -26,8 +26,9 @@ struct Caller {
 
 /// A client's message that has been understood.
 struct Call {
-  std::string cancelled{};  ///< the id of the call that the client does not want any more, as JSON; empty: this is a request
-  std::string ignored{};    ///< fields that nobody reads
+  /// The id of the call that the client does not want any more, as JSON; empty: this is a request.
+  std::string cancelled{};
+  std::string ignored{};  ///< fields that nobody reads
   core::Handler* handler = nullptr;
   core::Request request{};
   core::CallContext context{};
@@ -39,7 +40,8 @@ core::Result<Call> read_call(std::string_view json, const Caller& caller, std::s
 
 /// @param id      of the call, as JSON
 /// @param message the id of its message; empty: it was not understood
-std::string answer_text(std::string_view id, std::string_view message, std::string_view ignored, const core::Result<core::Reply>& result);
+std::string answer_text(std::string_view id, std::string_view message, std::string_view ignored,
+                        const core::Result<core::Reply>& result);
 /// To a call that comes while the server stops: nothing was done, and another server may do it.
 std::string farewell_text(std::string_view id);
 std::string event_text(std::string_view id, std::string_view event);
@@ -51,7 +53,8 @@ struct Shown {
   std::string_view token{};        ///< sent with what an administrator asks
   std::string_view process_key{};  ///< of a client of its own process; empty: of another
 };
-std::string call_text(std::uint64_t id, const core::Request& request, const core::CallContext& context, const Shown& shown);
+std::string call_text(std::uint64_t id, const core::Request& request, const core::CallContext& context,
+                      const Shown& shown);
 std::string cancel_text(std::uint64_t id);
 
 /// A server's message.

@@ -7,7 +7,8 @@
 namespace {
 
 struct Nobody final : flexi::core::Handler {
-  flexi::core::awaitable<flexi::core::Result<flexi::core::Reply>> handle(flexi::core::Request, flexi::core::CallContext) override {
+  flexi::core::awaitable<flexi::core::Result<flexi::core::Reply>> handle(flexi::core::Request,
+                                                                         flexi::core::CallContext) override {
     co_return flexi::core::Reply{};
   }
 };

@@ -20,10 +20,12 @@ class ClientShard {
   static constexpr std::chrono::milliseconds kTick{20};
   static constexpr std::chrono::milliseconds kIdleTick{1'000};
 
-  ClientShard(asio::any_io_executor executor, const PeerClientOptions& options, const runtime::net::Trust& trust, const runtime::net::Authority& authority,
-              std::shared_ptr<runtime::net::PeerHealth> health, runtime::LogSink& log, const MakeConnector& make)
+  ClientShard(asio::any_io_executor executor, const PeerClientOptions& options, const runtime::net::Trust& trust,
+              const runtime::net::Authority& authority, std::shared_ptr<runtime::net::PeerHealth> health,
+              runtime::LogSink& log, const MakeConnector& make)
       : options_(options), make_(make), scope_(executor, "client", log), shared_{options, trust, log, scope_},
-        calls_done_(executor, asio::steady_timer::time_point::max()), ticker_(executor), balancer_(scope_, options, authority, std::move(health)) {}
+        calls_done_(executor, asio::steady_timer::time_point::max()), ticker_(executor),
+        balancer_(scope_, options, authority, std::move(health)) {}
 
   const asio::any_io_executor& executor() const { return scope_.executor(); }
 
@@ -39,9 +41,11 @@ class ClientShard {
       if (stopping_) co_return core::unavailable("the client has stopped");
       const auto connection = connection_to(balancer_.next());
       auto connected = co_await connection->ready();
-      if (!connected && connected.error().kind != core::ErrorKind::unavailable) co_return connected.error();  // its caller left
+      // Its caller left.
+      if (!connected && connected.error().kind != core::ErrorKind::unavailable) co_return connected.error();
       bool going_away = false;
-      if (connected && context.expired()) co_return core::deadline_exceeded("the request's deadline passed before it was sent");
+      if (connected && context.expired())
+        co_return core::deadline_exceeded("the request's deadline passed before it was sent");
       if (connected) {
         const auto allowed = context.remaining();
         auto reply = co_await connection->call(request, context, going_away);
@@ -120,7 +124,9 @@ class ClientShard {
     while (!stopped_) {
       // A client that nobody uses sleeps, but for closing what has been idle for long.
       dozing_ = running_ == 0 && !std::exchange(used_, false);
-      ticker_.expires_after(!dozing_ ? kTick : connections_.empty() ? std::chrono::hours(1) : std::chrono::hours(0) + kIdleTick);
+      ticker_.expires_after(!dozing_               ? kTick
+                            : connections_.empty() ? std::chrono::hours(1)
+                                                   : std::chrono::hours(0) + kIdleTick);
       error_code ec;
       co_await ticker_.async_wait(asio::redirect_error(asio::use_awaitable, ec));
       const auto now = Clock::now();
@@ -152,13 +158,14 @@ class ClientShard {
 
 class PeerClient final : public core::Client {
  public:
-  PeerClient(PeerClientOptions options, const Process& process, const runtime::net::Authority& peer, runtime::net::Trust trust, std::string name,
-             MakeConnector make)
+  PeerClient(PeerClientOptions options, const Process& process, const runtime::net::Authority& peer,
+             runtime::net::Trust trust, std::string name, MakeConnector make)
       : options_(options), trust_(std::move(trust)), make_(std::move(make)) {
     auto health = std::make_shared<runtime::net::PeerHealth>(std::move(name), options_.outliers());
     if (process.peers) process.peers->add(health);
     for (unsigned i = 0; i < process.shards.size(); ++i)
-      shards_.add(std::make_unique<ClientShard>(process.shards.executor(i), options_, trust_, peer, health, process.log, make_));
+      shards_.add(std::make_unique<ClientShard>(process.shards.executor(i), options_, trust_, peer, health, process.log,
+                                                make_));
   }
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
@@ -177,15 +184,21 @@ class PeerClient final : public core::Client {
 
 void PeerClientOptions::describe(runtime::OptionVisitor& v) {
   using namespace std::chrono_literals;
-  v.field("max_calls", max_calls, "Pending calls to one service, per core; one more is refused with 429", {.least = 1, .most = 1'000'000});
-  v.field("max_request_bytes", max_request_bytes, "Largest payload to send; must not exceed the service's limit", {.least = 1, .most = 1 << 28});
-  v.field("max_answer_bytes", max_answer_bytes, "Largest response; a larger one closes the connection", {.least = 1024, .most = 1 << 30});
+  v.field("max_calls", max_calls, "Pending calls to one service, per core; one more is refused with 429",
+          {.least = 1, .most = 1'000'000});
+  v.field("max_request_bytes", max_request_bytes, "Largest payload to send; must not exceed the service's limit",
+          {.least = 1, .most = 1 << 28});
+  v.field("max_answer_bytes", max_answer_bytes, "Largest response; a larger one closes the connection",
+          {.least = 1024, .most = 1 << 30});
   BalancerOptions::describe(v);
-  v.field("idle_timeout", idle_timeout, "An idle connection is closed after this time; keep it below the service's own time-out", {.least = 100ms, .most = 24h});
+  v.field("idle_timeout", idle_timeout,
+          "An idle connection is closed after this time; keep it below the service's own time-out",
+          {.least = 100ms, .most = 24h});
 }
 
-std::unique_ptr<core::Client> make_peer_client(PeerClientOptions options, const Process& process, const runtime::net::Authority& peer,
-                                               runtime::net::Trust trust, std::string name, MakeConnector make) {
+std::unique_ptr<core::Client> make_peer_client(PeerClientOptions options, const Process& process,
+                                               const runtime::net::Authority& peer, runtime::net::Trust trust,
+                                               std::string name, MakeConnector make) {
   return std::make_unique<PeerClient>(options, process, peer, std::move(trust), std::move(name), std::move(make));
 }
 

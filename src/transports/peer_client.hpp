@@ -23,10 +23,11 @@ class Connector {
 /// Made by the first call. `shared` outlives it.
 using MakeConnector = std::function<std::unique_ptr<Connector>(PeerShared& shared)>;
 
-/// A client of one peer, with a connection for each of its addresses and each shard. Addresses that fail are set aside, and a call goes to the
-/// next where it did no harm. The caller's deadline is kept whether or not the caller cancels.
+/// A client of one peer, with a connection for each of its addresses and each shard. Addresses that fail are set aside,
+/// and a call goes to the next where it did no harm. The caller's deadline is kept whether or not the caller cancels.
 /// @param name as others see the peer
-std::unique_ptr<core::Client> make_peer_client(PeerClientOptions options, const Process& process, const runtime::net::Authority& peer,
-                                               runtime::net::Trust trust, std::string name, MakeConnector make);
+std::unique_ptr<core::Client> make_peer_client(PeerClientOptions options, const Process& process,
+                                               const runtime::net::Authority& peer, runtime::net::Trust trust,
+                                               std::string name, MakeConnector make);
 
 }  // namespace flexi::transports

@@ -29,7 +29,8 @@ core::awaitable<core::Result<void>> PeerConnection::ready() {
     state_ = State::connecting;
     shared_.scope.spawn(run());
   }
-  if (state_ != State::connecting) co_return state_ == State::up ? core::Result<void>(core::ok()) : core::unavailable("the service can't be reached");
+  if (state_ != State::connecting)
+    co_return state_ == State::up ? core::Result<void>(core::ok()) : core::unavailable("the service can't be reached");
   auto start = [this](std::shared_ptr<runtime::Completion<void>> waiting) { waiting_.push_back(std::move(waiting)); };
   co_return co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::no));
 }
@@ -42,7 +43,9 @@ void PeerConnection::told(const core::Result<void>& result) {
 asio::awaitable<void> PeerConnection::run() {
   const auto self = shared_from_this();
   co_await asio::this_coro::throw_if_cancelled(false);
-  auto stream = co_await runtime::net::dial(shared_.scope.executor(), endpoint_, {.connect_timeout = shared_.options.connect_timeout, .trust = shared_.trust});
+  auto stream =
+      co_await runtime::net::dial(shared_.scope.executor(), endpoint_,
+                                  {.connect_timeout = shared_.options.connect_timeout, .trust = shared_.trust});
   if (!stream || leaving_) {
     down(leaving_ ? client_stopped() : stream.error());
     co_return;

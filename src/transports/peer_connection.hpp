@@ -24,21 +24,23 @@ struct PeerShared {
   Deadlines deadlines{};
 };
 
-/// The kept connection to one address, which carries many calls at once. Once it has ended it stays so: the client makes another.
-/// Lifetime/threads: the shard's thread
+/// The kept connection to one address, which carries many calls at once. Once it has ended it stays so: the client
+/// makes another. Lifetime/threads: the shard's thread
 class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
  public:
   using Endpoint = boost::asio::ip::tcp::endpoint;
   using Clock = std::chrono::steady_clock;
 
-  PeerConnection(PeerShared& shared, Endpoint endpoint) : shared_(shared), endpoint_(std::move(endpoint)), used_at_(Clock::now()) {}
+  PeerConnection(PeerShared& shared, Endpoint endpoint)
+      : shared_(shared), endpoint_(std::move(endpoint)), used_at_(Clock::now()) {}
   virtual ~PeerConnection() noexcept(false) {}  // some hold objects of libraries that have it so
 
   /// Returns when it is connected; starts to, where nobody has.
   /// @return unavailable: another address may be tried
   core::awaitable<core::Result<void>> ready();
   /// @param going_away set where the peer answered that it is stopping
-  virtual core::awaitable<core::Result<core::Reply>> call(const core::Request& request, const core::CallContext& context, bool& going_away) = 0;
+  virtual core::awaitable<core::Result<core::Reply>> call(const core::Request& request,
+                                                          const core::CallContext& context, bool& going_away) = 0;
 
   /// No more calls: it closes when those that run have ended.
   void leave();
@@ -68,7 +70,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void down(const core::Error& why);
   bool up_now() const { return state_ == State::up; }
   void close_where_unused(Clock::time_point now);
-  /// A call that began then has ended by its deadline: where nothing has come since, for long, the peer is taken for dead.
+  /// A call that began then has ended by its deadline: where nothing has come since, for long, the peer is taken for
+  /// dead.
   void expired(Clock::time_point began, Clock::time_point last_read);
   boost::asio::awaitable<void> wait_for_calls();
 

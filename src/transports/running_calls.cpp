@@ -17,7 +17,8 @@ std::uint64_t RunningCalls::begin(core::Handler& handler, core::Request request,
   return number;
 }
 
-asio::awaitable<void> RunningCalls::run(std::uint64_t number, core::Handler& handler, core::Request request, core::CallContext context, Done done) {
+asio::awaitable<void> RunningCalls::run(std::uint64_t number, core::Handler& handler, core::Request request,
+                                        core::CallContext context, Done done) {
   co_await asio::this_coro::throw_if_cancelled(false);
   std::optional<core::Result<core::Reply>> result;
   try {

@@ -37,7 +37,8 @@ class RunningCalls {
     boost::asio::cancellation_signal* signal = nullptr;
     Cancelled cancelled = Cancelled::no;
   };
-  boost::asio::awaitable<void> run(std::uint64_t number, core::Handler& handler, core::Request request, core::CallContext context, Done done);
+  boost::asio::awaitable<void> run(std::uint64_t number, core::Handler& handler, core::Request request,
+                                   core::CallContext context, Done done);
   static core::Error why(Cancelled cancelled, const core::Error& error);
 
   runtime::TaskScope& scope_;

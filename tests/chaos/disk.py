@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A folder that can lose power. It keeps only what POSIX promises: each file's content and each folder's entries as of their last sync.
+"""A folder that can lose power. It keeps only what POSIX promises: each file's content and each folder's entries as of
+their last sync.
 
 sync_recorder.cpp records the syncs. Reordered writes within a file and damaged sectors are not simulated."""
 
@@ -25,11 +26,19 @@ class Disk:
         self.records.mkdir(exist_ok=True)
 
     def settings(self, kill_before="", kill_after="", path="*"):
-        """The environment of a process that uses this disk, and that is killed before or after its nth sync of a matching path."""
-        return {"LD_PRELOAD": RECORDER, "SYNC_RECORDS": self.records, "SYNC_KILL_PATH": path, "SYNC_KILL_BEFORE": kill_before, "SYNC_KILL_AFTER": kill_after}
+        """The environment of a process that uses this disk, and that is killed before or after its nth sync of a
+        matching path."""
+        return {
+            "LD_PRELOAD": RECORDER,
+            "SYNC_RECORDS": self.records,
+            "SYNC_KILL_PATH": path,
+            "SYNC_KILL_BEFORE": kill_before,
+            "SYNC_KILL_AFTER": kill_after,
+        }
 
     def cut_power(self, torn=False):
-        """Call it after the process has ended. With `torn`, the pages in the first half of each unsynced append survive."""
+        """Call it after the process has ended. With `torn`, the pages in the first half of each unsynced append
+        survive."""
         inode = self.root.stat().st_ino
         shutil.rmtree(self.root)
         self.restore_folder(self.root, inode, torn)

@@ -30,7 +30,10 @@ def freeze_process(part, chance):
 
 
 def of_process(name, part, chance):
-    return [Fault(f"kill {name}", lambda: kill_and_start(part), 5), Fault(f"pause {name}", lambda: freeze_process(part, chance))]
+    return [
+        Fault(f"kill {name}", lambda: kill_and_start(part), 5),
+        Fault(f"pause {name}", lambda: freeze_process(part, chance)),
+    ]
 
 
 def of_gate(name, gate, chance):

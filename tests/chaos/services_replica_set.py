@@ -23,9 +23,23 @@ class ReplicaSet:
     def start(self, port):
         data = self.folder / str(port)
         data.mkdir(exist_ok=True)
-        options = ["--dbpath", data, "--bind_ip", "127.0.0.1", "--port", str(port), "--replSet", "flexi", "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25"]
+        options = [
+            "--dbpath",
+            data,
+            "--bind_ip",
+            "127.0.0.1",
+            "--port",
+            str(port),
+            "--replSet",
+            "flexi",
+            "--nounixsocket",
+            "--wiredTigerCacheSizeGB",
+            "0.25",
+        ]
         with (data / "log").open("ab") as log:
-            self.members[port] = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", mongodb.mongod(), *options], stdout=log, stderr=log)
+            self.members[port] = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", mongodb.mongod(), *options], stdout=log, stderr=log
+            )
 
     def kill(self, port):
         self.members[port].kill()
@@ -37,7 +51,9 @@ class ReplicaSet:
         for port in self.members:
             self.ask(port, "ping")
         members = [{"_id": number, "host": f"127.0.0.1:{port}"} for number, port in enumerate(self.members)]
-        self.ask(port, "replSetInitiate", {"_id": "flexi", "members": members, "settings": {"electionTimeoutMillis": 3000}})
+        self.ask(
+            port, "replSetInitiate", {"_id": "flexi", "members": members, "settings": {"electionTimeoutMillis": 3000}}
+        )
         self.client["start"].get_collection("ready", write_concern=self.all_members()).insert_one({})
 
     def all_members(self):
@@ -47,14 +63,18 @@ class ReplicaSet:
 
     @staticmethod
     def ask(port, *command):
-        with contextlib.closing(mongodb.client(f"mongodb://127.0.0.1:{port}/?directConnection=true", serverSelectionTimeoutMS=60_000)) as member:
+        with contextlib.closing(
+            mongodb.client(f"mongodb://127.0.0.1:{port}/?directConnection=true", serverSelectionTimeoutMS=60_000)
+        ) as member:
             return member.admin.command(*command)
 
     def primary(self):
         return int(self.client.admin.command("ismaster")["me"].rpartition(":")[2])
 
     def stored(self, _action="log"):
-        return collections.Counter(entry["data"].split(" ", 1)[0] for entry in self.client["logs"]["logs"].find({"name": "load"}))
+        return collections.Counter(
+            entry["data"].split(" ", 1)[0] for entry in self.client["logs"]["logs"].find({"name": "load"})
+        )
 
 
 @pytest.fixture
@@ -74,20 +94,29 @@ def replicas(tmp_path):
 def test_the_primary_is_killed_under_load(replicas, make_system):
     system = make_system(on={"logger": {"MONGO_URI": replicas.url}})
     system.stored = replicas.stored
-    with Load(system.broker, fields={"via": "http", "ack": "stored"}) as direct, Load(system.broker, pause=0.01) as queued:
+    with (
+        Load(system.broker, fields={"via": "http", "ack": "stored"}) as direct,
+        Load(system.broker, pause=0.01) as queued,
+    ):
         for _ in range(2):
             direct.wait_for(200)
             primary = replicas.primary()
             replicas.kill(primary)
             direct.wait_for(200, seconds=120)
             replicas.start(primary)
-            eventually(lambda port=primary: replicas.ask(port, "ismaster").get("secondary"), "the member has rejoined", seconds=120, interval=0.5)
+            eventually(
+                lambda port=primary: replicas.ask(port, "ismaster").get("secondary"),
+                "the member has rejoined",
+                seconds=120,
+                interval=0.5,
+            )
     system.check(direct, queued)
 
 
 def test_indexes_are_built_while_a_member_is_down(replicas, make_system):
     logs = replicas.client["logs"].get_collection("logs", write_concern=replicas.all_members())
-    logs.insert_many([{"name": "earlier", "data": f"entry {number}"} for number in range(1000)])  # an empty collection needs no quorum
+    # An empty collection needs no quorum.
+    logs.insert_many([{"name": "earlier", "data": f"entry {number}"} for number in range(1000)])
     replicas.kill(next(port for port in replicas.members if port != replicas.primary()))
     make_system(on={"logger": {"MONGO_URI": replicas.url}})
 

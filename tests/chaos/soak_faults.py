@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steady load by every way while faults are injected at random. `make soak` runs it; pytest does not collect it by itself.
+"""Steady load by every way while faults are injected at random. `make soak` runs it; pytest does not collect it by
+itself.
 
-FLEXI_SOAK_MINUTES (make soak MINUTES=…) says how long, FLEXI_SOAK_SEED (SEED=…) repeats a run's choices: it is printed at the beginning."""
+FLEXI_SOAK_MINUTES (make soak MINUTES=…) says how long, FLEXI_SOAK_SEED (SEED=…) repeats a run's choices: it is printed
+at the beginning."""
 
 import collections
 import contextlib
@@ -61,7 +63,11 @@ def gates_of(part):
 
         def start_and_find():
             start()
-            ready = next(json.loads(line) for line in (part.folder / f"log-{part.starts}.jsonl").read_text().splitlines() if '"event":"ready"' in line)
+            ready = next(
+                json.loads(line)
+                for line in (part.folder / f"log-{part.starts}.jsonl").read_text().splitlines()
+                if '"event":"ready"' in line
+            )
             for gate, url in zip((grpc, rpc), ready["also"].split(), strict=True):
                 gate.target = ("127.0.0.1", int(url.rsplit(":", 1)[1]))
             return part
@@ -104,7 +110,9 @@ def test_nothing_is_lost_or_doubled_whatever_fails(tmp_path, own_rabbitmq, make_
         stack.callback(orders.shutdown)
         grpc, rpc = stack.enter_context(gates_of(system.logger))
         for part in (system.broker, *system.listeners):
-            part.settings |= {"FLEXI_PEERS_LOGGER": f"{system.logger.gate_url},grpc://127.0.0.1:{grpc.port},rpc://127.0.0.1:{rpc.port}"}
+            part.settings |= {
+                "FLEXI_PEERS_LOGGER": f"{system.logger.gate_url},grpc://127.0.0.1:{grpc.port},rpc://127.0.0.1:{rpc.port}"
+            }
         stack.callback(system.close)
         system.start()
         with system.broker.client() as client:
@@ -165,7 +173,9 @@ def test_nothing_is_lost_or_doubled_whatever_fails(tmp_path, own_rabbitmq, make_
         }
         with system.broker.client() as client:
             ledger = eventually(
-                lambda: (lambda read: read["in_flight"] == 0 and not read["moving"] and read)(client.get("/ledger").json()["data"]),
+                lambda: (lambda read: read["in_flight"] == 0 and not read["moving"] and read)(
+                    client.get("/ledger").json()["data"]
+                ),
                 "the ledger is at rest",
                 seconds=120,
             )

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A preloaded library that replaces fsync() and fdatasync(). It records what each call makes durable, and can kill the process at a chosen call.
-// disk.py uses the records to simulate a power cut.
+// A preloaded library that replaces fsync() and fdatasync(). It records what each call makes durable, and can kill the
+// process at a chosen call. disk.py uses the records to simulate a power cut.
 //
 //   SYNC_RECORDS                       the folder for the records
 //   SYNC_KILL_PATH                     a pattern of the paths whose syncs are counted
@@ -29,7 +29,9 @@ std::string variable(const char* name) {
   return value ? value : "";
 }
 
-std::string record_path(const struct stat& status) { return variable("SYNC_RECORDS") + "/" + std::to_string(status.st_ino); }
+std::string record_path(const struct stat& status) {
+  return variable("SYNC_RECORDS") + "/" + std::to_string(status.st_ino);
+}
 
 /// @return false if the file has disappeared
 bool keep_inode(const fs::path& path, struct stat& status) {
@@ -37,8 +39,10 @@ bool keep_inode(const fs::path& path, struct stat& status) {
   if (fd < 0) return false;
   ::fstat(fd, &status);
   const auto link = record_path(status) + ".link";
-  const bool kept = S_ISDIR(status.st_mode) || fs::exists(link) ||
-                    ::linkat(AT_FDCWD, ("/proc/self/fd/" + std::to_string(fd)).c_str(), AT_FDCWD, link.c_str(), AT_SYMLINK_FOLLOW) == 0;
+  const bool kept =
+      S_ISDIR(status.st_mode) || fs::exists(link) ||
+      ::linkat(AT_FDCWD, ("/proc/self/fd/" + std::to_string(fd)).c_str(), AT_FDCWD, link.c_str(), AT_SYMLINK_FOLLOW) ==
+          0;
   ::close(fd);
   return kept;
 }
@@ -46,7 +50,8 @@ bool keep_inode(const fs::path& path, struct stat& status) {
 void write_entries(const fs::path& folder, std::ostream& out) {
   for (const auto& entry : fs::directory_iterator(folder)) {
     struct stat status {};
-    if (keep_inode(entry.path(), status)) out << status.st_ino << (S_ISDIR(status.st_mode) ? " d " : " f ") << entry.path().filename().string() << '\n';
+    if (keep_inode(entry.path(), status))
+      out << status.st_ino << (S_ISDIR(status.st_mode) ? " d " : " f ") << entry.path().filename().string() << '\n';
   }
 }
 

@@ -50,7 +50,9 @@ def acknowledged_before_a_kill(server, send):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         callers = [pool.submit(call_repeatedly, caller) for caller in "abc"]
         try:
-            until(lambda: len(acknowledged) >= 30 or any(caller.done() for caller in callers), "messages are acknowledged")
+            until(
+                lambda: len(acknowledged) >= 30 or any(caller.done() for caller in callers), "messages are acknowledged"
+            )
         finally:
             server.kill()
     for caller in callers:
@@ -89,7 +91,9 @@ def test_the_simulation_discards_unsynced_writes_creations_and_renames(disk):
 def test_stored_entries_and_login_tokens_survive(start, disk):
     server = start(**disk.settings())
     token = server.http.post("/authenticate", json=EXAMPLE_USER).headers["X-Flexi-Token"]
-    acknowledged = acknowledged_before_a_kill(server, lambda text: server.send({"name": "event", "data": text}, "log", ack="stored"))
+    acknowledged = acknowledged_before_a_kill(
+        server, lambda text: server.send({"name": "event", "data": text}, "log", ack="stored")
+    )
     disk.cut_power()
     server = start()
     expect_once(logged(server), acknowledged)
@@ -104,7 +108,9 @@ def test_waiting_messages_survive(start, disk, make_webhook, buffer):
         return action(url=service.url) if buffer == "queue" else action(to=[{"name": "erp", "url": service.url}])
 
     server = start(configuration(), **disk.settings())
-    acknowledged = acknowledged_before_a_kill(server, lambda text: server.send({"text": text}, ack="accepted", via="amqp"))
+    acknowledged = acknowledged_before_a_kill(
+        server, lambda text: server.send({"text": text}, ack="accepted", via="amqp")
+    )
     disk.cut_power()
     service = make_webhook()
     start(configuration()).expect_ledger(in_flight=0, dead_lettered=0)
@@ -119,7 +125,10 @@ def test_nothing_is_acknowledged_before_its_commit(start, disk, make_webhook, bu
     request = {"action": "orders", "orders": {}, "ack": "accepted", "via": "amqp"}
     with contextlib.closing(sqlite3.connect(disk.root / "lib/data/flexiconnect.db", timeout=20)) as database:
         database.execute("BEGIN IMMEDIATE")
-        assert server.http.post("/handle", json=request, headers={"X-Flexi-Timeout-Ms": "500"}).status_code in (503, 504)
+        assert server.http.post("/handle", json=request, headers={"X-Flexi-Timeout-Ms": "500"}).status_code in (
+            503,
+            504,
+        )
     assert server.http.post("/handle", json=request).status_code == 202
 
 
@@ -127,7 +136,9 @@ def test_spooled_messages_survive(start, disk, vhost, make_gate):
     gate = make_gate(("127.0.0.1", vhost.server.port))
     gate.refuse()
     server = start(FLEXI_AMQP_URL=vhost.url_through(gate), **disk.settings())
-    acknowledged = acknowledged_before_a_kill(server, lambda text: server.send({"name": "event", "data": text}, "log", ack="accepted", via="amqp"))
+    acknowledged = acknowledged_before_a_kill(
+        server, lambda text: server.send({"name": "event", "data": text}, "log", ack="accepted", via="amqp")
+    )
     disk.cut_power()
     server = start(FLEXI_AMQP_URL=vhost.url)
     until(lambda: acknowledged <= set(logged(server)), "the spooled entries are stored")
@@ -166,14 +177,20 @@ def read_rotated(folder):
 
 
 def read_parquet(folder):
-    return [row for file in sorted(folder.rglob("*.parquet")) for row in load_pyarrow().parquet.ParquetFile(file).read().to_pylist()]
+    return [
+        row
+        for file in sorted(folder.rglob("*.parquet"))
+        for row in load_pyarrow().parquet.ParquetFile(file).read().to_pylist()
+    ]
 
 
 OUTPUTS = {
     "out.parquet": read_parquet,
     "parts/out.parquet?max_bytes=100KB": read_parquet,
     "out.jsonl?max_bytes=100KB": read_rotated,
-    "out.jsonl.gz": lambda folder: [json.loads(line) for line in gzip.decompress((folder / "out.jsonl.gz").read_bytes()).splitlines()],
+    "out.jsonl.gz": lambda folder: [
+        json.loads(line) for line in gzip.decompress((folder / "out.jsonl.gz").read_bytes()).splitlines()
+    ],
     "out.json": lambda folder: json.loads((folder / "out.json").read_text()),
     "out.csv": lambda folder: list(csv.DictReader(lines(folder / "out.csv"))),
 }
@@ -187,7 +204,8 @@ def test_a_copy_loses_power_at_each_sync(tmp_path, output, torn):
     append(tmp_path / "in.jsonl", map(json.dumps, rows))
     if "parquet" in output:
         install_duckdb(BINARY)
-    counted = "*" if output in ("out.csv", "out.parquet") and torn else "*/outputs*"  # the data folder is the same for every text format
+    # The data folder is the same for every text format.
+    counted = "*" if output in ("out.csv", "out.parquet") and torn else "*/outputs*"
     for sync in itertools.count(1):
         data, outputs = Disk(tmp_path / str(sync)), Disk(tmp_path / str(sync), "outputs")
         command = ("copy", tmp_path / "in.jsonl", outputs.root / output, "--data-dir", data.root / "data")

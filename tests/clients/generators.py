@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Generates clients from schemas/openapi.yaml. Each entry of CLIENTS fills a folder, and returns the command that runs its program from programs/."""
+"""Generates clients from schemas/openapi.yaml. Each entry of CLIENTS fills a folder, and returns the command that runs
+its program from programs/."""
 
 import functools
 import json
@@ -24,7 +25,15 @@ DENO = "deno==2.9.6"
 
 
 def run(*command, **options):
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900, **options)
+    done = subprocess.run(
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=900,
+        **options,
+    )
     assert done.returncode == 0, done.stdout[-6000:]
     return done.stdout
 
@@ -42,7 +51,14 @@ def generator_jar():
     jar = ROOT / f"build/openapi-generator-cli-{OPENAPI_GENERATOR}.jar"
     if not jar.exists():
         artifact = f"org.openapitools:openapi-generator-cli:{OPENAPI_GENERATOR}"
-        run("mvn", "--batch-mode", "--quiet", "dependency:copy", f"-Dartifact={artifact}", f"-DoutputDirectory={jar.parent}")
+        run(
+            "mvn",
+            "--batch-mode",
+            "--quiet",
+            "dependency:copy",
+            f"-Dartifact={artifact}",
+            f"-DoutputDirectory={jar.parent}",
+        )
     return jar
 
 
@@ -61,7 +77,17 @@ def python(folder):
 def python_httpx(folder):
     interpreter = python_with(folder, installed(OPENAPI_PYTHON_CLIENT))
     (folder / "config.yaml").write_text("post_hooks: []")  # they only format the code
-    output = run(*interpreter, "-m", "openapi_python_client", "generate", "--path", DESCRIPTION, "--meta=none", "--config=config.yaml", cwd=folder)
+    output = run(
+        *interpreter,
+        "-m",
+        "openapi_python_client",
+        "generate",
+        "--path",
+        DESCRIPTION,
+        "--meta=none",
+        "--config=config.yaml",
+        cwd=folder,
+    )
     # It supports neither YAML responses nor a body of any content type, but generates both calls.
     assert sorted(re.findall(r"^(?:WARNING|Unable|ERROR).*", output, re.M)) == [
         "WARNING parsing GET /openapi.yaml within process.",
@@ -74,8 +100,22 @@ def typescript(folder):
     openapi_generator("typescript-fetch", folder)
     options = {"strict": True, "noImplicitOverride": False, "lib": ["esnext", "dom", "deno.ns"]}
     (folder / "deno.json").write_text(json.dumps({"compilerOptions": options, "unstable": ["sloppy-imports"]}))
-    deno = ("env", "DENO_NO_UPDATE_CHECK=1", "NO_COLOR=1", f"DENO_DIR={folder}/.deno", installed(DENO, "--no-deps") / "bin/deno")
-    return [*deno, "run", "--quiet", "--check", "--no-remote", "--allow-net=127.0.0.1", shutil.copy(PROGRAMS / "client.ts", folder)]
+    deno = (
+        "env",
+        "DENO_NO_UPDATE_CHECK=1",
+        "NO_COLOR=1",
+        f"DENO_DIR={folder}/.deno",
+        installed(DENO, "--no-deps") / "bin/deno",
+    )
+    return [
+        *deno,
+        "run",
+        "--quiet",
+        "--check",
+        "--no-remote",
+        "--allow-net=127.0.0.1",
+        shutil.copy(PROGRAMS / "client.ts", folder),
+    ]
 
 
 def go(folder):

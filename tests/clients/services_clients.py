@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Generated clients are complete, and work against a real server. `make test-services` runs this file.
 
-Each program in programs/ takes a URL, an order as JSON, and `operationId` or `operationId=ID` for each resource to read. It prints one JSON object with
-what its client decoded."""
+Each program in programs/ takes a URL, an order as JSON, and `operationId` or `operationId=ID` for each resource to
+read. It prints one JSON object with what its client decoded."""
 
 import json
 import pathlib
@@ -17,13 +17,23 @@ sys.path.append(str(pathlib.Path(__file__).parents[1] / "system"))
 from flow_support import REJECTED, action, append, make_webhook, numbered, serve  # noqa: E402, F401
 
 PATHS = yaml.safe_load(DESCRIPTION.read_text())["paths"]
-OPERATIONS = [operation["operationId"] for item in PATHS.values() for name, operation in item.items() if name != "parameters"]
+OPERATIONS = [
+    operation["operationId"] for item in PATHS.values() for name, operation in item.items() if name != "parameters"
+]
 READS = {
     item["get"]["operationId"]: path
     for path, item in PATHS.items()
-    if "administration" in item.get("get", {}).get("tags", []) and "application/json" in item["get"]["responses"]["200"].get("content", {})
+    if "administration" in item.get("get", {}).get("tags", [])
+    and "application/json" in item["get"]["responses"]["200"].get("content", {})
 }
-IDS = {"getLog": "entry", "getMail": "letter", "getUser": "1", "getDeadLetter": "dead", "getMessage": "dead", "getReceipt": "entry"}
+IDS = {
+    "getLog": "entry",
+    "getMail": "letter",
+    "getUser": "1",
+    "getDeadLetter": "dead",
+    "getMessage": "dead",
+    "getReceipt": "entry",
+}
 ORDER = {"id": 4711, "total": 19.9, "note": "Grüße", "paid": False, "coupon": None, "items": [{"sku": "a", "tags": []}]}
 ANSWER = {"error": False, "message": "ordered", "data": ORDER, "order_id": 4711}
 
@@ -48,7 +58,9 @@ def test_a_generated_client(language, serve, make_webhook, tmp_path):
     service = make_webhook((200, json.dumps(ANSWER).encode(), {}))
     append(tmp_path / "in", numbered(0, 1))
     flow = action("events", sources=["file:in?follow=yes"], to=["file:out", make_webhook(REJECTED).url])
-    server = serve(action(url=service.url, protected=True) + flow, FLEXI_AUTHENTICATION_ADMINISTRATORS="admin@example.com")
+    server = serve(
+        action(url=service.url, protected=True) + flow, FLEXI_AUTHENTICATION_ADMINISTRATORS="admin@example.com"
+    )
     server.send({"n": 1}, "events", key="dead")
     server.expect_dead_letters(2)
 

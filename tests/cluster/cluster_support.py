@@ -54,8 +54,13 @@ class Cluster:
         folder = self.folder / f"node-{len(self.nodes)}"
         folder.mkdir()
         gate = None if self.url else self.make_gate(("127.0.0.1", self.server.port))
-        journal = {"FLEXI_JOURNAL_URL": self.url or database_url(gate.port, self.database), "FLEXI_JOURNAL_LEASE": f"{LEASE_SECONDS}s"}
-        node = FlowServer(folder, settings=FAST_RETRIES | journal | {"FLEXI_THREADS": 1, "FLEXI_EXAMPLE_USER": "no"} | settings)
+        journal = {
+            "FLEXI_JOURNAL_URL": self.url or database_url(gate.port, self.database),
+            "FLEXI_JOURNAL_LEASE": f"{LEASE_SECONDS}s",
+        }
+        node = FlowServer(
+            folder, settings=FAST_RETRIES | journal | {"FLEXI_THREADS": 1, "FLEXI_EXAMPLE_USER": "no"} | settings
+        )
         node.gate = gate
         node.command[0] = self.binary or node.command[0]
         node.configure(configuration)
@@ -73,8 +78,15 @@ class Cluster:
     def owners(self, asked=None):
         """The process ids by label, as one node reports them."""
         system = (asked or self.running()[0]).get("/system")
-        rows = [row for row in system["sources"] + system["destinations"] if row["state"] not in ("parked", "paused", "waiting")]
-        return {row["label"]: {int(name.rpartition("/")[2]) for name in row.get("owner", "").split(", ") if name} for row in rows}
+        rows = [
+            row
+            for row in system["sources"] + system["destinations"]
+            if row["state"] not in ("parked", "paused", "waiting")
+        ]
+        return {
+            row["label"]: {int(name.rpartition("/")[2]) for name in row.get("owner", "").split(", ") if name}
+            for row in rows
+        }
 
     def settle(self):
         """Waits until all nodes name the same running owners."""
@@ -92,24 +104,47 @@ class Cluster:
 
     def await_takeover(self, node):
         other = next(each for each in self.running() if each is not node)
-        eventually(lambda: all(pids and node.process.pid not in pids for pids in self.owners(other).values()), "the others have taken over")
+        eventually(
+            lambda: all(pids and node.process.pid not in pids for pids in self.owners(other).values()),
+            "the others have taken over",
+        )
 
     def await_readiness(self, reason=None):
         """Waits until each node is ready, or else names the journal and this reason."""
 
         def is_reported(node):
             answer = node.http.get("/readyz")
-            return answer.status_code == 503 and "journal" in answer.text and reason in answer.text if reason else answer.status_code == 200
+            return (
+                answer.status_code == 503 and "journal" in answer.text and reason in answer.text
+                if reason
+                else answer.status_code == 200
+            )
 
         for node in self.running():
             eventually(lambda node=node: is_reported(node), f"/readyz reports {reason or 'ok'}")
 
     def backends(self):
-        return {pid for (pid,) in self.sql("SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'flexiconnect journal'")}
+        return {
+            pid
+            for (pid,) in self.sql(
+                "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'flexiconnect journal'"
+            )
+        }
 
     def shell(self, command):
-        variables = {"PATH": f"{postgresql.programs()}:{os.environ['PATH']}", "FLEXI_JOURNAL_URL": self.url or database_url(self.server.port, self.database)}
-        done = subprocess.run(command, shell=True, cwd=self.folder, env=os.environ | variables, capture_output=True, text=True, timeout=120)
+        variables = {
+            "PATH": f"{postgresql.programs()}:{os.environ['PATH']}",
+            "FLEXI_JOURNAL_URL": self.url or database_url(self.server.port, self.database),
+        }
+        done = subprocess.run(
+            command,
+            shell=True,
+            cwd=self.folder,
+            env=os.environ | variables,
+            capture_output=True,
+            text=True,
+            timeout=120,
+        )
         assert done.returncode == 0, done.stderr
 
     def run_from_manual(self, program):
@@ -161,7 +196,9 @@ class Cluster:
         self.sql("ALTER SYSTEM SET synchronous_standby_names = 'missing'")
         try:
             self.sql("SELECT pg_reload_conf()")
-            eventually(has_reconnected_often, "more connections have timed out than may be open", seconds=90, interval=0.3)
+            eventually(
+                has_reconnected_often, "more connections have timed out than may be open", seconds=90, interval=0.3
+            )
             self.await_readiness("synchronous standby")
         finally:
             self.sql("ALTER SYSTEM RESET synchronous_standby_names")
@@ -181,7 +218,9 @@ class Cluster:
         """Restarts it with the other spelling of each named endpoint's host."""
         spellings = {"127.0.0.1": "localhost", "localhost": "127.0.0.1"}
         settings = (node.folder / "flexiconnect.toml").read_text()
-        node.restart(re.sub(r'(url = "postgres://[^@]*@)([^:]+)', lambda found: found[1] + spellings[found[2]], settings))
+        node.restart(
+            re.sub(r'(url = "postgres://[^@]*@)([^:]+)', lambda found: found[1] + spellings[found[2]], settings)
+        )
         meanwhile()
 
     def roll(self, _node=None, meanwhile=lambda: None):
@@ -219,7 +258,8 @@ def own_cluster(request, own_postgresql, make_gate):
 
 
 class Feeder(contextlib.AbstractContextManager):
-    """Calls `put(first, end)` for consecutive numbers until the block ends. A call that raises one of `retried` is repeated."""
+    """Calls `put(first, end)` for consecutive numbers until the block ends. A call that raises one of `retried` is
+    repeated."""
 
     def __init__(self, put, step=50, pause=0.05, retried=()):
         self.put, self.step, self.pause, self.retried = put, step, pause, retried

@@ -31,23 +31,44 @@ CREATE TABLE called (n int)"""
 class Story(contextlib.ExitStack):
     def __init__(self, cluster, webhook):
         super().__init__()
-        self.cluster, self.webhook, self.redis, self.file = cluster, webhook, Redis(cluster.folder), cluster.folder / "out.jsonl"
+        self.cluster, self.webhook, self.redis, self.file = (
+            cluster,
+            webhook,
+            Redis(cluster.folder),
+            cluster.folder / "out.jsonl",
+        )
 
     def __enter__(self):
         cluster = self.cluster
         self.redis.start()
         self.callback(self.redis.end)
         cluster.sql(TABLES)
-        to = {"plain": cluster.table("plain"), "latest": cluster.table("latest?upsert=k"), "redis": self.redis.destination("out"), "file": f"file:{self.file}"}
+        to = {
+            "plain": cluster.table("plain"),
+            "latest": cluster.table("latest?upsert=k"),
+            "redis": self.redis.destination("out"),
+            "file": f"file:{self.file}",
+        }
         cluster.start(
-            action("orders", [{"name": "outbox", "url": cluster.table("outbox?poll=50ms")}], to=[{"name": name, "url": url} for name, url in to.items()])
-            + action("hooks", [cluster.table("outbox?poll=50ms")], to=[{"name": "hook", "url": self.webhook.url}], when="payload ->> 'n' % 10 = 0")
+            action(
+                "orders",
+                [{"name": "outbox", "url": cluster.table("outbox?poll=50ms")}],
+                to=[{"name": name, "url": url} for name, url in to.items()],
+            )
+            + action(
+                "hooks",
+                [cluster.table("outbox?poll=50ms")],
+                to=[{"name": "hook", "url": self.webhook.url}],
+                when="payload ->> 'n' % 10 = 0",
+            )
             + action("calls", to=[{"name": "table", "url": cluster.table("called")}])
             + action("ticks", [{"name": "cron", "url": "cron:* * * * *"}], to=[f"file:{cluster.folder}/ticks"])
         )
         self.load = self.enter_context(contextlib.ExitStack())
         self.rows = self.load.enter_context(Feeder(self.insert, step=20, retried=psycopg2.OperationalError))
-        self.calls = self.load.enter_context(Feeder(self.call, step=1, pause=0.02, retried=(httpx.HTTPError, ConnectionError)))
+        self.calls = self.load.enter_context(
+            Feeder(self.call, step=1, pause=0.02, retried=(httpx.HTTPError, ConnectionError))
+        )
         self.progress()
         return self
 
@@ -57,7 +78,9 @@ class Story(contextlib.ExitStack):
     def call(self, number, _):
         """A caller that repeats its key at any node until one accepts it."""
         message, key = {"action": "calls", "calls": {"n": number}}, {"Idempotency-Key": f"call-{number}"}
-        answer = httpx.post(f"{random.choice(self.cluster.nodes).url}/handle", json=message, headers=key, timeout=1, trust_env=False)
+        answer = httpx.post(
+            f"{random.choice(self.cluster.nodes).url}/handle", json=message, headers=key, timeout=1, trust_env=False
+        )
         if answer.status_code == 503:
             raise ConnectionError(answer.text)
         assert answer.status_code == 202, answer.text
@@ -76,9 +99,10 @@ class Story(contextlib.ExitStack):
             counts = collections.Counter()
             for line in answer.get("lines", []):
                 counts[line["action"]] += line["stored"]
-            return min(counts[label] for label in ("orders@plain", "orders@latest", "orders@redis", "orders@file", "hooks@hook")) >= len(numbers) and (
-                counts["calls@table"] >= self.calls.count and answer["adds_up"]
-            )
+            return min(
+                counts[label]
+                for label in ("orders@plain", "orders@latest", "orders@redis", "orders@file", "hooks@hook")
+            ) >= len(numbers) and (counts["calls@table"] >= self.calls.count and answer["adds_up"])
 
         eventually(is_delivered, "the ledger counts all messages as stored")
         assert [n for (n,) in cluster.sql("SELECT n FROM plain ORDER BY place")] == numbers
@@ -86,7 +110,9 @@ class Story(contextlib.ExitStack):
         assert [json.loads(message.body)["n"] for message in self.redis.read("out")] == numbers
         assert [json.loads(line)["n"] for line in lines(self.file)] == numbers
         assert sorted(n for (n,) in cluster.sql("SELECT n FROM called")) == list(range(self.calls.count))
-        ticks = [datetime.datetime.fromisoformat(json.loads(line)["planned"]) for line in lines(cluster.folder / "ticks")]
+        ticks = [
+            datetime.datetime.fromisoformat(json.loads(line)["planned"]) for line in lines(cluster.folder / "ticks")
+        ]
         assert all(later - earlier == datetime.timedelta(minutes=1) for earlier, later in itertools.pairwise(ticks))
         posted = [json.loads(request["body"])["n"] for request in self.webhook.requests]
         assert set(posted) == set(numbers[::10])

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The faults of this folder's tests at random. `make soak` runs it, with FLEXI_SOAK_MINUTES and FLEXI_SOAK_SEED as in tests/chaos/soak_faults.py."""
+"""The faults of this folder's tests at random. `make soak` runs it, with FLEXI_SOAK_MINUTES and FLEXI_SOAK_SEED as in
+tests/chaos/soak_faults.py."""
 
 import os
 import random
@@ -17,7 +18,13 @@ SEED = int(os.environ.get("FLEXI_SOAK_SEED") or random.SystemRandom().randrange(
 def test_a_cluster_loses_and_doubles_nothing(own_cluster, make_webhook):
     print(f"\nFLEXI_SOAK_SEED={SEED}, {MINUTES:g} minutes", flush=True)
     chance, end, faults = random.Random(SEED), time.monotonic() + 60 * MINUTES, 0
-    kinds = (own_cluster.replace, own_cluster.freeze, own_cluster.cut_off, own_cluster.restart_database, own_cluster.roll)
+    kinds = (
+        own_cluster.replace,
+        own_cluster.freeze,
+        own_cluster.cut_off,
+        own_cluster.restart_database,
+        own_cluster.roll,
+    )
     kinds += (own_cluster.lose_standby, own_cluster.fill_disk, own_cluster.respell_hosts)
     with Story(own_cluster, make_webhook()) as story:
         while time.monotonic() < end:

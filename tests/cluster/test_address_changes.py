@@ -6,11 +6,16 @@ import pytest
 from cluster_support import cluster, named  # noqa: F401, isort: skip
 from flow_support import action, append, expect_lines, numbered, until
 
-TABLES = "".join(f"CREATE TABLE {age}_in (id serial PRIMARY KEY, payload json); CREATE TABLE {age}_out (place serial, n int);" for age in ("old", "new"))
+TABLES = "".join(
+    f"CREATE TABLE {age}_in (id serial PRIMARY KEY, payload json); CREATE TABLE {age}_out (place serial, n int);"
+    for age in ("old", "new")
+)
 
 
 def insert(cluster, table, first, end):
-    cluster.sql(f"INSERT INTO {table} (payload) SELECT json_build_object('n', n) FROM generate_series({first}, {end} - 1) n")
+    cluster.sql(
+        f"INSERT INTO {table} (payload) SELECT json_build_object('n', n) FROM generate_series({first}, {end} - 1) n"
+    )
 
 
 def expect_rows(cluster, table, wanted):
@@ -25,7 +30,10 @@ def await_owner(cluster, node):
 
 def test_old_settings_return_only_with_the_last_process_and_resume(cluster):
     cluster.sql(TABLES)
-    old, new = (action(sources=named(input=cluster.table(f"{age}_in?poll=50ms")), to=named(out=cluster.table(f"{age}_out"))) for age in ("old", "new"))
+    old, new = (
+        action(sources=named(input=cluster.table(f"{age}_in?poll=50ms")), to=named(out=cluster.table(f"{age}_out")))
+        for age in ("old", "new")
+    )
     first, second = cluster.start(old, count=2)
     insert(cluster, "old_in", 0, 20)
     expect_rows(cluster, "old_out", range(20))
@@ -56,7 +64,9 @@ def test_a_respelled_host_delivers_once(cluster):
     old = action(sources=named(input=cluster.table("old_in?poll=50ms")), to=[cluster.table("old_out")])
     new = old.replace("127.0.0.1", "localhost")
     first, second = cluster.start(old, count=2)
-    for turn, (node, settings) in enumerate([(first, old), (first, new), (second, old), (second, new), (first, old), (second, old)]):
+    for turn, (node, settings) in enumerate(
+        [(first, old), (first, new), (second, old), (second, new), (first, old), (second, old)]
+    ):
         node.reload(settings)
         insert(cluster, "old_in", 10 * turn, 10 * turn + 10)
         expect_rows(cluster, "old_out", range(10 * turn + 10))
@@ -91,5 +101,9 @@ def test_the_stored_formats_of_generations_and_addresses(cluster, tmp_path):
     rows = cluster.sql("SELECT id, identity FROM flexi_journal_sources WHERE flow = 0 AND retired = 1 ORDER BY id")
     assert [number for number, _ in rows] == [3, 4]
     for (_, identity), name in zip(rows, "ab", strict=True):
-        assert bytes(identity).startswith(b"\x012\x07address") and bytes(identity).endswith(f"file:{tmp_path}/{name}".encode() + bytes(5))
-    assert cluster.sql("SELECT slot, token, retries = xmin::text::bigint FROM flexi_journal_leases WHERE endpoint = 0") == [(0, 0, True)]
+        assert bytes(identity).startswith(b"\x012\x07address") and bytes(identity).endswith(
+            f"file:{tmp_path}/{name}".encode() + bytes(5)
+        )
+    assert cluster.sql(
+        "SELECT slot, token, retries = xmin::text::bigint FROM flexi_journal_leases WHERE endpoint = 0"
+    ) == [(0, 0, True)]

@@ -20,7 +20,11 @@ from waiting import eventually
 def test_a_missing_standby_is_named_and_leaks_no_connections(own_cluster, tmp_path, is_pooled):
     if is_pooled and (reason := pgbouncer.why_not()):
         pytest.skip(reason)
-    with pgbouncer.Pooler(own_cluster.server, connections=20) if is_pooled else contextlib.nullcontext(own_cluster.server) as server:
+    with (
+        pgbouncer.Pooler(own_cluster.server, connections=20)
+        if is_pooled
+        else contextlib.nullcontext(own_cluster.server) as server
+    ):
         own_cluster.url = database_url(server.port, "postgres")
         [node] = own_cluster.start(action(to=[f"file:{tmp_path}/out"]), count=1)
         own_cluster.lose_standby()
@@ -49,7 +53,8 @@ def test_a_full_disk_is_named_by_every_process(own_cluster, small_disk, tmp_path
     append(source, ["first"])
     nodes = own_cluster.start(action(sources=[f"file:{source}?follow=yes"], to=[f"file:{out}"]), count=2)
     nodes[0].expect_ledger(stored=1)
-    for is_caller in (True, False):  # nothing repeats a caller's commit, so only a trial can show that there is room again
+    # Nothing repeats a caller's commit, so only a trial can show that there is room again.
+    for is_caller in (True, False):
         with contextlib.suppress(OSError):
             (small_disk / "filler").write_bytes(bytes(4 << 20))
         if is_caller:
@@ -64,7 +69,9 @@ def test_a_full_disk_is_named_by_every_process(own_cluster, small_disk, tmp_path
 
 
 def test_a_revoked_privilege_is_named_until_it_is_granted(own_cluster, tmp_path):
-    own_cluster.sql(f"CREATE ROLE journal LOGIN PASSWORD '{postgresql.PASSWORD}'; GRANT CREATE ON SCHEMA public TO journal")
+    own_cluster.sql(
+        f"CREATE ROLE journal LOGIN PASSWORD '{postgresql.PASSWORD}'; GRANT CREATE ON SCHEMA public TO journal"
+    )
     own_cluster.url = database_url(own_cluster.server.port, "postgres").replace("//postgres:", "//journal:")
     [node] = own_cluster.start(action(to=[f"file:{tmp_path}/out"]), count=1)
     own_cluster.sql("REVOKE INSERT ON flexi_journal_batches FROM journal")

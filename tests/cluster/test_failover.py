@@ -69,13 +69,18 @@ def test_a_frozen_owner_does_not_keep_a_replication_slot(own_cluster):
         own_cluster.sql(f"ALTER SYSTEM SET {setting}")
     own_cluster.server.stop()
     own_cluster.server.start()
-    own_cluster.sql("CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE mirror (LIKE t INCLUDING ALL); INSERT INTO t VALUES (0)")
+    own_cluster.sql(
+        "CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE mirror (LIKE t INCLUDING ALL); INSERT INTO t VALUES (0)"
+    )
     source = {"name": "changes", "url": database_url(own_cluster.server.port, "postgres?changes=t")}
     nodes = own_cluster.start(action(sources=[source], to=[own_cluster.table("mirror?apply=changes")]), count=2)
 
     def change():
         own_cluster.sql("INSERT INTO t SELECT max(n) + 1 FROM t")
-        eventually(lambda: sorted(own_cluster.sql("TABLE mirror")) == sorted(own_cluster.sql("TABLE t")), "the change has arrived")
+        eventually(
+            lambda: sorted(own_cluster.sql("TABLE mirror")) == sorted(own_cluster.sql("TABLE t")),
+            "the change has arrived",
+        )
 
     change()
     change()
@@ -90,10 +95,17 @@ def test_any_process_shows_and_resets_the_tables_of_a_mirror(own_cluster):
     server.stop()
     server.start()
     old, new = server.add_database(), server.add_database()
-    server.run(old, "".join(f"CREATE TABLE {name} (n int PRIMARY KEY); INSERT INTO {name} VALUES (1);" for name in "ab"))
+    server.run(
+        old, "".join(f"CREATE TABLE {name} (n int PRIMARY KEY); INSERT INTO {name} VALUES (1);" for name in "ab")
+    )
     source = {"name": "changes", "url": database_url(server.port, f"{old}?changes=*")}
-    nodes = own_cluster.start(action(sources=[source], to=[database_url(server.port, f"{new}?apply=changes&create=yes")]), count=2)
-    eventually(lambda: server.run(new, "SELECT 1 FROM pg_tables WHERE tablename = 'b'") and server.run(new, "TABLE b"), "the rows have arrived")
+    nodes = own_cluster.start(
+        action(sources=[source], to=[database_url(server.port, f"{new}?apply=changes&create=yes")]), count=2
+    )
+    eventually(
+        lambda: server.run(new, "SELECT 1 FROM pg_tables WHERE tablename = 'b'") and server.run(new, "TABLE b"),
+        "the rows have arrived",
+    )
     for node in nodes:
         eventually(lambda node=node: node.cli("flows", "list").count("following") == 2, "both tables are shown")
         server.run(new, "UPDATE a SET n = 2; UPDATE b SET n = 2")
@@ -109,14 +121,20 @@ def test_the_database_fails_over(own_cluster, tmp_path):
         nodes = own_cluster.start(action(to=[f"file:{out}"]), count=2)
         primary.run("postgres", "ALTER SYSTEM SET synchronous_standby_names = '*'")
         primary.run("postgres", "SELECT pg_reload_conf()")
-        eventually(lambda: primary.run("postgres", "SELECT sync_state FROM pg_stat_replication") == [("sync",)], "the standby is synchronous")
+        eventually(
+            lambda: primary.run("postgres", "SELECT sync_state FROM pg_stat_replication") == [("sync",)],
+            "the standby is synchronous",
+        )
         nodes[0].cli("flows", "pause", "orders")
         for number in range(20):
             nodes[number % 2].send({"n": number}, key=f"key-{number}")
         primary.kill()
         standby.promote()
         for number in range(10, 30):
-            eventually(lambda n=number: nodes[1 - n % 2].post({"n": n}, key=f"key-{n}").status_code == 202, "the new primary takes it")
+            eventually(
+                lambda n=number: nodes[1 - n % 2].post({"n": n}, key=f"key-{n}").status_code == 202,
+                "the new primary takes it",
+            )
         nodes[1].cli("flows", "resume", "orders")
         expect_lines(out, numbered(0, 30))
 
@@ -133,7 +151,10 @@ def test_while_the_database_is_down_callers_are_refused_and_sources_wait(own_clu
             node.restart()
         answer = node.post({"n": -1})
         assert (answer.status_code, answer.headers.get("Retry-After")) == (503, "1"), answer.text
-        eventually(lambda: "journal" in node.http.get("/readyz").text and node.http.get("/readyz").status_code == 503, "/readyz names the journal")
+        eventually(
+            lambda: "journal" in node.http.get("/readyz").text and node.http.get("/readyz").status_code == 503,
+            "/readyz names the journal",
+        )
     assert lines(out) == numbered(0, 1)
     own_cluster.server.start()
     expect_lines(out, numbered(0, 2))
@@ -148,12 +169,16 @@ def test_a_commit_whose_answer_is_lost_is_not_repeated(cluster, tmp_path):
     with Feeder(lambda first, end: cluster.sql(insert, first, end), pause=0.005) as rows:
         for _ in range(12):
             delivered = cluster.sql("SELECT count(*) FROM plain")
-            eventually(lambda before=delivered: cluster.sql("SELECT count(*) FROM plain") > before, "rows are delivered")
+            eventually(
+                lambda before=delivered: cluster.sql("SELECT count(*) FROM plain") > before, "rows are delivered"
+            )
             node.gate.freeze("down")
             time.sleep(0.05)
             node.gate.cut()
             node.gate.heal()
-    eventually(lambda: node.http.get("/ledger").json().get("data", {}).get("stored", 0) >= rows.count, "all rows are delivered")
+    eventually(
+        lambda: node.http.get("/ledger").json().get("data", {}).get("stored", 0) >= rows.count, "all rows are delivered"
+    )
     node.expect_ledger(accepted=rows.count, stored=rows.count)
     assert [n for (n,) in cluster.sql("SELECT n FROM plain ORDER BY place")] == list(range(rows.count))
 
@@ -194,7 +219,10 @@ def test_every_destination_outlives_a_frozen_owner(system, cluster, tmp_path):
     source = tmp_path / "in"
     source.touch()
     system.create(system.name)
-    nodes = cluster.start(action(sources=[f"file:{source}?follow=yes"], to=[{"name": "out", "url": system.destination(system.name)}]), count=2)
+    nodes = cluster.start(
+        action(sources=[f"file:{source}?follow=yes"], to=[{"name": "out", "url": system.destination(system.name)}]),
+        count=2,
+    )
 
     def put(first, end):
         with source.open("ab") as file:
@@ -220,16 +248,23 @@ def test_a_write_that_was_held_up_is_fenced(cluster, make_gate, tmp_path, kind):
     cluster.sql("CREATE TABLE plain (place serial, k int, n int); CREATE TABLE latest (k int PRIMARY KEY, n int)")
     redis = Redis(tmp_path)
     redis.start()
-    port, direct = (redis.port, redis.destination("out")) if kind == "redis" else (cluster.server.port, cluster.table(kind))
+    port, direct = (
+        (redis.port, redis.destination("out")) if kind == "redis" else (cluster.server.port, cluster.table(kind))
+    )
     gate = make_gate(("127.0.0.1", port))
 
     def read():
         if kind == "redis":
             return [json.loads(message.body)["n"] for message in redis.read("out")]
-        return [n for (n,) in cluster.sql("SELECT n FROM plain ORDER BY place" if kind == "plain" else "SELECT n FROM latest")]
+        return [
+            n
+            for (n,) in cluster.sql("SELECT n FROM plain ORDER BY place" if kind == "plain" else "SELECT n FROM latest")
+        ]
 
     try:
-        [first] = cluster.start(action(to=[{"name": "out", "url": direct.replace(f":{port}/", f":{gate.port}/")}]), count=1)
+        [first] = cluster.start(
+            action(to=[{"name": "out", "url": direct.replace(f":{port}/", f":{gate.port}/")}]), count=1
+        )
         first.send({"k": 1, "n": 0}, ack="stored")
         gate.freeze("up")
         first.send({"k": 1, "n": 1})
@@ -248,7 +283,10 @@ def test_a_write_that_was_held_up_is_fenced(cluster, make_gate, tmp_path, kind):
         else:
             cluster.sql("UPDATE flexiconnect_cursors SET last_offset = last_offset + 1 WHERE writer LIKE '%/fence'")
         second.send({"k": 1, "n": 3})
-        eventually(lambda: "another process now owns" in json.dumps(second.get("/flows")), "a write with an earlier token is refused")
+        eventually(
+            lambda: "another process now owns" in json.dumps(second.get("/flows")),
+            "a write with an earlier token is refused",
+        )
         assert read()[-1] == 2
     finally:
         redis.end()
@@ -267,7 +305,9 @@ def test_templated_targets_outlive_a_killed_owner(system, cluster, tmp_path):
         cluster.replace(cluster.owner("orders@out"))
     nodes[0].expect_ledger(stored=fed.count, in_flight=0)
     for value in (0, 1):
-        assert [message.body.decode() for message in system.read_target(system.name, value)] == numbered(0, fed.count)[value::2]
+        assert [message.body.decode() for message in system.read_target(system.name, value)] == numbered(0, fed.count)[
+            value::2
+        ]
 
 
 @pytest.mark.long

@@ -26,7 +26,12 @@ def test_an_owner_that_freezes_within_a_transaction_is_fenced(cluster):
         blocker.begin()
         blocker.query("SELECT * FROM shop.flexiconnect_cursors FOR UPDATE")
         first.send({"n": 1})
-        eventually(lambda: server.run(None, "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'INSERT INTO flexi%'"), "it is writing")
+        eventually(
+            lambda: server.run(
+                None, "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'INSERT INTO flexi%'"
+            ),
+            "it is writing",
+        )
         first.process.send_signal(signal.SIGSTOP)
         blocker.rollback()
         second = cluster.add(settings).start()
@@ -37,7 +42,12 @@ def test_an_owner_that_freezes_within_a_transaction_is_fenced(cluster):
         eventually(lambda: "the lease expired during a delivery" in first.log(), "it reports its late batch")
         assert "the lease expired" not in second.log()
 
-        server.run("shop", "UPDATE flexiconnect_cursors SET last_offset = last_offset + 1000 WHERE writer LIKE '%/fence'")
+        server.run(
+            "shop", "UPDATE flexiconnect_cursors SET last_offset = last_offset + 1000 WHERE writer LIKE '%/fence'"
+        )
         second.send({"n": 3})
-        eventually(lambda: "another process now owns" in json.dumps(second.get("/flows")), "a write with an earlier token is refused")
+        eventually(
+            lambda: "another process now owns" in json.dumps(second.get("/flows")),
+            "a write with an earlier token is refused",
+        )
         assert read() == [0, 1, 2]

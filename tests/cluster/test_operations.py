@@ -5,7 +5,19 @@ import json
 import time
 
 from cluster_support import cluster, database_url, named  # noqa: F401, isort: skip
-from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, in_seconds, lines, make_webhook, numbered, received, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    in_seconds,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    until,
+)  # noqa: F401
 from program import run_cli
 
 
@@ -26,9 +38,16 @@ def test_any_process_removes_duplicates_and_answers_for_all(cluster, tmp_path):
         node.expect_ledger(accepted=12, stored=12)
         assert node.state_of(ids[3]) == "stored"
         assert [row["id"] for row in json.loads(node.cli("messages", "search", "--field", "n=3", "--json"))] == [ids[3]]
-        assert f"/{first.process.pid}" in node.cli("flows", "list") and f"/{second.process.pid}" in node.cli("flows", "list")
-        assert sorted((row["leases"], row["self"]) for row in node.get("/system")["processes"]) == [(1, False), (1, True)]
-    owner_and_other(cluster, "orders@out")[1].cli("messages", "replay", "--to", "orders@out", "--field", "n=3", "--new-ids", "--yes")
+        assert f"/{first.process.pid}" in node.cli("flows", "list") and f"/{second.process.pid}" in node.cli(
+            "flows", "list"
+        )
+        assert sorted((row["leases"], row["self"]) for row in node.get("/system")["processes"]) == [
+            (1, False),
+            (1, True),
+        ]
+    owner_and_other(cluster, "orders@out")[1].cli(
+        "messages", "replay", "--to", "orders@out", "--field", "n=3", "--new-ids", "--yes"
+    )
     expect_lines(out, numbered(0, 6) + numbered(3, 4))
 
 
@@ -36,7 +55,12 @@ def test_a_caller_gets_the_same_answer_from_a_process_that_does_not_deliver(clus
     webhook = make_webhook()
     cluster.start(action(to=named(hook=webhook.url)), count=2)
     with_extra = (200, b'{"error":false,"order_id":4711}', {})
-    for response in (with_extra, (200, b'{"message":"booked","data":{"ticket":7}}', {"Content-Type": "application/json"}), REJECTED, UNAVAILABLE):
+    for response in (
+        with_extra,
+        (200, b'{"message":"booked","data":{"ticket":7}}', {"Content-Type": "application/json"}),
+        REJECTED,
+        UNAVAILABLE,
+    ):
         webhook.always = response
         near, far = (node.post({"n": 1}, ack="stored") for node in owner_and_other(cluster, "orders@hook"))
         assert (far.status_code, far.json()) == (near.status_code, near.json())
@@ -46,7 +70,10 @@ def test_a_caller_gets_the_same_answer_from_a_process_that_does_not_deliver(clus
 def test_commands_reach_the_owner(cluster, make_webhook, tmp_path):
     webhook, source = make_webhook(REJECTED), tmp_path / "in"
     append(source, numbered(0, 1))
-    cluster.start(action(sources=named(input=f"file:{source}?follow=yes"), to=named(hook=webhook.url), retry={"first": "1h"}), count=2)
+    cluster.start(
+        action(sources=named(input=f"file:{source}?follow=yes"), to=named(hook=webhook.url), retry={"first": "1h"}),
+        count=2,
+    )
     owner, other = owner_and_other(cluster, "orders@hook")
     [letter] = other.expect_dead_letters(1)
     webhook.always = UNAVAILABLE
@@ -84,14 +111,19 @@ def test_a_rolling_update_parks_only_what_no_process_names(cluster, tmp_path):
     second.cli("flows", "pause", "orders@old")
     second.send({"n": 2})
     second.reload(updated)
-    until(lambda: [row["label"] for row in first.rows("destinations", "parked")] == ["orders@old"], "the removed destination is parked")
+    until(
+        lambda: [row["label"] for row in first.rows("destinations", "parked")] == ["orders@old"],
+        "the removed destination is parked",
+    )
     assert first.cli("backlog", "discard", "orders@old", "--yes") == "1 discarded\n"
     expect_lines(tmp_path / "new", numbered(0, 3))
 
 
 def test_a_file_belongs_to_its_host_unless_it_is_shared(cluster, tmp_path):
     configuration = action("own", [f"file:{tmp_path}/in?follow=yes"], to=named(out=f"file:{tmp_path}/out"))
-    configuration += action("both", [f"file:{tmp_path}/shared?follow=yes&shared=yes"], to=[f"file:{tmp_path}/all?shared=yes"])
+    configuration += action(
+        "both", [f"file:{tmp_path}/shared?follow=yes&shared=yes"], to=[f"file:{tmp_path}/all?shared=yes"]
+    )
     append(tmp_path / "in", numbered(0, 1))
     append(tmp_path / "shared", numbered(0, 3))
     nodes = [cluster.add(configuration, FLEXI_JOURNAL_HOST=host).start() for host in ("north", "south")]
@@ -132,12 +164,19 @@ def test_idle_flows_cost_no_queries_or_connections_of_their_own(cluster, tmp_pat
     node.settings["FLEXI_JOURNAL_URL"] += "?sslmode=disable"
     node.start()
     assert 0 < measure(100) <= 20  # a poll every 100 ms
-    assert cluster.sql("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'flexiconnect journal'")[0][0] <= 5
+    assert (
+        cluster.sql(
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'flexiconnect journal'"
+        )[0][0]
+        <= 5
+    )
 
 
 def test_the_embedded_journal_moves_to_postgresql(cluster, make_webhook, tmp_path):
     webhook, source, out = make_webhook(REJECTED), tmp_path / "in", tmp_path / "out"
-    configuration = action(sources=named(input=f"file:{source}?follow=yes"), to=named(out=f"file:{out}", hook=webhook.url))
+    configuration = action(
+        sources=named(input=f"file:{source}?follow=yes"), to=named(out=f"file:{out}", hook=webhook.url)
+    )
     append(source, numbered(0, 2))
     node = cluster.add(configuration)
     url = node.settings.pop("FLEXI_JOURNAL_URL")
@@ -147,14 +186,23 @@ def test_the_embedded_journal_moves_to_postgresql(cluster, make_webhook, tmp_pat
     node.send({"n": 3}, at=in_seconds(3600))
 
     def run(*command, **settings):
-        done = run_cli(*command, "--data-dir", node.data_dir, cwd=node.folder, settings=settings | {"FLEXI_HTTP_LISTEN": "127.0.0.1:0"})
+        done = run_cli(
+            *command,
+            "--data-dir",
+            node.data_dir,
+            cwd=node.folder,
+            settings=settings | {"FLEXI_HTTP_LISTEN": "127.0.0.1:0"},
+        )
         return done.returncode, done.stdout + done.stderr
 
     assert run("journal", "move", FLEXI_JOURNAL_URL=url)[0] == 1  # the server is running
     node.terminate()
     assert "flexiconnect journal move" in run(FLEXI_JOURNAL_URL=url)[1]
     for _ in range(2):
-        assert run("journal", "move", FLEXI_JOURNAL_URL=url) == (0, "moved: flows 1, sources 1, undelivered messages 4, dead letters 2\n")
+        assert run("journal", "move", FLEXI_JOURNAL_URL=url) == (
+            0,
+            "moved: flows 1, sources 1, undelivered messages 4, dead letters 2\n",
+        )
     assert "has been moved to PostgreSQL" in run()[1]
 
     [other] = cluster.start(configuration, count=1)

@@ -14,7 +14,9 @@ INSERT = "INSERT INTO outbox (payload) SELECT json_build_object('n', n) FROM gen
 
 def start_copying(cluster, **fields):
     cluster.sql(TABLES)
-    return cluster.start(action(sources=[cluster.table("outbox?poll=50ms")], to=named(out=cluster.table("plain")), **fields), count=2)
+    return cluster.start(
+        action(sources=[cluster.table("outbox?poll=50ms")], to=named(out=cluster.table("plain")), **fields), count=2
+    )
 
 
 def delivered_up_to(cluster, last):
@@ -23,7 +25,9 @@ def delivered_up_to(cluster, last):
 
 
 def send(node, number, name="orders"):
-    eventually(lambda: node.post({"n": number}, name, key=f"key-{number}").status_code == 202, "the message is accepted")
+    eventually(
+        lambda: node.post({"n": number}, name, key=f"key-{number}").status_code == 202, "the message is accepted"
+    )
 
 
 @pytest.mark.parametrize("how", ["running", "stopped", "in_sections", "unmarked"])
@@ -58,7 +62,8 @@ def test_nothing_later_is_lost(cluster, how):
     nodes[0].cli("flows", "resume", "orders@out")
     cluster.sql(INSERT, 40, 100)
     rows = delivered_up_to(cluster, 99)
-    # The backlog of the backup is recognised. The table has no ids by which it could recognise the rows that are read again.
+    # The backlog of the backup is recognised. The table has no ids by which it could recognise the rows that are read
+    # again.
     assert [n for n in rows if n < 100] == [*range(40), *range(10, 100)]
     assert [n for n in rows if n >= 100] == [100, 101]
     nodes[1].expect_ledger(accepted=102, stored=102)
@@ -99,7 +104,10 @@ def test_a_physical_backup_reuses_no_offset(own_cluster, pg_database, is_stopped
         send(node, 0)
         node.expect_dead_letters(1)
         [(position,)] = own_cluster.sql("SELECT pg_current_wal_lsn()")
-        eventually(lambda: backup.run("postgres", "SELECT 1 WHERE pg_last_wal_replay_lsn() >= %s", position), "the backup has it")
+        eventually(
+            lambda: backup.run("postgres", "SELECT 1 WHERE pg_last_wal_replay_lsn() >= %s", position),
+            "the backup has it",
+        )
         backup.stop()
         for number in (1, 2):
             send(node, number)
@@ -111,7 +119,9 @@ def test_a_physical_backup_reuses_no_offset(own_cluster, pg_database, is_stopped
         backup.promote()
         if is_stopped:
             node.start()
-        eventually(lambda: node.http.get("/ledger").json().get("data", {}).get("accepted") == 1, "it has the backup's state")
+        eventually(
+            lambda: node.http.get("/ledger").json().get("data", {}).get("accepted") == 1, "it has the backup's state"
+        )
         sql("ALTER TABLE plain DROP CONSTRAINT positive")
         node.cli("dlq", "replay", "--all")
         node.expect_ledger(stored=1)

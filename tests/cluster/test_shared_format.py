@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A stored shared journal stays readable. FLEXI_RECORD_JOURNAL=1 records the sample. Once a format is released, add a sample for the next one and keep this one."""
+"""A stored shared journal stays readable. FLEXI_RECORD_JOURNAL=1 records the sample. Once a format is released, add a
+sample for the next one and keep this one."""
 
 import contextlib
 import lzma
@@ -17,18 +18,21 @@ from program import run_cli
 SAMPLE = pathlib.Path(__file__).parent / "data/shared_journal.sql.xz"
 NOW = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint"
 # The columns that 0.2.0 writes.
-FORMER_HEARTBEAT = (
-    f"INSERT INTO flexi_journal_nodes SELECT %s, 'old', '', '', '', {NOW}, {NOW} + %s * 1000000 ON CONFLICT (id) DO UPDATE SET expires_at = EXCLUDED.expires_at"
-)
-FORMER_LEASE = (
-    "INSERT INTO flexi_journal_leases SELECT endpoint, slot, 'old', 1, 1 FROM flexi_journal_leases ON CONFLICT (endpoint, slot) DO UPDATE SET node = 'old'"
-)
+FORMER_HEARTBEAT = f"INSERT INTO flexi_journal_nodes SELECT %s, 'old', '', '', '', {NOW}, {NOW} + %s * 1000000 ON CONFLICT (id) DO UPDATE SET expires_at = EXCLUDED.expires_at"
+FORMER_LEASE = "INSERT INTO flexi_journal_leases SELECT endpoint, slot, 'old', 1, 1 FROM flexi_journal_leases ON CONFLICT (endpoint, slot) DO UPDATE SET node = 'old'"
 PINGS = action("pings", to=["file:out"])
 
 
 def configuration(folder, webhook):
-    destinations = [{"name": "archive", "url": f"file:{folder}/later/out?shared=yes"}, {"name": "erp", "url": webhook.url}]
-    return action(sources=[{"name": "shop", "url": f"file:{folder}/in?follow=yes&shared=yes"}], to=destinations, retention="36500d")
+    destinations = [
+        {"name": "archive", "url": f"file:{folder}/later/out?shared=yes"},
+        {"name": "erp", "url": webhook.url},
+    ]
+    return action(
+        sources=[{"name": "shop", "url": f"file:{folder}/in?follow=yes&shared=yes"}],
+        to=destinations,
+        retention="36500d",
+    )
 
 
 class TestRecord:
@@ -41,13 +45,19 @@ class TestRecord:
         node.send({"n": 3}, key="known")
         node.expect_ledger(dead_lettered=4, in_flight=4)
         node.terminate()
-        dump = subprocess.check_output(["pg_dump", "--no-owner", "--inserts", database_url(cluster.server.port, cluster.database)], text=True)
-        SAMPLE.write_bytes(lzma.compress("".join(line for line in dump.splitlines(True) if not line.startswith("\\")).encode()))
+        dump = subprocess.check_output(
+            ["pg_dump", "--no-owner", "--inserts", database_url(cluster.server.port, cluster.database)], text=True
+        )
+        SAMPLE.write_bytes(
+            lzma.compress("".join(line for line in dump.splitlines(True) if not line.startswith("\\")).encode())
+        )
 
 
 def restore(cluster):
     subprocess.run(
-        ["psql", "-qv", "ON_ERROR_STOP=1", database_url(cluster.server.port, cluster.database)], input=lzma.decompress(SAMPLE.read_bytes()), check=True
+        ["psql", "-qv", "ON_ERROR_STOP=1", database_url(cluster.server.port, cluster.database)],
+        input=lzma.decompress(SAMPLE.read_bytes()),
+        check=True,
     )
 
 
@@ -72,7 +82,9 @@ def stored_format(cluster):
 
 def format_after_a_second_of_heartbeats(cluster):
     [(start,)] = cluster.sql(f"SELECT {NOW}")
-    until(lambda: cluster.sql(f"SELECT 1 FROM flexi_journal_nodes WHERE seen_at > {start} + 1100000"), "heartbeats go on")
+    until(
+        lambda: cluster.sql(f"SELECT 1 FROM flexi_journal_nodes WHERE seen_at > {start} + 1100000"), "heartbeats go on"
+    )
     return stored_format(cluster)
 
 

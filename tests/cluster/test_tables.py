@@ -29,7 +29,9 @@ def rows(cluster, query, count):
 
 @pytest.mark.parametrize("buffer", ["embedded", "shared"])
 def test_a_sensors_get_becomes_a_row_as_in_the_manual(start, cluster):
-    table, settings, command = re.findall(r"```\w+\n(.*?)```", MANUAL.read_text().partition("### GET and HTML forms")[2], re.DOTALL)[:3]
+    table, settings, command = re.findall(
+        r"```\w+\n(.*?)```", MANUAL.read_text().partition("### GET and HTML forms")[2], re.DOTALL
+    )[:3]
     assert len(settings.splitlines()) <= 10
     cluster.sql(table)
     server = start(re.sub(r'postgres://[^"]+', cluster.table("readings"), settings))
@@ -46,7 +48,11 @@ def test_cells_are_read_as_their_source_says(start, buffer, cluster, tmp_path):
     (tmp_path / "mixed-1.csv").write_text("amount,note\n1.234,commas\n")
     (tmp_path / "mixed-2.csv").write_text("amount;note\n1.234;ambiguous\n5;semicolons\n")
     flows = {
-        "named": [f"file:{tmp_path}/in.csv?format=csv&decimal=,&dates=dmy&null=n/a", cluster.table("plain"), cluster.table("own?decimal=.")],
+        "named": [
+            f"file:{tmp_path}/in.csv?format=csv&decimal=,&dates=dmy&null=n/a",
+            cluster.table("plain"),
+            cluster.table("own?decimal=."),
+        ],
         "mixed": [f"file:{tmp_path}/mixed-*.csv?format=csv", cluster.table("guessed")],
     }
     if buffer == "copy":
@@ -55,8 +61,13 @@ def test_cells_are_read_as_their_source_says(start, buffer, cluster, tmp_path):
         server = start("".join(action(name, sources=[source], to=to) for name, (source, *to) in flows.items()))
         assert "is ambiguous" in server.expect_dead_letters(1)[0]["reason"]
     for table, amount in (("plain", "1234"), ("own", "1.234")):
-        assert rows(cluster, f"SELECT amount::text, day::text, note, tags FROM {table}", 1) == [(amount, "2026-04-03", None, [1])]
-    assert rows(cluster, "SELECT amount::text, note FROM guessed ORDER BY 1", 2) == [("1.234", "commas"), ("5", "semicolons")]
+        assert rows(cluster, f"SELECT amount::text, day::text, note, tags FROM {table}", 1) == [
+            (amount, "2026-04-03", None, [1])
+        ]
+    assert rows(cluster, "SELECT amount::text, note FROM guessed ORDER BY 1", 2) == [
+        ("1.234", "commas"),
+        ("5", "semicolons"),
+    ]
     if buffer != "copy":
         server.cli("dlq", "replay", "--all")
         assert "is ambiguous" in server.expect_dead_letters(1)[0]["reason"], "a dead letter keeps its format"
@@ -66,7 +77,16 @@ def test_cells_are_read_as_their_source_says(start, buffer, cluster, tmp_path):
 def test_rows_pass_through_a_folder_of_parquet_files(start, cluster, tmp_path):
     install_duckdb(BINARY)
     (tmp_path / "in.csv").write_text("amount,day\n19.90,2026-04-03\n")
-    export = action("export", sources=[f"file:{tmp_path}/in.csv?format=csv"], to=[f"file:{tmp_path}/lake/?format=parquet&max_age=1s"])
+    export = action(
+        "export",
+        sources=[f"file:{tmp_path}/in.csv?format=csv"],
+        to=[f"file:{tmp_path}/lake/?format=parquet&max_age=1s"],
+    )
     cluster.sql("CREATE TABLE loaded (amount numeric, day date)")
-    start(export + action("load", sources=[f"file:{tmp_path}/lake/*.parquet?format=parquet&follow=yes"], to=[cluster.table("loaded")]))
+    start(
+        export
+        + action(
+            "load", sources=[f"file:{tmp_path}/lake/*.parquet?format=parquet&follow=yes"], to=[cluster.table("loaded")]
+        )
+    )
     assert rows(cluster, "SELECT amount::text, day::text FROM loaded", 1) == [("19.90", "2026-04-03")]

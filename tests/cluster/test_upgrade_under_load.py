@@ -14,7 +14,10 @@ from waiting import eventually
 RELEASED = os.environ.get("FLEXI_RELEASED_BINARY")
 
 
-@pytest.mark.skipif(not RELEASED, reason="not run: the upgrade of a cluster (FLEXI_RELEASED_BINARY does not name the program of eb534be1)")
+@pytest.mark.skipif(
+    not RELEASED,
+    reason="not run: the upgrade of a cluster (FLEXI_RELEASED_BINARY does not name the program of eb534be1)",
+)
 @pytest.mark.parametrize("has_faults", [False, True])
 def test_an_upgrade_loses_and_doubles_nothing(own_cluster, make_webhook, has_faults):
     cluster = own_cluster

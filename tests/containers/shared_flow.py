@@ -28,7 +28,8 @@ to = [{{ name = "inbox", url = "{SHOP}/inbox" }}]
 
 
 class SharedFlow:
-    """`in_postgres(*command)` runs a command in PostgreSQL's container, and returns its output. `file` also has the example flow."""
+    """`in_postgres(*command)` runs a command in PostgreSQL's container, and returns its output. `file` also has the
+    example flow."""
 
     def __init__(self, in_postgres, folder):
         self.in_postgres, self.file = in_postgres, folder / "flows.toml"
@@ -48,12 +49,17 @@ class SharedFlow:
     def expect_journal_role(self):
         """The role owns the journal's tables, and has no other privilege."""
         eventually(
-            lambda: self.sql("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'", "flexi_journal") == ["flexi_journal"],
+            lambda: (
+                self.sql("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'", "flexi_journal")
+                == ["flexi_journal"]
+            ),
             "the journal's tables",
             60,
             1,
         )
-        assert self.sql("SELECT rolsuper OR rolcreatedb OR rolcreaterole FROM pg_roles WHERE rolname = 'flexi_journal'") == ["f"]
+        assert self.sql(
+            "SELECT rolsuper OR rolcreatedb OR rolcreaterole FROM pg_roles WHERE rolname = 'flexi_journal'"
+        ) == ["f"]
         assert self.sql("SELECT has_table_privilege('flexi_journal', 'users', 'SELECT')", "users") == ["f"]
         assert self.sql("SELECT has_database_privilege('shop', 'flexi_journal', 'CONNECT')") == ["f"]
 
@@ -76,6 +82,11 @@ class SharedFlow:
     def expect_each_once_in_order(self):
         """@return the number of rows"""
         inserted = self.count("outbox")
-        eventually(lambda: self.sql(f"SELECT 1 FROM inbox WHERE payload ->> 'n' = '{inserted - 1}'"), "the last row is delivered", 60, 0.5)
+        eventually(
+            lambda: self.sql(f"SELECT 1 FROM inbox WHERE payload ->> 'n' = '{inserted - 1}'"),
+            "the last row is delivered",
+            60,
+            0.5,
+        )
         assert list(map(int, self.sql("SELECT payload ->> 'n' FROM inbox ORDER BY id"))) == list(range(inserted))
         return inserted

@@ -16,7 +16,9 @@ FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grp
 
 
 def run(*command, cwd=None, umask=-1, **variables):
-    done = subprocess.run(command, capture_output=True, text=True, cwd=cwd, umask=umask, env=ENVIRONMENT | variables, timeout=600)
+    done = subprocess.run(
+        command, capture_output=True, text=True, cwd=cwd, umask=umask, env=ENVIRONMENT | variables, timeout=600
+    )
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -26,11 +28,18 @@ def files_in(folder):
 
 
 def check_first_request(command, cwd):
-    with subprocess.Popen([*command, *FREE_PORTS], stdout=subprocess.PIPE, text=True, cwd=cwd, env=ENVIRONMENT) as server:
+    with subprocess.Popen(
+        [*command, *FREE_PORTS], stdout=subprocess.PIPE, text=True, cwd=cwd, env=ENVIRONMENT
+    ) as server:
         try:
             url = next(line for line in server.stdout if " is ready at " in line).split(" is ready at ")[1].split()[0]
             with httpx.Client(base_url=url, trust_env=False, timeout=30) as client:
-                assert client.post("/handle", json={"action": "log", "ack": "stored", "log": {"name": "event", "data": "hello"}}).status_code == 202
+                assert (
+                    client.post(
+                        "/handle", json={"action": "log", "ack": "stored", "log": {"name": "event", "data": "hello"}}
+                    ).status_code
+                    == 202
+                )
                 assert "<title>FlexiConnect</title>" in client.get("/").text
             assert pathlib.Path(f"/proc/{server.pid}/comm").read_text() == "flexiconnect\n"
         finally:
@@ -58,7 +67,9 @@ def test_install_and_uninstall(tmp_path):
 
 def test_what_a_recipe_leaves_in_the_clone_is_not_installed(tmp_path):
     script = tmp_path / "install.cmake"
-    script.write_text((BINARY.parent / "cmake_install.cmake").read_text().replace(f'"{ROOT}/examples"', f'"{tmp_path}/examples"'))
+    script.write_text(
+        (BINARY.parent / "cmake_install.cmake").read_text().replace(f'"{ROOT}/examples"', f'"{tmp_path}/examples"')
+    )
     examples = shutil.copytree(ROOT / "examples", tmp_path / "examples")
     for name in ("github.secret", "events.jsonl", "added.md"):
         (examples / "webhook-relay" / name).touch()
@@ -87,7 +98,12 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     run("tar", "-xzf", archive, "--strip-components=1", "-C", root / "opt")
     assert {path.stat().st_mode & 0o777 for path in (root / "opt").rglob("*")} == {0o755, 0o644}
     (root / "bin/flexiconnect").symlink_to("/opt/bin/flexiconnect")
-    assert files_in(root / "opt") >= {"lib/librdkafka.so.1", "lib/libpq.so.5", "lib/libmosquitto.so.1", "share/doc/flexiconnect/licences/librdkafka1"}
+    assert files_in(root / "opt") >= {
+        "lib/librdkafka.so.1",
+        "lib/libpq.so.5",
+        "lib/libmosquitto.so.1",
+        "share/doc/flexiconnect/licences/librdkafka1",
+    }
     assert "Chart.js" in (root / "opt/share/doc/flexiconnect/licences/libjs-chart.js").read_text()
     check_links(root / "opt/share/doc/flexiconnect")
 
@@ -99,11 +115,19 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     (root / "empty.jsonl").touch()
     run(*program, "copy", "empty.jsonl", "unused.parquet")  # loads DuckDB, whose further work needs /proc
     run(root / "opt/bin/flexiconnect", "copy", root / "people.jsonl", "people.parquet", cwd=tmp_path)
-    assert run(root / "opt/bin/flexiconnect", "copy", "people.parquet", "-", cwd=tmp_path) == (root / "people.jsonl").read_text()
-    (root / "flexiconnect.toml").write_text('[actions.a]\nto = ["kafka://127.0.0.1:1/a", "mqtt://127.0.0.1:1/a", "postgres://127.0.0.1:1/a/b"]\n')
+    assert (
+        run(root / "opt/bin/flexiconnect", "copy", "people.parquet", "-", cwd=tmp_path)
+        == (root / "people.jsonl").read_text()
+    )
+    (root / "flexiconnect.toml").write_text(
+        '[actions.a]\nto = ["kafka://127.0.0.1:1/a", "mqtt://127.0.0.1:1/a", "postgres://127.0.0.1:1/a/b"]\n'
+    )
     run(*program, "check-config")
 
     shutil.copy(root / "opt/bin/flexiconnect", tmp_path / "copied")
-    for launcher, advice in ((tmp_path / "copied", "instead of copying"), ((root / "opt").rename(root / "a:b") / "bin/flexiconnect", "without a colon")):
+    for launcher, advice in (
+        (tmp_path / "copied", "instead of copying"),
+        ((root / "opt").rename(root / "a:b") / "bin/flexiconnect", "without a colon"),
+    ):
         refused = subprocess.run([launcher, "version"], capture_output=True, text=True, timeout=60)
         assert (refused.returncode, advice in refused.stderr) == (1, True), refused.stderr

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""New installations use production and the shared journal, and existing ones keep what they have. test_systemd.py covers the Debian package."""
+"""New installations use production and the shared journal, and existing ones keep what they have. test_systemd.py
+covers the Debian package."""
 
 import os
 import shutil
@@ -43,7 +44,11 @@ class Swarm:
             (folder / kind).mkdir()
         (folder / "docker").write_text(DOCKER)
         (folder / "docker").chmod(0o755)
-        self.variables = {"PATH": f"{folder}:{os.environ['PATH']}", "SWARM": str(folder), "SECRETS": str(folder / "files")}
+        self.variables = {
+            "PATH": f"{folder}:{os.environ['PATH']}",
+            "SWARM": str(folder),
+            "SECRETS": str(folder / "files"),
+        }
 
     def deploy_as_released(self):
         output("deploy/swarm-secrets", "flexiconnect", self.folder / "files", **self.variables)
@@ -78,7 +83,14 @@ def test_a_new_stack_uses_production_and_keeps_it(swarm):
     assert swarm.deploy() == "on"
 
 
-@pytest.mark.parametrize("first", [["swarm-secrets"], ["swarm-deploy", "FAILING=stack deploy"], ["swarm-deploy", "STACK=my_flexiconnect", "PRODUCTION=no"]])
+@pytest.mark.parametrize(
+    "first",
+    [
+        ["swarm-secrets"],
+        ["swarm-deploy", "FAILING=stack deploy"],
+        ["swarm-deploy", "STACK=my_flexiconnect", "PRODUCTION=no"],
+    ],
+)
 def test_a_stack_is_still_new_after(swarm, first):
     swarm.make(*first)
     assert list((swarm.folder / "secret").iterdir())
@@ -103,7 +115,10 @@ def test_production_that_was_set_on_the_service_is_kept(swarm):
     assert swarm.deploy() == "on"
 
 
-@pytest.mark.parametrize("fault", ["PRODUCTION=true", "FAILING=config ls", "FAILING=secret ls", "FAILING=service ls", "FAILING=service inspect"])
+@pytest.mark.parametrize(
+    "fault",
+    ["PRODUCTION=true", "FAILING=config ls", "FAILING=secret ls", "FAILING=service ls", "FAILING=service inspect"],
+)
 @pytest.mark.parametrize("choice", ["yes", "no"])
 def test_an_error_changes_nothing(swarm, choice, fault):
     before = swarm.deploy(f"PRODUCTION={choice}")
@@ -169,7 +184,12 @@ def in_production(services):
 def test_only_the_swarm_overlay_sets_production():
     output("yamllint", "--strict", "-c", "deploy/.yamllint", "deploy/production")
     assert in_production(environments("deploy/swarm.yml")) == set()
-    assert in_production(environments("deploy/swarm.yml", "deploy/production/swarm.yml", "deploy/shared-journal/swarm.yml")) == SERVICES
+    assert (
+        in_production(
+            environments("deploy/swarm.yml", "deploy/production/swarm.yml", "deploy/shared-journal/swarm.yml")
+        )
+        == SERVICES
+    )
 
 
 def test_compose_takes_production_from_its_env_file(tmp_path):
@@ -202,8 +222,14 @@ def test_a_copy_of_the_kubernetes_template_uses_production_and_the_shared_journa
             shared = objects["ConfigMap", container["envFrom"][0]["configMapRef"]["name"]]["data"]
             services[name] = shared | {variable["name"]: variable.get("value") for variable in container["env"]}
     assert in_production(services) >= SERVICES
-    assert {name for name, variables in services.items() if "FLEXI_JOURNAL_URL_FILE" in variables} == {"broker-service", "listener-service"}
-    volumes = {volume["name"]: volume for volume in objects["StatefulSet", "broker-service"]["spec"]["template"]["spec"]["volumes"]}
+    assert {name for name, variables in services.items() if "FLEXI_JOURNAL_URL_FILE" in variables} == {
+        "broker-service",
+        "listener-service",
+    }
+    volumes = {
+        volume["name"]: volume
+        for volume in objects["StatefulSet", "broker-service"]["spec"]["template"]["spec"]["volumes"]
+    }
     assert list(objects["Secret", volumes["journal"]["secret"]["secretName"]]["data"]) == ["journal_url"]
     assert list(objects["ConfigMap", volumes["flows"]["configMap"]["name"]]["data"]) == ["flows.toml"]
     for patch in ("broker.yaml", "listener.yaml"):

@@ -17,7 +17,9 @@ FLOWS = "/etc/flexiconnect/flows.toml"
 
 def run(*words, text=None, **variables):
     environment = {name: os.environ[name] for name in ("PATH", "HOME") if name in os.environ} | variables
-    return subprocess.run(list(map(str, words)), input=text, capture_output=True, text=True, timeout=60, cwd=ROOT, env=environment)
+    return subprocess.run(
+        list(map(str, words)), input=text, capture_output=True, text=True, timeout=60, cwd=ROOT, env=environment
+    )
 
 
 def output(*words, **how):
@@ -32,16 +34,26 @@ def test_yamllint():
 
 @pytest.mark.parametrize("name", ["compose.yaml", "swarm.yml"])
 def test_brokers_get_the_journal_but_not_the_superuser(name):
-    services = yaml.safe_load(output("docker-compose", "-f", f"deploy/{name}", "-f", SHARED / name, "config"))["services"]
+    services = yaml.safe_load(output("docker-compose", "-f", f"deploy/{name}", "-f", SHARED / name, "config"))[
+        "services"
+    ]
     secrets = {service: {secret["source"] for secret in each.get("secrets", [])} for service, each in services.items()}
     networks = {service: set(each["networks"]) for service, each in services.items()}
     for service in READERS:
-        assert services[service]["environment"].items() >= {"FLEXI_CONFIG": FLOWS, "FLEXI_JOURNAL_URL_FILE": "/run/secrets/journal_url"}.items()
+        assert (
+            services[service]["environment"].items()
+            >= {"FLEXI_CONFIG": FLOWS, "FLEXI_JOURNAL_URL_FILE": "/run/secrets/journal_url"}.items()
+        )
         assert FLOWS in str(services[service].get("configs") or services[service]["volumes"])
         assert secrets[service] == {"amqp_uri", "admin_token", "journal_url"}
     setup = services["journal-setup"]
     assert secrets["journal-setup"] == {"postgres_password", "journal_password"}
-    assert (setup["image"], setup["user"], setup["read_only"], setup["cap_drop"]) == (services["postgres"]["image"], "10001:10001", True, ["ALL"])
+    assert (setup["image"], setup["user"], setup["read_only"], setup["cap_drop"]) == (
+        services["postgres"]["image"],
+        "10001:10001",
+        True,
+        ["ALL"],
+    )
     assert networks["postgres"] & networks["broker-service"] & networks["journal-setup"]
     if name == "swarm.yml":
         assert not networks["broker-service"] & networks["mail-service"]
@@ -50,10 +62,18 @@ def test_brokers_get_the_journal_but_not_the_superuser(name):
 @pytest.mark.parametrize("role", ["broker", "listener"])
 def test_the_example_flow_is_valid(role, tmp_path):
     output("deploy/make-secrets", tmp_path, "journal")
-    settings = {"FLEXI_PROFILE": "container", "FLEXI_CONFIG": str(SHARED / "flows.toml"), "FLEXI_JOURNAL_URL_FILE": str(tmp_path / "journal_url")}
+    settings = {
+        "FLEXI_PROFILE": "container",
+        "FLEXI_CONFIG": str(SHARED / "flows.toml"),
+        "FLEXI_JOURNAL_URL_FILE": str(tmp_path / "journal_url"),
+    }
     done = run(BINARY, "check-config", "--role", role, **settings)
     notice = "open to other machines without a credential: heartbeat, log, mail (to require keys, set production = true: docs/deployment/production.md)\n"
-    assert (done.returncode, done.stdout, done.stderr) == (0, "the settings are valid\n" + (notice if role == "broker" else ""), "")
+    assert (done.returncode, done.stdout, done.stderr) == (
+        0,
+        "the settings are valid\n" + (notice if role == "broker" else ""),
+        "",
+    )
 
 
 @pytest.mark.parametrize("target", ["up", "swarm-deploy"])
@@ -70,7 +90,9 @@ def test_changed_flows_get_another_digest(target, first, tmp_path):
     flows, digests = tmp_path / "flows.toml", []
     for content in ("# one", "# two", "# one"):
         flows.write_text(content)
-        file, digest = run("make", "-s", "-f", "-", target, "SHARED_JOURNAL=yes", f"FLOWS={flows}", text=makefile).stdout.split()
+        file, digest = run(
+            "make", "-s", "-f", "-", target, "SHARED_JOURNAL=yes", f"FLOWS={flows}", text=makefile
+        ).stdout.split()
         assert file == str(flows)
         digests.append(digest)
     assert digests[0] == digests[2] != digests[1]
@@ -85,7 +107,14 @@ def test_its_secrets_are_added_to_a_running_swarm(swarm_secrets, tmp_path):  # n
     # This folder lacks the stack's other secrets, and must not get new ones that the databases do not know.
     folder = tmp_path / "other"
     for _ in range(2):
-        said = output("deploy/swarm-secrets", "s", folder, "journal", PATH=f"{tmp_path}/bin:{os.environ['PATH']}", KNOWN=str(swarm_secrets.known))
+        said = output(
+            "deploy/swarm-secrets",
+            "s",
+            folder,
+            "journal",
+            PATH=f"{tmp_path}/bin:{os.environ['PATH']}",
+            KNOWN=str(swarm_secrets.known),
+        )
         added = {file.name: file.read_text() for file in folder.iterdir()}
         assert set(added) == set(yaml.safe_load((SHARED / "swarm.yml").read_text())["secrets"])
         assert known() == before | added

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Any queue of a RabbitMQ, and any exchange: here each queue has one of its name in front, so that a routing key can be seen."""
+"""Any queue of a RabbitMQ, and any exchange: here each queue has one of its name in front, so that a routing key can be
+seen."""
 
 import itertools
 import uuid
@@ -68,7 +69,9 @@ class Amqp(System):
             channel.tx_select()  # one sync for all messages
             for message in messages:
                 properties = pika.BasicProperties(
-                    delivery_mode=2, message_id=str(uuid.uuid4()), headers={key: value.decode() for key, value in message.headers}
+                    delivery_mode=2,
+                    message_id=str(uuid.uuid4()),
+                    headers={key: value.decode() for key, value in message.headers},
                 )
                 channel.basic_publish(name, message.key.decode(), message.body, properties, mandatory=True)
             channel.tx_commit()
@@ -82,6 +85,10 @@ class Amqp(System):
             got = list(itertools.islice(channel.consume(name), count)) if count else []
             channel.close()  # unlike a nack, this returns only when all messages are back in the queue
             return [
-                Message(body, method.routing_key.encode(), tuple((key, value.encode()) for key, value in (properties.headers or {}).items()))
+                Message(
+                    body,
+                    method.routing_key.encode(),
+                    tuple((key, value.encode()) for key, value in (properties.headers or {}).items()),
+                )
                 for method, properties, body in got
             ]

@@ -17,14 +17,29 @@ import avro.schema
 
 EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
 NUMBERS = ("int", "long", "float", "double", "decimal", "fixed-decimal")
-TEXTS = ("string", "enum", "bytes", "fixed", "uuid", "date", "time-millis", "time-micros", "timestamp-millis", "timestamp-micros")
+TEXTS = (
+    "string",
+    "enum",
+    "bytes",
+    "fixed",
+    "uuid",
+    "date",
+    "time-millis",
+    "time-micros",
+    "timestamp-millis",
+    "timestamp-micros",
+)
 SCALARS = ("null", "boolean", *NUMBERS, *TEXTS)
 
 
 def record(name="Order", /, **fields):
     """A tuple is a type with further attributes of its field."""
     pairs = {key: value if isinstance(value, tuple) else (value, {}) for key, value in fields.items()}
-    return {"type": "record", "name": name, "fields": [{"name": key, "type": kind, **more} for key, (kind, more) in pairs.items()]}
+    return {
+        "type": "record",
+        "name": name,
+        "fields": [{"name": key, "type": kind, **more} for key, (kind, more) in pairs.items()],
+    }
 
 
 def logical(base, name, /, **attributes):
@@ -103,18 +118,27 @@ class Cases(random.Random):
         if kind == "record":
             return record(name, **{next(self.names): self.schema(None, depth + 1) for _ in range(self.randrange(1, 5))})
         if kind == "union":  # of branches that JSON tells apart
-            groups = self.sample([["null"], ["int", "long", "double"], ["string", "enum", "fixed"], ["array"], ["map", "record"]], self.randrange(1, 5))
+            groups = self.sample(
+                [["null"], ["int", "long", "double"], ["string", "enum", "fixed"], ["array"], ["map", "record"]],
+                self.randrange(1, 5),
+            )
             return [self.schema(self.choice(group), depth + 1) for group in groups]
         if kind.endswith("decimal"):
             digits = {"precision": (precision := self.randrange(1, 39)), "scale": self.randrange(precision + 1)}
-            return logical("bytes", kind, **digits) if kind == "decimal" else logical("fixed", "decimal", name=name, size=17, **digits)
+            return (
+                logical("bytes", kind, **digits)
+                if kind == "decimal"
+                else logical("fixed", "decimal", name=name, size=17, **digits)
+            )
         if kind.startswith(("time", "date", "uuid")):
             return logical({"uuid": "string", "date": "int", "time-millis": "int"}.get(kind, "long"), kind)
         attributes = {"enum": {"symbols": ["A", "B", "c_1"]}, "fixed": {"size": self.randrange(1, 9)}}.get(kind)
         return {"type": kind, "name": name, **attributes} if attributes else kind
 
     def integer(self, low, high):
-        return self.choice([low, high, 0, self.randint(low, high), self.randint(low, high) >> self.randrange(high.bit_length())])
+        return self.choice(
+            [low, high, 0, self.randint(low, high), self.randint(low, high) >> self.randrange(high.bit_length())]
+        )
 
     def text(self):
         return "".join(self.choices('ab \0\n"\\/ä上😀', k=self.choice([0, 1, 5, 70])))
@@ -133,8 +157,18 @@ class Cases(random.Random):
             "int": lambda: self.integer(-(2**31), 2**31 - 1),
             "long": lambda: self.integer(-(2**63), 2**63 - 1),
             "float": lambda: self.integer(-9999, 9999) / 8,
-            "double": lambda: self.choice([5e-324, -0.0, 5.0, 0.1, struct.unpack("d", self.randbytes(7) + self.choice([b"\x01", b"\xbf", b"\x7e"]))[0]]),
-            "decimal": lambda: decimal.Decimal(f"{self.integer(1 - 10 ** schema['precision'], 10 ** schema['precision'] - 1)}e-{schema['scale']}"),
+            "double": lambda: self.choice(
+                [
+                    5e-324,
+                    -0.0,
+                    5.0,
+                    0.1,
+                    struct.unpack("d", self.randbytes(7) + self.choice([b"\x01", b"\xbf", b"\x7e"]))[0],
+                ]
+            ),
+            "decimal": lambda: decimal.Decimal(
+                f"{self.integer(1 - 10 ** schema['precision'], 10 ** schema['precision'] - 1)}e-{schema['scale']}"
+            ),
             "string": self.text,
             "bytes": lambda: self.randbytes(self.randrange(5)),
             "fixed": lambda: self.randbytes(schema["size"]),
@@ -155,9 +189,24 @@ class Cases(random.Random):
             return schema | {"symbols": ["New", *reversed(schema["symbols"])]}
         if schema["type"] != "record":
             # The library does not promote the items of arrays and maps.
-            return schema | {key: self.evolved(schema[key]) for key in ("items", "values") if not isinstance(schema.get(key, ""), str)}
+            return schema | {
+                key: self.evolved(schema[key])
+                for key in ("items", "values")
+                if not isinstance(schema.get(key, ""), str)
+            }
         fields = [field | {"type": self.evolved(field["type"])} for field in schema["fields"] if self.random() < 0.8]
-        fields = [field | {"type": ["null", field["type"]]} if field["type"] in ("long", "string") else field for field in fields]
-        defaults = [("long", 2**60 + 1), ("string", "ä"), (["null", "int"], None), ({"type": "array", "items": "double"}, [1.5, 2.0]), ("boolean", True)]
-        fields += [{"name": next(self.names), "type": kind, "default": value} for kind, value in self.sample(defaults, 2)]
+        fields = [
+            field | {"type": ["null", field["type"]]} if field["type"] in ("long", "string") else field
+            for field in fields
+        ]
+        defaults = [
+            ("long", 2**60 + 1),
+            ("string", "ä"),
+            (["null", "int"], None),
+            ({"type": "array", "items": "double"}, [1.5, 2.0]),
+            ("boolean", True),
+        ]
+        fields += [
+            {"name": next(self.names), "type": kind, "default": value} for kind, value in self.sample(defaults, 2)
+        ]
         return schema | {"fields": self.sample(fields, len(fields))}

@@ -34,7 +34,10 @@ class Database:
             pytest.skip(f"needs PostgreSQL {major}: FLEXI_TEST_VERSIONS=newest")
 
     def slots(self):
-        return [name for (name,) in self.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()")]
+        return [
+            name
+            for (name,) in self.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()")
+        ]
 
 
 class MirrorCopy(Copy):
@@ -58,7 +61,11 @@ class Pair:
     def running(self, *flags, **settings):
         (self.folder / "copy.log").unlink(missing_ok=True)
         retries = {"FLEXI_QUEUE_RETRY_DELAY": "100ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"}
-        return contextlib.closing(MirrorCopy(self.folder, self.source.url(f"?changes={self.tables}"), self.to, *flags, settings=retries | settings))
+        return contextlib.closing(
+            MirrorCopy(
+                self.folder, self.source.url(f"?changes={self.tables}"), self.to, *flags, settings=retries | settings
+            )
+        )
 
     def run(self, *flags, status=0):
         with self.running(*flags) as copy:

@@ -36,7 +36,10 @@ class Copy:
 
     def stop(self):
         """Ctrl-C, once the copy has started far enough to handle it; the exit code."""
-        eventually(lambda: self.process.poll() is not None or handles_signal(self.process.pid, signal.SIGINT), "the copy handles SIGINT")
+        eventually(
+            lambda: self.process.poll() is not None or handles_signal(self.process.pid, signal.SIGINT),
+            "the copy handles SIGINT",
+        )
         self.process.send_signal(signal.SIGINT)
         return self.wait()
 
@@ -54,7 +57,9 @@ class Copy:
     def kill(self):
         """Fails if the copy has already ended, because the test would then not exercise recovery."""
         self.close()
-        assert self.process.returncode == -signal.SIGKILL, f"the copy ended with {self.process.returncode} before it was killed\n{self.said()}"
+        assert self.process.returncode == -signal.SIGKILL, (
+            f"the copy ended with {self.process.returncode} before it was killed\n{self.said()}"
+        )
 
     def close(self):
         self.process.kill()
@@ -83,7 +88,8 @@ def execute_sql(folder, statement):
 
 
 def kill_behind_a_delivery(folder, destination, bodies, run=copying):
-    """Delivers the bodies from a file and kills the process while the destination holds records whose delivery is not committed.
+    """Delivers the bodies from a file and kills the process while the destination holds records whose delivery is not
+    committed.
 
     This happens twice: at the first delivery, when no cursor has been saved yet, and after committed deliveries."""
     source, failure = folder / "in.jsonl", "delivery progress cannot be saved"
@@ -97,10 +103,15 @@ def kill_behind_a_delivery(folder, destination, bodies, run=copying):
     source.touch()
     failures = run_to_the_end()  # creates the database
     for part in (bodies[: len(bodies) // 3], bodies[len(bodies) // 3 :]):
-        execute_sql(folder, f"CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries WHEN {of_destination} BEGIN SELECT raise(ABORT, 'stuck'); END")
+        execute_sql(
+            folder,
+            f"CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries WHEN {of_destination} BEGIN SELECT raise(ABORT, 'stuck'); END",
+        )
         append_lines(source, part)
         with run(folder, f"file://{source}", destination) as flow:
-            eventually(lambda flow=flow, before=failures: flow.said().count(failure) > before, "the commit of a delivery fails")
+            eventually(
+                lambda flow=flow, before=failures: flow.said().count(failure) > before, "the commit of a delivery fails"
+            )
             flow.kill()
         execute_sql(folder, "DROP TRIGGER stuck")
         failures = run_to_the_end()
@@ -122,8 +133,16 @@ def copy_to_each(folder, tries, password):
 
 
 def run_copy(folder, *arguments, stdin=b"", status=0):
-    """A copy that ends by itself, with the default data folder. Its output is bytes, and its `said` is standard error."""
-    done = subprocess.run([BINARY, "copy", *map(str, arguments)], cwd=folder, env=clean_environment({}), input=stdin, capture_output=True, timeout=90)
+    """A copy that ends by itself, with the default data folder. Its output is bytes, and its `said` is standard
+    error."""
+    done = subprocess.run(
+        [BINARY, "copy", *map(str, arguments)],
+        cwd=folder,
+        env=clean_environment({}),
+        input=stdin,
+        capture_output=True,
+        timeout=90,
+    )
     done.said = done.stderr.decode(errors="replace")
     assert done.returncode == status, done.said
     return done

@@ -82,12 +82,17 @@ HARD = {
 }
 ROWS = 5
 LARGE = {"text": "x" * 9000, "bytea": "x" * 9000, "jsonb": f'"{"x" * 9000}"', "hstore": "a=>" + "x" * 9000} | {
-    f"{element}[]": "{" + ",".join([value] * 2000) + "}" for element, value in {"text": "a", "int": "1", "uuid": "0" * 32}.items()
+    f"{element}[]": "{" + ",".join([value] * 2000) + "}"
+    for element, value in {"text": "a", "int": "1", "uuid": "0" * 32}.items()
 }
 DOCUMENT = {
     "_id": bson.ObjectId(),
     "numbers": [1, bson.Int64(1), 2**40, 1.0, bson.Decimal128("19.90")],
-    "times": [datetime.datetime(2026, 1, 2, 3, 4, 5, 6000), datetime.datetime(1960, 1, 1), bson.Timestamp(2**31 + 1, 2)],
+    "times": [
+        datetime.datetime(2026, 1, 2, 3, 4, 5, 6000),
+        datetime.datetime(1960, 1, 1),
+        bson.Timestamp(2**31 + 1, 2),
+    ],
     "nested": {"bytes": bson.Binary(b"\0\xff", 0x8A), "pattern": bson.Regex("^a", "i"), "text": '"é', "none": None},
 }
 
@@ -103,7 +108,10 @@ def large_definition(types):
 
 
 def insert(database, table, cases, first_id):
-    rows = [(first_id + row, *(values[row] if row < len(values) else None for values in cases.values())) for row in range(ROWS)]
+    rows = [
+        (first_id + row, *(values[row] if row < len(values) else None for values in cases.values()))
+        for row in range(ROWS)
+    ]
     database.sql(f"INSERT INTO {table} VALUES " + ", ".join(["%s"] * ROWS), *rows)
 
 
@@ -114,4 +122,7 @@ def apply(folder, records, url, status=0):
 
 
 def raw(collection):
-    return [document.raw for document in collection.with_options(bson.CodecOptions(document_class=RawBSONDocument)).find().sort("_id")]
+    return [
+        document.raw
+        for document in collection.with_options(bson.CodecOptions(document_class=RawBSONDocument)).find().sort("_id")
+    ]

@@ -18,9 +18,14 @@ def stop_while_frozen(system, server_process, folder):
     append_lines(source, [b"1"])
     with (
         copying(folder, system.source("frozen-in"), f"file://{out}") as reader,
-        copying(folder, f"file://{source}?follow=yes", system.destination("frozen-out"), f"file://{folder}/sent.jsonl") as writer,
+        copying(
+            folder, f"file://{source}?follow=yes", system.destination("frozen-out"), f"file://{folder}/sent.jsonl"
+        ) as writer,
     ):
-        eventually(lambda: out.exists() and (folder / "sent.jsonl").exists() and system.read("frozen-out"), "both are connected")
+        eventually(
+            lambda: out.exists() and (folder / "sent.jsonl").exists() and system.read("frozen-out"),
+            "both are connected",
+        )
         server_process.send_signal(signal.SIGSTOP)
         try:
             append_lines(source, [b"2"])

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A web address that takes webhooks: a program of its own, which checks their signature as a receiver does, and keeps what it has answered."""
+"""A web address that takes webhooks: a program of its own, which checks their signature as a receiver does, and keeps
+what it has answered."""
 
 import base64
 import ctypes
@@ -36,7 +37,8 @@ class Http(System):
 
     def read(self, name):
         file = self.folder / "received.jsonl"
-        complete = file.read_text().split("\n")[:-1] if file.exists() else []  # the receiver may be writing the last line
+        # The receiver may be writing the last line.
+        complete = file.read_text().split("\n")[:-1] if file.exists() else []
         lines = [json.loads(line) for line in complete]
         return [Message(base64.b64decode(line["body"])) for line in lines if line["path"] == f"/{name}"]
 
@@ -58,7 +60,11 @@ class HttpApi(System):
     def answer(self, request):
         first = int(request.query.get("from", 0))
         rest = self.items[request.path[1:]][first:]
-        return 200, b"[%s]" % b",".join(rest[:128]), {"Link": f"<?from={first + 128}>; rel=next"} if len(rest) > 128 else {}
+        return (
+            200,
+            b"[%s]" % b",".join(rest[:128]),
+            {"Link": f"<?from={first + 128}>; rel=next"} if len(rest) > 128 else {},
+        )
 
     def source(self, name):
         return f"{self.api.url}/{name}#every=50ms&poll=last"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A Kafka of one server that forgets all when it ends: librdkafka's own. Says its address, then makes a topic of
-// each line of standard input, "NAME PARTITIONS", and answers 0. A topic with 0 partitions is reported as missing. Ends with its input.
+// each line of standard input, "NAME PARTITIONS", and answers 0. A topic with 0 partitions is reported as missing. Ends
+// with its input.
 //   kafka_mock PORT
 #include <dlfcn.h>
 #include <librdkafka/rdkafka.h>
@@ -22,7 +23,8 @@ extern "C" int bind(int fd, const sockaddr* address, socklen_t size) noexcept {
   static const auto real = reinterpret_cast<int (*)(int, const sockaddr*, socklen_t)>(::dlsym(RTLD_NEXT, "bind"));
   if (address->sa_family != AF_INET) return real(fd, address, size);
   const int on = 1;
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // connections inherit it; without it, pipelined answers wait for a delayed ACK
+  // Connections inherit it; without it, pipelined answers wait for a delayed ACK.
+  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   auto wanted = *reinterpret_cast<const sockaddr_in*>(address);
   wanted.sin_port = htons(port);
   return real(fd, reinterpret_cast<const sockaddr*>(&wanted), size);
@@ -38,7 +40,9 @@ int main(int count, char** words) {
   std::string topic;
   for (int partitions = 1; std::cin >> topic >> partitions;) {
     if (partitions == 0) rd_kafka_mock_topic_set_error(cluster, topic.c_str(), RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART);
-    std::cout << (partitions == 0 ? RD_KAFKA_RESP_ERR_NO_ERROR : rd_kafka_mock_topic_create(cluster, topic.c_str(), partitions, 1)) << std::endl;
+    std::cout << (partitions == 0 ? RD_KAFKA_RESP_ERR_NO_ERROR
+                                  : rd_kafka_mock_topic_create(cluster, topic.c_str(), partitions, 1))
+              << std::endl;
   }
   rd_kafka_mock_cluster_destroy(cluster);
   rd_kafka_destroy(client);

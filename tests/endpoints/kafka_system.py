@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Kafka: librdkafka's own imitation of one, since Debian has no server; with FLEXI_TEST_ON=services a real one, which `make test-services` does."""
+"""Kafka: librdkafka's own imitation of one, since Debian has no server; with FLEXI_TEST_ON=services a real one, which
+`make test-services` does."""
 
 import importlib.util
 import os
@@ -44,7 +45,9 @@ class Kafka(System):
             self.server.start()
             self.port = self.server.port
             return
-        self.process = subprocess.Popen([MOCK, str(self.port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.process = subprocess.Popen(
+            [MOCK, str(self.port)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+        )
         assert self.process.stdout.readline() == f"{self.address}\n"
 
     def kill(self):
@@ -86,7 +89,9 @@ class Kafka(System):
         self.create(name)
 
     def put(self, name, messages):
-        self.produce(name, [{"value": each.body, "key": each.key or None, "headers": list(each.headers)} for each in messages])
+        self.produce(
+            name, [{"value": each.body, "key": each.key or None, "headers": list(each.headers)} for each in messages]
+        )
 
     def produce(self, name, records):
         """Each record is a dictionary of arguments for Producer.produce."""
@@ -102,7 +107,11 @@ class Kafka(System):
 
     def read(self, name, partitions=1):
         return [
-            Message(record.value(), record.key() or b"", tuple(header for header in record.headers() or () if header[0] != ID_HEADER))
+            Message(
+                record.value(),
+                record.key() or b"",
+                tuple(header for header in record.headers() or () if header[0] != ID_HEADER),
+            )
             for record in self.consume(name, partitions)
         ]
 
@@ -110,7 +119,12 @@ class Kafka(System):
         """All records as the client library returns them, ordered by partition."""
         from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
-        settings = {"group.id": "test", "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 10}
+        settings = {
+            "group.id": "test",
+            "enable.auto.commit": False,
+            "enable.partition.eof": True,
+            "fetch.wait.max.ms": 10,
+        }
         consumer = Consumer({"bootstrap.servers": self.address, **settings})
         consumer.assign([TopicPartition(name, partition, OFFSET_BEGINNING) for partition in range(partitions)])
         records, finished = [], set()

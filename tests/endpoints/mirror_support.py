@@ -29,7 +29,9 @@ class Mirror:
 
     def running(self, *flags, **settings):
         (self.folder / "copy.log").unlink(missing_ok=True)
-        return contextlib.closing(MirrorCopy(self.folder, self.source_url, self.target_url, *flags, settings=settings, command="mirror"))
+        return contextlib.closing(
+            MirrorCopy(self.folder, self.source_url, self.target_url, *flags, settings=settings, command="mirror")
+        )
 
     def drain(self, *flags, status=0):
         with self.running("--drain", *flags) as mirror:
@@ -50,7 +52,9 @@ class Mirror:
 
     def verify(self):
         command = [BINARY, "verify", self.source_url, self.target_url]
-        return subprocess.run(command, capture_output=True, text=True, timeout=120, env=clean_environment({}), check=False)
+        return subprocess.run(
+            command, capture_output=True, text=True, timeout=120, env=clean_environment({}), check=False
+        )
 
     def load_schema(self):
         (folder,) = self.source.sql("SELECT setting FROM pg_config WHERE name = 'BINDIR'")[0]
@@ -65,7 +69,10 @@ class Mirror:
             for (table,) in query(source, TABLES):
                 columns = [name for name, _ in query(source, COLUMNS.format(""), [table])]
                 if of == "rows":
-                    sides = [rows_of(source, table, columns, self.row_filters.get(table, "true")), rows_of(target, table, columns, "true")]
+                    sides = [
+                        rows_of(source, table, columns, self.row_filters.get(table, "true")),
+                        rows_of(target, table, columns, "true"),
+                    ]
                 else:
                     sides = [set(query(side, RULES, {"t": table, "columns": columns})) for side in (source, target)]
                 if sides[0] != sides[1]:
@@ -80,14 +87,26 @@ def query(connection, statement, values=None):
 
 
 def rows_of(connection, table, columns, condition):
-    only = "ONLY" if query(connection, "SELECT FROM pg_class WHERE oid = %s::regclass AND relkind = 'r'", [table]) else ""
-    return set(query(connection, f"SELECT ROW({', '.join(columns)})::text, count(*) FROM {only} {table} WHERE {condition} GROUP BY 1"))
+    only = (
+        "ONLY" if query(connection, "SELECT FROM pg_class WHERE oid = %s::regclass AND relkind = 'r'", [table]) else ""
+    )
+    return set(
+        query(
+            connection,
+            f"SELECT ROW({', '.join(columns)})::text, count(*) FROM {only} {table} WHERE {condition} GROUP BY 1",
+        )
+    )
 
 
 @pytest.fixture
 def mirror(logical_server, tmp_path):
     made = Mirror(Database(logical_server), Database(logical_server), tmp_path)
     yield made
-    eventually(lambda: not made.source.sql("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()"), "its slot is released")
+    eventually(
+        lambda: (
+            not made.source.sql("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()")
+        ),
+        "its slot is released",
+    )
     for database in (made.source, made.target):
         logical_server.delete_database(database.name)

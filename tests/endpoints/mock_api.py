@@ -26,7 +26,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         path, _, query = self.path.partition("?")
         size = int(self.headers.get("Content-Length", 0))
-        request = types.SimpleNamespace(method=self.command, target=self.path, path=path, headers=self.headers, body=self.rfile.read(size))
+        request = types.SimpleNamespace(
+            method=self.command, target=self.path, path=path, headers=self.headers, body=self.rfile.read(size)
+        )
         request.query, request.time = dict(urllib.parse.parse_qsl(query)), time.monotonic()
         if len(request.body) < size:
             return

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The three ways to run a source and a destination: `copy`, a server with its journal (`embedded`), and a server that queues in RabbitMQ (`rabbitmq`)."""
+"""The three ways to run a source and a destination: `copy`, a server with its journal (`embedded`), and a server that
+queues in RabbitMQ (`rabbitmq`)."""
 
 import contextlib
 import os
@@ -30,21 +31,34 @@ class Server:
     def finish(self):
         """Waits until a finite source has been delivered, then stops the server."""
         with self.instance.client() as client:
-            eventually(lambda: [row["state"] for row in client.get("/system").json()["data"]["sources"]] == ["ended"], "the source has ended")
-            eventually(lambda: is_settled(client.get("/ledger").json()["data"]), "the ledger adds up with nothing in flight")
+            eventually(
+                lambda: [row["state"] for row in client.get("/system").json()["data"]["sources"]] == ["ended"],
+                "the source has ended",
+            )
+            eventually(
+                lambda: is_settled(client.get("/ledger").json()["data"]), "the ledger adds up with nothing in flight"
+            )
         self.stop()
 
     def reset_source(self, delivered):
-        """Resets the source once that many messages are delivered, and waits until they have been read and delivered again."""
+        """Resets the source once that many messages are delivered, and waits until they have been read and delivered
+        again."""
         with self.instance.client() as client:
-            eventually(lambda: client.get("/ledger").json()["data"]["stored"] == delivered, "the first reading is delivered")
+            eventually(
+                lambda: client.get("/ledger").json()["data"]["stored"] == delivered, "the first reading is delivered"
+            )
             answer = client.post("/sources/reset", json={"label": client.get("/sources").json()["data"][0]["label"]})
             assert answer.status_code == 200, answer.text
-            eventually(lambda: client.get("/ledger").json()["data"]["stored"] == 2 * delivered, "the second reading is delivered")
+            eventually(
+                lambda: client.get("/ledger").json()["data"]["stored"] == 2 * delivered,
+                "the second reading is delivered",
+            )
 
     def kill(self):
         self.close()
-        assert self.process.returncode == -signal.SIGKILL, f"the server ended with {self.process.returncode} before it was killed\n{self.said()}"
+        assert self.process.returncode == -signal.SIGKILL, (
+            f"the server ended with {self.process.returncode} before it was killed\n{self.said()}"
+        )
 
     def close(self):
         self.instance.kill()
@@ -71,7 +85,11 @@ def run(request):
     log_files = {}
 
     def serve(folder, source, destination, settings=None, steps=(), shape=""):
-        settings = (settings or {}) | ({f"{action}_STEPS": "\n".join(steps)} if steps else {}) | ({f"{action}_SHAPE": shape} if shape else {})
+        settings = (
+            (settings or {})
+            | ({f"{action}_STEPS": "\n".join(steps)} if steps else {})
+            | ({f"{action}_SHAPE": shape} if shape else {})
+        )
         instance = Instance(folder, settings=queue | {f"{action}_FROM": source, f"{action}_TO": destination} | settings)
         instance.log_files = log_files.setdefault(folder, [])
         return contextlib.closing(Server(instance))

@@ -18,11 +18,16 @@ class MongoPair(Pair):
     def __init__(self, client, server_url, folder):
         self.client, self.server_url, self.folder = client, server_url, folder
         self.source, self.mirror = (client[f"{role}{uuid.uuid4().hex[:8]}"] for role in ("source", "mirror"))
-        self.origin, self.to = self.url(self.source, "changes=*&exclude=skipped*"), self.url(self.mirror, "apply=changes&create=yes")
+        self.origin, self.to = (
+            self.url(self.source, "changes=*&exclude=skipped*"),
+            self.url(self.mirror, "apply=changes&create=yes"),
+        )
 
     def url(self, database, query="", collection=""):
         options = ["authSource=admin" if "@" in self.server_url else "", query]
-        return f"{self.server_url}{database.name}{collection and '/'}{collection}?{'&'.join(filter(None, options))}".rstrip("?")
+        return f"{self.server_url}{database.name}{collection and '/'}{collection}?{'&'.join(filter(None, options))}".rstrip(
+            "?"
+        )
 
     def use_one_collection(self):
         """The addresses that version 0.2.0 takes too."""
@@ -34,14 +39,24 @@ class MongoPair(Pair):
         return contextlib.closing(MirrorCopy(self.folder, self.origin, self.to, *flags, settings=retries))
 
     def command(self, *words, status=0):
-        done = subprocess.run([BINARY, *words], cwd=self.folder, env=clean_environment({}), capture_output=True, text=True, timeout=90)
+        done = subprocess.run(
+            [BINARY, *words], cwd=self.folder, env=clean_environment({}), capture_output=True, text=True, timeout=90
+        )
         assert done.returncode == status, done.stdout + done.stderr
         return done.stdout + done.stderr
 
     def rows(self, database):
         """The bytes of the documents of each collection that has some."""
-        names = [name for name in database.list_collection_names(filter={"type": "collection"}) if not name.startswith(("system.", "flexiconnect_", "skipped"))]
-        return {name: found for name in names if (found := sorted(each.raw for each in database.get_collection(name, RAW).find()))}
+        names = [
+            name
+            for name in database.list_collection_names(filter={"type": "collection"})
+            if not name.startswith(("system.", "flexiconnect_", "skipped"))
+        ]
+        return {
+            name: found
+            for name in names
+            if (found := sorted(each.raw for each in database.get_collection(name, RAW).find()))
+        }
 
 
 @pytest.fixture

@@ -24,7 +24,9 @@ class Mongodb(System):
         else:
             self.server = mongodb.Server().begin()
             weakref.finalize(self, self.server.__exit__, None, None, None)
-            self.client = self.server.client(w="majority", journal=True, serverSelectionTimeoutMS=30_000, heartbeatFrequencyMS=500)
+            self.client = self.server.client(
+                w="majority", journal=True, serverSelectionTimeoutMS=30_000, heartbeatFrequencyMS=500
+            )
             self.database, self.created_at = self.client["shop"], {}
         eventually(lambda: self.client.admin.command("isMaster")["ismaster"], "the server is the primary")
 
@@ -58,5 +60,10 @@ class Mongodb(System):
 
     def read(self, name):
         """From the oplog, because recovery after a crash changes a collection's natural order."""
-        with self.database[name].watch(start_at_operation_time=self.created_at[name], max_await_time_ms=1, batch_size=10_000) as inserts:
-            return [message_of(next(inserts)["fullDocument"]["payload"]) for _ in range(self.database[name].count_documents({}))]
+        with self.database[name].watch(
+            start_at_operation_time=self.created_at[name], max_await_time_ms=1, batch_size=10_000
+        ) as inserts:
+            return [
+                message_of(next(inserts)["fullDocument"]["payload"])
+                for _ in range(self.database[name].count_documents({}))
+            ]

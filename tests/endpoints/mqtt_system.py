@@ -33,7 +33,8 @@ allow_anonymous true
 
 
 class Mqtt(System):
-    """A topic holds nothing, so that a reader of the test's own keeps what comes; and a session is there before our program first comes."""
+    """A topic holds nothing, so that a reader of the test's own keeps what comes; and a session is there before our
+    program first comes."""
 
     scheme = "mqtt"
     version = "5"
@@ -53,16 +54,27 @@ class Mqtt(System):
 
     @staticmethod
     def missing() -> str:
-        return "" if paho and shutil.which("mosquitto") else "mosquitto or python3-paho-mqtt is missing: tools/deps test"
+        return (
+            "" if paho and shutil.which("mosquitto") else "mosquitto or python3-paho-mqtt is missing: tools/deps test"
+        )
 
     def start(self) -> None:
         file = self.folder / "mosquitto.conf"
-        file.write_text(CONFIGURATION.format(port=self.port, folder=self.folder, user=getpass.getuser(), queue_limit=self.queue_limit) + self.extra)
+        file.write_text(
+            CONFIGURATION.format(
+                port=self.port, folder=self.folder, user=getpass.getuser(), queue_limit=self.queue_limit
+            )
+            + self.extra
+        )
         with (self.folder / "server.log").open("ab") as log:
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "mosquitto", "-c", file], stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", "mosquitto", "-c", file], stdout=log, stderr=log
+            )
         eventually(self.answers, "mosquitto listens")
         if not self.reader:
-            self.reader = self.client("the-test", lambda message: self.came[message.topic].append(self.read_one(message)), "#")
+            self.reader = self.client(
+                "the-test", lambda message: self.came[message.topic].append(self.read_one(message)), "#"
+            )
 
     def answers(self) -> bool:
         with socket.socket() as probe:
@@ -82,7 +94,9 @@ class Mqtt(System):
         self.reader.loop_stop()
         self.kill()
 
-    def client(self, name: str, take: "collections.abc.Callable[[paho.MQTTMessage], object]", topics: str) -> "paho.Client":
+    def client(
+        self, name: str, take: "collections.abc.Callable[[paho.MQTTMessage], object]", topics: str
+    ) -> "paho.Client":
         """Subscribed, also after a restart of the server, with a thread of its own."""
         client = paho.Client(name, protocol=paho.MQTTv5)
         self.subscribed_at.pop(name, None)
@@ -113,7 +127,10 @@ class Mqtt(System):
         pass
 
     def put(self, name: str, messages: list[Message]) -> None:
-        eventually(lambda: self.subscribed_at["the-test"] is self.process and self.reader.is_connected(), "the test's client is connected")
+        eventually(
+            lambda: self.subscribed_at["the-test"] is self.process and self.reader.is_connected(),
+            "the test's client is connected",
+        )
         sent = []
         for message in messages:
             properties = Properties(PacketTypes.PUBLISH)

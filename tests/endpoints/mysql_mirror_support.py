@@ -42,7 +42,10 @@ class MysqlDatabase:
         names, texts = self.columns(table), {name for (name,) in self.sql(UTF8_COLUMNS, table)}
         selected = ", ".join(f"CAST(`{name}` AS BINARY)" if name in texts else f"`{name}`" for name in names)
         for row in self.sql(f"SELECT {selected} FROM `{table}`"):
-            yield [cell.decode(errors="backslashreplace") if name in texts and cell is not None else cell for name, cell in zip(names, row, strict=True)]
+            yield [
+                cell.decode(errors="backslashreplace") if name in texts and cell is not None else cell
+                for name, cell in zip(names, row, strict=True)
+            ]
 
 
 class MysqlMirror(Mirror):
@@ -58,7 +61,9 @@ class MysqlMirror(Mirror):
 
 
 def counted(rows):
-    return collections.Counter(tuple(bytes(cell) if isinstance(cell, memoryview) else cell for cell in row) for row in rows)
+    return collections.Counter(
+        tuple(bytes(cell) if isinstance(cell, memoryview) else cell for cell in row) for row in rows
+    )
 
 
 class Feed:
@@ -77,7 +82,9 @@ class Feed:
         return file.read_bytes().split(b"\n")[self.seen : -1] if file.exists() else []
 
     def wait_for(self, text, copy):
-        eventually(lambda: text.encode() in b"".join(self.lines()) or copy.process.poll() is not None, f"an event with {text}")
+        eventually(
+            lambda: text.encode() in b"".join(self.lines()) or copy.process.poll() is not None, f"an event with {text}"
+        )
 
     def drain(self, *flags, status=0):
         """The events since the last call. Fractions keep their text."""

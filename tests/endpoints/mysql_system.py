@@ -33,13 +33,18 @@ class Mysql(System):
         self.server.__exit__()
 
     def destination(self, name):
-        return self.server.url(f"shop/{table_of(name)}?payload=payload&sslmode=verify-full&sslrootcert={self.server.authority.file('ca.pem')}")
+        return self.server.url(
+            f"shop/{table_of(name)}?payload=payload&sslmode=verify-full&sslrootcert={self.server.authority.file('ca.pem')}"
+        )
 
     def source(self, name):
         return self.destination(name) + "&poll=50ms"
 
     def create(self, name):
-        self.server.run("shop", f"CREATE TABLE `{table_of(name)}` (id bigint AUTO_INCREMENT PRIMARY KEY, message_id varbinary(255) UNIQUE, payload longtext)")
+        self.server.run(
+            "shop",
+            f"CREATE TABLE `{table_of(name)}` (id bigint AUTO_INCREMENT PRIMARY KEY, message_id varbinary(255) UNIQUE, payload longtext)",
+        )
 
     def recreate(self, name):
         self.server.run("shop", f"DROP TABLE `{table_of(name)}`")
@@ -47,7 +52,12 @@ class Mysql(System):
 
     def put(self, name, messages):
         with self.server.connect("shop") as connection:
-            connection.cursor().executemany(f"INSERT INTO `{table_of(name)}` (payload) VALUES (%s)", [payload_of(message) for message in messages])
+            connection.cursor().executemany(
+                f"INSERT INTO `{table_of(name)}` (payload) VALUES (%s)", [payload_of(message) for message in messages]
+            )
 
     def read(self, name):
-        return [message_of(payload) for (payload,) in self.server.run("shop", f"SELECT payload FROM `{table_of(name)}` ORDER BY id")]
+        return [
+            message_of(payload)
+            for (payload,) in self.server.run("shop", f"SELECT payload FROM `{table_of(name)}` ORDER BY id")
+        ]

@@ -90,7 +90,11 @@ class Nats(System):
 
     def create_targets(self, name: str, template: str, values: list[str]) -> str:
         """The duplicate window is too short to hide a fault in recovery."""
-        self.ask(lambda _, jetstream: jetstream.add_stream(name=name, subjects=[f"{name}.{value}" for value in values], duplicate_window=0.1))
+        self.ask(
+            lambda _, jetstream: jetstream.add_stream(
+                name=name, subjects=[f"{name}.{value}" for value in values], duplicate_window=0.1
+            )
+        )
         return self.destination(f"{name}.{template}")
 
     def read_target(self, name: str, value: str) -> list[Message]:

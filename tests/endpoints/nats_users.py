@@ -30,7 +30,9 @@ class Key:
         self.folder, self.kind, self.file = folder, kind, folder / f"{name}.der"
         self.run("genpkey", "-algorithm", "ed25519", "-outform", "DER", "-out", self.file)
         self.seed = self.file.read_bytes().removeprefix(DER_OF_SEED)
-        self.name = encode(bytes([kind]), self.run("pkey", "-inform", "DER", "-in", self.file, "-pubout", "-outform", "DER")[-32:])
+        self.name = encode(
+            bytes([kind]), self.run("pkey", "-inform", "DER", "-in", self.file, "-pubout", "-outform", "DER")[-32:]
+        )
 
     def run(self, *arguments: str | pathlib.Path) -> bytes:
         return subprocess.run(["openssl", *arguments], check=True, capture_output=True).stdout
@@ -39,11 +41,22 @@ class Key:
         return encode(bytes([SEED | self.kind >> 5, (self.kind & 31) << 3]), self.seed)
 
     def sign(self, subject: Key, claims: dict[str, Any]) -> str:
-        body = {"jti": "test", "iat": 1, "iss": self.name, "name": "test", "sub": subject.name, "nats": claims | {"version": 2}}
+        body = {
+            "jti": "test",
+            "iat": 1,
+            "iss": self.name,
+            "name": "test",
+            "sub": subject.name,
+            "nats": claims | {"version": 2},
+        }
         text = part(b'{"typ":"JWT","alg":"ed25519-nkey"}') + "." + part(json.dumps(body).encode())
         signed = self.folder / "signed"
         signed.write_text(text)
-        return text + "." + part(self.run("pkeyutl", "-sign", "-keyform", "DER", "-inkey", self.file, "-rawin", "-in", signed))
+        return (
+            text
+            + "."
+            + part(self.run("pkeyutl", "-sign", "-keyform", "DER", "-inkey", self.file, "-rawin", "-in", signed))
+        )
 
 
 def make_user(folder: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
@@ -52,7 +65,9 @@ def make_user(folder: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
     account, system = Key(folder, "account", ACCOUNT), Key(folder, "system", ACCOUNT)
     everything = {"subs": -1, "data": -1, "payload": -1}
     limits = everything | {"imports": -1, "exports": -1, "wildcards": True, "conn": -1, "leaf": -1}
-    preload = "\n".join(f'{each.name}: "{operator.sign(each, {"type": "account", "limits": limits})}"' for each in (account, system))
+    preload = "\n".join(
+        f'{each.name}: "{operator.sign(each, {"type": "account", "limits": limits})}"' for each in (account, system)
+    )
     settings = folder / "server.conf"
     settings.write_text(
         f'operator: "{operator.sign(operator, {"type": "operator"})}"\nsystem_account: {system.name}\nresolver: MEMORY\nresolver_preload {{\n{preload}\n}}\n'

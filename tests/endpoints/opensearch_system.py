@@ -15,7 +15,9 @@ class Opensearch(System):
 
     @staticmethod
     def missing():
-        return "" if os.environ.get("FLEXI_TEST_ON") == "services" else "not run: `make test-services` starts OpenSearch"
+        return (
+            "" if os.environ.get("FLEXI_TEST_ON") == "services" else "not run: `make test-services` starts OpenSearch"
+        )
 
     def start(self):
         self.server = self.server or search_server.Server(self.folder)
@@ -31,4 +33,7 @@ class Opensearch(System):
         self.server.create(name)
 
     def read(self, name):
-        return [Message(json.dumps(document, separators=(",", ":")).encode()) for document in self.server.documents(name).values()]
+        return [
+            Message(json.dumps(document, separators=(",", ":")).encode())
+            for document in self.server.documents(name).values()
+        ]

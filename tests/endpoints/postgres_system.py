@@ -36,7 +36,9 @@ class Postgres(System):
     destination = source
 
     def create(self, name):
-        self.run(f'CREATE TABLE "{name}" (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)')
+        self.run(
+            f'CREATE TABLE "{name}" (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)'
+        )
 
     def recreate(self, name):
         self.run(f'DROP TABLE "{name}"')

@@ -73,7 +73,8 @@ class Application:
         return self.cursor.fetchall()
 
     def attempt(self, statement, refusals):
-        """Only the application's own constraints may refuse it. What a publication causes (55000, 42P10) fails the test."""
+        """Only the application's own constraints may refuse it. What a publication causes (55000, 42P10) fails the
+        test."""
         try:
             self.cursor.execute(statement)
         except psycopg2.Error as error:
@@ -102,11 +103,22 @@ class Application:
     def create_table(self):
         random, number, others = self.random, next(self.numbers), self.tables()
         name = random.choice([f"t{number}", f"t{number}", f'"Other side"."T.{number}"'])
-        columns = {self.column_name(): random.choice([*VALUES, *WIDER, "text", "mood"]) for _ in range(random.randint(1, 5))}
+        columns = {
+            self.column_name(): random.choice([*VALUES, *WIDER, "text", "mood"]) for _ in range(random.randint(1, 5))
+        }
         parts = [f"{column} {kind}" for column, kind in columns.items()]
-        key = random.choice(["id int PRIMARY KEY", "id serial PRIMARY KEY", "id int, k uuid, PRIMARY KEY (k, id)", "id int"])
-        extras = ["twice int GENERATED ALWAYS AS (id * 2) STORED", "seq bigint GENERATED ALWAYS AS IDENTITY", "code int UNIQUE", "rank int UNIQUE DEFERRABLE"]
-        extras += [f"parent int REFERENCES {other} (id) ON UPDATE CASCADE ON DELETE CASCADE" for other in others[:1]] * 2
+        key = random.choice(
+            ["id int PRIMARY KEY", "id serial PRIMARY KEY", "id int, k uuid, PRIMARY KEY (k, id)", "id int"]
+        )
+        extras = [
+            "twice int GENERATED ALWAYS AS (id * 2) STORED",
+            "seq bigint GENERATED ALWAYS AS IDENTITY",
+            "code int UNIQUE",
+            "rank int UNIQUE DEFERRABLE",
+        ]
+        extras += [
+            f"parent int REFERENCES {other} (id) ON UPDATE CASCADE ON DELETE CASCADE" for other in others[:1]
+        ] * 2
         parts += [key, *random.sample(extras, random.randint(0, 2))]
         statement, members = f"CREATE TABLE {name} ({', '.join(parts)})", [name]
         form = random.choice(["plain", "plain", "partitioned", "child" if others else "plain"])
@@ -120,7 +132,9 @@ class Application:
         if key == "id int" or random.random() < 0.2:
             statement += "".join(f"; ALTER TABLE {member} REPLICA IDENTITY FULL" for member in members)
         if random.random() < 0.3:
-            statement += f"; CREATE TRIGGER audit AFTER INSERT OR DELETE ON {name} FOR EACH ROW EXECUTE FUNCTION audit()"
+            statement += (
+                f"; CREATE TRIGGER audit AFTER INSERT OR DELETE ON {name} FOR EACH ROW EXECUTE FUNCTION audit()"
+            )
         if not self.define(statement):
             return self.create_table()
         self.attempt(self.insert(name, 1, 19), ("22", "23"))
@@ -130,7 +144,9 @@ class Application:
     def insert(self, table, first, last):
         columns = self.columns(table)
         special = {"parent": "1 + n % 19", "code": "n", "rank": "n"}
-        values = [special[name] if name in special and kind == "integer" else self.value(kind, "n") for name, kind in columns]
+        values = [
+            special[name] if name in special and kind == "integer" else self.value(kind, "n") for name, kind in columns
+        ]
         return f"INSERT INTO {table} ({', '.join(['id', *dict(columns)])}) SELECT {', '.join(['n', *values])} FROM generate_series({first}, {last}) n"
 
     def change(self, table):
@@ -150,7 +166,10 @@ class Application:
     def write(self, count, table=None):
         tables = self.tables()
         for _ in range(count):
-            changes = [self.change(table if table in tables else self.random.choice(tables)) for _ in range(self.random.choice([1, 1, 3]))]
+            changes = [
+                self.change(table if table in tables else self.random.choice(tables))
+                for _ in range(self.random.choice([1, 1, 3]))
+            ]
             self.attempt("; ".join(changes), ("22", "23", "428C9", "54"))
 
     def column_migrations(self, table):
@@ -170,7 +189,11 @@ class Application:
             f"{alter} ALTER {column} SET NOT NULL",
             f"{alter} ALTER {column} DROP NOT NULL",
             f"CREATE {self.random.choice(['', 'UNIQUE'])} INDEX ON {table} ({column})",
-            *([] if kind == "uuid" or self.is_key(table, column) else [f"{alter} DROP {column}", f"{alter} DROP {column}; {alter} ADD {column} {kind}"]),
+            *(
+                []
+                if kind == "uuid" or self.is_key(table, column)
+                else [f"{alter} DROP {column}", f"{alter} DROP {column}; {alter} ADD {column} {kind}"]
+            ),
         ]
 
     def is_key(self, table, column):
@@ -188,18 +211,28 @@ class Application:
             f"CREATE TABLE n{number} (id int PRIMARY KEY, a date); INSERT INTO n{number} VALUES (1); {alter} RENAME TO t{number}; ALTER TABLE n{number} RENAME TO {table}",
         ]
         for name, kind in self.rows(
-            "SELECT quote_ident(conname), contype FROM pg_constraint WHERE conrelid = %s::regclass AND contype <> 'n' ORDER BY oid", table
+            "SELECT quote_ident(conname), contype FROM pg_constraint WHERE conrelid = %s::regclass AND contype <> 'n' ORDER BY oid",
+            table,
         ):
-            migrations.append(f"{alter} DROP CONSTRAINT {name}" + (f", ADD PRIMARY KEY (id{self.random.choice(['', ', k', ', code'])})" if kind == "p" else ""))
+            migrations.append(
+                f"{alter} DROP CONSTRAINT {name}"
+                + (f", ADD PRIMARY KEY (id{self.random.choice(['', ', k', ', code'])})" if kind == "p" else "")
+            )
         for (name,) in self.rows(
-            "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('S', 'i') AND relnamespace = 2200 ORDER BY md5(relname || %s) LIMIT 2", number
+            "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('S', 'i') AND relnamespace = 2200 ORDER BY md5(relname || %s) LIMIT 2",
+            number,
         ):
             migrations.append(f"ALTER TABLE {name} RENAME TO r{number}")
         if len(self.tables()) > 3:
             migrations.append(f"DROP TABLE {table}")
-        if partitions := self.rows("SELECT relid::text FROM pg_partition_tree(%s) WHERE level = 1 ORDER BY relid", table):
+        if partitions := self.rows(
+            "SELECT relid::text FROM pg_partition_tree(%s) WHERE level = 1 ORDER BY relid", table
+        ):
             old, low = self.random.choice(partitions)[0], self.random.choice([20, 30, 40, 50])
-            bounds, identity = f"FOR VALUES FROM ({low}) TO ({low + 10})", f"ALTER TABLE p{number} REPLICA IDENTITY FULL"
+            bounds, identity = (
+                f"FOR VALUES FROM ({low}) TO ({low + 10})",
+                f"ALTER TABLE p{number} REPLICA IDENTITY FULL",
+            )
             filled = self.insert(table, low, low + 5).replace(f"INTO {table}", f"INTO p{number}")
             migrations += 2 * [
                 f"CREATE TABLE p{number} PARTITION OF {table} {bounds}; {identity}",

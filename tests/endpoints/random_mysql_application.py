@@ -6,11 +6,25 @@ import itertools
 import pymysql
 from mysql_server import IS_MARIADB
 
-TYPES = ["tinyint", "int", "bigint", "bigint unsigned", "decimal(20,3)", "double", "varchar(4)", "varchar(40)", "char(9) CHARSET utf8mb4", "text", "blob"]
+TYPES = [
+    "tinyint",
+    "int",
+    "bigint",
+    "bigint unsigned",
+    "decimal(20,3)",
+    "double",
+    "varchar(4)",
+    "varchar(40)",
+    "char(9) CHARSET utf8mb4",
+    "text",
+    "blob",
+]
 TYPES += ["enum('a','é')", "enum('a','é','A b')", "set('a','é')"]
 VALUES = ["NULL", "0", "1", "-7", "300", "19.905", "18446744073709551615", "''", "'a'", "'é'", "'A b'", "'€😀'"]
 KEYS = [", PRIMARY KEY (id)", ", PRIMARY KEY (name, id)", ", UNIQUE (id)", ""]
-COMPRESSION = "GLOBAL log_bin_compress_min_len = 10, GLOBAL log_bin_compress" if IS_MARIADB else "binlog_transaction_compression"
+COMPRESSION = (
+    "GLOBAL log_bin_compress_min_len = 10, GLOBAL log_bin_compress" if IS_MARIADB else "binlog_transaction_compression"
+)
 
 
 class Application:
@@ -41,14 +55,19 @@ class Application:
         self.run(self.insert(table, 60))
         if self.random.random() < 0.4:
             action = choice(["CASCADE", "SET NULL"])
-            self.run(f"ALTER TABLE {table} ADD FOREIGN KEY (parent) REFERENCES {choice(self.database.tables())} (id) ON DELETE {action} ON UPDATE {action}")
+            self.run(
+                f"ALTER TABLE {table} ADD FOREIGN KEY (parent) REFERENCES {choice(self.database.tables())} (id) ON DELETE {action} ON UPDATE {action}"
+            )
 
     def data_columns(self, table):
         return [name for name in self.database.columns(table) if name.startswith("c")]
 
     def insert(self, table, count):
         choice, columns = self.random.choice, self.data_columns(table)
-        rows = [", ".join([str(choice(range(100))), choice(["'k'", "'K'", "'é'"]), *(choice(VALUES) for _ in columns)]) for _ in range(count)]
+        rows = [
+            ", ".join([str(choice(range(100))), choice(["'k'", "'K'", "'é'"]), *(choice(VALUES) for _ in columns)])
+            for _ in range(count)
+        ]
         return f"{choice(['INSERT IGNORE', 'REPLACE'])} INTO {table} ({', '.join(['id', 'name', *columns])}) VALUES ({'), ('.join(rows)})"
 
     def change(self):
@@ -56,16 +75,30 @@ class Application:
         table = choice(self.database.tables())
         column, some = choice([*self.data_columns(table), "parent"]), f"WHERE id % 7 = {choice(range(7))}"
         assignment = choice([f"{column} = {choice(VALUES)}", "id = id + 1", "name = UPPER(name)", "parent = id DIV 2"])
-        return choice([self.insert(table, 30), f"DELETE FROM {table} {some}", *[f"UPDATE IGNORE {table} SET {assignment} {some}"] * 3])
+        return choice(
+            [
+                self.insert(table, 30),
+                f"DELETE FROM {table} {some}",
+                *[f"UPDATE IGNORE {table} SET {assignment} {some}"] * 3,
+            ]
+        )
 
     def write(self, count):
         for _ in range(count):
             one, other, chance = self.change(), self.change(), self.random.random()
             if chance < 0.03:
-                setting = self.random.choice(["binlog_format = STATEMENT", "binlog_row_image = MINIMAL", "binlog_row_image = NOBLOB"])
+                setting = self.random.choice(
+                    ["binlog_format = STATEMENT", "binlog_row_image = MINIMAL", "binlog_row_image = NOBLOB"]
+                )
                 self.run(f"SET {setting}", one, "SET binlog_format = ROW, binlog_row_image = FULL")
             elif chance < 0.15:
-                self.run("XA START 'x'", one, "XA END 'x'", "XA PREPARE 'x'", self.random.choice(["XA COMMIT 'x'", "XA ROLLBACK 'x'"]))
+                self.run(
+                    "XA START 'x'",
+                    one,
+                    "XA END 'x'",
+                    "XA PREPARE 'x'",
+                    self.random.choice(["XA COMMIT 'x'", "XA ROLLBACK 'x'"]),
+                )
             elif chance < 0.3:
                 self.run(f"SET {COMPRESSION} = ON", one, f"SET {COMPRESSION} = OFF")
             elif chance < 0.5:
@@ -86,12 +119,31 @@ class Application:
             f"RENAME COLUMN {column} TO {second}, RENAME COLUMN {second} TO {column}",
             f"MODIFY {column} {kind} {choice(['', '', 'NOT NULL'])}",
             f"CHANGE {column} {new} {kind}",
-            choice(["DROP PRIMARY KEY", "ADD PRIMARY KEY (id, name)", "DROP INDEX id", "ADD INDEX (name)", f"DROP FOREIGN KEY {table}_ibfk_1"]),
-            choice(["CONVERT TO CHARACTER SET utf8mb4", f"RENAME {self.name('t')}", "ENGINE = MyISAM", "PARTITION BY HASH (id) PARTITIONS 2"]),
+            choice(
+                [
+                    "DROP PRIMARY KEY",
+                    "ADD PRIMARY KEY (id, name)",
+                    "DROP INDEX id",
+                    "ADD INDEX (name)",
+                    f"DROP FOREIGN KEY {table}_ibfk_1",
+                ]
+            ),
+            choice(
+                [
+                    "CONVERT TO CHARACTER SET utf8mb4",
+                    f"RENAME {self.name('t')}",
+                    "ENGINE = MyISAM",
+                    "PARTITION BY HASH (id) PARTITIONS 2",
+                ]
+            ),
         ]
         if self.random.random() < 0.1:
             self.run(f"DROP TABLE {table}")
             self.create(choice(KEYS))
         else:
             swap = f"RENAME TABLE {table} TO swapped, {other} TO {table}, swapped TO {other}"
-            self.run(choice([f"TRUNCATE {table}", swap, "FLUSH LOGS", *(f"ALTER TABLE {table} {clause}" for clause in clauses)]))
+            self.run(
+                choice(
+                    [f"TRUNCATE {table}", swap, "FLUSH LOGS", *(f"ALTER TABLE {table} {clause}" for clause in clauses)]
+                )
+            )

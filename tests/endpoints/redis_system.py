@@ -45,7 +45,14 @@ class Redis(System):
         return "" if redis and shutil.which(SERVER) else "redis-server or python3-redis is missing: tools/deps test"
 
     def start(self) -> None:
-        options = {"bind": "127.0.0.1", "port": self.port, "dir": self.folder, "appendonly": "yes", "appendfsync": "always", "save": ""} | self.options
+        options = {
+            "bind": "127.0.0.1",
+            "port": self.port,
+            "dir": self.folder,
+            "appendonly": "yes",
+            "appendfsync": "always",
+            "save": "",
+        } | self.options
         self.launch([word for name, value in options.items() for word in (f"--{name}", str(value))])
 
     def start_as_sentinel(self) -> None:

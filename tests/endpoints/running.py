@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the systems, and gives each test one of them with its server. No conftest.py: there is one in tests/system, and modules have one name."""
+"""Finds the systems, and gives each test one of them with its server. No conftest.py: there is one in tests/system, and
+modules have one name."""
 
 import contextlib
 import importlib
@@ -17,7 +18,11 @@ from system import System  # noqa: E402
 def systems():
     for module in sorted(HERE.glob("*_system.py")):
         members = vars(importlib.import_module(module.stem)).values()
-        yield from (each for each in members if isinstance(each, type) and issubclass(each, System) and each.__module__ == module.stem)
+        yield from (
+            each
+            for each in members
+            if isinstance(each, type) and issubclass(each, System) and each.__module__ == module.stem
+        )
 
 
 @contextlib.contextmanager

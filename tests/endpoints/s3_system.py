@@ -40,7 +40,9 @@ class S3(System):
             self.server.delete(key)
 
     def put(self, name, messages):
-        self.server.put(f"{name}/{next(self.numbers):06}", "".join(payload_of(message) + "\n" for message in messages).encode())
+        self.server.put(
+            f"{name}/{next(self.numbers):06}", "".join(payload_of(message) + "\n" for message in messages).encode()
+        )
 
     def read(self, name):
         return [message_of(line.decode()) for line in self.server.read(f"{name}/").split(b"\n")[:-1]]

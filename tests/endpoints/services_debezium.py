@@ -38,7 +38,9 @@ def java():
 def captured(java, logical_server, kafka, tmp_path_factory):
     """The same snapshot and changes, read by us and by Debezium in each mode."""
     folder, source = tmp_path_factory.mktemp("captured"), Database(logical_server)
-    source.sql(f"{TABLES}; CREATE PUBLICATION everything FOR ALL TABLES; ALTER DATABASE {source.name} SET wal_sender_timeout = 0")
+    source.sql(
+        f"{TABLES}; CREATE PUBLICATION everything FOR ALL TABLES; ALTER DATABASE {source.name} SET wal_sender_timeout = 0"
+    )
     insert(source, "t", COMMON, 0)
     kafka.create("ours")
     for mode, settings in MODES.items():
@@ -49,20 +51,31 @@ def captured(java, logical_server, kafka, tmp_path_factory):
 
     def catch_up():
         run_copy(folder, source.url("?changes=t,large,keyless&events=debezium"), kafka.destination("ours"), "--drain")
-        ours = [(record.key and record.key.decode(), record.body and record.body.decode()) for record in kafka.read("ours")]
+        ours = [
+            (record.key and record.key.decode(), record.body and record.body.decode()) for record in kafka.read("ours")
+        ]
         eventually(lambda: all(len(theirs(mode)) >= len(ours) for mode in MODES), "Debezium has caught up", seconds=180)
         return ours
 
     catch_up()
     insert(source, "t", COMMON, 10)
-    source.sql("UPDATE t SET int2 = 1 WHERE id = 10; UPDATE t SET id = 20 WHERE id = 11; INSERT INTO t VALUES (30); DELETE FROM t WHERE id = 30")
-    source.sql("INSERT INTO large VALUES (2); TRUNCATE large; INSERT INTO large VALUES %s; UPDATE large SET n = 1", (1, *LARGE.values()))
-    source.sql("INSERT INTO keyless VALUES ('2026-01-01'), (NULL); DELETE FROM keyless WHERE d IS NULL; UPDATE keyless SET d = d + 1")
+    source.sql(
+        "UPDATE t SET int2 = 1 WHERE id = 10; UPDATE t SET id = 20 WHERE id = 11; INSERT INTO t VALUES (30); DELETE FROM t WHERE id = 30"
+    )
+    source.sql(
+        "INSERT INTO large VALUES (2); TRUNCATE large; INSERT INTO large VALUES %s; UPDATE large SET n = 1",
+        (1, *LARGE.values()),
+    )
+    source.sql(
+        "INSERT INTO keyless VALUES ('2026-01-01'), (NULL); DELETE FROM keyless WHERE d IS NULL; UPDATE keyless SET d = d + 1"
+    )
     return types.SimpleNamespace(source=source, ours=catch_up(), theirs=theirs)
 
 
 def parsed(text):
-    return json.loads(text or "null", object_hook=lambda members: {name: value for name, value in members.items() if name != "doc"})
+    return json.loads(
+        text or "null", object_hook=lambda members: {name: value for name, value in members.items() if name != "doc"}
+    )
 
 
 def comparable(text):
@@ -73,7 +86,12 @@ def comparable(text):
     source = payload["source"]
     names = ["connector", "name", "db", "schema", "table"] + ["ts_ms", "ts_us", "txId"] * (payload["op"] != "r")
     fields = {f"schema of {field['field']}": field for field in schema["fields"] if field["field"] != "source"}
-    return fields | {name: payload[name] for name in ("op", "before", "after")} | {name: source[name] for name in names} | {"envelope": schema["name"]}
+    return (
+        fields
+        | {name: payload[name] for name in ("op", "before", "after")}
+        | {name: source[name] for name in names}
+        | {"envelope": schema["name"]}
+    )
 
 
 def test_our_events_equal_debeziums(captured):
@@ -104,8 +122,15 @@ def test_debeziums_events_make_an_equal_mirror(captured, other, tmp_path, mode):
 @pytest.mark.parametrize("option", ["auto", "debezium"])
 def test_without_schemas_each_value_is_exact_or_refused(captured, other, tmp_path, option):
     other.sql(TABLES)
-    cells = [(row, name, parsed(value)) for row, (_, value) in enumerate(captured.theirs("no_schemas")[:5]) for name in COMMON]
-    records = [(json.dumps({"id": n}), json.dumps(event | {"after": {name: event["after"][name]}})) for n, (_, name, event) in enumerate(cells)]
+    cells = [
+        (row, name, parsed(value))
+        for row, (_, value) in enumerate(captured.theirs("no_schemas")[:5])
+        for name in COMMON
+    ]
+    records = [
+        (json.dumps({"id": n}), json.dumps(event | {"after": {name: event["after"][name]}}))
+        for n, (_, name, event) in enumerate(cells)
+    ]
     apply(tmp_path, records, other.url(f"?apply=changes&events={option}"), 1)
     query = "SELECT id::int, hstore_to_json(hstore(t)) FROM t"
     stored, expected = dict(other.sql(query)), dict(captured.source.sql(query))
@@ -128,5 +153,9 @@ def test_documents_are_those_of_mongodbs_java_library(java, mongo, tmp_path):
     for event in events + drain(tmp_path, url)[:-1]:
         assert parsed(java.ask("convert", json.dumps(event))) == event
     theirs = snapshot | {"after": legacy, "source": snapshot["source"] | {"version": "3.7.1.Final"}}
-    apply(tmp_path, [(json.dumps({"id": json_util.dumps(DOCUMENT["_id"])}), json.dumps(theirs))], mongo.url("mirror", "apply=changes"))
+    apply(
+        tmp_path,
+        [(json.dumps({"id": json_util.dumps(DOCUMENT["_id"])}), json.dumps(theirs))],
+        mongo.url("mirror", "apply=changes"),
+    )
     assert raw(mongo.database["mirror"]) == raw(source)

@@ -32,19 +32,33 @@ def search(tmp_path_factory):
 
 
 def load(folder, url, *records, failed=0):
-    done = run_copy(folder, "-", url, stdin="".join(json.dumps(record) + "\n" for record in records).encode(), status=int(failed > 0))
+    done = run_copy(
+        folder,
+        "-",
+        url,
+        stdin="".join(json.dumps(record) + "\n" for record in records).encode(),
+        status=int(failed > 0),
+    )
     assert f" {failed} failed" in done.said
     return done.said
 
 
 def change(op, key=None, table="t", **after):
-    return {"op": op, "key": key, "after": after, "source": {"connector": "postgresql", "schema": "public", "table": table}}
+    return {
+        "op": op,
+        "key": key,
+        "after": after,
+        "source": {"connector": "postgresql", "schema": "public", "table": table},
+    }
 
 
 def test_the_example_is_killed_and_ends_equal(search, shop, make_api, tmp_path):
-    """Each kill comes while a request is held back. It is applied either before the next run, or after all later changes."""
+    """Each kill comes while a request is held back. It is applied either before the next run, or after all later
+    changes."""
     rng, held, late = random.Random(1), threading.Event(), []
-    shop.sql("CREATE TABLE products (id int PRIMARY KEY, price numeric, details jsonb, manual jsonb); ALTER TABLE products ALTER manual SET STORAGE EXTERNAL")
+    shop.sql(
+        "CREATE TABLE products (id int PRIMARY KEY, price numeric, details jsonb, manual jsonb); ALTER TABLE products ALTER manual SET STORAGE EXTERNAL"
+    )
     insert = """INSERT INTO products SELECT n, 19.90, '{}', jsonb_build_object('text', repeat(md5(random()::text) || ' ', 100), 'n', 0.12345678901234567890)
                 FROM generate_series(%s, %s) n ON CONFLICT (id) DO UPDATE SET manual = excluded.manual"""
     shop.sql(insert, 0, 200)
@@ -60,11 +74,18 @@ def test_the_example_is_killed_and_ends_equal(search, shop, make_api, tmp_path):
     def work():
         for _ in range(15):
             first = rng.randrange(200)
-            shop.sql("UPDATE products SET price = price + 1, details = jsonb_build_object('k' || %s, 1) WHERE id / 20 = %s / 20", first % 5, first)
+            shop.sql(
+                "UPDATE products SET price = price + 1, details = jsonb_build_object('k' || %s, 1) WHERE id / 20 = %s / 20",
+                first % 5,
+                first,
+            )
             shop.sql(rng.choice([insert, "DELETE FROM products WHERE id BETWEEN %s AND %s"]), first, first + 5)
 
     def rows():
-        return {str(key): json.loads(row, parse_float=decimal.Decimal) for key, row in shop.sql("SELECT id, to_jsonb(p)::text FROM products p")}
+        return {
+            str(key): json.loads(row, parse_float=decimal.Decimal)
+            for key, row in shop.sql("SELECT id, to_jsonb(p)::text FROM products p")
+        }
 
     addresses = (shop.url("?changes=products"), f"opensearch://{make_api(forward).host}/products?apply=changes")
     for kill in range(4):
@@ -91,15 +112,36 @@ def test_the_example_is_killed_and_ends_equal(search, shop, make_api, tmp_path):
 
 def test_only_the_refused_documents_fail(search, tmp_path):
     search.create("typed", dynamic="strict", properties={"n": {"type": "integer"}, "k": {"type": "keyword"}})
-    refused = [{"n": "x"}, {"other": 1}, {"k": "x" * 40_000}, {"k": "x" * (9 << 20)}, {"_id": ""}, {"_id": "x" * 513}, {"_index": "x"}, [1]]
-    said = load(tmp_path, search.url("typed"), {"_id": 'a/"ä', "n": 1}, *refused, {"_id": {"$oid": "ab" * 12}, "n": 2}, failed=len(refused))
+    refused = [
+        {"n": "x"},
+        {"other": 1},
+        {"k": "x" * 40_000},
+        {"k": "x" * (9 << 20)},
+        {"_id": ""},
+        {"_id": "x" * 513},
+        {"_index": "x"},
+        [1],
+    ]
+    said = load(
+        tmp_path,
+        search.url("typed"),
+        {"_id": 'a/"ä', "n": 1},
+        *refused,
+        {"_id": {"$oid": "ab" * 12}, "n": 2},
+        failed=len(refused),
+    )
     assert "failed to parse field [n]" in said
     assert search.documents("typed") == {'a/"ä': {"n": 1}, "ab" * 12: {"n": 2}}
 
 
 def test_values_come_back_unchanged(search, tmp_path):
     messages = [Message(bytes(range(256)), key=b"k", headers=(("h", b"v"),)), Message(b"[1.10]")]
-    run_copy(tmp_path, "-", search.url("payloads?payload=p"), stdin="".join(payload_of(message) + "\n" for message in messages).encode())
+    run_copy(
+        tmp_path,
+        "-",
+        search.url("payloads?payload=p"),
+        stdin="".join(payload_of(message) + "\n" for message in messages).encode(),
+    )
     assert [message_of(document["p"]) for document in search.documents("payloads").values()] == messages
     text = '{"a": 1,\r\n "b": "x\\n😀", "c": [\n0.12345678901234567890]}'
     load(tmp_path, search.url("exact?key=a,b"), {"$message": {"text": text}})
@@ -108,12 +150,30 @@ def test_values_come_back_unchanged(search, tmp_path):
 
 def test_indexes_of_tables_and_templates(search, tmp_path):
     search.call("PUT", f"one/_doc/1?version_type=external&version={2**60}", {"v": "from a faster clock"})
-    document = {"op": "c", "key": {"_id": "7"}, "after": {"_id": "7", "v": 3}, "source": {"connector": "mongodb", "collection": "two"}}
-    changes = [change("t", table="absent"), change("d", {"id": 1}, "manual"), change("c", {"id": 1}, "one", v="new"), document, change("t", table="*")]
+    document = {
+        "op": "c",
+        "key": {"_id": "7"},
+        "after": {"_id": "7", "v": 3},
+        "source": {"connector": "mongodb", "collection": "two"},
+    }
+    changes = [
+        change("t", table="absent"),
+        change("d", {"id": 1}, "manual"),
+        change("c", {"id": 1}, "one", v="new"),
+        document,
+        change("t", table="*"),
+    ]
     load(tmp_path, search.url("?apply=changes"), *changes, failed=1)
     assert (search.documents("one"), search.documents("two")) == ({"1": {"v": "new"}}, {'"7"': {"v": 3}})
-    assert 'without "big"' in load(tmp_path, search.url("one?apply=changes"), change("u", {"id": 2}) | {"unchanged": ["big"]})
-    load(tmp_path, search.url("{{ $.to }}"), *({"to": name} for name in ("manual", ".tasks", "A", "a,b", "routed")), failed=4)
+    assert 'without "big"' in load(
+        tmp_path, search.url("one?apply=changes"), change("u", {"id": 2}) | {"unchanged": ["big"]}
+    )
+    load(
+        tmp_path,
+        search.url("{{ $.to }}"),
+        *({"to": name} for name in ("manual", ".tasks", "A", "a,b", "routed")),
+        failed=4,
+    )
     assert list(search.documents("routed").values()) == [{"to": "routed"}]
 
 
@@ -142,10 +202,19 @@ def test_a_deleted_index_is_reported(search, tmp_path):
 def test_a_large_column_of_a_refused_change_is_reported(search, tmp_path):
     url, partial = search.url("toast?apply=changes"), {"unchanged": ["big"]}
     search.create("toast", properties={"n": {"type": "integer"}})
-    refused = [change("u", {"id": 1}, n="x", big="new"), change("u", {"id": 2}, n="x") | partial, change("u", {"id": 3}, n="x", big="new")]
+    refused = [
+        change("u", {"id": 1}, n="x", big="new"),
+        change("u", {"id": 2}, n="x") | partial,
+        change("u", {"id": 3}, n="x", big="new"),
+    ]
     resume(tmp_path, url, change("c", {"id": 2}, big="old"))
     resume(tmp_path, url, change("c", {"id": 1}, big="old"), *refused)
-    said = resume(tmp_path, url, change("u", {"id": 3}, big="newer"), *(change("u", {"id": key}, n=1) | partial for key in (1, 2, 3)))
+    said = resume(
+        tmp_path,
+        url,
+        change("u", {"id": 3}, big="newer"),
+        *(change("u", {"id": key}, n=1) | partial for key in (1, 2, 3)),
+    )
     assert 'toast/1 may have an outdated "big"' in said
     assert said.count("may have an outdated") == 1
 
@@ -157,7 +226,13 @@ def test_a_truncate_of_a_shared_index(search, tmp_path):
 
 
 def test_a_truncate_of_several_pages(search, tmp_path):
-    load(tmp_path, search.url("large?apply=changes"), *(change("c", {"id": n}) for n in range(12_000)), change("t"), change("c", {"id": 7}))
+    load(
+        tmp_path,
+        search.url("large?apply=changes"),
+        *(change("c", {"id": n}) for n in range(12_000)),
+        change("t"),
+        change("c", {"id": 7}),
+    )
     assert search.documents("large") == {"7": {}}
 
 
@@ -199,7 +274,11 @@ def shard_limit(limit):
 
 FAULTS = {
     "closed": ([("PUT", "closed"), ("POST", "closed/_close")], "index_closed", ("POST", "closed/_open")),
-    "blocked": ([("PUT", "blocked", {"settings": {"blocks.write": True}})], "cluster_block", ("PUT", "blocked/_settings", {"blocks.write": False})),
+    "blocked": (
+        [("PUT", "blocked", {"settings": {"blocks.write": True}})],
+        "cluster_block",
+        ("PUT", "blocked/_settings", {"blocks.write": False}),
+    ),
     "manual-one": ([], "no such index", ("PUT", "manual-one")),
     "piped?pipeline=p": ([], "does not exist", ("PUT", "_ingest/pipeline/p", {"processors": []})),
     "aliased": ([("PUT", "a1"), ("PUT", "a2"), alias("add", ["a1", "a2"])], "no write index", alias("remove", ["a2"])),

@@ -54,17 +54,26 @@ def test_a_drain_waits_for_idle_shards(cluster, databases):
 @pytest.mark.parametrize("option", ["apply=changes", "upsert=yes"])
 def test_upserts_may_change_the_shard_key(cluster, databases, tmp_path, option):
     mirror = cluster.shard(databases.mirror.name, "t", "k", 50)
-    documents = [{"_id": n, "k": k(n)} for k in (lambda n: n, lambda n: n + n % 2, lambda n: 99 - n if n % 3 else n) for n in range(0, 100, 5)]
+    documents = [
+        {"_id": n, "k": k(n)}
+        for k in (lambda n: n, lambda n: n + n % 2, lambda n: 99 - n if n % 3 else n)
+        for n in range(0, 100, 5)
+    ]
     documents += [{"_id": 1, "k": 1}, {"_id": 1, "k": 90, "large": "x"}, {"_id": 2}]
     lines = documents
     if option == "apply=changes":
         lines = [{"op": "u", "key": {"_id": each["_id"]}, "after": each} for each in documents]
-        lines += [{"op": "u", "key": {"_id": 1}, "after": {"k": 2}, "unchanged": ["large"]}, {"op": "c", "key": {"_id": 3}, "after": {"k": 70}}]
+        lines += [
+            {"op": "u", "key": {"_id": 1}, "after": {"k": 2}, "unchanged": ["large"]},
+            {"op": "c", "key": {"_id": 3}, "after": {"k": 70}},
+        ]
         lines += [{"op": "d", "key": {"_id": 3}}]
         documents.append({"_id": 1, "k": 2, "large": "x"})
     append_lines(tmp_path / "in.jsonl", [json.dumps(line).encode() for line in lines])
     run_copy(tmp_path, "in.jsonl", databases.url(databases.mirror, option, "t"))
-    assert list(mirror.find().sort("_id")) == [each for _, each in sorted({each["_id"]: each for each in documents}.items())]
+    assert list(mirror.find().sort("_id")) == [
+        each for _, each in sorted({each["_id"]: each for each in documents}.items())
+    ]
 
 
 def test_a_database_is_mirrored_to_other_shard_keys(cluster, databases):

@@ -24,7 +24,9 @@ class Sqlite(System):
 
     def create(self, name):
         with self.connect(name) as database:
-            database.execute("CREATE TABLE messages (id INTEGER PRIMARY KEY AUTOINCREMENT, message_id TEXT UNIQUE, payload TEXT)")
+            database.execute(
+                "CREATE TABLE messages (id INTEGER PRIMARY KEY AUTOINCREMENT, message_id TEXT UNIQUE, payload TEXT)"
+            )
 
     def recreate(self, name):
         (self.folder / name).unlink()
@@ -32,7 +34,9 @@ class Sqlite(System):
 
     def put(self, name, messages):
         with self.connect(name) as database, database:
-            database.executemany("INSERT INTO messages (payload) VALUES (?)", [(payload_of(message),) for message in messages])
+            database.executemany(
+                "INSERT INTO messages (payload) VALUES (?)", [(payload_of(message),) for message in messages]
+            )
 
     def read(self, name):
         with self.connect(name) as database:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A foreign system that messages come from and go to. Each has a module here, `<scheme>_system.py`, with a class that test_conformance.py finds by itself."""
+"""A foreign system that messages come from and go to. Each has a module here, `<scheme>_system.py`, with a class that
+test_conformance.py finds by itself."""
 
 from __future__ import annotations
 
@@ -17,7 +18,8 @@ class Message:
 class System:
     """Its real server, on a free port with a folder of its own, and a client of it that is not ours.
 
-    What it can't do by nature is said here, and in docs/guides/flows.md; the suite tests the rest. There are no waivers.
+    What it can't do by nature is said here, and in docs/guides/flows.md; the suite tests the rest. There are no
+    waivers.
     """
 
     scheme: str
@@ -25,7 +27,8 @@ class System:
     is_destination = True
     keeps = frozenset({"key", "headers", "bytes"})  # of a message, beside text
     in_order = True
-    resumes = True  # as a source: what our process had not taken when it was killed comes again, and nothing is stored twice
+    # As a source: what our process had not taken when it was killed comes again, and nothing is stored twice.
+    resumes = True
     stores_once = True  # as a destination: likewise
     survives = True  # its server may be killed at any time and keeps what it had confirmed
     has_server = True

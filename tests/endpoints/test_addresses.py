@@ -25,23 +25,42 @@ from program import BINARY, clean_environment, run_cli
     ],
 )
 def test_is_refused(source, destination, said, tmp_path):
-    run = subprocess.run([BINARY, "copy", source, destination], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=20)
+    run = subprocess.run(
+        [BINARY, "copy", source, destination],
+        cwd=tmp_path,
+        env=clean_environment({}),
+        capture_output=True,
+        text=True,
+        timeout=20,
+    )
     assert run.returncode == 1
     assert said in run.stderr
 
 
-@pytest.mark.parametrize("password", ["Tr0ub/dor3", "Tr0ub@dor3/xy", "Tr0ub@dor3?xy", "Tr0ub/dor3?x=y", "Tr0ub?dor3", "Tr0ub#dor3"])
+@pytest.mark.parametrize(
+    "password", ["Tr0ub/dor3", "Tr0ub@dor3/xy", "Tr0ub@dor3?xy", "Tr0ub/dor3?x=y", "Tr0ub?dor3", "Tr0ub#dor3"]
+)
 @pytest.mark.parametrize("scheme", ["postgres", "redis", "https"])
 def test_no_part_of_a_password_without_escapes_is_shown(scheme, password, tmp_path):
     url = f"{scheme}://app:{password}@127.0.0.1:1/shop/orders"
     (tmp_path / "flexiconnect.toml").write_text(f'[actions.orders]\nto = ["{url}"]\n')
     for arguments, folder in ((["check-config"], tmp_path), (["copy", "-", url], tmp_path.parent)):
-        run = subprocess.run([BINARY, *arguments], cwd=folder, env=clean_environment({}), input="", capture_output=True, text=True, timeout=20)
+        run = subprocess.run(
+            [BINARY, *arguments],
+            cwd=folder,
+            env=clean_environment({}),
+            input="",
+            capture_output=True,
+            text=True,
+            timeout=20,
+        )
         assert (run.returncode, "in user and password write %" in run.stderr) == (1, True), run.stderr
         assert not any(part in run.stderr + run.stdout for part in ("Tr0ub", "dor3"))
 
 
 @pytest.mark.parametrize("command", ["copy", "mirror"])
 def test_a_jdbc_url_is_refused_without_its_password(command, tmp_path):
-    said = run_cli(command, "jdbc:mysql://me:secret@db.test/shop", tmp_path / "out.db", "--data-dir", tmp_path / "data").stderr
+    said = run_cli(
+        command, "jdbc:mysql://me:secret@db.test/shop", tmp_path / "out.db", "--data-dir", tmp_path / "data"
+    ).stderr
     assert 'remove "jdbc:"' in said and "secret" not in said

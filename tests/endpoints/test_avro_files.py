@@ -21,18 +21,30 @@ MARKER = b"0123456789abcdef"
 
 def raw_file(schema, *blocks, codec=b"null"):
     """Each block is a count and its bytes."""
-    header = encode({"type": "map", "values": "bytes"}, {"avro.schema": json.dumps(schema).encode(), "avro.codec": codec})
-    return b"Obj\1" + header + MARKER + b"".join(encode("long", count) + encode("bytes", data) + MARKER for count, data in blocks)
+    header = encode(
+        {"type": "map", "values": "bytes"}, {"avro.schema": json.dumps(schema).encode(), "avro.codec": codec}
+    )
+    return (
+        b"Obj\1"
+        + header
+        + MARKER
+        + b"".join(encode("long", count) + encode("bytes", data) + MARKER for count, data in blocks)
+    )
 
 
 def types_of(schema):
     """The branches of each field besides null."""
     return {
-        field["name"]: [each if isinstance(each, str) else each.get("logicalType", each["type"]) for each in field["type"][1:]] for field in schema["fields"]
+        field["name"]: [
+            each if isinstance(each, str) else each.get("logicalType", each["type"]) for each in field["type"][1:]
+        ]
+        for field in schema["fields"]
     }
 
 
-@pytest.mark.parametrize("codec, option", [("null", "none"), ("deflate", "deflate"), ("snappy", "snappy"), ("zstandard", "zstd")])
+@pytest.mark.parametrize(
+    "codec, option", [("null", "none"), ("deflate", "deflate"), ("snappy", "snappy"), ("zstandard", "zstd")]
+)
 def test_generated_records_keep_their_values_and_schema(tmp_path, codec, option):
     cases = Cases(codec)
     schema = cases.wide_record()
@@ -50,7 +62,11 @@ def test_types_that_the_library_lacks_and_extreme_values(tmp_path):
         (logical("long", "timestamp-millis"), encode("long", 2**63 - 1), str(2**63 - 1)),
         (logical("int", "date"), encode("int", -719163), '"0001-12-31 BC"'),
         (logical("fixed", "uuid", name="U", size=16), bytes(range(16)), '"00010203-0405-0607-0809-0a0b0c0d0e0f"'),
-        (logical("fixed", "duration", name="D", size=12), struct.pack("<III", 1, 2, 2**32 - 1), '{"months":1,"days":2,"milliseconds":4294967295}'),
+        (
+            logical("fixed", "duration", name="D", size=12),
+            struct.pack("<III", 1, 2, 2**32 - 1),
+            '{"months":1,"days":2,"milliseconds":4294967295}',
+        ),
         (logical("bytes", "big-decimal"), encode("bytes", b"\x04\x07\xc6\x04"), "19.90"),
         (logical("bytes", "decimal", precision=2, scale=3), b"\x02\x01", r'"\\x01"'),
         (logical("long", "unknown"), b"\x02", "1"),
@@ -71,20 +87,44 @@ def test_types_that_the_library_lacks_and_extreme_values(tmp_path):
 def test_a_derived_schema_holds_every_json_value(tmp_path):
     template = '{"id":%s,"total":%s,"mixed":%s,"a b":"\\ud83d\\ude00\\n","a_b":[[1],[]],"o":{"x":[{"y":%s}]},"huge":%s,"wide":%s,"pad":"%s"}\n'
     text = template % (1, 5, 1, "null", 1, "{}", "x" * 3000) * 200
-    text += template % (9007199254740993, "19.90", '"n/a"', "true", "1e9999", json.dumps({f"k{n}": n for n in range(300)}), "")
+    text += template % (
+        9007199254740993,
+        "19.90",
+        '"n/a"',
+        "true",
+        "1e9999",
+        json.dumps({f"k{n}": n for n in range(300)}),
+        "",
+    )
     (tmp_path / "in.jsonl").write_text(text)
     run_copy(tmp_path, "in.jsonl", "out.avro")
     schema, data = read_file(tmp_path / "out.avro")
-    assert [types_of(schema)[name] for name in ("id", "total", "mixed", "huge", "wide")] == [["long"], ["decimal"], ["long", "string"], ["string"], ["string"]]
-    assert [data[-1][name] for name in ("id", "total", "a_b_4", "o")] == [9007199254740993, Decimal("19.90"), "😀\n", {"x": [{"y": True}]}]
+    assert [types_of(schema)[name] for name in ("id", "total", "mixed", "huge", "wide")] == [
+        ["long"],
+        ["decimal"],
+        ["long", "string"],
+        ["string"],
+        ["string"],
+    ]
+    assert [data[-1][name] for name in ("id", "total", "a_b_4", "o")] == [
+        9007199254740993,
+        Decimal("19.90"),
+        "😀\n",
+        {"x": [{"y": True}]},
+    ]
     assert exact_lines(run_copy(tmp_path, "out.avro", "-").stdout) == exact_lines(text)
 
 
 def test_derived_schemas_keep_their_stored_format(tmp_path):
     (tmp_path / "in.jsonl").write_text('{"a b":[{"c":1e9999}]}\n')
     run_copy(tmp_path, "in.jsonl", "out.avro")
-    inner = record("Record", c=(["null", {"type": "string", "flexiconnect.json": True}], {"default": None})) | {"namespace": "flexiconnect.f1.item"}
-    outer = record("Record", a_b=(["null", {"type": "array", "items": ["null", inner]}], {"default": None, "flexiconnect.name": "a b"}))
+    inner = record("Record", c=(["null", {"type": "string", "flexiconnect.json": True}], {"default": None})) | {
+        "namespace": "flexiconnect.f1.item"
+    }
+    outer = record(
+        "Record",
+        a_b=(["null", {"type": "array", "items": ["null", inner]}], {"default": None, "flexiconnect.name": "a b"}),
+    )
     assert read_file(tmp_path / "out.avro")[0] == outer | {"namespace": "flexiconnect"}
 
 
@@ -103,14 +143,29 @@ def test_a_table_keeps_its_types_through_a_file(server, tmp_path):  # noqa: F811
         INSERT INTO typed VALUES (2)""")
     run_copy(tmp_path, server.source("typed") + "?cursor=none", "out.avro")
     run_copy(tmp_path, "out.avro", server.destination("copied") + "?create=yes")
-    for query in ("SELECT t::text FROM {} t ORDER BY id", "SELECT attname, atttypid FROM pg_attribute WHERE attrelid = '{}'::regclass ORDER BY attnum"):
+    for query in (
+        "SELECT t::text FROM {} t ORDER BY id",
+        "SELECT attname, atttypid FROM pg_attribute WHERE attrelid = '{}'::regclass ORDER BY attnum",
+    ):
         assert server.run(query.format("copied")) == server.run(query.format("typed"))
 
 
 def test_types_pass_through_parquet(tmp_path):
     install_duckdb(BINARY)
-    schema = record(total=logical("bytes", "decimal", precision=9, scale=2), at=logical("long", "timestamp-millis"), data="bytes", o=record("O", n="long"))
-    data = [{"total": Decimal("19.90"), "at": datetime.datetime(2026, 4, 3, tzinfo=datetime.UTC), "data": b"\0\1", "o": {"n": 1}}]
+    schema = record(
+        total=logical("bytes", "decimal", precision=9, scale=2),
+        at=logical("long", "timestamp-millis"),
+        data="bytes",
+        o=record("O", n="long"),
+    )
+    data = [
+        {
+            "total": Decimal("19.90"),
+            "at": datetime.datetime(2026, 4, 3, tzinfo=datetime.UTC),
+            "data": b"\0\1",
+            "o": {"n": 1},
+        }
+    ]
     write_file(tmp_path / "in.avro", schema, data)
     run_copy(tmp_path, "in.avro", "out.parquet")
     table = load_pyarrow().parquet.ParquetFile(tmp_path / "out.parquet").read()
@@ -131,7 +186,9 @@ def test_generated_records_keep_their_values_in_parquet(tmp_path):
 
 def test_a_record_that_is_not_text_fails_alone(tmp_path):
     """The array has a block with a negative count, and a second block."""
-    (tmp_path / "in.avro").write_bytes(raw_file({"type": "array", "items": "string"}, (3, b"\x01\x04\x02a\x02\x02b\0" + b"\x02\x02\xff\0" + b"\0")))
+    (tmp_path / "in.avro").write_bytes(
+        raw_file({"type": "array", "items": "string"}, (3, b"\x01\x04\x02a\x02\x02b\0" + b"\x02\x02\xff\0" + b"\0"))
+    )
     done = run_copy(tmp_path, "in.avro", "-", status=1)
     assert exact_lines(done.stdout) == [["a", "b"], []]
     assert "not UTF-8" in done.said
@@ -154,9 +211,15 @@ DAMAGED = {
     "checksum": (lambda: raw_file("long", (1, b"\1\0\2" + bytes(4)), codec=b"snappy"), "is damaged"),
     "length": (lambda: raw_file("string", (1, encode("long", 2**60))), "data is damaged"),
     "recursion": (lambda: raw_file(record("Loop", next="Loop"), (1, b"")), "100 levels"),
-    "nulls": (lambda: raw_file({"type": "array", "items": record(**{"n" * 200: "null"})}, (1, encode("long", 2**60))), "16 MiB"),
+    "nulls": (
+        lambda: raw_file({"type": "array", "items": record(**{"n" * 200: "null"})}, (1, encode("long", 2**60))),
+        "16 MiB",
+    ),
     "records": (lambda: raw_file("null", (2**60, b"")), "damaged"),
-    "bomb": (lambda: raw_file("long", (1, zlib.compress(bytes(65 << 20), 1)[2:-4]), codec=b"deflate"), "64 MiB when decompressed"),
+    "bomb": (
+        lambda: raw_file("long", (1, zlib.compress(bytes(65 << 20), 1)[2:-4]), codec=b"deflate"),
+        "64 MiB when decompressed",
+    ),
 }
 
 
@@ -169,9 +232,17 @@ def test_a_damaged_file_is_reported(tmp_path, case):
 
 
 @pytest.mark.parametrize("is_alike", [True, False])
-@pytest.mark.parametrize(("kind", "member", "own", "alike", "distinct"), [("enum", "symbols", ["A", "B"], ["C", "A"], ["C"]), ("fixed", "size", 1, 1, 2)])
+@pytest.mark.parametrize(
+    ("kind", "member", "own", "alike", "distinct"),
+    [("enum", "symbols", ["A", "B"], ["C", "A"], ["C"]), ("fixed", "size", 1, 1, 2)],
+)
 def test_named_branches_with_equal_values_cause_a_warning(tmp_path, is_alike, kind, member, own, alike, distinct):
-    schema = record(v=[{"type": kind, "name": "One", member: own}, {"type": kind, "name": "Two", member: alike if is_alike else distinct}])
+    schema = record(
+        v=[
+            {"type": kind, "name": "One", member: own},
+            {"type": kind, "name": "Two", member: alike if is_alike else distinct},
+        ]
+    )
     (tmp_path / "in.avro").write_bytes(raw_file(schema, (2, bytes(4))))
     assert run_copy(tmp_path, "in.avro", "out.jsonl").said.count("One and Two of a union") == is_alike
 
@@ -183,4 +254,6 @@ def test_a_record_is_never_written_as_another_branch_of_its_union(tmp_path, fiel
     said = run_copy(tmp_path, "in.avro", "out.avro").said
     written, rows = read_file(tmp_path / "out.avro")
     assert rows == [{"event": {field: 7}}] * 2
-    assert (said.count("Created and Deleted of a union"), "Created" in str(written)) == ((1, False) if field == "id" else (0, True))
+    assert (said.count("Created and Deleted of a union"), "Created" in str(written)) == (
+        (1, False) if field == "id" else (0, True)
+    )

@@ -20,7 +20,9 @@ INVALID = {"status": 400, "error": {"type": "document_parsing_exception", "reaso
 
 def scripted(*answers):
     """A list is the items of a 200."""
-    left = [{"items": [{"index": item} for item in answer]} if isinstance(answer, list) else answer for answer in answers]
+    left = [
+        {"items": [{"index": item} for item in answer]} if isinstance(answer, list) else answer for answer in answers
+    ]
     return lambda request: left.pop(0) if request.method == "POST" else {"version": {"number": "2"}}
 
 
@@ -38,8 +40,14 @@ def test_only_the_failed_items_of_a_200_are_sent_again(make_api, tmp_path):
 
 def test_logins_tls_and_a_second_host(make_api, tmp_path):
     certificate = Authority(tmp_path).sign("own", "IP:127.0.0.1")
-    down, api = make_api(lambda _: (503, b"", {}), certificate=certificate), make_api(scripted([STORED], [STORED]), certificate=certificate)
-    for url, login in ((f"opensearchs://me:pw@{down.host},{api.host}/x?", "Basic bWU6cHc="), (f"elasticsearchs://{api.host}/x?api_key=a2V5&", "ApiKey a2V5")):
+    down, api = (
+        make_api(lambda _: (503, b"", {}), certificate=certificate),
+        make_api(scripted([STORED], [STORED]), certificate=certificate),
+    )
+    for url, login in (
+        (f"opensearchs://me:pw@{down.host},{api.host}/x?", "Basic bWU6cHc="),
+        (f"elasticsearchs://{api.host}/x?api_key=a2V5&", "ApiKey a2V5"),
+    ):
         run_copy(tmp_path, "-", f"{url}ca_file=ca.pem&prefix=search", stdin=b"{}\n")
         assert (api.requests[-1].path, api.requests[-1].headers["Authorization"]) == ("/search/_bulk", login)
 
@@ -60,17 +68,29 @@ def test_a_webhook_batch_in_a_body_as_in_the_manual(make_api, serve, tmp_path):
     manual = (pathlib.Path(__file__).parents[2] / "docs/connectors/webhooks.md").read_text()
     [entry] = [block for block in re.findall(r"```toml\n(.*?)```", manual, re.DOTALL) if "batch_body" in block]
     texts = [f'line "{number}"\n' for number in range(20)]
-    append(tmp_path / "app.jsonl", [json.dumps({"time": "2026-01-01T00:00:00Z", "message": text}) for text in [*texts[:7], "refused", *texts[7:]]])
+    append(
+        tmp_path / "app.jsonl",
+        [json.dumps({"time": "2026-01-01T00:00:00Z", "message": text}) for text in [*texts[:7], "refused", *texts[7:]]],
+    )
     serve(entry.replace("http://loki:3100", api.url)).expect_dead_letters(1)
 
     def values():
-        return [value for request in api.requests if b"refused" not in request.body for value in json.loads(request.body)["streams"][0]["values"]]
+        return [
+            value
+            for request in api.requests
+            if b"refused" not in request.body
+            for value in json.loads(request.body)["streams"][0]["values"]
+        ]
 
     until(lambda: len(values()) >= len(texts), "the others arrive")
     assert values() == [["1767225600000000000", text] for text in texts]
     assert len(api.requests) < len(texts)
     assert {request.headers["Content-Type"] for request in api.requests} == {"application/json"}
-    for batch, body, said in ((0, "{{messages}}", "requires batch"), (5, '{"a":"{{ messages }}"}', "must be JSON"), (5, "[]", "must be JSON")):
+    for batch, body, said in (
+        (0, "{{messages}}", "requires batch"),
+        (5, '{"a":"{{ messages }}"}', "must be JSON"),
+        (5, "[]", "must be JSON"),
+    ):
         (tmp_path / "flexiconnect.toml").write_text(action(to=[{"url": api.url, "batch": batch, "batch_body": body}]))
         assert said in run_cli("check-config", cwd=tmp_path).stderr
 
@@ -88,9 +108,19 @@ def test_the_history_of_an_index_keeps_its_stored_format(make_api, tmp_path):
             return {"version": {"number": "2"}, "x": {"settings": {"index": {"uuid": "U1"}}}}
         if request.path == "/_mget":
             return {"docs": [{"_source": {"big": 1}}]}
-        return {"items": [{"index": INVALID if "big" in document else STORED} for document in json_lines(request.body)[1::2]]}
+        return {
+            "items": [
+                {"index": INVALID if "big" in document else STORED} for document in json_lines(request.body)[1::2]
+            ]
+        }
 
-    append(tmp_path / "in.jsonl", ['{"op":"c","key":{"id":1},"after":{"id":1}}', '{"op":"u","key":{"id":2},"after":{"id":2},"unchanged":["big"]}'])
+    append(
+        tmp_path / "in.jsonl",
+        [
+            '{"op":"c","key":{"id":1},"after":{"id":1}}',
+            '{"op":"u","key":{"id":2},"after":{"id":2},"unchanged":["big"]}',
+        ],
+    )
     with copying(tmp_path, "in.jsonl", f"opensearch://{make_api(answer).host}/x?apply=changes") as copy:
         assert copy.wait(60) == 1
     [(progress,)] = execute_sql(tmp_path, "SELECT progress FROM journal_cursors")
@@ -104,9 +134,14 @@ def test_a_retry_looks_for_its_documents_before_a_rollover(make_api, tmp_path, m
     def answer(request):
         if request.method == "GET":
             created = {"x-1": 1, "x-2": 2, "x-3": 10**13}
-            return {"version": {"number": "2"}} | {name: {"settings": {"index": {"creation_date": str(time)}}} for name, time in created.items()}
+            return {"version": {"number": "2"}} | {
+                name: {"settings": {"index": {"creation_date": str(time)}}} for name, time in created.items()
+            }
         if request.path.endswith("/_mget"):
-            documents = [{"_id": each, "found": request.path == "/x-2/_mget" and each in written} for each in json.loads(request.body)["ids"]]
+            documents = [
+                {"_id": each, "found": request.path == "/x-2/_mget" and each in written}
+                for each in json.loads(request.body)["ids"]
+            ]
             return {"docs": documents} if may_read else (403, b"", {})
         written.append(json_lines(request.body)[0]["create"]["_id"])
         return (504, b"", {}) if len(written) == 1 else {"items": [{"create": STORED}]}

@@ -75,20 +75,25 @@ def check_delivered(system, got, messages):
     assert not (system.stores_once and repeats), f"{repeats} messages are repeated"
     if system.in_order:
         wrong = [index for index, body in enumerate(first) if body != wanted[index]]
-        assert not wrong, f"{len(wrong)} messages are out of order, from index {wrong[0]}: {first[wrong[0] : wrong[0] + 5]}"
+        assert not wrong, (
+            f"{len(wrong)} messages are out of order, from index {wrong[0]}: {first[wrong[0] : wrong[0] + 5]}"
+        )
 
 
 def wait_for(read, count, flow):
     """Waits until `read()` returns that many distinct messages."""
     try:
-        eventually(lambda: len(set(read())) >= count or flow.process.poll() is not None, f"{count} messages have arrived")
+        eventually(
+            lambda: len(set(read())) >= count or flow.process.poll() is not None, f"{count} messages have arrived"
+        )
         assert flow.process.poll() is None, f"the process ended with {flow.process.returncode}"
     except AssertionError as error:
         raise AssertionError(f"{error}; {len(set(read()))} have arrived\n{flow.said()[-4000:]}") from None
 
 
 def deliver_with_kills(run, folder, source, destination, put, read):
-    """Feeds an endless source in steps and kills the process just after it starts writing each time. Returns the messages."""
+    """Feeds an endless source in steps and kills the process just after it starts writing each time. Returns the
+    messages."""
 
     def last_writes():
         return [file.stat().st_mtime_ns for file in (*folder.glob("data/**/*-wal"), *folder.glob("out.jsonl"))]
@@ -121,7 +126,9 @@ def deliver_with_kills(run, folder, source, destination, put, read):
 def wait_for_subscriber(system, messages):
     """A destination without storage is read by a subscriber, which receives the last messages a moment later."""
     if not system.stores_once:
-        eventually(lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "the subscriber has all messages")
+        eventually(
+            lambda: set(bodies(system.read(system.name))) == set(bodies(messages)), "the subscriber has all messages"
+        )
 
 
 @every_mode_in_soak
@@ -139,7 +146,9 @@ def test_comes_in(system, run, tmp_path):
 
 def test_a_record_has_its_origin(system, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
-    names = {"file": "file", "syslog": "sender", "otlp": "sender"} | dict.fromkeys(["kafka", "nats", "mqtt", "redis", "amqp"], "topic")
+    names = {"file": "file", "syslog": "sender", "otlp": "sender"} | dict.fromkeys(
+        ["kafka", "nats", "mqtt", "redis", "amqp"], "topic"
+    )
     if not (name := names.get(url.partition(":")[0])):
         pytest.skip("its records have no origin")
     wanted = {"file": url.removeprefix("file://").partition("?")[0], "sender": "127.0.0.1", "topic": system.name}[name]
@@ -203,7 +212,8 @@ def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
         eventually(lambda: len(lines(out)) >= 5, "the first ones have come")
         assert flow.stop() == 0, flow.said()
     system.recreate(system.name)
-    again = numbered(5, 1 if system.scheme in ("file", "sqlite", "mysql") else 0)  # there, the same content is the same file or table
+    # There, the same content is the same file or table.
+    again = numbered(5, 1 if system.scheme in ("file", "sqlite", "mysql") else 0)
     again = numbered(5, 5) if system.scheme == "http" else again  # polled items are known only by their content
     system.put(system.name, again)
     with run(tmp_path, url, f"file://{out}") as flow:
@@ -217,7 +227,9 @@ def test_our_process_is_killed_while_messages_come_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     if not system.resumes:
         pytest.skip("it keeps nothing for who is away")
-    messages = deliver_with_kills(run, tmp_path, url, f"file://{out}", lambda step: system.put(system.name, step), lambda: lines(out))
+    messages = deliver_with_kills(
+        run, tmp_path, url, f"file://{out}", lambda step: system.put(system.name, step), lambda: lines(out)
+    )
     check_delivered(system, lines(out), messages)
 
 
@@ -225,7 +237,9 @@ def test_our_process_is_killed_while_messages_come_in(system, run, tmp_path):
 def test_our_process_is_killed_while_messages_go_out(system, run, tmp_path):
     url, file = destination_of(system), tmp_path / "in.jsonl"
     source = f"file://{file}?follow=yes"
-    messages = deliver_with_kills(run, tmp_path, source, url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name))
+    messages = deliver_with_kills(
+        run, tmp_path, source, url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name)
+    )
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
@@ -252,7 +266,8 @@ def test_what_a_reset_source_reads_again_is_skipped(system, run, tmp_path):
 
 @in_modes("rabbitmq")
 def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tmp_path):
-    """The data folder is set back, as if the process had died between RabbitMQ's confirmation and saving the source's position."""
+    """The data folder is set back, as if the process had died between RabbitMQ's confirmation and saving the source's
+    position."""
     if not system.stores_once:
         pytest.skip("it does not recognise repeats")
     url, file, messages = destination_of(system), tmp_path / "in.jsonl", numbered(300)
@@ -293,15 +308,29 @@ def test_split_and_routed(system, run, tmp_path):
     if not system.is_destination:
         pytest.skip("it is no destination")
     values = ["0", "1", "2"] if system.has_templates else [None]
-    url = system.create_targets(system.name, "{{ coalesce($.n % 3, '?&/#@:, }}') }}", values) if system.has_templates else destination_of(system)
+    url = (
+        system.create_targets(system.name, "{{ coalesce($.n % 3, '?&/#@:, }}') }}", values)
+        if system.has_templates
+        else destination_of(system)
+    )
     # The padding spreads them over two deliveries, which are limited in bytes, and `shape` removes it again.
-    inputs = [json.dumps({"all": list(range(first, first + 60)), "padding": "x" * 100_000}).encode() for first in (0, 60, 120)]
-    kill_behind_a_delivery(tmp_path, url, inputs, functools.partial(run, steps=["split $.all as $.n"], shape="json_object('n', $.n)"))
+    inputs = [
+        json.dumps({"all": list(range(first, first + 60)), "padding": "x" * 100_000}).encode() for first in (0, 60, 120)
+    ]
+    kill_behind_a_delivery(
+        tmp_path, url, inputs, functools.partial(run, steps=["split $.all as $.n"], shape="json_object('n', $.n)")
+    )
     for index, value in enumerate(values):
-        read = functools.partial(system.read_target, system.name, value) if value else functools.partial(system.read, system.name)
+        read = (
+            functools.partial(system.read_target, system.name, value)
+            if value
+            else functools.partial(system.read, system.name)
+        )
         wanted = numbered(180)[index :: len(values)]
         if not system.stores_once:
-            eventually(lambda read=read, wanted=wanted: len(set(read())) >= len(wanted), "the subscriber has all messages")
+            eventually(
+                lambda read=read, wanted=wanted: len(set(read())) >= len(wanted), "the subscriber has all messages"
+            )
         check_delivered(system, bodies(read()), wanted)
 
 
@@ -382,7 +411,10 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
     try:
         with copying(tmp_path, url, to) as copy:
             eventually(
-                lambda: any("127.0.0.1" in line and not line.startswith("warning: this copy") for line in copy.said().splitlines()),
+                lambda: any(
+                    "127.0.0.1" in line and not line.startswith("warning: this copy")
+                    for line in copy.said().splitlines()
+                ),
                 "the failure names the server",
                 seconds=15,
             )
@@ -393,10 +425,19 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
 
 def test_check_config_says_whether_it_is_there(system, tmp_path):
     source = f'from = ["{source_of(system)}"]\n' if system.is_source else ""
-    (tmp_path / "flexiconnect.toml").write_text(f'[actions.orders]\n{source}to = ["{destination_of(system, "behind") if system.is_destination else "-"}"]\n')
+    (tmp_path / "flexiconnect.toml").write_text(
+        f'[actions.orders]\n{source}to = ["{destination_of(system, "behind") if system.is_destination else "-"}"]\n'
+    )
 
     def check():
-        run = subprocess.run([BINARY, "check-config", "--connect"], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=20)
+        run = subprocess.run(
+            [BINARY, "check-config", "--connect"],
+            cwd=tmp_path,
+            env=clean_environment({}),
+            capture_output=True,
+            text=True,
+            timeout=20,
+        )
         said = run.stdout + run.stderr
         return run.returncode, said.count(" is there") - said.count(" - is there"), said
 

@@ -13,7 +13,9 @@ from program import run_cli
 
 
 def check_config(folder, addresses, *flags, **settings):
-    (folder / "flexi.toml").write_text("".join(f'[actions.a{number}]\nto = ["{address}"]\n' for number, address in enumerate(addresses)))
+    (folder / "flexi.toml").write_text(
+        "".join(f'[actions.a{number}]\nto = ["{address}"]\n' for number, address in enumerate(addresses))
+    )
     return run_cli("--config", "flexi.toml", "check-config", *flags, cwd=folder, settings=settings)
 
 
@@ -33,9 +35,18 @@ def test_connection_strings_of_providers_are_valid(tmp_path):
     ]
     checked = check_config(tmp_path, addresses)
     assert checked.returncode == 0, checked.stderr
-    wrong = {"connect_timeout=5s": "number of seconds", "target_session_attrs=master": "prefer-standby", "conect_timeout=5": "has no option"}
+    wrong = {
+        "connect_timeout=5s": "number of seconds",
+        "target_session_attrs=master": "prefer-standby",
+        "conect_timeout=5": "has no option",
+    }
     wrong["sslrootcert=system&sslmode=require"] = "requires sslmode=verify-full"
-    wrong |= {"ssl=true&sslmode=prefer": "contradicts", "ssl=on": "true or false", "client_encoding=latin1": "must be utf8", "schema=sales": "sales.TABLE"}
+    wrong |= {
+        "ssl=true&sslmode=prefer": "contradicts",
+        "ssl=on": "true or false",
+        "client_encoding=latin1": "must be utf8",
+        "schema=sales": "sales.TABLE",
+    }
     errors = check_config(tmp_path, [postgres + option for option in wrong]).stderr
     assert all(text in errors for text in wrong.values()), errors
 
@@ -67,9 +78,17 @@ def tls_port(files, request_bytes=0, greeting=b""):
 @pytest.mark.parametrize("fault", ["authority", "name", "expired"])
 def test_a_certificate_error_is_not_an_unreachable_server(tmp_path, fault):
     authority = Authority(tmp_path / "tls")
-    files = authority.sign("server", "DNS:other" if fault == "name" else "IP:127.0.0.1", days=-1 if fault == "expired" else 2)
-    trusted = (Authority(tmp_path / "other", "other").file("other.pem")) if fault == "authority" else authority.file("ca.pem")
-    with tls_port(files) as host, tls_port(files, 8, b"S") as postgres, tls_port(files, 0, b'INFO {"tls_required":true,"headers":true}\r\n') as nats:
+    files = authority.sign(
+        "server", "DNS:other" if fault == "name" else "IP:127.0.0.1", days=-1 if fault == "expired" else 2
+    )
+    trusted = (
+        (Authority(tmp_path / "other", "other").file("other.pem")) if fault == "authority" else authority.file("ca.pem")
+    )
+    with (
+        tls_port(files) as host,
+        tls_port(files, 8, b"S") as postgres,
+        tls_port(files, 0, b'INFO {"tls_required":true,"headers":true}\r\n') as nats,
+    ):
         addresses = [f"{scheme}://{host}/orders?ca_file={trusted}" for scheme in ("kafkas", "mqtts", "rediss")] + [
             f"amqps://{host}?queue=orders&ca_file={trusted}",
             f"natss://{nats}/orders?ca_file={trusted}",
@@ -86,5 +105,7 @@ def test_a_certificate_error_is_not_an_unreachable_server(tmp_path, fault):
 def test_a_webhook_with_a_valid_certificate_is_there(tmp_path):
     authority = Authority(tmp_path / "tls")
     with tls_port(authority.sign("server", "IP:127.0.0.1")) as host:
-        checked = check_config(tmp_path, [f"https://{host}/orders"], "--connect", FLEXI_TLS_CA_FILE=authority.file("ca.pem"))
+        checked = check_config(
+            tmp_path, [f"https://{host}/orders"], "--connect", FLEXI_TLS_CA_FILE=authority.file("ca.pem")
+        )
     assert checked.returncode == 0, checked.stderr

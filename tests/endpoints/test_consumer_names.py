@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Default consumer groups and sessions keep the names that be9ed59 gave them. Under a new name, a source would be read again or lose its backlog."""
+"""Default consumer groups and sessions keep the names that be9ed59 gave them. Under a new name, a source would be read
+again or lose its backlog."""
 
 import contextlib
 
@@ -34,8 +35,13 @@ def libstdcxx_hash(text):
 HAS_CONSUMER = {
     Redis: lambda redis, name: [group["name"].decode() for group in redis.client.xinfo_groups(TOPIC)] == [name],
     Kafka: lambda kafka, name: kafka.committed(TOPIC, name) == 1,
-    Nats: lambda nats, name: [consumer.name for consumer in nats.ask(lambda _, jetstream: jetstream.consumers_info(TOPIC))] == [f"{name}-{TOPIC}"],
-    Mqtt: lambda mqtt, name: f"Received SUBSCRIBE from {name}-{TOPIC_FNV1A}\n" in (mqtt.folder / "server.log").read_text(),
+    Nats: lambda nats, name: (
+        [consumer.name for consumer in nats.ask(lambda _, jetstream: jetstream.consumers_info(TOPIC))]
+        == [f"{name}-{TOPIC}"]
+    ),
+    Mqtt: lambda mqtt, name: (
+        f"Received SUBSCRIBE from {name}-{TOPIC_FNV1A}\n" in (mqtt.folder / "server.log").read_text()
+    ),
 }
 
 

@@ -35,7 +35,16 @@ def test_the_example_of_the_manual(request, serve, tmp_path, journal):
     files = {docker: tmp_path / "var/lib/docker/containers/1/1-json.log", cri: tmp_path / "var/log/pods/shop/app/0.log"}
     for line, file in files.items():
         file.parent.mkdir(parents=True)
-        append(file, [line("plain"), " ", line('{"msg":"jo', last=False), line("level=warn msg=slow stream=7", "stderr"), line('ined","level":"error","n":1}')])
+        append(
+            file,
+            [
+                line("plain"),
+                " ",
+                line('{"msg":"jo', last=False),
+                line("level=warn msg=slow stream=7", "stderr"),
+                line('ined","level":"error","n":1}'),
+            ],
+        )
     example = example.replace("/var/", f"{tmp_path}/var/")
     server = serve(example) if journal == "embedded" else request.getfixturevalue("cluster").add(example).start()
     until(lambda: len(server.get("/logs")) >= 6, "all are stored")
@@ -46,7 +55,9 @@ def test_the_example_of_the_manual(request, serve, tmp_path, journal):
         ("plain", None, {"stream": "stdout"}),
         ("slow", "warn", {"stream": "7", "container_stream": "stderr"}),
     ]
-    assert [(entry["data"], entry.get("severity"), entry["fields"]) for entry in entries] == [each for each in wanted for _ in files]
+    assert [(entry["data"], entry.get("severity"), entry["fields"]) for entry in entries] == [
+        each for each in wanted for _ in files
+    ]
     assert {entry["created_at"] for entry in entries} == {"2026-04-03T15:30:00.123456Z"}
 
 
@@ -71,11 +82,20 @@ def test_interleaved_parts_are_joined_across_restarts(tmp_path, line):
 
 def test_a_split_character_is_joined_and_an_unfinished_message_is_marked(tmp_path):
     data = "".join(cri(text, last=False) + "\n" for text in "\xc3\xa4").encode("latin-1")
-    assert json_lines(run_copy(tmp_path, "file:-?format=cri", "-", stdin=data).stdout) == [{"time": TIME, "stream": "stdout", "message": "ä", "partial": True}]
+    assert json_lines(run_copy(tmp_path, "file:-?format=cri", "-", stdin=data).stdout) == [
+        {"time": TIME, "stream": "stdout", "message": "ä", "partial": True}
+    ]
 
 
 @pytest.mark.parametrize("line", [docker, cri])
 def test_a_log_that_was_saved_again_with_crlf(tmp_path, line):
-    parts = [line("a", last=False), line("whole", "stderr"), line("b\r", last=False), line("c\r"), line("d", last=False), line("e")]
+    parts = [
+        line("a", last=False),
+        line("whole", "stderr"),
+        line("b\r", last=False),
+        line("c\r"),
+        line("d", last=False),
+        line("e"),
+    ]
     done = run_copy(tmp_path, f"file:-?format={line.__name__}", "-", stdin="\r\n".join(parts).encode())
     assert [record["message"] for record in json_lines(done.stdout)] == ["whole", "ab\rc", "de"]

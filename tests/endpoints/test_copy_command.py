@@ -17,7 +17,14 @@ from waiting import eventually
 
 
 def shell(folder, command):
-    done = subprocess.run(["bash", "-c", command], cwd=folder, env=clean_environment({"F": BINARY}), capture_output=True, text=True, timeout=60)
+    done = subprocess.run(
+        ["bash", "-c", command],
+        cwd=folder,
+        env=clean_environment({"F": BINARY}),
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
     return done.stdout
 
 
@@ -25,12 +32,26 @@ def test_the_summary_counts_everything(tmp_path):
     (tmp_path / "in").write_text('{"k":1,"n":5}\n{"k":1,"n":5}\n{"k":2,"n":0}\n{"k":3,"n":7}\nno JSON\n')
     arguments = ("in?id=k", "out", "--when", "payload ->> '$.n' > 1", "--shape", "payload -> '$.n'")
     summary = json.loads(run_copy(tmp_path, *arguments, "--json", status=1).stdout)
-    assert {"end": "complete", "read": 5, "written": 2, "filtered": 1, "duplicates": 1, "failed": 1, "waiting": 0}.items() <= summary.items()
+    assert {
+        "end": "complete",
+        "read": 5,
+        "written": 2,
+        "filtered": 1,
+        "duplicates": 1,
+        "failed": 1,
+        "waiting": 0,
+    }.items() <= summary.items()
     assert (tmp_path / "out").read_text() == "5\n7\n"
-    assert "5 messages, 0 waiting, 1 failed, 1 duplicate (5 read, 2 written, 1 filtered)" in run_copy(tmp_path, *arguments, "--restart", status=1).said
+    assert (
+        "5 messages, 0 waiting, 1 failed, 1 duplicate (5 read, 2 written, 1 filtered)"
+        in run_copy(tmp_path, *arguments, "--restart", status=1).said
+    )
 
 
-@pytest.mark.parametrize(("source", "destination"), [("missing.csv", "out"), ("file:missing/", "out"), ("*.none", "out"), ("in", "missing/out"), ("in", ".")])
+@pytest.mark.parametrize(
+    ("source", "destination"),
+    [("missing.csv", "out"), ("file:missing/", "out"), ("*.none", "out"), ("in", "missing/out"), ("in", ".")],
+)
 def test_a_missing_file_or_folder_ends_it(tmp_path, source, destination):
     (tmp_path / "in").write_text("1\n")
     assert "flexiconnect: " in run_copy(tmp_path, source, destination, status=1).said
@@ -103,7 +124,9 @@ def test_a_terminal_shows_a_bar_with_the_time_left(tmp_path, make_webhook):
     webhook.script.append((200, b"", {}))
     (tmp_path / "in").write_text("1\n2\n")
     screen, terminal = pty.openpty()
-    process = subprocess.Popen([BINARY, "copy", "in", webhook.address], cwd=tmp_path, env=clean_environment({}), stderr=terminal)
+    process = subprocess.Popen(
+        [BINARY, "copy", "in", webhook.address], cwd=tmp_path, env=clean_environment({}), stderr=terminal
+    )
     os.set_blocking(screen, False)
     shown = bytearray()
 
@@ -131,12 +154,16 @@ def test_connectors_describe_themselves():
     for connector in others:
         role = "destination" if connector["name"] in ("log", "mail", "opensearch") else "source"
         assert len(connector[role]) > 1, connector["name"]
-        assert connector["order"] and all(f"as_{side}" in connector for side in ("source", "destination") if side in connector), connector["name"]
+        assert connector["order"] and all(
+            f"as_{side}" in connector for side in ("source", "destination") if side in connector
+        ), connector["name"]
     page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"
 
 
-@pytest.mark.parametrize(("name", "content"), [("out.csv", "a\n1\n".encode("utf-16")), ("out.json", b'{"a": 1}'), ("out.json", b"[1, 2]")])
+@pytest.mark.parametrize(
+    ("name", "content"), [("out.csv", "a\n1\n".encode("utf-16")), ("out.json", b'{"a": 1}'), ("out.json", b"[1, 2]")]
+)
 def test_an_output_that_cannot_be_appended_to_ends_it(tmp_path, name, content):
     (tmp_path / "in").write_text('{"a":2}\n')
     (tmp_path / name).write_bytes(content)
@@ -149,6 +176,9 @@ def test_an_output_that_is_not_created_is_named(tmp_path):
     assert "out.jsonl was not created" in run_copy(tmp_path, "in.csv", "out.jsonl").said
 
 
-@pytest.mark.parametrize(("when", "warns"), [('"total" > 100', True), ("1 AND 'total' = 5", True), ("payload ->> 'total' > 100", False), ('"key" = 5', False)])
+@pytest.mark.parametrize(
+    ("when", "warns"),
+    [('"total" > 100', True), ("1 AND 'total' = 5", True), ("payload ->> 'total' > 100", False), ('"key" = 5', False)],
+)
 def test_a_quoted_name_in_a_filter_draws_a_warning(tmp_path, when, warns):
     assert ("is a constant" in run_copy(tmp_path, "-", "-", "--when", when, stdin=b'{"total":1}\n').said) == warns

@@ -29,7 +29,12 @@ def zstd(data, *flags):
 @pytest.mark.parametrize(
     ("name", "content", "options", "rows"),
     [
-        ("a.csv", 'id,name\n1,Monitor 24"\n2,Cable\n3,Monitor 27"\n', "", [("1", 'Monitor 24"'), ("2", "Cable"), ("3", 'Monitor 27"')]),
+        (
+            "a.csv",
+            'id,name\n1,Monitor 24"\n2,Cable\n3,Monitor 27"\n',
+            "",
+            [("1", 'Monitor 24"'), ("2", "Cable"), ("3", 'Monitor 27"')],
+        ),
         ("a.csv", "id|name\n1|a,b\n", "", [("1", "a,b")]),
         ("a.CSV", "Customers\nid,name\n1,a\n2,b\n", "", [("1", "a"), ("2", "b")]),
         ("a.csv", "Report, December\n\nid;name\n1;a\n2;b\n", "", [("1", "a"), ("2", "b")]),
@@ -48,7 +53,9 @@ def test_reads_tables(tmp_path, name, content, options, rows):
 
 
 def test_quotes_decide_the_delimiter(tmp_path):
-    assert rows_of(tmp_path, "a.csv", '"Name, first";Amount\nAnna;1,50\n') == [{"Name, first": "Anna", "Amount": "1,50"}]
+    assert rows_of(tmp_path, "a.csv", '"Name, first";Amount\nAnna;1,50\n') == [
+        {"Name, first": "Anna", "Amount": "1,50"}
+    ]
 
 
 @pytest.mark.parametrize(
@@ -65,12 +72,27 @@ def test_an_ambiguous_table_is_refused_with_advice_that_works(tmp_path, content,
     assert json_lines(run_copy(tmp_path, "a.csv" + advice, "-").stdout) == [row]
 
 
-@pytest.mark.parametrize(("delimiter", "end", "encoding"), [(",", "\r\n", "utf-8"), (";", "\n", "utf-8-sig"), ("\t", "\r\n", "utf-16"), ("|", "\n", "utf-8")])
+@pytest.mark.parametrize(
+    ("delimiter", "end", "encoding"),
+    [(",", "\r\n", "utf-8"), (";", "\n", "utf-8-sig"), ("\t", "\r\n", "utf-16"), ("|", "\n", "utf-8")],
+)
 def test_agrees_with_the_csv_module_of_python(tmp_path, delimiter, end, encoding):
-    generator, pieces = random.Random(delimiter), ["a", " ", '"', ",", ";", "\t", "|", "\n", "\r\n", "ä", "上", "\\", "=", "x" * 200]
-    rows = [{"n": str(n)} | {name: "".join(generator.choices(pieces, k=generator.randrange(5))) for name in "abc"} for n in range(4000)]
+    generator, pieces = (
+        random.Random(delimiter),
+        ["a", " ", '"', ",", ";", "\t", "|", "\n", "\r\n", "ä", "上", "\\", "=", "x" * 200],
+    )
+    rows = [
+        {"n": str(n)} | {name: "".join(generator.choices(pieces, k=generator.randrange(5))) for name in "abc"}
+        for n in range(4000)
+    ]
     text = io.StringIO()
-    writer = csv.DictWriter(text, list(rows[0]), delimiter=delimiter, lineterminator=end, quoting=csv.QUOTE_ALL if delimiter == "|" else csv.QUOTE_MINIMAL)
+    writer = csv.DictWriter(
+        text,
+        list(rows[0]),
+        delimiter=delimiter,
+        lineterminator=end,
+        quoting=csv.QUOTE_ALL if delimiter == "|" else csv.QUOTE_MINIMAL,
+    )
     writer.writeheader()
     writer.writerows(rows)
     assert rows_of(tmp_path, "a.csv", text.getvalue().encode(encoding)) == rows
@@ -80,7 +102,13 @@ def test_agrees_with_the_csv_module_of_python(tmp_path, delimiter, end, encoding
 
 
 @pytest.mark.parametrize(
-    ("row", "reason"), [(b"2,b,c", "3 cells instead of 2"), (b"2", "1 cell instead of 2"), (b'2,"b', "a quote is not closed"), (b"2,\xff", "not valid UTF-8")]
+    ("row", "reason"),
+    [
+        (b"2,b,c", "3 cells instead of 2"),
+        (b"2", "1 cell instead of 2"),
+        (b'2,"b', "a quote is not closed"),
+        (b"2,\xff", "not valid UTF-8"),
+    ],
 )
 def test_a_malformed_row_is_reported_and_later_rows_continue(tmp_path, row, reason):
     (tmp_path / "a.csv").write_bytes(b'id,name\n1,"two\nlines"\n' + row + b'\n3,c\n4,"d"\n')
@@ -93,7 +121,10 @@ def test_a_malformed_row_is_reported_and_later_rows_continue(tmp_path, row, reas
     assert run_copy(tmp_path, "a.csv", "-", "--retry-failed", status=1).stdout == b""
 
 
-@pytest.mark.parametrize(("source", "text", "wanted"), [("-", b"a\rb\rc", b"a\nb\nc\n"), ("file:-?format=csv", b"a,b\r1,2\r", b'{"a":"1","b":"2"}\n')])
+@pytest.mark.parametrize(
+    ("source", "text", "wanted"),
+    [("-", b"a\rb\rc", b"a\nb\nc\n"), ("file:-?format=csv", b"a,b\r1,2\r", b'{"a":"1","b":"2"}\n')],
+)
 def test_reads_cr_line_ends_from_stdin(tmp_path, source, text, wanted):
     assert run_copy(tmp_path, source, "-", stdin=text).stdout == wanted
 
@@ -101,7 +132,9 @@ def test_reads_cr_line_ends_from_stdin(tmp_path, source, text, wanted):
 @pytest.mark.parametrize("extension", ["gz", pytest.param("zst", marks=needs_zstd)])
 def test_compresses_both_ways(tmp_path, extension):
     pack, unpack = (gzip.compress, gzip.decompress) if extension == "gz" else (zstd, lambda data: zstd(data, "-d"))
-    first, second = (b"".join(b"%d,text\r\n" % number for number in part) for part in (range(40_000), range(40_000, 40_010)))
+    first, second = (
+        b"".join(b"%d,text\r\n" % number for number in part) for part in (range(40_000), range(40_000, 40_010))
+    )
     source, out = tmp_path / f"a.csv.{extension}", tmp_path / f"b.csv.{extension}"
     source.write_bytes(pack(b"n,t\r\n" + first))
     run_copy(tmp_path, source, out)
@@ -135,7 +168,10 @@ def test_a_line_beyond_the_limit_is_refused(tmp_path):
 def test_reads_json_arrays_and_sequences(tmp_path, indent, encoding):
     values = [{"n": number, "text": ['a "]" ä\\', {}]} for number in range(5000)]
     assert rows_of(tmp_path, "a.json", json.dumps(values, indent=indent).encode(encoding)) == values
-    assert rows_of(tmp_path, "b.json", "\n".join(json.dumps(value, indent=indent) for value in values).encode(encoding)) == values
+    assert (
+        rows_of(tmp_path, "b.json", "\n".join(json.dumps(value, indent=indent) for value in values).encode(encoding))
+        == values
+    )
 
 
 def test_an_array_resumes_and_reports_a_missing_end(tmp_path):
@@ -150,7 +186,11 @@ def test_an_array_resumes_and_reports_a_missing_end(tmp_path):
 
 @pytest.mark.parametrize("name", ["out.json", "out.json.gz"])
 def test_a_json_file_is_an_array_after_every_run(tmp_path, name):
-    read = (lambda: json.loads(gzip.decompress((tmp_path / name).read_bytes()))) if name.endswith("gz") else lambda: json.loads((tmp_path / name).read_bytes())
+    read = (
+        (lambda: json.loads(gzip.decompress((tmp_path / name).read_bytes())))
+        if name.endswith("gz")
+        else lambda: json.loads((tmp_path / name).read_bytes())
+    )
     for count in (1, 20_000, 20_001):
         (tmp_path / "in").write_text("".join(f"{number}\n" for number in range(count)))
         run_copy(tmp_path, "in", name)
@@ -175,11 +215,18 @@ def test_indented_json_becomes_one_line(tmp_path):
 
 
 def test_formulas_stay_text(tmp_path):
-    formulas, plain = ["=1+1", "@SUM(A1)", "+cmd|x", "-2+3", "\t=1"], ["-5", "+1.5e3", "+49 (30) 123-456", "-", "a=b", -7]
+    formulas, plain = (
+        ["=1+1", "@SUM(A1)", "+cmd|x", "-2+3", "\t=1"],
+        ["-5", "+1.5e3", "+49 (30) 123-456", "-", "a=b", -7],
+    )
     (tmp_path / "in").write_text("".join(json.dumps({"=name": cell}) + "\n" for cell in formulas + plain))
     assert "6 cells escaped" in run_copy(tmp_path, "in", "a.csv?bom=yes").said
     with (tmp_path / "a.csv").open(newline="") as table:
-        assert [cell for [cell] in csv.reader(table)] == ["\ufeff'=name", *("'" + cell for cell in formulas), *map(str, plain)]
+        assert [cell for [cell] in csv.reader(table)] == [
+            "\ufeff'=name",
+            *("'" + cell for cell in formulas),
+            *map(str, plain),
+        ]
     assert "escaped" not in run_copy(tmp_path, "in", "b.csv?escape_formulas=no").said
     assert (tmp_path / "b.csv").read_text().startswith("=name\n=1+1\n")
 
@@ -190,18 +237,26 @@ def test_typed_cells_and_the_warning_without_them(tmp_path):
     assert "compares text with a number" in run_copy(tmp_path, "a.csv", "-", "--peek", *when).said
     source = "a.csv?types=total:number,paid:boolean,day:date,tags:json&decimal=,&dates=dmy"
     done = run_copy(tmp_path, source + "&null=n/a", "-", "--peek", *when)
-    assert (done.stdout, "compares" in done.said) == (b'{"total":1200.00,"paid":false,"day":null,"tags":[1,2]}\n', False)
+    assert (done.stdout, "compares" in done.said) == (
+        b'{"total":1200.00,"paid":false,"day":null,"tags":[1,2]}\n',
+        False,
+    )
     done = run_copy(tmp_path, source, "-", status=1)
     assert json_lines(done.stdout)[0] == {"total": 9.5, "paid": True, "day": "2026-04-03", "tags": []}
     assert 'a.csv:4: column "total": "n/a" is not a number (to load it as NULL, add ?null=n/a)' in done.said
 
 
-@pytest.mark.parametrize(("shape", "wanted"), [("payload", b'{"a": 1.0}'), ("iif(1, payload, 2)", b'{"a": 1.0}'), ("json_quote(payload)", rb'"{\"a\": 1.0}"')])
+@pytest.mark.parametrize(
+    ("shape", "wanted"),
+    [("payload", b'{"a": 1.0}'), ("iif(1, payload, 2)", b'{"a": 1.0}'), ("json_quote(payload)", rb'"{\"a\": 1.0}"')],
+)
 def test_the_shape_payload_is_the_payload(tmp_path, shape, wanted):
     assert run_copy(tmp_path, "-", "-", "--shape", shape, stdin=b'{"a": 1.0}\n').stdout == wanted + b"\n"
 
 
-@pytest.mark.parametrize(("name", "text", "advice"), [("a.csv", "a,b\n1,2\n", "format=csv"), ("a", "[\n1\n]\n", "format=json")])
+@pytest.mark.parametrize(
+    ("name", "text", "advice"), [("a.csv", "a,b\n1,2\n", "format=csv"), ("a", "[\n1\n]\n", "format=json")]
+)
 def test_an_address_without_a_format_reads_lines_and_warns(tmp_path, name, text, advice):
     (tmp_path / name).write_text(text)
     done = run_copy(tmp_path, f"file:{name}", "-")
@@ -213,14 +268,23 @@ def test_an_address_without_a_format_reads_lines_and_warns(tmp_path, name, text,
 def test_an_unclosed_quote_does_not_block_a_followed_file(tmp_path):
     (tmp_path / "a.csv").write_text('id,name\n1,"a\n2,b\n')
     with copying(tmp_path, "a.csv?follow=yes", "out") as copy:
-        eventually(lambda: (tmp_path / "out").exists() and json_lines((tmp_path / "out").read_bytes()) == [{"id": "2", "name": "b"}], "the next row")
+        eventually(
+            lambda: (
+                (tmp_path / "out").exists()
+                and json_lines((tmp_path / "out").read_bytes()) == [{"id": "2", "name": "b"}]
+            ),
+            "the next row",
+        )
         eventually(lambda: "a.csv:2: a quote is not closed" in copy.said(), "the warning")
 
 
 def test_a_padded_preamble_is_not_the_header(tmp_path):
     (tmp_path / "a.csv").write_text("Account;DE12;\nOwner;Ann;\n;;\nDate;Text;Amount\n01.02.2026;x;1,5\n")
     done = run_copy(tmp_path, "a.csv", "-")
-    assert json_lines(done.stdout) == [{"Date": "01.02.2026", "Text": "x", "Amount": "1,5"}] and "the header is in line 4" in done.said
+    assert (
+        json_lines(done.stdout) == [{"Date": "01.02.2026", "Text": "x", "Amount": "1,5"}]
+        and "the header is in line 4" in done.said
+    )
 
 
 def test_a_comment_as_the_header_draws_a_warning(tmp_path):
@@ -232,7 +296,10 @@ def test_a_comment_as_the_header_draws_a_warning(tmp_path):
 def test_the_header_of_a_concatenated_export_is_not_data(tmp_path):
     (tmp_path / "a.csv").write_text("\ufeffid,n\n1,a\n\ufeffid,n\n2,b\n")
     done = run_copy(tmp_path, "a.csv", "-", status=1)
-    assert [row["id"] for row in json_lines(done.stdout)] == ["1", "2"] and "a.csv:3: the row repeats the header" in done.said
+    assert [row["id"] for row in json_lines(done.stdout)] == [
+        "1",
+        "2",
+    ] and "a.csv:3: the row repeats the header" in done.said
 
 
 @pytest.mark.parametrize("name", ["a.xlsx", "a.csv.bz2", "a.tar.gz"])
@@ -259,7 +326,9 @@ def test_utf8_is_not_appended_to_a_table_in_another_encoding(tmp_path):
 
 @pytest.mark.parametrize("charset", ["utf-16le", "UTF-16BE", "utf-8"])
 def test_a_unicode_charset_may_be_named(tmp_path, charset):
-    assert rows_of(tmp_path, "a.csv", "名前,id\n花子,1\n".encode(charset), f"?charset={charset}") == [{"名前": "花子", "id": "1"}]
+    assert rows_of(tmp_path, "a.csv", "名前,id\n花子,1\n".encode(charset), f"?charset={charset}") == [
+        {"名前": "花子", "id": "1"}
+    ]
 
 
 @pytest.mark.parametrize(
@@ -280,7 +349,10 @@ def test_an_ambiguous_row_names_its_option(tmp_path, content, option, cells):
 
 
 def test_cr_cr_lf_is_one_line_end(tmp_path):
-    assert rows_of(tmp_path, "a.csv", 'sep=;\r\r\nid;n\r\r\n1;a\r\r\n2;"b\r"\r\r\n') == [{"id": "1", "n": "a"}, {"id": "2", "n": "b\r"}]
+    assert rows_of(tmp_path, "a.csv", 'sep=;\r\r\nid;n\r\r\n1;a\r\r\n2;"b\r"\r\r\n') == [
+        {"id": "1", "n": "a"},
+        {"id": "2", "n": "b\r"},
+    ]
 
 
 @pytest.mark.parametrize("header", ["n,id,x,y", '\ufeff"N","ID","x","y"', "n,id,x,z"])

@@ -84,7 +84,9 @@ def on_terminal(folder, *arguments):
 def strand(folder, source, *destinations):
     """Leaves BODIES waiting for one of the destinations, and returns that copy's id."""
     with copying(folder, source, *destinations) as mistaken:
-        [found] = until(lambda: [each for each in saved(folder) if (each["waiting"] or 0) >= len(BODIES)], "the messages wait")
+        [found] = until(
+            lambda: [each for each in saved(folder) if (each["waiting"] or 0) >= len(BODIES)], "the messages wait"
+        )
         assert mistaken.stop() == 1
     return found["id"]
 
@@ -100,7 +102,9 @@ def test_a_mistyped_table_leaves_the_queue_untouched(queue, channel, shop, pg_da
     assert pg_database.run("SELECT n FROM orders ORDER BY n") == [(0,), (1,), (2,)]
 
 
-@pytest.mark.parametrize("running", [Redis, Kafka, Nats, NatsCore, Mqtt], indirect=True, ids=lambda kind: kind.__name__.lower())
+@pytest.mark.parametrize(
+    "running", [Redis, Kafka, Nats, NatsCore, Mqtt], indirect=True, ids=lambda kind: kind.__name__.lower()
+)
 def test_only_a_source_that_holds_messages_waits(system, redis, tmp_path):
     holds = type(system) not in (NatsCore, Mqtt)
     redis.client.set("out", "not a stream")
@@ -116,7 +120,10 @@ def test_only_a_source_that_holds_messages_waits(system, redis, tmp_path):
 def test_a_stream_that_is_read_from_its_end_starts_at_once(channel, vhost, shop, tmp_path):
     channel.queue_declare("events", durable=True, arguments={"x-queue-type": "stream"})
     with copying(tmp_path, f"{vhost.url}?queue=events", f"{shop}/ordrs") as first:
-        until(lambda: channel.basic_publish("", "events", BODIES[0]) or "no such table" in first.said(), "it names the mistake")
+        until(
+            lambda: channel.basic_publish("", "events", BODIES[0]) or "no such table" in first.said(),
+            "it names the mistake",
+        )
         assert saved(tmp_path)[0]["waiting"] > 0
 
 
@@ -134,7 +141,10 @@ def test_messages_in_another_copy_are_named_and_taken_over(queue, make_webhook, 
 def test_messages_are_named_if_the_host_is_spelt_differently(queue, channel, make_webhook, tmp_path):
     other = strand(tmp_path, queue, make_webhook(UNAVAILABLE).address)
     respelt = queue.replace("127.0.0.1", "localhost")
-    assert re.search(rf"127\.0\.0\.1.*may be this source \(3 waiting\).*--take-over {other}", copy(tmp_path, respelt, "out", "--drain").said)
+    assert re.search(
+        rf"127\.0\.0\.1.*may be this source \(3 waiting\).*--take-over {other}",
+        copy(tmp_path, respelt, "out", "--drain").said,
+    )
     channel.queue_declare("orders2", durable=True)
     assert "holds messages" not in copy(tmp_path, f"{respelt}2", "out", "--drain").said
     copy(tmp_path, queue, "out", "--drain", "--take-over", other)
@@ -211,7 +221,9 @@ def test_mistakes_in_postgres_end_a_first_copy(shop, pg_database, tmp_path):
         f"{shop}/orders".replace(f":{postgres.PASSWORD}@", ":wrong@"): "refuses the login",
     }
     cases = [case for url, hint in mistakes.items() for case in (("in", url, hint), (url, "out", hint))]
-    expect_exits(tmp_path, [*cases, ("in", f"{shop}/orders".replace(f":{postgres.PASSWORD}@", "@"), "refuses the login")])
+    expect_exits(
+        tmp_path, [*cases, ("in", f"{shop}/orders".replace(f":{postgres.PASSWORD}@", "@"), "refuses the login")]
+    )
 
 
 def test_a_missing_privilege_or_index_ends_a_first_copy(shop, pg_database, tmp_path):
@@ -228,7 +240,9 @@ def test_a_missing_privilege_or_index_ends_a_first_copy(shop, pg_database, tmp_p
         f"{guest}/orders?apply=changes": "GRANT SELECT, INSERT, UPDATE",
         f"{guest}/new?create=yes": "GRANT CREATE ON SCHEMA public",
     }
-    expect_exits(tmp_path, [*(("in", url, hint) for url, hint in mistakes.items()), (f"{guest}/loose", "out", "it needs SELECT")])
+    expect_exits(
+        tmp_path, [*(("in", url, hint) for url, hint in mistakes.items()), (f"{guest}/loose", "out", "it needs SELECT")]
+    )
     copy(tmp_path, "in", f"{guest}/orders?upsert=n", "--no-wait")
 
 
@@ -236,7 +250,14 @@ def test_mistakes_in_sqlite_and_mirrors_end_a_first_run(shop, pg_database, tmp_p
     with contextlib.closing(sqlite3.connect(tmp_path / "shop.db")) as database:
         database.execute("CREATE TABLE orders (n integer PRIMARY KEY)")
     expect_exits(tmp_path, [("in", "shop.db?table=ordrs", "did you mean orders?")])
-    expect_exits(tmp_path, [("shop.db", f"{shop}x", f"did you mean {pg_database.name}?"), ("shop.db?changes=ordrs", shop, "did you mean orders?")], "mirror")
+    expect_exits(
+        tmp_path,
+        [
+            ("shop.db", f"{shop}x", f"did you mean {pg_database.name}?"),
+            ("shop.db?changes=ordrs", shop, "did you mean orders?"),
+        ],
+        "mirror",
+    )
 
 
 def expect_suggested_key(folder, table):
@@ -251,10 +272,29 @@ def test_a_mistyped_key_of_a_new_table_gets_a_suggestion(shop, tmp_path):
 
 
 def test_a_mistyped_extension_causes_a_warning(tmp_path):
-    mistakes = {"o.parqet": "parquet", "o.parq": "parquet", "o.cvs": "csv", "o.CVS.gz": "csv", "o.josn": "json", "o.arvo": "avro"}
+    mistakes = {
+        "o.parqet": "parquet",
+        "o.parq": "parquet",
+        "o.cvs": "csv",
+        "o.CVS.gz": "csv",
+        "o.josn": "json",
+        "o.arvo": "avro",
+    }
     for name, meant in mistakes.items():
         assert f"(did you mean .{meant}?" in copy(tmp_path, "-", name, stdin=b'{"n":1}\n').said
-    for name in ("o", "o.log", "o.txt", "o.out", "o.error", "o.jsonl", "o.json", "o.tsv", "o.csv.1", "p.cvs?format=lines", "file:q.cvs"):
+    for name in (
+        "o",
+        "o.log",
+        "o.txt",
+        "o.out",
+        "o.error",
+        "o.jsonl",
+        "o.json",
+        "o.tsv",
+        "o.csv.1",
+        "p.cvs?format=lines",
+        "file:q.cvs",
+    ):
         assert "did you mean" not in copy(tmp_path, "-", name, stdin=b'{"n":1}\n').said
 
 
@@ -299,7 +339,9 @@ def test_mistakes_in_mysql_end_a_first_copy(system, tmp_path):
         url("shopp/suppliers"): "did you mean shop?",
         url("shop/suppliers").replace("@", "x@"): "denied",
     }
-    expect_exits(tmp_path, [case for wrong, hint in mistakes.items() for case in (("in", wrong, hint), (wrong, "out", hint))])
+    expect_exits(
+        tmp_path, [case for wrong, hint in mistakes.items() for case in (("in", wrong, hint), (wrong, "out", hint))]
+    )
     expect_suggested_key(tmp_path, url("shop/new") + "?")
 
 

@@ -58,7 +58,9 @@ def move(folder):
     return "moved"
 
 
-@pytest.mark.parametrize("change", [replace, link, move, lambda folder: folder / "." / "in"], ids=["replaced", "linked", "moved", "absolute"])
+@pytest.mark.parametrize(
+    "change", [replace, link, move, lambda folder: folder / "." / "in"], ids=["replaced", "linked", "moved", "absolute"]
+)
 def test_unchanged_content_resumes(tmp_path, change):
     (tmp_path / "in").write_text(numbered(0, 3))
     run_copy(tmp_path, "in", "-")
@@ -82,7 +84,11 @@ def test_a_file_recognises_its_source_from_any_directory(tmp_path, keeps_state):
 
 
 @pytest.mark.parametrize(
-    ("name", "begun", "rest"), [("a.csv", "id,name,size\n1,a,1\n2,Moni", "tor,24\n"), ("a.jsonl", '{"id":"1"}\n{"id":"2","name":"Moni', 'tor"}\n')]
+    ("name", "begun", "rest"),
+    [
+        ("a.csv", "id,name,size\n1,a,1\n2,Moni", "tor,24\n"),
+        ("a.jsonl", '{"id":"1"}\n{"id":"2","name":"Moni', 'tor"}\n'),
+    ],
 )
 def test_a_half_written_row_waits_for_its_end(tmp_path, name, begun, rest):
     (tmp_path / name).write_text(begun)
@@ -148,7 +154,9 @@ def test_new_files_are_picked_up(tmp_path):
         (tmp_path / "drop").mkdir()
         for count, text in enumerate(["n\n1\n", "n\n2"], 1):
             (tmp_path / f"drop/{count}.csv").write_text(text)
-            eventually(lambda count=count: out.exists() and len(out.read_text().splitlines()) == count, "the file's row")
+            eventually(
+                lambda count=count: out.exists() and len(out.read_text().splitlines()) == count, "the file's row"
+            )
         assert copy.stop() == 0, copy.said()
     assert json_lines(out.read_bytes()) == [{"n": "1"}, {"n": "2"}]
 
@@ -163,7 +171,10 @@ def test_a_preview_does_not_suppress_the_copy(tmp_path):
 def test_says_that_correcting_a_file_repeats_its_good_rows(tmp_path):
     source = tmp_path / "in.csv"
     source.write_text("id,name\n1,Ada\n2,Grace,extra\n")
-    assert "a correction of the file, all rows are written again, so first remove the output" in run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    assert (
+        "a correction of the file, all rows are written again, so first remove the output"
+        in run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
+    )
     unchanged = run_copy(tmp_path, "in.csv", "out.jsonl", status=1).said
     assert "the source has nothing new" in unchanged and "already copied" not in unchanged
     source.write_text("id,name\n1,Ada\n2,Grace\n")
@@ -175,23 +186,37 @@ def test_says_that_correcting_a_file_repeats_its_good_rows(tmp_path):
 @pytest.mark.parametrize("flags", [["--step", "where true"], ["--when", "1"], ["--shape", "json_quote(payload)"]])
 def test_changed_steps_cause_one_warning(tmp_path, flags):
     (tmp_path / "in").write_text(numbered(0, 3))
-    warned = ["--shape has changed" in run_copy(tmp_path, "in", "out", *each).said for each in ([], [], flags, flags, ["--restart"])]
+    warned = [
+        "--shape has changed" in run_copy(tmp_path, "in", "out", *each).said
+        for each in ([], [], flags, flags, ["--restart"])
+    ]
     assert warned == [False, False, True, False, False]
 
 
-@pytest.mark.parametrize(("read", "write"), [("?types=n:number", ""), ("?charset=windows-1252", ""), ("", "?escape_formulas=no")])
+@pytest.mark.parametrize(
+    ("read", "write"), [("?types=n:number", ""), ("?charset=windows-1252", ""), ("", "?escape_formulas=no")]
+)
 def test_changed_format_options_cause_one_warning(tmp_path, read, write):
     (tmp_path / "in.csv").write_text("n,name\n1,a\n")
     plain, changed = ["in.csv", "out.csv"], [f"in.csv{read}", f"out.csv{write}"]
     runs = (plain, ["in.csv?follow=no", "out.csv"], changed, changed, [*plain, "--restart"])
-    assert ["a format option has changed" in run_copy(tmp_path, *each).said for each in runs] == [False, False, True, False, False]
+    assert ["a format option has changed" in run_copy(tmp_path, *each).said for each in runs] == [
+        False,
+        False,
+        True,
+        False,
+        False,
+    ]
 
 
 def test_the_digests_of_a_copy_keep_their_stored_format(tmp_path):
     (tmp_path / "in.csv").write_text("n,name\n1,a\n")
     run_copy(tmp_path, "in.csv?types=n:number", "out.csv?escape_formulas=no")
     [record] = json_lines(next(tmp_path.glob("**/copy.json")).read_bytes())
-    assert (record["steps_digest"], record["format_digest"]) == ("390feabc786e369e55b904251d643b52", "3fac3d7da2e66135584b3f0760c223e6")
+    assert (record["steps_digest"], record["format_digest"]) == (
+        "390feabc786e369e55b904251d643b52",
+        "3fac3d7da2e66135584b3f0760c223e6",
+    )
 
 
 @pytest.mark.parametrize("name", ["out.jsonl", "out.avro"])

@@ -227,7 +227,12 @@ def test_an_idle_file_gets_a_line_and_leaves(tmp_path, count, restarts):
 
 
 @pytest.mark.parametrize(
-    ("rotate", "source"), [*((each, "app.log") for each in (rename, rename_with_date, compress, truncate, relink)), (rename, "*.log"), (truncate, "*.log")]
+    ("rotate", "source"),
+    [
+        *((each, "app.log") for each in (rename, rename_with_date, compress, truncate, relink)),
+        (rename, "*.log"),
+        (truncate, "*.log"),
+    ],
 )
 def test_between_two_plain_copies(tmp_path, rotate, source):
     log = Log(tmp_path)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A schedule has no server, and nobody puts messages there: what it promises is tested on a clock of its own (cron_test). This is the machine's."""
+"""A schedule has no server, and nobody puts messages there: what it promises is tested on a clock of its own
+(cron_test). This is the machine's."""
 
 import datetime
 import json
@@ -24,7 +25,12 @@ def test_comes_every_minute(tmp_path):
 
 def test_the_default_zone_is_that_of_tz(tmp_path):
     (tmp_path / "flexi.toml").write_text('[actions.report]\nfrom = ["cron:0 7 * * *"]\nto = ["file:out"]\n')
-    for zone, offset in {"CST-8": "+08:00", "<-0330>3:30": "-03:30", ":Asia/Tokyo": "+09:00", "Europe/Berln": "+00:00"}.items():
+    for zone, offset in {
+        "CST-8": "+08:00",
+        "<-0330>3:30": "-03:30",
+        ":Asia/Tokyo": "+09:00",
+        "Europe/Berln": "+00:00",
+    }.items():
         checked = run_cli("--config", "flexi.toml", "check-config", "--connect", cwd=tmp_path, settings={"TZ": zone})
         assert f"T07:00:00{offset}" in checked.stdout
         assert (f"TZ={zone} is unknown" in checked.stderr) == (offset == "+00:00")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""For each reader and listener: a damaged or oversized record is reported, and its neighbours arrive intact. FLEXI_TEST_SEED varies the cases."""
+"""For each reader and listener: a damaged or oversized record is reported, and its neighbours arrive intact.
+FLEXI_TEST_SEED varies the cases."""
 
 import gzip
 import json
@@ -24,7 +25,10 @@ def generator(request):
 
 
 def make_texts(generator, count):
-    return [f"t{number}" + "".join(generator.choices('ab ä上"{}[],;:\\', k=generator.randrange(8))) + "." for number in range(count)]
+    return [
+        f"t{number}" + "".join(generator.choices('ab ä上"{}[],;:\\', k=generator.randrange(8))) + "."
+        for number in range(count)
+    ]
 
 
 def nested(text):
@@ -44,10 +48,15 @@ def damage(generator, kind, record):
     if kind in LINES:  # they are not parsed, so only their encoding can be wrong
         return record + "\udc00"
     if kind in ("csv", "tsv"):
-        return generator.choice([record[:-1], record[:1], record[:4], record + record[1] + "x", record.replace("t", "\udcff")])
+        return generator.choice(
+            [record[:-1], record[:1], record[:4], record + record[1] + "x", record.replace("t", "\udcff")]
+        )
     if kind == "cri":
         return record[: generator.randrange(1, len(TIME) + 8)]
-    return generator.choice([record[: generator.randrange(1, len(record) - 2)]] * 3 + [record.replace("t", "\udcff", 1), record.replace('"', "", 1)])
+    return generator.choice(
+        [record[: generator.randrange(1, len(record) - 2)]] * 3
+        + [record.replace("t", "\udcff", 1), record.replace('"', "", 1)]
+    )
 
 
 def make_file(kind, records):
@@ -78,7 +87,9 @@ def test_a_damaged_record_in_files_and_on_stdin(tmp_path, generator, kind):
     assert json_lines(done.stdout) == wanted
     reported = [reject["reason"].partition(": ")[0] for reject in json_lines((tmp_path / "rejects").read_bytes())]
     # A JSON value that is cut at the end of its file is left for the next run.
-    assert [place for place in places if place not in reported and f"{place}: the last line is incomplete" not in done.said] == []
+    assert [
+        place for place in places if place not in reported and f"{place}: the last line is incomplete" not in done.said
+    ] == []
     assert set(reported) <= set(places)
     assert json_lines(run_copy(tmp_path, f"file:-?{OPTIONS[kind]}", "-", stdin=data, status=1).stdout) == messages
 
@@ -87,7 +98,9 @@ def test_a_damaged_record_in_files_and_on_stdin(tmp_path, generator, kind):
 @pytest.mark.parametrize("kind", ["multiline", "array", "csv", "docker", "cri"])
 def test_an_oversized_record(tmp_path, generator, kind):
     texts, at = make_texts(generator, 5), generator.randrange(1, 5)
-    before, after = make_file(kind, [encode(kind, text)[0] for text in [*texts[:at], "@", *texts[at:]]]).encode().split(b"@")
+    before, after = (
+        make_file(kind, [encode(kind, text)[0] for text in [*texts[:at], "@", *texts[at:]]]).encode().split(b"@")
+    )
     (tmp_path / "in").write_bytes(gzip.compress(before) + gzip.compress(b"x" * (1 << 20)) * 65 + gzip.compress(after))
     done = run_copy(tmp_path, f"in?{OPTIONS[kind]}", "-", status=1)
     assert json_lines(done.stdout) == [encode(kind, text)[1] for text in texts] and "more than 64 MiB" in done.said
@@ -102,7 +115,11 @@ def test_syslog(tmp_path, generator, framing):
     oversized = [] if framing == "udp" else ["<13>".ljust(256 << 10, "x") + "90 <13>x"]
     for text in damaged + oversized:
         frames.insert(generator.randrange(len(frames)), text.encode())
-    with copying(tmp_path, f"syslog://127.0.0.1:{port}", "file:out") as copy, connect(port) as stream, socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+    with (
+        copying(tmp_path, f"syslog://127.0.0.1:{port}", "file:out") as copy,
+        connect(port) as stream,
+        socket.socket(type=socket.SOCK_DGRAM) as datagrams,
+    ):
         stream.sendall(b"<13>ready\n")
         until(lambda: lines(tmp_path / "out"), "both sockets are open")
         for frame in frames:
@@ -120,13 +137,23 @@ def test_syslog(tmp_path, generator, framing):
 def test_otlp(tmp_path, generator):
     """The unit is a request, and its sender gets the report."""
     port, texts = PORTS.take(), make_texts(generator, 30)
-    with copying(tmp_path, f"otlp://127.0.0.1:{port}?format=text&max_body_bytes=10kB", "file:out"), httpx.Client(trust_env=False) as client:
+    with (
+        copying(tmp_path, f"otlp://127.0.0.1:{port}?format=text&max_body_bytes=10kB", "file:out"),
+        httpx.Client(trust_env=False) as client,
+    ):
         connect(port).close()
         for text in texts:
             pack, encoding = generator.choice([(bytes, {}), (gzip.compress, {"content-encoding": "gzip"})])
             body, large = (pack(json.dumps(export_request([each])).encode()) for each in (text, "x" * 20_000))
-            for content, status in (generator.choice([(body[: generator.randrange(1, len(body))], 400)] * 3 + [(large, 413)]), (body, 200)):
-                answer = client.post(f"http://127.0.0.1:{port}/v1/logs", content=content, headers={"content-type": "application/json"} | encoding)
+            for content, status in (
+                generator.choice([(body[: generator.randrange(1, len(body))], 400)] * 3 + [(large, 413)]),
+                (body, 200),
+            ):
+                answer = client.post(
+                    f"http://127.0.0.1:{port}/v1/logs",
+                    content=content,
+                    headers={"content-type": "application/json"} | encoding,
+                )
                 assert answer.status_code == status, content
         until(lambda: len(lines(tmp_path / "out")) >= len(texts), "all have come")
     assert lines(tmp_path / "out") == texts

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `flexiconnect mirror` creates, copies again, keeps and refuses. test_generated_mirrors.py proves the rows equal."""
+"""What `flexiconnect mirror` creates, copies again, keeps and refuses. test_generated_mirrors.py proves the rows
+equal."""
 
 import pytest
 from change_support import Database, logical_server, remedy  # noqa: F401, I001  first: it extends the import path
@@ -25,7 +26,9 @@ def test_a_drained_mirror_is_ready_for_a_cut_over(mirror):
     assert mirror.source.slots() == []
     assert "warning" not in mirror.sync()
     assert mirror.differences("rules") == {}
-    assert mirror.target.sql("INSERT INTO parent (name) VALUES ('c') RETURNING id, nextval('invoices'), nextval('child_id_seq')") == [(3, 101, 2)]
+    assert mirror.target.sql(
+        "INSERT INTO parent (name) VALUES ('c') RETURNING id, nextval('invoices'), nextval('child_id_seq')"
+    ) == [(3, 101, 2)]
 
     # Running it again by mistake sets no sequence back, and from another folder it clears no table.
     mirror.drain()
@@ -45,7 +48,9 @@ def test_renamed_sequences_types_indexes_and_referenced_tables_are_followed(mirr
         ALTER INDEX first RENAME TO second; INSERT INTO b DEFAULT VALUES""")
     assert "lacks" not in mirror.sync()
     assert mirror.differences("rules") == {}
-    assert mirror.target.sql("INSERT INTO b DEFAULT VALUES RETURNING id, to_regclass('second')::text") == [(2, "second")]
+    assert mirror.target.sql("INSERT INTO b DEFAULT VALUES RETURNING id, to_regclass('second')::text") == [
+        (2, "second")
+    ]
 
 
 def test_it_warns_of_an_unmatched_pattern_a_missing_privilege_and_spaces_around_json(mirror):
@@ -54,7 +59,9 @@ def test_it_warns_of_an_unmatched_pattern_a_missing_privilege_and_spaces_around_
     mirror.target.sql(f"CREATE ROLE {role} LOGIN PASSWORD 'x'; ALTER DATABASE {role} OWNER TO {role}")
     mirror.target_url = mirror.target.url(login=f"{role}:x")
     said = mirror.drain("--exclude=sceret")
-    assert all(warning in said for warning in ("no table matches sceret", "GRANT SET ON PARAMETER", "white space")), said
+    assert all(warning in said for warning in ("no table matches sceret", "GRANT SET ON PARAMETER", "white space")), (
+        said
+    )
     assert mirror.target.sql("SELECT j::text FROM t") == [("null",)]
 
 
@@ -78,8 +85,15 @@ def test_migrations_that_change_no_rows_need_no_snapshot(mirror):
         CREATE TABLE plain (id int PRIMARY KEY); INSERT INTO plain VALUES (1)""")
     mirror.sync()
     for statements in (
-        ["ALTER TABLE t ADD note text, ALTER name TYPE text; ALTER TABLE t RENAME n TO m", "UPDATE t SET note = 'x', name = 'longer'", "TRUNCATE plain"],
-        ["ALTER TYPE mood ADD VALUE 'glad' BEFORE 'sad'; CREATE TABLE high PARTITION OF t DEFAULT", "INSERT INTO t (id, mood) VALUES (11, 'glad')"],
+        [
+            "ALTER TABLE t ADD note text, ALTER name TYPE text; ALTER TABLE t RENAME n TO m",
+            "UPDATE t SET note = 'x', name = 'longer'",
+            "TRUNCATE plain",
+        ],
+        [
+            "ALTER TYPE mood ADD VALUE 'glad' BEFORE 'sad'; CREATE TABLE high PARTITION OF t DEFAULT",
+            "INSERT INTO t (id, mood) VALUES (11, 'glad')",
+        ],
         ["ALTER TABLE t DROP old", "VACUUM FULL plain"],
     ):
         for statement in ("UPDATE t SET mood = mood", *statements):
@@ -89,7 +103,9 @@ def test_migrations_that_change_no_rows_need_no_snapshot(mirror):
 
 
 def test_tables_without_a_replica_identity_are_never_published_and_stop_no_other(mirror):
-    mirror.source.sql(f"{TABLE}; CREATE TABLE a (id int); CREATE TABLE b (id int) PARTITION BY LIST (id); CREATE TABLE b1 PARTITION OF b DEFAULT")
+    mirror.source.sql(
+        f"{TABLE}; CREATE TABLE a (id int); CREATE TABLE b (id int) PARTITION BY LIST (id); CREATE TABLE b1 PARTITION OF b DEFAULT"
+    )
     mirror.source.sql(remedy(mirror.drain(status=1)))
     mirror.sync()
     mirror.source.sql("CREATE TABLE late (id int); INSERT INTO late VALUES (1)")
@@ -98,7 +114,10 @@ def test_tables_without_a_replica_identity_are_never_published_and_stop_no_other
         mirror.source.sql(f"UPDATE late SET id = 2; {ROWS}")
         eventually(lambda: ids(mirror.target) == [1, 2], "the others are mirrored")
         mirror.source.sql(remedy(running.said()))
-        eventually(lambda: mirror.target.sql("SELECT to_regclass('late')")[0][0] and not mirror.differences(), "it picks up the table")
+        eventually(
+            lambda: mirror.target.sql("SELECT to_regclass('late')")[0][0] and not mirror.differences(),
+            "it picks up the table",
+        )
 
 
 @pytest.mark.parametrize(("option", "expected"), [("own=yes", [1, 2]), ("own=no", [1, 2, 9])])
@@ -141,7 +160,9 @@ def test_a_change_that_the_mirror_refuses_waits_and_names_the_statement(mirror, 
 
 
 def test_a_change_of_a_composite_type_waits(mirror):
-    mirror.source.sql("CREATE TYPE pair AS (a int); CREATE TABLE t (id int PRIMARY KEY, p pair); INSERT INTO t VALUES (1, ROW(1))")
+    mirror.source.sql(
+        "CREATE TYPE pair AS (a int); CREATE TABLE t (id int PRIMARY KEY, p pair); INSERT INTO t VALUES (1, ROW(1))"
+    )
     mirror.sync()
     mirror.source.sql(migration := "ALTER TYPE pair ADD ATTRIBUTE b text")
     assert "(a integer, b text)" in mirror.waits("repeat its ALTER TYPE")
@@ -152,7 +173,9 @@ def test_a_change_of_a_composite_type_waits(mirror):
 def test_control_events_pass_steps_and_reach_no_other_destination(mirror):
     mirror.source.sql(f"{TABLE}; {ROWS}")
     source, target = mirror.source.url("?changes=t"), mirror.target.url("/renamed?apply=changes&create=yes")
-    events = json_lines(run_copy(mirror.folder, source, target, "-", "--drain", "--step", "where $.after.id = 2").stdout)
+    events = json_lines(
+        run_copy(mirror.folder, source, target, "-", "--drain", "--step", "where $.after.id = 2").stdout
+    )
     assert [event["after"] for event in events] == [{"id": 2, "n": 2}]
     assert ids(mirror.target, "renamed") == [2]
 
@@ -197,7 +220,12 @@ def test_a_detached_partition_follows_its_own_definition(mirror, is_published_la
 def test_a_former_table_gives_up_the_names_of_its_indexes(mirror):
     partition = "CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO ({})"
     mirror.source.sql(f"{TABLE} PARTITION BY RANGE (id); {partition.format(10)}")
-    for statement in (ROWS, f"DROP TABLE low; {partition.format(20)}; {ROWS}", "ALTER TABLE t DETACH PARTITION low", "UPDATE low SET n = 5"):
+    for statement in (
+        ROWS,
+        f"DROP TABLE low; {partition.format(20)}; {ROWS}",
+        "ALTER TABLE t DETACH PARTITION low",
+        "UPDATE low SET n = 5",
+    ):
         mirror.source.sql(statement)
         mirror.sync()
         assert not mirror.differences("rules")

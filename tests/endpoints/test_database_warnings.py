@@ -26,7 +26,11 @@ def table(request, tmp_path):
     if request.param == "mongodb":
         system, name = request.getfixturevalue("mongo"), uuid.uuid4().hex
         url = system.url(name)
-        return types.SimpleNamespace(to=f"{url}&apply=changes", changes=url, insert=lambda ids: system.database[name].insert_many({"_id": n} for n in ids))
+        return types.SimpleNamespace(
+            to=f"{url}&apply=changes",
+            changes=url,
+            insert=lambda ids: system.database[name].insert_many({"_id": n} for n in ids),
+        )
     if request.param == "sqlite":
         to, changes = "sqlite:t.db?table=t&apply=changes", "sqlite:t.db?changes=t"
 
@@ -38,12 +42,19 @@ def table(request, tmp_path):
         database = kind(request.getfixturevalue(server))
         to, changes, sql = database.url("/t?apply=changes"), database.url("?changes=t"), database.sql
     sql(TABLE)
-    return types.SimpleNamespace(to=to, changes=changes, insert=lambda ids: sql("INSERT INTO t VALUES " + ",".join(f"({n})" for n in ids)))
+    return types.SimpleNamespace(
+        to=to, changes=changes, insert=lambda ids: sql("INSERT INTO t VALUES " + ",".join(f"({n})" for n in ids))
+    )
 
 
 def event(op, key=None, db="a", lsn=1):
     row = key and {"id": key}
-    return {"op": op, "key": row, "after": row, "source": {"connector": "postgresql", "db": db, "table": "t", "snapshot": op == "r", "lsn": lsn}}
+    return {
+        "op": op,
+        "key": row,
+        "after": row,
+        "source": {"connector": "postgresql", "db": db, "table": "t", "snapshot": op == "r", "lsn": lsn},
+    }
 
 
 def send(folder, url, *messages, status=0):
@@ -79,12 +90,17 @@ def test_a_resumed_snapshot_is_not_new_but_a_restarted_one_is(table, shop, tmp_p
 def test_the_mark_keeps_its_stored_format(shop, tmp_path):
     shop.sql(TABLE)
     send(tmp_path, shop.url("/t?apply=changes"), event("r", 1))
-    assert shop.sql("SELECT * FROM flexiconnect_cursors WHERE writer ~ '^source:'") == [("source:2155060347672357624", 6843587503338612345, 373381414563750981)]
+    assert shop.sql("SELECT * FROM flexiconnect_cursors WHERE writer ~ '^source:'") == [
+        ("source:2155060347672357624", 6843587503338612345, 373381414563750981)
+    ]
 
 
 @pytest.mark.parametrize("table", ["sqlite", "mysql"], indirect=True)
 def test_ids_of_several_types(table, tmp_path):
-    events = [{"op": "c", "key": {"_id": key}, "after": {"_id": key}, "source": {"connector": "mongodb", "collection": "t"}} for key in (1, 2, "1", "2")]
+    events = [
+        {"op": "c", "key": {"_id": key}, "after": {"_id": key}, "source": {"connector": "mongodb", "collection": "t"}}
+        for key in (1, 2, "1", "2")
+    ]
     assert "several types" not in send(tmp_path, table.to, *events[:2])
     assert send(tmp_path, table.to, *events).count("several types") == 1
 
@@ -94,18 +110,31 @@ def test_a_field_of_a_composite_type_is_rounded(shop, tmp_path, form):
     shop.sql("CREATE TYPE price AS (gone int, note text, n numeric(6,2)); ALTER TYPE price DROP ATTRIBUTE gone")
     shop.sql(f"CREATE TABLE t (v price{'[]' * isinstance(form, list)})")
     for number, count in (("1.23", 0), ("1.234", 1)):
-        assert send(tmp_path, shop.url("/t"), {"v": json.loads(json.dumps(form).replace("{}", number))}).count("was rounded") == count
+        assert (
+            send(tmp_path, shop.url("/t"), {"v": json.loads(json.dumps(form).replace("{}", number))}).count(
+                "was rounded"
+            )
+            == count
+        )
 
 
-@pytest.mark.parametrize(("column", "options", "count"), [("v jsonb", "", 1), ("payload jsonb", "", 1), ("v json", "", 0), ("v jsonb", "?round=yes", 0)])
+@pytest.mark.parametrize(
+    ("column", "options", "count"),
+    [("v jsonb", "", 1), ("payload jsonb", "", 1), ("v json", "", 0), ("v jsonb", "?round=yes", 0)],
+)
 def test_jsonb_drops_a_repeated_member(shop, tmp_path, column, options, count):
     shop.sql(f"CREATE TABLE t ({column})")
     for name, expected in (("b", 0), ("a", count)):
         (tmp_path / f"{name}.jsonl").write_text(f'{{"v":[{{"a":1,"{name}":2}},{{"a":3}}]}}\n' * 2)
-        assert run_copy(tmp_path, f"{name}.jsonl", shop.url(f"/t{options}")).said.count("repeats a member's name") == expected
+        assert (
+            run_copy(tmp_path, f"{name}.jsonl", shop.url(f"/t{options}")).said.count("repeats a member's name")
+            == expected
+        )
 
 
-@pytest.mark.parametrize(("column", "options", "count"), [("jsonb", "", 1), ("jsonb[]", "", 1), ("json", "", 0), ("jsonb", "&round=yes", 0)])
+@pytest.mark.parametrize(
+    ("column", "options", "count"), [("jsonb", "", 1), ("jsonb[]", "", 1), ("json", "", 0), ("jsonb", "&round=yes", 0)]
+)
 def test_jsonb_of_a_mirror_drops_a_repeated_member(pair, column, options, count):
     pair.source.sql("CREATE TABLE t (id serial PRIMARY KEY, v json)")
     pair.mirror.sql(f"CREATE TABLE t (id int PRIMARY KEY, v {column})")
@@ -142,7 +171,11 @@ def test_csv_merges_null_and_empty_text(shop, tmp_path, to):
 def test_mongodb_truncates_a_date(mongo, tmp_path, option):
     url = mongo.url(uuid.uuid4().hex, option)
     for fractions, count in ((["", ".1", ".123000"], 0), ([".1234", ".123001"], 1)):
-        events = [event("c", 1) | {"after": {"n": {"$numberDecimal": "1.2345"}, "at": {"$date": f"2026-04-03T09:30:00{each}+02:00"}}} for each in fractions]
+        events = [
+            event("c", 1)
+            | {"after": {"n": {"$numberDecimal": "1.2345"}, "at": {"$date": f"2026-04-03T09:30:00{each}+02:00"}}}
+            for each in fractions
+        ]
         assert send(tmp_path, url, *events).count("truncated to milliseconds") == count
 
 
@@ -181,8 +214,14 @@ def test_an_event_shows_a_lossy_setting_of_debezium(shop, tmp_path, name, value,
     shop.sql(f"CREATE TABLE t (id int PRIMARY KEY, v {'interval' if 'Duration' in name else 'timestamp'})")
     fields = [{"field": "id", "type": "int32"}, {"field": "v", "type": "int64", "name": name}]
     schema = {"type": "struct", "fields": [{"field": "after", "type": "struct", "fields": fields}]}
-    payload = {"op": "c", "after": {"id": 1, "v": value}, "source": {"version": "3.7.1.Final", "connector": "postgresql", "table": "t"}}
-    said = apply(tmp_path, [('{"id":1}', json.dumps({"schema": schema, "payload": payload}))] * 2, shop.url("/t?apply=changes"))
+    payload = {
+        "op": "c",
+        "after": {"id": 1, "v": value},
+        "source": {"version": "3.7.1.Final", "connector": "postgresql", "table": "t"},
+    }
+    said = apply(
+        tmp_path, [('{"id":1}', json.dumps({"schema": schema, "payload": payload}))] * 2, shop.url("/t?apply=changes")
+    )
     assert setting in said and said.count("warning") == bool(setting)
 
 
@@ -197,7 +236,9 @@ def test_a_time_cursor_on_a_mysql_replica(binlog_server, tmp_path):
 def test_a_replay_into_mysql(binlog_server, tmp_path):
     database = MysqlDatabase(binlog_server)
     database.sql(TABLE)
-    assert "overwrites later" not in send(tmp_path, database.url("/t?upsert=id"), {"id": 1}, {"id": 2, "n": 1}, status=1)
+    assert "overwrites later" not in send(
+        tmp_path, database.url("/t?upsert=id"), {"id": 1}, {"id": 2, "n": 1}, status=1
+    )
     database.sql("ALTER TABLE t ADD n int")
     assert "overwrites later" in run_copy(tmp_path, "in.jsonl", database.url("/t?upsert=id"), "--retry-failed").said
 
@@ -206,7 +247,10 @@ def test_a_mysql_user_who_cannot_see_triggers(binlog_server, tmp_path):
     database = MysqlDatabase(binlog_server)
     user = database.name
     database.sql(f"{TABLE}; CREATE USER {user} IDENTIFIED BY '{mysql_server.PASSWORD}'")
-    for privileges, count in (("SELECT, INSERT, UPDATE, DELETE, CREATE", int(not mysql_server.IS_MARIADB)), ("TRIGGER", 0)):
+    for privileges, count in (
+        ("SELECT, INSERT, UPDATE, DELETE, CREATE", int(not mysql_server.IS_MARIADB)),
+        ("TRIGGER", 0),
+    ):
         database.sql(f"GRANT {privileges} ON {database.name}.* TO {user}")
         said = send(tmp_path, database.url("/t?apply=changes", login=f"{user}:{mysql_server.PASSWORD}"), event("c", 1))
         assert said.count("cannot see triggers") == count
@@ -220,7 +264,9 @@ def test_a_postgres_trigger_drops_a_row(shop, tmp_path, option, count):
         CREATE TRIGGER sift BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION sift()""")
 
     def copy(numbers):
-        rows = "".join(json.dumps({"n": n} | ({"message_id": f"m{n}"} if "message_id" in option else {})) + "\n" for n in numbers)
+        rows = "".join(
+            json.dumps({"n": n} | ({"message_id": f"m{n}"} if "message_id" in option else {})) + "\n" for n in numbers
+        )
         return run_copy(tmp_path, "-", shop.url(f"/t?{option}"), stdin=rows.encode()).said
 
     for _ in range(1 if option == "id=none" else 2):  # a duplicate is not a dropped row
@@ -234,4 +280,7 @@ def test_sqlite_drops_a_row(tmp_path, name, warnings):
         connection.executescript("""CREATE TABLE plain (n int); CREATE TABLE ignoring (n int UNIQUE ON CONFLICT IGNORE);
             create table sifted (n int); CREATE TRIGGER sift BEFORE INSERT ON sifted BEGIN SELECT RAISE(IGNORE); END;
             CREATE VIEW routed AS SELECT n FROM plain; CREATE TRIGGER route INSTEAD OF INSERT ON routed BEGIN INSERT INTO plain VALUES (NEW.n); END""")
-    assert run_copy(tmp_path, "-", f"sqlite:t.db?table={name}", stdin=b'{"n":1}\n' * 3).said.count("has dropped a row") == warnings
+    assert (
+        run_copy(tmp_path, "-", f"sqlite:t.db?table={name}", stdin=b'{"n":1}\n' * 3).said.count("has dropped a row")
+        == warnings
+    )

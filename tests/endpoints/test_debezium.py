@@ -17,8 +17,12 @@ def test_every_value_passes_through_a_file(pair, tmp_path):
     large = LARGE | {"numeric": "1" * 9000, "float8[]": LARGE["int[]"]}
     pair.tables = "t,hard,large,keyless"
     pair.both(f"{TYPES}; {definition('t', COMMON)}; {definition('hard', HARD)}; {large_definition(large)}")
-    pair.both("CREATE TABLE keyless (j jsonb, b bytea); ALTER TABLE keyless REPLICA IDENTITY FULL; ALTER TABLE hard REPLICA IDENTITY FULL")
-    pair.source.sql("INSERT INTO large VALUES %s; INSERT INTO keyless VALUES (NULL, 'a'), ('null', 'a')", (1, *large.values()))
+    pair.both(
+        "CREATE TABLE keyless (j jsonb, b bytea); ALTER TABLE keyless REPLICA IDENTITY FULL; ALTER TABLE hard REPLICA IDENTITY FULL"
+    )
+    pair.source.sql(
+        "INSERT INTO large VALUES %s; INSERT INTO keyless VALUES (NULL, 'a'), ('null', 'a')", (1, *large.values())
+    )
     for first_id in (0, 10):
         insert(pair.source, "t", COMMON, first_id)
         insert(pair.source, "hard", HARD, first_id)
@@ -36,7 +40,9 @@ def test_each_table_has_a_kafka_topic_with_its_tombstones(shop, kafka, tmp_path)
         kafka.create(topic)
     for change in ("INSERT INTO {} VALUES (1)", "DELETE FROM {}"):
         shop.sql(";".join(change.format(table) for table in ("a", '"b é"')))
-        run_copy(tmp_path, shop.url("?changes=*&events=debezium"), kafka.destination("{{ origin('topic') }}"), "--drain")
+        run_copy(
+            tmp_path, shop.url("?changes=*&events=debezium"), kafka.destination("{{ origin('topic') }}"), "--drain"
+        )
     for topic in topics:
         records = kafka.read(topic)
         assert [record.body and json.loads(record.body)["payload"]["op"] for record in records] == ["r", "d", None]
@@ -55,15 +61,40 @@ def test_no_checkpoint_falls_between_a_delete_and_its_tombstone(shop, tmp_path):
 
 
 def test_without_a_schema_only_ambiguous_values_are_refused(shop, tmp_path):
-    ambiguous = [("jsonb", '{"a": 1}'), ("jsonb", "null"), ("bytea", "AP8="), ("bytea", "00"), ("bytea[]", ["AP8="]), ("interval", 1000000)]
+    ambiguous = [
+        ("jsonb", '{"a": 1}'),
+        ("jsonb", "null"),
+        ("bytea", "AP8="),
+        ("bytea", "00"),
+        ("bytea[]", ["AP8="]),
+        ("interval", 1000000),
+    ]
     ambiguous += [("interval[]", [1]), ("time", 120000), ("date", 200101), ("numeric(9,2)", "1234")]
-    clear = [("jsonb", {"a": 1}), ("jsonb", "text"), ("bytea", "\\x00"), ("bytea", ""), ("interval", "PT1S"), ("interval", 0), ("time", "12:00")]
-    clear += [("date", "2020-01-01"), ("numeric(9,2)", "12.34"), ("numeric(9,2)", 1234), ("numeric(6)", "1234"), ("numeric", "1234"), ("text", "AP8=")]
+    clear = [
+        ("jsonb", {"a": 1}),
+        ("jsonb", "text"),
+        ("bytea", "\\x00"),
+        ("bytea", ""),
+        ("interval", "PT1S"),
+        ("interval", 0),
+        ("time", "12:00"),
+    ]
+    clear += [
+        ("date", "2020-01-01"),
+        ("numeric(9,2)", "12.34"),
+        ("numeric(9,2)", 1234),
+        ("numeric(6)", "1234"),
+        ("numeric", "1234"),
+        ("text", "AP8="),
+    ]
     clear += [("hstore", '{"a":"1"}'), ("hstore", "a=>1")]
     cases = ambiguous + clear
     shop.sql(f"{TYPES}; {definition('t', dict(cases))}")
     source = {"version": "3.7.1.Final", "connector": "postgresql", "table": "t"}
-    records = [(json.dumps({"id": n}), json.dumps({"op": "c", "after": {name: value}, "source": source})) for n, (name, value) in enumerate(cases)]
+    records = [
+        (json.dumps({"id": n}), json.dumps({"op": "c", "after": {name: value}, "source": source}))
+        for n, (name, value) in enumerate(cases)
+    ]
 
     def refused(option, status, count=None):
         (tmp_path / option).mkdir()
@@ -83,7 +114,10 @@ def test_values_that_a_schema_leaves_open_are_refused(shop, tmp_path):
     fields = [{"field": "id", "type": "int32"}, {"field": "bytea", "type": "string"}]
     fields += [{"field": "varbit", "type": "bytes", "name": "io.debezium.data.Bits", "parameters": {"length": "12"}}]
     schema = {"type": "struct", "fields": [{"field": "after", "type": "struct", "fields": fields}]}
-    records = [('{"id":1}', json.dumps({"schema": schema, "payload": {"op": "c", "after": {name: "Ag=="}}})) for name in ("bytea", "varbit")]
+    records = [
+        ('{"id":1}', json.dumps({"schema": schema, "payload": {"op": "c", "after": {name: "Ag=="}}}))
+        for name in ("bytea", "varbit")
+    ]
     said = apply(tmp_path, records, shop.url("/t?apply=changes"), 1)
     assert "binary.handling.mode" in said and "leading zeros" in said
 
@@ -94,7 +128,9 @@ def test_a_misplaced_option_says_where_it_belongs(shop, kafka, tmp_path):
 
 
 def test_sqlite_converts_by_the_schema_and_refuses_without_it(shop, tmp_path):
-    shop.sql("CREATE TABLE t (id int PRIMARY KEY, b bytea, n numeric(4,2), d date); INSERT INTO t VALUES (1, 'a', 1.5, '2026-01-02')")
+    shop.sql(
+        "CREATE TABLE t (id int PRIMARY KEY, b bytea, n numeric(4,2), d date); INSERT INTO t VALUES (1, 'a', 1.5, '2026-01-02')"
+    )
     [event] = drain(tmp_path, shop.url("?changes=t&events=debezium"))
     with contextlib.closing(sqlite3.connect(tmp_path / "mirror.db")) as mirror:
         mirror.execute("CREATE TABLE t (id INTEGER PRIMARY KEY, b BLOB, n DECIMAL(4,2), d DATE)")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Errors that no connector lists: one record that fails is isolated, a destination that fails loses nothing, and slow links get smaller batches."""
+"""Errors that no connector lists: one record that fails is isolated, a destination that fails loses nothing, and slow
+links get smaller batches."""
 
 import contextlib
 import json
@@ -25,7 +26,9 @@ SET_ASIDE, NAMED = "fails although the destination works", "also fails alone"
 @pytest.fixture(scope="module")
 def database(tmp_path_factory):
     with started(Postgres, tmp_path_factory.mktemp("postgres")) as system:
-        system.run("CREATE FUNCTION broken() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'broken' USING ERRCODE = 'XX000'; END $$")
+        system.run(
+            "CREATE FUNCTION broken() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'broken' USING ERRCODE = 'XX000'; END $$"
+        )
         yield system
 
 
@@ -64,7 +67,10 @@ def test_rows_wait_if_all_raise_it(database, tmp_path):
 
 def test_a_change_is_named_and_never_skipped(database, tmp_path):
     create_failing_table(database, "mirror", "NEW.n = 7")
-    changes = [{"op": "c", "key": {"n": n}, "before": None, "after": {"n": n}, "source": {"table": "mirror"}} for n in range(20)]
+    changes = [
+        {"op": "c", "key": {"n": n}, "before": None, "after": {"n": n}, "source": {"table": "mirror"}}
+        for n in range(20)
+    ]
     with copy_of(tmp_path, changes, database.destination("mirror?apply=changes&triggers=replica")) as copy:
         eventually(lambda: NAMED in copy.said(), "the change is named")
         assert numbers(database, "mirror") == list(range(7))
@@ -81,8 +87,12 @@ def test_a_row_that_always_times_out_is_named_and_kept(database, tmp_path, optio
     changes = [{"op": "c", "key": row, "before": None, "after": row, "source": {"table": "contended"}} for row in rows]
     with contextlib.closing(psycopg2.connect(database.server.dsn_of("postgres"))) as holder:
         holder.cursor().execute("INSERT INTO contended VALUES (1)")
-        with copy_of(tmp_path, rows if option == "upsert=n" else changes, database.destination(f"contended?{option}")) as copy:
-            eventually(lambda: NAMED in copy.said() and numbers(database, "contended") == [0], "the row is named", seconds=60)
+        with copy_of(
+            tmp_path, rows if option == "upsert=n" else changes, database.destination(f"contended?{option}")
+        ) as copy:
+            eventually(
+                lambda: NAMED in copy.said() and numbers(database, "contended") == [0], "the row is named", seconds=60
+            )
             holder.rollback()
             copy.finish()
     assert numbers(database, "contended") == [0, 1, 2]

@@ -53,7 +53,9 @@ class Writer:
         """As logrotate does unless told otherwise: the program goes on in the old file until it is told."""
         for number in (2, 1):
             with contextlib.suppress(FileNotFoundError):
-                self.path.with_name(f"{self.path.name}.{number}").rename(self.path.with_name(f"{self.path.name}.{number + 1}"))
+                self.path.with_name(f"{self.path.name}.{number}").rename(
+                    self.path.with_name(f"{self.path.name}.{number + 1}")
+                )
         self.path.rename(self.path.with_name(self.path.name + ".1"))
         self.write(3)
         self.file = self.path.open("a")
@@ -106,7 +108,10 @@ TABLE = 'id;name;note\r\n1;Müller;"two\r\nlines"\r\n2;"Jo ""J"" Doe";\r\n'
 ROWS = ['{"id":"1","name":"Müller","note":"two\\r\\nlines"}', '{"id":"2","name":"Jo \\"J\\" Doe","note":""}']
 
 
-@pytest.mark.parametrize(("encoding", "option"), [("utf-8", ""), ("utf-8-sig", ""), ("utf-16", ""), ("utf-16-be", ""), ("cp1252", "&charset=windows-1252")])
+@pytest.mark.parametrize(
+    ("encoding", "option"),
+    [("utf-8", ""), ("utf-8-sig", ""), ("utf-16", ""), ("utf-16-be", ""), ("cp1252", "&charset=windows-1252")],
+)
 def test_reads_a_table_as_it_was_saved(encoding, option, tmp_path):
     (tmp_path / "people.csv").write_bytes(TABLE.encode(encoding))
     assert copied(tmp_path, f"file:people.csv?format=csv{option}").splitlines() == ROWS
@@ -121,7 +126,9 @@ def test_says_that_a_table_has_another_charset(tmp_path):
 def test_a_table_comes_out_as_it_went_in(tmp_path):
     (tmp_path / "people.csv").write_bytes(TABLE.encode())
     copied(tmp_path, "file:people.csv?format=csv", "file:out.csv?format=csv")
-    assert (tmp_path / "out.csv").read_bytes() == 'id,name,note\r\n1,Müller,"two\r\nlines"\r\n2,"Jo ""J"" Doe",\r\n'.encode()
+    assert (
+        tmp_path / "out.csv"
+    ).read_bytes() == 'id,name,note\r\n1,Müller,"two\r\nlines"\r\n2,"Jo ""J"" Doe",\r\n'.encode()
 
 
 def test_a_table_that_grows_is_taken_up_in_its_middle(tmp_path):
@@ -140,7 +147,12 @@ def test_reads_what_is_piped(tmp_path):
 def test_stops_while_nothing_is_piped(tmp_path):
     reading, writing = os.pipe()
     with open(writing, "w") as keyboard, open(reading) as stdin:
-        process = subprocess.Popen([BINARY, "copy", "-", "file:out", "--data-dir", "data"], stdin=stdin, cwd=tmp_path, env=clean_environment({}))
+        process = subprocess.Popen(
+            [BINARY, "copy", "-", "file:out", "--data-dir", "data"],
+            stdin=stdin,
+            cwd=tmp_path,
+            env=clean_environment({}),
+        )
         try:
             keyboard.write("one\n")
             keyboard.flush()
@@ -178,9 +190,15 @@ def test_lines_are_copied_unchanged(tmp_path):
 
 @pytest.mark.parametrize("first", [b"\xef\xbb\xbfa", b"a\0"], ids=["bom", "utf16"])
 def test_any_value_survives_being_written_and_read(first, tmp_path):
-    pieces, generator = [b"\0", b"\r", b"\n", b" ", b"\xff", b"\xef\xbb\xbf", b"1", b"{}", b'"', b"\\"], random.Random(1)
+    pieces, generator = (
+        [b"\0", b"\r", b"\n", b" ", b"\xff", b"\xef\xbb\xbf", b"1", b"{}", b'"', b"\\"],
+        random.Random(1),
+    )
     values = [first, *(b"".join(generator.choices(pieces, k=generator.randrange(5))) for _ in range(2000))]
-    append_lines(tmp_path / "in", [json.dumps({"$message": {"base64": base64.b64encode(value).decode()}}).encode() for value in values])
+    append_lines(
+        tmp_path / "in",
+        [json.dumps({"$message": {"base64": base64.b64encode(value).decode()}}).encode() for value in values],
+    )
     copied(tmp_path, "file:in", "file:between")
     assert [message_of(line).body for line in copied(tmp_path, "file:between").split("\n")[:-1]] == values
 
@@ -190,7 +208,10 @@ def test_two_copies_append_to_one_file(tmp_path):
     for name, own in wanted.items():
         (tmp_path / name).mkdir()
         (tmp_path / name / "in").write_text("\n".join(own))
-    with copying(tmp_path / "a", "file:in", "file:../out") as one, copying(tmp_path / "b", "file:in", "file:../out") as other:
+    with (
+        copying(tmp_path / "a", "file:in", "file:../out") as one,
+        copying(tmp_path / "b", "file:in", "file:../out") as other,
+    ):
         one.finish()
         other.finish()
     assert sorted(lines(tmp_path / "out"), key=lambda line: line[0]) == wanted["a"] + wanted["b"]

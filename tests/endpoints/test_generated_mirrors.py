@@ -70,7 +70,9 @@ def test_a_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed)
                     application.write(12, f"bare{turn}")
                     mirror.source.sql(remedy(stopped))
                 application.history.append(said := mirror.sync())
-                assert not (differences := mirror.differences("rules")) or "lacks part of its definition" in said, differences
+                assert not (differences := mirror.differences("rules")) or "lacks part of its definition" in said, (
+                    differences
+                )
         finally:
             (mirror.folder / "history.sql").write_text(";\n".join(application.history))
 
@@ -78,7 +80,9 @@ def test_a_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed)
         assert (equal := mirror.verify()).returncode == 0, equal.stdout + equal.stderr
         table = application.random.choice(application.tables())
         planted = f"DELETE FROM {table} WHERE (tableoid, ctid) = (SELECT tableoid, ctid FROM {table} LIMIT 1)"
-        mirror.target.sql(f"SET session_replication_role = replica; {planted}; INSERT INTO audit VALUES (-1, 'planted')")
+        mirror.target.sql(
+            f"SET session_replication_role = replica; {planted}; INSERT INTO audit VALUES (-1, 'planted')"
+        )
         found = mirror.verify()
         names = [name.replace('"', "") for name in mirror.differences()]
         assert found.returncode == 1, found.stdout + found.stderr

@@ -35,14 +35,26 @@ def orders(first, end):
 def paged(items, style="link", size=3):
     def answer(request):
         query = request.query
-        first = int(query.get("from", 0)) + int(query.get("after", "0").removeprefix("+/&=")) + (int(query.get("page", 1)) - 1) * size
+        first = (
+            int(query.get("from", 0))
+            + int(query.get("after", "0").removeprefix("+/&="))
+            + (int(query.get("page", 1)) - 1) * size
+        )
         if first >= len(items) and style == "missing":
             return 404, {}, {}
         if style == "clamped":
             first = min(first, (len(items) - 1) // size * size)
         has_more, url = first + size < len(items), f"?from={first + size}"
-        body = {"request": uuid.uuid4().hex, "items": items[first : first + size], "paging": {"url": url, "after": f"+/&={first + size}"} if has_more else {}}
-        return 200, body, {"Link": f'<?from=0>; rel="first", <{url}>; rel="next"'} if has_more and style == "link" else {}
+        body = {
+            "request": uuid.uuid4().hex,
+            "items": items[first : first + size],
+            "paging": {"url": url, "after": f"+/&={first + size}"} if has_more else {},
+        }
+        return (
+            200,
+            body,
+            {"Link": f'<?from=0>; rel="first", <{url}>; rel="next"'} if has_more and style == "link" else {},
+        )
 
     return answer
 
@@ -102,7 +114,9 @@ def test_a_numbered_page_that_grows_while_it_is_read(make_api, tmp_path):
         items[:] = orders(0, 5)
         return page
 
-    assert read(tmp_path, f"{make_api(answer).url}?page=1#items=$.items&every=1h&poll=last&page_param=page") == orders(0, 5)
+    assert read(tmp_path, f"{make_api(answer).url}?page=1#items=$.items&every=1h&poll=last&page_param=page") == orders(
+        0, 5
+    )
 
 
 NUMBERINGS = {
@@ -150,7 +164,9 @@ def test_empty_pages_and_repeating_cursors(make_api, tmp_path):
         "/loop": {"": ([1], "a"), "a": ([2], "b"), "b": ([3], "a")},
         "/endless": {"x" * count: ([], "x" * (count + 1)) for count in range(20)},
     }
-    api = make_api(lambda request: dict(zip(("items", "next"), pages[request.path][request.query.get("c", "")], strict=True)))
+    api = make_api(
+        lambda request: dict(zip(("items", "next"), pages[request.path][request.query.get("c", "")], strict=True))
+    )
     for path, status, wanted, said in (
         ("/gap", 0, [1, 2], ""),
         ("/ignored", 0, [1], "the second page equals the first"),
@@ -228,7 +244,12 @@ def test_formats_and_mistakes(make_api, tmp_path):
         "/": {"a": [], "b": []},
     }
     api = make_api(lambda request: answers[request.path])
-    for path, wanted in {"/moved": exact, "/a.csv": '{"a":"1","b":"ä"}'.encode(), "/none": b"", "/null?empty=1#items=$.items&items_optional=yes": b""}.items():
+    for path, wanted in {
+        "/moved": exact,
+        "/a.csv": '{"a":"1","b":"ä"}'.encode(),
+        "/none": b"",
+        "/null?empty=1#items=$.items&items_optional=yes": b"",
+    }.items():
         assert run_copy(tmp_path, api.url + path, "-").stdout.strip() == wanted
     for rest, said in {
         "/large": "raise max_page_bytes",
@@ -257,7 +278,10 @@ def test_logins_and_guards_of_a_server(make_api, serve, tmp_path):
     def answer(request):
         login = request.headers["Authorization"]
         if request.path == "/token":
-            assert (login, request.body) == ("Basic " + base64.b64encode(b"app:k%26%24%7By%7D").decode(), b"grant_type=client_credentials")
+            assert (login, request.body) == (
+                "Basic " + base64.b64encode(b"app:k%26%24%7By%7D").decode(),
+                b"grant_type=client_credentials",
+            )
             return {"access_token": f"token-{next(tokens)}"}
         return (401, {"refused": login}, {}) if login == "Bearer token-1" else [login.split("-")[0]]
 
@@ -268,18 +292,30 @@ def test_logins_and_guards_of_a_server(make_api, serve, tmp_path):
         "header": ({"url": f"{api.url}#every=1h", "headers": {"Authorization": "Key ${KEY}"}}, "Key k&${y}"),
         "inline": (api.url + "#header.Authorization=Key ${KEY}&header.X-Other=s3cr3t", "Key k&${y}"),
         "oauth": ({"url": api.url, "oauth": oauth}, "Bearer token"),
-        "inlineoauth": (api.url + "#" + "&".join(f"oauth.{name}={value}" for name, value in oauth.items()), "Bearer token"),
+        "inlineoauth": (
+            api.url + "#" + "&".join(f"oauth.{name}={value}" for name, value in oauth.items()),
+            "Bearer token",
+        ),
     }
     text = "".join(action(name, [source], to=[f"file:{name}.jsonl"]) for name, (source, _) in sources.items())
-    guarded = [f"http://localhost:{private.server_port}/", {"url": private.url, "oauth": oauth | {"token_url": private.url}}]
+    guarded = [
+        f"http://localhost:{private.server_port}/",
+        {"url": private.url, "oauth": oauth | {"token_url": private.url}},
+    ]
     text += action("guarded", guarded, to=["file:guarded.jsonl"], public_only=True)
     server = serve(text, KEY="k&${y}")
     for name, (_, wanted) in sources.items():
         expect_lines(tmp_path / f"{name}.jsonl", [json.dumps(wanted)])
-    until(lambda: json.dumps(server.rows("sources", "failing")).count("is not a public address") == 2, "both are refused")
+    until(
+        lambda: json.dumps(server.rows("sources", "failing")).count("is not a public address") == 2, "both are refused"
+    )
     assert "is not a public address" in run_cli("try", "guarded", "--live", cwd=tmp_path, settings={"KEY": "k"}).stderr
     assert not private.connections
-    shown = server.log() + json.dumps(server.get("/system")) + run_cli("print-config", cwd=tmp_path, settings={"KEY": "k"}).stdout
+    shown = (
+        server.log()
+        + json.dumps(server.get("/system"))
+        + run_cli("print-config", cwd=tmp_path, settings={"KEY": "k"}).stdout
+    )
     assert "header.X-Other=***" in shown
     assert not [secret for secret in ("token-1", "s3cr3t", "me:pw", "k&") if secret in shown]
     server.reload(text.replace('"Key ${KEY}"', '"Rotated"'))
@@ -288,7 +324,9 @@ def test_logins_and_guards_of_a_server(make_api, serve, tmp_path):
 
 def test_tls(make_api, tmp_path):
     authority = Authority(tmp_path)
-    api = make_api(lambda _: [1], certificate=authority.sign("own", "IP:127.0.0.1"), client_authority=authority.file("ca.pem"))
+    api = make_api(
+        lambda _: [1], certificate=authority.sign("own", "IP:127.0.0.1"), client_authority=authority.file("ca.pem")
+    )
     shown = "#certificate_file=own.pem&key_file=own.key"
     assert read(tmp_path, f"{api.url}{shown}&ca_file=ca.pem") == [1]
     for url in (api.url + shown, f"https://localhost:{api.server_port}{shown}&ca_file=ca.pem"):

@@ -32,7 +32,12 @@ def test_databases_are_different_destinations(system, tmp_path, together):
 def test_another_action_name_and_host_name_do_not_read_a_stream_again(system, serve, tmp_path, declared):
     def configuration(name, host, **fields):
         url = f"redis://{host}:{system.port}/orders"
-        return action(name, sources=[{"name": "shop", "url": url} if declared else url], to=["file:out?once=no"], **(fields if declared else {}))
+        return action(
+            name,
+            sources=[{"name": "shop", "url": url} if declared else url],
+            to=["file:out?once=no"],
+            **(fields if declared else {}),
+        )
 
     messages = [Message(line.encode()) for line in numbered(0, 31)]
     system.put("orders", messages[:26])
@@ -47,10 +52,14 @@ def test_another_action_name_and_host_name_do_not_read_a_stream_again(system, se
     assert [group["name"] for group in system.client.xinfo_groups("orders")] == [b"flexiconnect-orders"]
 
 
-@pytest.mark.parametrize("metadata", [{}, {"key": b"k"}, {"headers": (("trace", b"17"),)}], ids=["bare", "key", "header"])
+@pytest.mark.parametrize(
+    "metadata", [{}, {"key": b"k"}, {"headers": (("trace", b"17"),)}], ids=["bare", "key", "header"]
+)
 @pytest.mark.parametrize("queue", ["embedded", "rabbitmq"])
 def test_bytes_that_resemble_json_are_not_reinterpreted(system, serve, request, metadata, queue):
-    messages = [Message(body, **metadata) for body in (b' {"a": 1}\n', b" 5", b"1.50 ", b'{"$message":{"text":"x"}}', b"")]
+    messages = [
+        Message(body, **metadata) for body in (b' {"a": 1}\n', b" 5", b"1.50 ", b'{"$message":{"text":"x"}}', b"")
+    ]
     system.put("in", messages)
     settings = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if queue == "rabbitmq" else {}
     server = serve(action(sources=[system.source("in")], to=[system.destination("out")]), **settings)

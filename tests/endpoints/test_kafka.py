@@ -53,15 +53,23 @@ def test_messages_of_one_key_keep_their_order(kafka, tmp_path):
         assert copy.stop() == 0, copy.said()
     assert len(got) == 700
     for customer in range(7):
-        assert [int(message.body) for message in got if message.key == f"customer {customer}".encode()] == list(range(customer, 700, 7))
+        assert [int(message.body) for message in got if message.key == f"customer {customer}".encode()] == list(
+            range(customer, 700, 7)
+        )
 
 
 def test_each_who_reads_a_topic_gets_all_of_it(kafka, tmp_path):
     kafka.create("shared")
     kafka.put("shared", [Message(b"%d" % n) for n in range(50)])
     first, second = tmp_path / "first", tmp_path / "second"
-    with copying(tmp_path, kafka.source("shared"), f"file://{first}"), copying(tmp_path, kafka.source("shared"), f"file://{second}"):
-        eventually(lambda: all(file.exists() and len(file.read_bytes().split()) == 50 for file in (first, second)), "both have all")
+    with (
+        copying(tmp_path, kafka.source("shared"), f"file://{first}"),
+        copying(tmp_path, kafka.source("shared"), f"file://{second}"),
+    ):
+        eventually(
+            lambda: all(file.exists() and len(file.read_bytes().split()) == 50 for file in (first, second)),
+            "both have all",
+        )
 
 
 def test_a_group_that_begins_at_the_end_leaves_out_nothing_behind_it(kafka, tmp_path):
@@ -111,7 +119,9 @@ def test_an_address_is_tried(kafka, tmp_path):
     kafka.create("there", partitions=3)
     kafka.keep_missing("nowhere")
     config = tmp_path / "flexiconnect.toml"
-    config.write_text(f'[actions.orders]\nfrom = ["{kafka.source("there")}"]\nto = ["{kafka.destination("nowhere")}", "kafka://127.0.0.1:1/orders"]\n')
+    config.write_text(
+        f'[actions.orders]\nfrom = ["{kafka.source("there")}"]\nto = ["{kafka.destination("nowhere")}", "kafka://127.0.0.1:1/orders"]\n'
+    )
     command = [BINARY, "--config", config, "check-config", "--connect"]
     done = subprocess.run(command, cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=60)
     said = done.stdout + done.stderr
@@ -135,7 +145,9 @@ def test_a_topic_that_is_made_anew_under_way_is_read_from_its_beginning(kafka, t
         eventually(lambda: out.exists() and len(out.read_bytes().split()) == 5, "the first ones have come")
         kafka.recreate("anew")
         kafka.put("anew", [Message(b"%d" % n) for n in range(100, 110)])
-        eventually(lambda: {b"%d" % n for n in range(100, 110)} <= set(out.read_bytes().split()), "all of the new one, too")
+        eventually(
+            lambda: {b"%d" % n for n in range(100, 110)} <= set(out.read_bytes().split()), "all of the new one, too"
+        )
         assert copy.stop() == 0, copy.said()
     assert len(out.read_bytes().split()) == 15
 
@@ -163,7 +175,10 @@ def test_logs_in_over_tls(kafka, tmp_path, sasl):
     with copying(tmp_path, source, url(kafka_server.PASSWORD, authority)) as copy:
         assert copy.wait(60) == 0, copy.said()
     assert [message.body for message in kafka.read(topic)] == [b"1", b"2", b"3"]
-    for wrong, said in ((url("guess", authority), "refuses the login"), (url(kafka_server.PASSWORD, ""), "certificate verify failed")):
+    for wrong, said in (
+        (url("guess", authority), "refuses the login"),
+        (url(kafka_server.PASSWORD, ""), "certificate verify failed"),
+    ):
         with copying(tmp_path, wrong, f"file://{tmp_path}/out") as copy:
             eventually(lambda copy=copy, said=said: said in copy.said(), "it says why not", seconds=20)
 
@@ -186,16 +201,26 @@ def test_generated_records_are_copied_unchanged(kafka, tmp_path):
     def nullable():
         return generator.choice([None, b"", b' {"a": 1}\n', generator.randbytes(generator.randrange(1, 300))])
 
-    headers = [[(generator.choice("abc"), nullable()) for _ in range(generator.choice([0, 1, 3, 70]))] for _ in range(200)]
+    headers = [
+        [(generator.choice("abc"), nullable()) for _ in range(generator.choice([0, 1, 3, 70]))] for _ in range(200)
+    ]
     headers += [[("large", b"x" * 9000)], [("content-type", b"application/json")]]
-    records = [{"value": nullable(), "key": nullable(), "headers": each, "timestamp": 1_700_000_000_000 + n} for n, each in enumerate(headers)]
+    records = [
+        {"value": nullable(), "key": nullable(), "headers": each, "timestamp": 1_700_000_000_000 + n}
+        for n, each in enumerate(headers)
+    ]
     for topic in ("generated", "generated-copy"):
         kafka.create(topic, config={"retention.ms": "-1"})
     kafka.produce("generated", records)
     with copying(tmp_path, kafka.source("generated"), kafka.destination("generated-copy")):
-        copies = eventually(lambda: len(got := kafka.consume("generated-copy")) >= len(records) and got, "all records have arrived")
+        copies = eventually(
+            lambda: len(got := kafka.consume("generated-copy")) >= len(records) and got, "all records have arrived"
+        )
     assert all(each.headers()[0][0] == ID_HEADER for each in copies)
-    assert [{"value": each.value(), "key": each.key(), "headers": each.headers()[1:], "timestamp": each.timestamp()[1]} for each in copies] == records
+    assert [
+        {"value": each.value(), "key": each.key(), "headers": each.headers()[1:], "timestamp": each.timestamp()[1]}
+        for each in copies
+    ] == records
 
 
 def test_recovery_finds_its_records_among_foreign_ones(kafka, tmp_path):
@@ -204,7 +229,9 @@ def test_recovery_finds_its_records_among_foreign_ones(kafka, tmp_path):
     with copying(tmp_path, source, url) as copy:
         copy.finish()
     append_lines(tmp_path / "in.jsonl", [json.dumps(keyed("k", str(n))).encode() for n in range(1, 2000)])
-    execute_sql(tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END")
+    execute_sql(
+        tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END"
+    )
     with copying(tmp_path, source, url) as copy:
         eventually(lambda: "delivery progress cannot be saved" in copy.said(), "a batch is in doubt")
         copy.kill()
@@ -214,7 +241,9 @@ def test_recovery_finds_its_records_among_foreign_ones(kafka, tmp_path):
     with copying(tmp_path, source, url) as copy:
         copy.finish()
     assert numbers_in(kafka, "hundred", 100) == list(range(2000))
-    assert len({record.partition() for record in kafka.consume("hundred", 100)}) == 1, "the key selects the same partition as in Java"
+    assert len({record.partition() for record in kafka.consume("hundred", 100)}) == 1, (
+        "the key selects the same partition as in Java"
+    )
 
 
 def test_a_batch_that_outlasts_its_timeout_is_stored_once(kafka, tmp_path):
@@ -289,7 +318,9 @@ def test_a_rebalance_loses_and_repeats_nothing(kafka, tmp_path):
 def test_order_is_kept_with_a_small_message_limit(kafka, tmp_path):
     kafka.create("small", partitions=3, config={"max.message.bytes": "65536"})
     oversized = {0, 1500, 1501}
-    source = write_lines(tmp_path, [keyed(f"k{n % 7}", str(n).ljust(70_000 if n in oversized else 1000)) for n in range(3000)])
+    source = write_lines(
+        tmp_path, [keyed(f"k{n % 7}", str(n).ljust(70_000 if n in oversized else 1000)) for n in range(3000)]
+    )
     with copying(tmp_path, source, kafka.destination("small")) as copy:
         copy.wait(60)
     assert " 3 failed" in copy.said()
@@ -309,7 +340,10 @@ def test_a_compacted_topic_refuses_only_keyless_records(kafka, tmp_path):
 
 
 @on_a_real_one
-@pytest.mark.parametrize(("topic", "config", "option"), [("strict", {"message.timestamp.before.max.ms": "60000"}, ""), ("now", {}, "?timestamp=now")])
+@pytest.mark.parametrize(
+    ("topic", "config", "option"),
+    [("strict", {"message.timestamp.before.max.ms": "60000"}, ""), ("now", {}, "?timestamp=now")],
+)
 def test_old_timestamps_are_replaced(kafka, tmp_path, topic, config, option):
     kafka.create(f"{topic}-old", config={"retention.ms": "-1"})
     kafka.create(topic, config=config)
@@ -325,7 +359,9 @@ def test_old_timestamps_are_replaced(kafka, tmp_path, topic, config, option):
 @pytest.mark.parametrize("codec", ["gzip", "snappy", "lz4", "zstd"])
 def test_compresses(kafka, tmp_path, codec):
     kafka.create(codec, config={"max.message.bytes": "65536"})
-    with copying(tmp_path, write_lines(tmp_path, ["x" * 200_000]), f"{kafka.destination(codec)}?compression={codec}") as copy:
+    with copying(
+        tmp_path, write_lines(tmp_path, ["x" * 200_000]), f"{kafka.destination(codec)}?compression={codec}"
+    ) as copy:
         copy.finish()
     assert [json.loads(message.body) for message in kafka.read(codec)] == ["x" * 200_000]
 

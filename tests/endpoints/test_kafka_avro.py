@@ -69,17 +69,31 @@ def test_generated_records_are_written_and_read_with_an_evolved_schema(topic, tm
     assert exact_lines(topic.copy_out().stdout) == json_form(data)
     (tmp_path / "reader.avsc").write_text(json.dumps(reader))
     topic.copy_out("&schema=reader.avsc", "out.avro")
-    assert read_file(tmp_path / "out.avro") == (reader, [decode(writer, encode(writer, datum), reader) for datum in data])
+    assert read_file(tmp_path / "out.avro") == (
+        reader,
+        [decode(writer, encode(writer, datum), reader) for datum in data],
+    )
 
 
 def test_the_latest_schema_applies_its_aliases_and_defaults(topic):
     state = {"type": "enum", "name": "State", "symbols": ["NEW", "OTHER"], "default": "OTHER"}
-    old = record("Old", name="bytes", state=state | {"symbols": ["GONE"], "default": "GONE"}, at=logical("long", "timestamp-millis"))
+    old = record(
+        "Old",
+        name="bytes",
+        state=state | {"symbols": ["GONE"], "default": "GONE"},
+        at=logical("long", "timestamp-millis"),
+    )
     topic.produce([topic.registry.register(topic.subject, old) + b"\2a\0\2"])
     topic.put(record(title="long"), [{"title": 1}])
     topic.put(record(title="string"), [{"title": "b"}])
     total = (logical("bytes", "decimal", precision=5, scale=2), {"default": "\u0007\u00c6"})
-    topic.put(record(title=("string", {"aliases": ["name"]}), state=state, at=logical("long", "timestamp-micros"), total=total) | {"aliases": ["Old"]}, [])
+    topic.put(
+        record(
+            title=("string", {"aliases": ["name"]}), state=state, at=logical("long", "timestamp-micros"), total=total
+        )
+        | {"aliases": ["Old"]},
+        [],
+    )
     done = topic.copy_out("&schema=latest", status=1)
     assert done.stdout == b'{"title":"a","state":"OTHER","at":"1970-01-01T00:00:00.001Z","total":19.90}\n'
     assert "the writer's long can't be read as string" in done.said and "no valid default" in done.said, done.said
@@ -102,8 +116,17 @@ def test_a_message_that_is_not_avro_fails_alone(topic):
 
 
 def test_nothing_is_rounded_or_dropped_to_fit_a_schema(topic):
-    optional = {"total": logical("bytes", "decimal", precision=4, scale=2), "ratio": "float", "at": logical("long", "timestamp-millis")}
-    topic.put(record(n="int", unit=("string", {"default": "kg"}), **{name: ["null", kind] for name, kind in optional.items()}), [])
+    optional = {
+        "total": logical("bytes", "decimal", precision=4, scale=2),
+        "ratio": "float",
+        "at": logical("long", "timestamp-millis"),
+    }
+    topic.put(
+        record(
+            n="int", unit=("string", {"default": "kg"}), **{name: ["null", kind] for name, kind in optional.items()}
+        ),
+        [],
+    )
     fields = [
         '"more":1',
         '"total":1.999',
@@ -115,8 +138,12 @@ def test_nothing_is_rounded_or_dropped_to_fit_a_schema(topic):
         '"n":2',
     ]
     wrong = [f'{{"n":1,{field}}}' for field in fields] + ['{"n":2147483648}', '{"n":1.5}', '{"n":"1"}', "{}", "[]"]
-    said = topic.copy_in(*reversed(wrong), '{"at":"2026-04-03T17:30:00+02:00","n":1e1,"total":-19.9,"ratio":2}', status=1)
-    assert json_form(topic.data()) == [{"n": 10, "unit": "kg", "total": Decimal("-19.90"), "ratio": 2, "at": "2026-04-03T15:30:00Z"}]
+    said = topic.copy_in(
+        *reversed(wrong), '{"at":"2026-04-03T17:30:00+02:00","n":1e1,"total":-19.9,"ratio":2}', status=1
+    )
+    assert json_form(topic.data()) == [
+        {"n": 10, "unit": "kg", "total": Decimal("-19.90"), "ratio": 2, "at": "2026-04-03T15:30:00Z"}
+    ]
     assert 'field "more" is not in the Avro schema' in said and 'field "total": 1.999 does not fit' in said, said
 
 
@@ -126,12 +153,22 @@ def test_a_derived_schema_grows_as_far_as_the_registry_allows(topic):
     topic.copy_in('{"n":1.5,"o":{"a":"x","b":[1]}}')
     topic.registry.require(topic.subject, "FULL")
     assert "schema is refused" in topic.copy_in('{"n":"text"}', '{"n":3,"new":true}', status=1)
-    assert topic.data() == [{"n": 1, "o": {"a": None}}, {"n": 1.5, "o": {"a": "x", "b": [1]}}, {"n": 3, "o": None, "new": True}]
+    assert topic.data() == [
+        {"n": 1, "o": {"a": None}},
+        {"n": 1.5, "o": {"a": "x", "b": [1]}},
+        {"n": 3, "o": None, "new": True},
+    ]
 
 
 def test_keys_headers_and_tombstones_pass(topic, kafka, registry, tmp_path):
-    key, value = registry.register(f"{topic.name}-key", "string") + b"\2k", registry.register(topic.subject, "bytes") + b"raw"
-    kafka.produce(topic.name, [{"key": key, "value": value, "headers": [("h", b"1")]}, {"key": key, "value": None}, {"value": value}])
+    key, value = (
+        registry.register(f"{topic.name}-key", "string") + b"\2k",
+        registry.register(topic.subject, "bytes") + b"raw",
+    )
+    kafka.produce(
+        topic.name,
+        [{"key": key, "value": value, "headers": [("h", b"1")]}, {"key": key, "value": None}, {"value": value}],
+    )
     other = Topic(kafka, registry, "keyed", tmp_path)
     new_key = registry.register("keyed-key", ["null", "string"]) + b"\2\2k"
     topic.copy_out("&key_format=avro", f"{other.url}&key_format=avro&subject={topic.subject}")
@@ -153,7 +190,11 @@ def test_a_kill_repeats_nothing(topic, tmp_path):
     assert topic.data() == [{"n": n} for n in range(30)]
 
 
-@pytest.mark.parametrize("status, message", [(503, "answered 503"), (404, "does not answer like"), (200, "does not answer like")], ids=["503", "404", "200"])
+@pytest.mark.parametrize(
+    "status, message",
+    [(503, "answered 503"), (404, "does not answer like"), (200, "does not answer like")],
+    ids=["503", "404", "200"],
+)
 def test_a_destination_waits_for_the_registry(kafka, tmp_path, status, message):
     with contextlib.closing(Mock()) as mock:
         topic, mock.failure = Topic(kafka, mock, f"waiting-{status}", tmp_path), (status, "a proxy's page")
@@ -185,12 +226,18 @@ def test_a_source_waits_for_the_registry_and_survives_a_kill(kafka, tmp_path):
 
 def test_the_registry_has_a_login_and_tls(kafka, tmp_path):
     authority, login = Authority(tmp_path / "tls"), "key:s3/cr+et"
-    with contextlib.closing(Mock(authority.sign("server", "IP:127.0.0.1"), "Basic " + base64.b64encode(login.encode()).decode())) as mock:
+    with contextlib.closing(
+        Mock(authority.sign("server", "IP:127.0.0.1"), "Basic " + base64.b64encode(login.encode()).decode())
+    ) as mock:
         mock.url = mock.url.replace("//", f"//{login}@")
         topic, trust = Topic(kafka, mock, "secured", tmp_path), f"&registry_ca_file={authority.file('ca.pem')}"
         said = topic.copy_in('{"n":1}', options=trust)
         assert exact_lines(topic.copy_out(trust).stdout) == [{"n": 1}]
-        wrong = [topic.url, topic.url.replace("key:", "other:") + trust, topic.url + trust + "&schema=latest&subject=none"]
+        wrong = [
+            topic.url,
+            topic.url.replace("key:", "other:") + trust,
+            topic.url + trust + "&schema=latest&subject=none",
+        ]
         checked = check_config(tmp_path, wrong, "--connect")
     for text in ("certificate", "answered 401", 'no subject "none"'):
         assert text in checked.stderr, checked.stderr

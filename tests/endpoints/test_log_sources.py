@@ -53,14 +53,31 @@ def tls_options(folder):
     return f"certificate_file={folder}/tls/server.pem&key_file={folder}/tls/server.key"
 
 
-@pytest.mark.parametrize("flags", ["--udp --rfc5424", "--tcp --rfc5424 --octet-count", "--udp --rfc3164", "--tcp --rfc3164"])
+@pytest.mark.parametrize(
+    "flags", ["--udp --rfc5424", "--tcp --rfc5424 --octet-count", "--udp --rfc3164", "--tcp --rfc3164"]
+)
 def test_logger_reaches_the_log(serve, flags):
     port = PORTS.take()
     server = serve(action(sources=[f"syslog://127.0.0.1:{port}"], to=["log:"]))
     until(lambda: server.rows("sources", "read") and server.get("/sources")[0].get("lag") == 0, "it listens")
     data = ["--sd-id", "cart@1", "--sd-param", 'user="a\\]da"'] if "5424" in flags else []
     subprocess.run(
-        ["logger", "-n", "127.0.0.1", "-P", str(port), *flags.split(), *data, "-p", "local3.err", "-t", "shop", "--id=17", "out of stock: ü"], check=True
+        [
+            "logger",
+            "-n",
+            "127.0.0.1",
+            "-P",
+            str(port),
+            *flags.split(),
+            *data,
+            "-p",
+            "local3.err",
+            "-t",
+            "shop",
+            "--id=17",
+            "out of stock: ü",
+        ],
+        check=True,
     )
     [entry] = until(lambda: server.get("/logs", since="2m", field="facility=local3,pid=17"), "the entry is stored")
     assert (entry["name"], entry["severity"], entry["data"]) == ("shop", "error", "out of stock: ü")
@@ -89,12 +106,22 @@ def test_rsyslog_forwards_over_tls(tmp_path):
         with subprocess.Popen([rsyslogd, "-n", "-f", tmp_path / "rsyslog.conf", "-i", tmp_path / "pid"]) as relay:
             try:
                 with connect(relay_port) as connection:
-                    connection.sendall(b"".join(b"<14>1 2026-04-03T17:30:00+02:00 web-1 shop - - - n %d\n" % n for n in range(500)))
+                    connection.sendall(
+                        b"".join(b"<14>1 2026-04-03T17:30:00+02:00 web-1 shop - - - n %d\n" % n for n in range(500))
+                    )
                 got = records(tmp_path / "out", 500)
             finally:
                 relay.kill()
-    shared = {"time": "2026-04-03T15:30:00.000000Z", "severity": "info", "facility": "user", "host": "web-1", "app": "shop"}
-    assert sorted(got, key=lambda record: int(record["message"][2:])) == [shared | {"message": f"n {n}"} for n in range(500)]
+    shared = {
+        "time": "2026-04-03T15:30:00.000000Z",
+        "severity": "info",
+        "facility": "user",
+        "host": "web-1",
+        "app": "shop",
+    }
+    assert sorted(got, key=lambda record: int(record["message"][2:])) == [
+        shared | {"message": f"n {n}"} for n in range(500)
+    ]
 
 
 def test_malformed_syslog_is_kept_as_text(tmp_path):
@@ -102,7 +129,12 @@ def test_malformed_syslog_is_kept_as_text(tmp_path):
     malformed = ["12 apples", "<999>too high", "<13>1 yesterday host app - - - text", '<13>1 - - - - - [open a="b']
     with copying(tmp_path, f"syslog://127.0.0.1:{port}", "file:out"):
         with connect(port) as connection:
-            connection.sendall("\r\n".join(malformed).encode() + b"\n13 <13>two\nlines<13>caf\xe9\0" + b"x" * 300_000 + b"\n<13>no line end")
+            connection.sendall(
+                "\r\n".join(malformed).encode()
+                + b"\n13 <13>two\nlines<13>caf\xe9\0"
+                + b"x" * 300_000
+                + b"\n<13>no line end"
+            )
         got = records(tmp_path / "out", 9)
     assert got[:4] == malformed
     assert [record["message"] for record in (got[4], got[5], got[8])] == ["two\nlines", "caf\\xe9", "no line end"]
@@ -123,11 +155,18 @@ def test_a_flood_is_slowed_down_on_tcp_and_counted_on_udp(serve, tmp_path):
             datagrams.sendto(line, ("127.0.0.1", port))
         server.cli("flows", "resume", "orders")
     until(lambda: "UDP" in server.get("/sources")[0].get("last_loss", ""), "the loss is reported")
-    [lost] = [int(float(row.split()[-1])) for row in server.http.get("/metrics").text.splitlines() if row.startswith("flexi_source_lost_total")]
+    [lost] = [
+        int(float(row.split()[-1]))
+        for row in server.http.get("/metrics").text.splitlines()
+        if row.startswith("flexi_source_lost_total")
+    ]
     server.expect_ledger(stored=-(-streamed // len(line)) + 3000 - lost)
 
 
-@pytest.mark.parametrize("protocol, compression, secure", [("http", "gzip", False), ("grpc", "gzip", False), ("grpc", "", True), ("http", "", True)])
+@pytest.mark.parametrize(
+    "protocol, compression, secure",
+    [("http", "gzip", False), ("grpc", "gzip", False), ("grpc", "", True), ("http", "", True)],
+)
 def test_the_opentelemetry_sdk_reaches_the_log(serve, tmp_path, protocol, compression, secure):
     if not (packages := pypi.folder_of(SDK)):
         pytest.skip(f"{SDK} can't be installed from PyPI")
@@ -135,12 +174,22 @@ def test_the_opentelemetry_sdk_reaches_the_log(serve, tmp_path, protocol, compre
     url = f"otlps://127.0.0.1:{port}?{tls_options(tmp_path)}&" if secure else f"otlp://127.0.0.1:{port}?"
     server = serve(action(sources=[url + "token=${TOKEN}"], to=["log:"]), TOKEN="s3cret")
     connect(port).close()
-    settings = {"ENDPOINT": f"https://localhost:{port}" if secure else f"http://127.0.0.1:{port}", "HEADERS": "authorization=Bearer%20s3cret"}
+    settings = {
+        "ENDPOINT": f"https://localhost:{port}" if secure else f"http://127.0.0.1:{port}",
+        "HEADERS": "authorization=Bearer%20s3cret",
+    }
     settings |= {"CERTIFICATE": f"{tmp_path}/tls/ca.pem"} if secure else {"COMPRESSION": compression}
-    environment = {"PYTHONPATH": str(packages)} | {f"OTEL_EXPORTER_OTLP_{name}": value for name, value in settings.items()}
-    sent = subprocess.run([sys.executable, "-S", "-c", SENDER, protocol], env=environment, capture_output=True, text=True, timeout=60)
+    environment = {"PYTHONPATH": str(packages)} | {
+        f"OTEL_EXPORTER_OTLP_{name}": value for name, value in settings.items()
+    }
+    sent = subprocess.run(
+        [sys.executable, "-S", "-c", SENDER, protocol], env=environment, capture_output=True, text=True, timeout=60
+    )
     assert (sent.returncode, sent.stderr) == (0, "")
-    until(lambda: server.get("/logs/count", name="shop", trace=sent.stdout.strip(), severity="error")["count"] == 600, "all are stored")
+    until(
+        lambda: server.get("/logs/count", name="shop", trace=sent.stdout.strip(), severity="error")["count"] == 600,
+        "all are stored",
+    )
     [entry] = server.get("/logs", field="user=ada,n=599,resource.host.name=web-1")
     assert entry["data"] == "Größe 599"
     assert "s3cret" not in server.http.get("/system").text
@@ -148,33 +197,65 @@ def test_the_opentelemetry_sdk_reaches_the_log(serve, tmp_path, protocol, compre
 
 def test_otlp_json_and_wrong_requests(tmp_path):
     port = PORTS.take()
-    good = export_request(["a"], timeUnixNano="1775230200000000001", severityNumber=14, traceId=TRACE.upper(), spanId="b7ad6b7169203331", future=1)
+    good = export_request(
+        ["a"],
+        timeUnixNano="1775230200000000001",
+        severityNumber=14,
+        traceId=TRACE.upper(),
+        spanId="b7ad6b7169203331",
+        future=1,
+    )
     with copying(tmp_path, f"otlp://127.0.0.1:{port}?token=s3cret&max_body_bytes=10kB", "file:out"):
         connect(port).close()
-        with httpx.Client(base_url=f"http://127.0.0.1:{port}", headers={"Authorization": "Bearer s3cret"}, trust_env=False) as client:
+        with httpx.Client(
+            base_url=f"http://127.0.0.1:{port}", headers={"Authorization": "Bearer s3cret"}, trust_env=False
+        ) as client:
 
             def status(content, path="/v1/logs", **headers):
                 return client.post(
-                    path, content=content, headers={"content-type": "application/json"} | {k.replace("_", "-"): v for k, v in headers.items()}
+                    path,
+                    content=content,
+                    headers={"content-type": "application/json"} | {k.replace("_", "-"): v for k, v in headers.items()},
                 ).status_code
 
             body = json.dumps(good).encode()
             assert status(body, authorization="Bearer wrong!") == 401
             assert status(body, "/v1/traces") == 404
             assert status(body, content_type="text/plain") == status(body, content_encoding="br") == 415
-            assert status(body[:-1]) == status(b'{"message":"hello"}') == status(b"\xff\xff", content_type="application/x-protobuf") == 400
-            assert status(b" " * 2_000_000) == status(iter([b" " * 20_000])) == status(gzip.compress(b" " * 20_000), content_encoding="gzip") == 413
+            assert (
+                status(body[:-1])
+                == status(b'{"message":"hello"}')
+                == status(b"\xff\xff", content_type="application/x-protobuf")
+                == 400
+            )
+            assert (
+                status(b" " * 2_000_000)
+                == status(iter([b" " * 20_000]))
+                == status(gzip.compress(b" " * 20_000), content_encoding="gzip")
+                == 413
+            )
             assert status(b"{}") == status(iter([gzip.compress(body)]), content_encoding="gzip") == 200
-        wanted = {"time": "2026-04-03T15:30:00.000000Z", "severity": "warn", "message": "a", "trace_id": TRACE, "span_id": "b7ad6b7169203331"}
+        wanted = {
+            "time": "2026-04-03T15:30:00.000000Z",
+            "severity": "warn",
+            "message": "a",
+            "trace_id": TRACE,
+            "span_id": "b7ad6b7169203331",
+        }
         assert records(tmp_path / "out", 1) == [wanted]
 
 
 def test_otlp_answers_only_for_what_is_stored(serve, tmp_path):
     port = PORTS.take()
-    server = serve(action(sources=[f"otlp://127.0.0.1:{port}?format=text"], to=["file:out"]), FLEXI_QUEUE_MAX_MESSAGES=2)
+    server = serve(
+        action(sources=[f"otlp://127.0.0.1:{port}?format=text"], to=["file:out"]), FLEXI_QUEUE_MAX_MESSAGES=2
+    )
     server.cli("flows", "pause", "orders")
     connect(port).close()
-    first, second = (httpx.post(f"http://127.0.0.1:{port}/v1/logs", json=export_request(bodies), trust_env=False) for bodies in ("abc", "d"))
+    first, second = (
+        httpx.post(f"http://127.0.0.1:{port}/v1/logs", json=export_request(bodies), trust_env=False)
+        for bodies in ("abc", "d")
+    )
     assert (first.status_code, second.status_code, second.headers["Retry-After"]) == (200, 503, "1")
     server.crash_and_restart()
     server.cli("flows", "resume", "orders")
@@ -186,7 +267,11 @@ def test_tls_senders_that_write_and_close_lose_nothing(tmp_path):
     port, authority = PORTS.take(), Authority(tmp_path / "tls")
     files, context = authority.sign("server", "DNS:localhost"), authority.believed()
     context.minimum_version = ssl.TLSVersion.TLSv1_3
-    with copying(tmp_path, f"syslogs://127.0.0.1:{port}?format=text&certificate_file={files['certificate']}&key_file={files['key']}", "file:out"):
+    with copying(
+        tmp_path,
+        f"syslogs://127.0.0.1:{port}?format=text&certificate_file={files['certificate']}&key_file={files['key']}",
+        "file:out",
+    ):
         for _ in range(3):
             with context.wrap_socket(connect(port), server_hostname="localhost") as sender:
                 sender.sendall(b"<13>%s\n" % (b"x" * 200) * 3000)
@@ -207,7 +292,9 @@ def nested(numbers, content):
 def post_logs(port, body, encoding="json"):
     connect(port).close()
     headers = {"content-type": f"application/{encoding}"}
-    return httpx.post(f"http://127.0.0.1:{port}/v1/logs", content=body, headers=headers, trust_env=False, verify=False, timeout=60).status_code
+    return httpx.post(
+        f"http://127.0.0.1:{port}/v1/logs", content=body, headers=headers, trust_env=False, verify=False, timeout=60
+    ).status_code
 
 
 def test_otlp_refuses_masses_of_empty_parts_in_bounded_memory(tmp_path):
@@ -215,7 +302,9 @@ def test_otlp_refuses_masses_of_empty_parts_in_bounded_memory(tmp_path):
     with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out") as copy:
 
         def peak_mib():
-            return int(re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{copy.process.pid}/status").read_text())[1]) >> 10
+            return (
+                int(re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{copy.process.pid}/status").read_text())[1]) >> 10
+            )
 
         assert post_logs(port, b"{}") == 200
         before = peak_mib()
@@ -227,10 +316,19 @@ def test_otlp_refuses_masses_of_empty_parts_in_bounded_memory(tmp_path):
 
 def test_otlp_keeps_strings_that_are_cut_within_a_character(tmp_path):
     port = PORTS.take()
-    body = json.dumps(export_request(["a\ud83d", "\ude00\ud83d😀", "\\ud83d", "CUT"])).encode().replace(b"CUT", "é€".encode()[:-1])
+    body = (
+        json.dumps(export_request(["a\ud83d", "\ude00\ud83d😀", "\\ud83d", "CUT"]))
+        .encode()
+        .replace(b"CUT", "é€".encode()[:-1])
+    )
     with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out"):
         assert post_logs(port, body) == 200
-        assert [record["message"] for record in records(tmp_path / "out", 4)] == ["a\\ud83d", "\\ude00\\ud83d😀", "\\ud83d", "é\\xe2\\x82"]
+        assert [record["message"] for record in records(tmp_path / "out", 4)] == [
+            "a\\ud83d",
+            "\\ude00\\ud83d😀",
+            "\\ud83d",
+            "é\\xe2\\x82",
+        ]
 
 
 def test_otlp_reads_the_former_field_names(tmp_path):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A seeded random workload, with kills and outages on both sides, ends with source and mirror equal. FLEXI_TEST_SEED selects another."""
+"""A seeded random workload, with kills and outages on both sides, ends with source and mirror equal. FLEXI_TEST_SEED
+selects another."""
 
 import os
 import random
@@ -72,7 +73,9 @@ class Collection:
                 self.items.drop()
 
     def read(self):
-        return [(document["_id"], document.get("n"), document.get("body")) for document in self.items.find().sort("_id")]
+        return [
+            (document["_id"], document.get("n"), document.get("body")) for document in self.items.find().sort("_id")
+        ]
 
     def restart(self):
         self.mongo.kill()
@@ -84,7 +87,16 @@ def random_changes(rng, count):
         return rng.randrange(KEYS) + rng.choice((0, SNAPSHOT_ROWS - KEYS // 2))  # at both ends of the snapshot
 
     kinds = rng.choices(("put", "update", "unset", "move", "delete"), (5, 4, 1, 2, 2), k=count)
-    return [{"kind": kind, "key": key(), "to": key(), "n": rng.randrange(10**6), "body": rng.randbytes(rng.choice((4, 4000))).hex()} for kind in kinds]
+    return [
+        {
+            "kind": kind,
+            "key": key(),
+            "to": key(),
+            "n": rng.randrange(10**6),
+            "body": rng.randbytes(rng.choice((4, 4000))).hex(),
+        }
+        for kind in kinds
+    ]
 
 
 @pytest.mark.long
@@ -98,9 +110,13 @@ def test_source_and_mirror_end_equal(kinds, request, make_gate, tmp_path):
     source, mirror = map(side, kinds.split("-"), ("shop", "other"))
     gates = [make_gate(("127.0.0.1", each.port)) for each in (source, mirror)]
     (source_url, _), (_, mirror_url) = source.urls(), mirror.urls()
-    urls = [url.replace(f":{each.port}/", f":{gate.port}/") for url, each, gate in zip((source_url, mirror_url), (source, mirror), gates, strict=True)]
+    urls = [
+        url.replace(f":{each.port}/", f":{gate.port}/")
+        for url, each, gate in zip((source_url, mirror_url), (source, mirror), gates, strict=True)
+    ]
     source.fill(range(SNAPSHOT_ROWS))
-    assert Copy(tmp_path, *urls, "--limit", str(SNAPSHOT_ROWS // 3)).wait(60) == 0  # so that the workload meets a partial snapshot
+    # So that the workload meets a partial snapshot.
+    assert Copy(tmp_path, *urls, "--limit", str(SNAPSHOT_ROWS // 3)).wait(60) == 0
     source.change(random_changes(rng, 40))
     copy = Copy(tmp_path, *urls)
 
@@ -114,7 +130,9 @@ def test_source_and_mirror_end_equal(kinds, request, make_gate, tmp_path):
         try:
             eventually(lambda: mirror.read() == wanted, "they are equal", seconds=90, interval=0.2)
         except AssertionError:
-            raise AssertionError(f"seed {SEED}: {[row[:2] for row in set(mirror.read()) ^ set(wanted)][:20]}\n{copy.said()[-3000:]}") from None
+            raise AssertionError(
+                f"seed {SEED}: {[row[:2] for row in set(mirror.read()) ^ set(wanted)][:20]}\n{copy.said()[-3000:]}"
+            ) from None
 
     try:
         for fault in [kill, *rng.sample([kill, kill, gates[0].cut, gates[1].cut, source.restart, mirror.restart], 6)]:

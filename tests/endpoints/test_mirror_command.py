@@ -13,12 +13,16 @@ from change_support import logical_server, other, remedy, shop  # noqa: F401, I0
 from mirroring import mirroring, run
 from waiting import eventually
 
-TABLES = "".join(f"CREATE TABLE {name} (id int PRIMARY KEY, n int); INSERT INTO {name} VALUES (1, 1), (2, 2);" for name in "abc")
+TABLES = "".join(
+    f"CREATE TABLE {name} (id int PRIMARY KEY, n int); INSERT INTO {name} VALUES (1, 1), (2, 2);" for name in "abc"
+)
 
 
 def test_other_patterns_resume_the_same_mirror(shop, other, tmp_path):
     def drain(*flags):
-        summary = json.loads(run(tmp_path, "mirror", shop.url("?sslmode=disable"), other.url(), "--drain", "--json", *flags).stdout)
+        summary = json.loads(
+            run(tmp_path, "mirror", shop.url("?sslmode=disable"), other.url(), "--drain", "--json", *flags).stdout
+        )
         assert len(shop.slots()) == 1
         return summary["read"], summary["written"], {table["name"]: table["copied_rows"] for table in summary["tables"]}
 
@@ -38,7 +42,9 @@ def test_the_command_that_verify_prints_repairs_the_table(shop, other, tmp_path)
     said = run(tmp_path, "verify", *arguments, "--wait=0", status=1).stdout
     assert '  different {"id":1}: n\n  missing {"id":2}\n  extra {"id":3}\n' in said and postgresql.PASSWORD not in said
     [command] = [shlex.split(line) for line in said.splitlines() if line.startswith("  flexiconnect ")]
-    said = run(tmp_path, *command[1:], "--drain", SOURCE_PASSWORD=postgresql.PASSWORD, DESTINATION_PASSWORD=postgresql.PASSWORD).stderr
+    said = run(
+        tmp_path, *command[1:], "--drain", SOURCE_PASSWORD=postgresql.PASSWORD, DESTINATION_PASSWORD=postgresql.PASSWORD
+    ).stderr
     assert "b: 2 rows read" in said and "a: 2" not in said
     assert sorted(other.sql("TABLE b")) == [(1, 1), (2, 2)]
 
@@ -46,11 +52,20 @@ def test_the_command_that_verify_prints_repairs_the_table(shop, other, tmp_path)
 def test_a_plan_and_a_refusal_change_nothing(shop, other, tmp_path):
     shop.sql(TABLES + "CREATE VIEW v AS TABLE a; CREATE TABLE keyless (n int)")
     other.sql("CREATE TABLE a AS SELECT generate_series(1, 50000) id; CREATE TABLE b (id int)")
-    plan = json.loads(run(tmp_path, "mirror", shop.url(), other.url(), "--dry-run", "--json", "--exclude=keyless").stdout)
-    assert {table["name"]: table["destination"] for table in plan["tables"]} == {"a": "has rows", "b": "is empty", "c": "will be created"}
+    plan = json.loads(
+        run(tmp_path, "mirror", shop.url(), other.url(), "--dry-run", "--json", "--exclude=keyless").stdout
+    )
+    assert {table["name"]: table["destination"] for table in plan["tables"]} == {
+        "a": "has rows",
+        "b": "is empty",
+        "c": "will be created",
+    }
     said = run(tmp_path, "mirror", shop.url(), other.url(), "--dry-run", status=1).stdout
     assert "views: " in said and "REPLICA IDENTITY FULL" in said
-    assert "same database" in run(tmp_path, "mirror", shop.url(), shop.url().replace("127.0.0.1", "localhost"), status=1).stderr
+    assert (
+        "same database"
+        in run(tmp_path, "mirror", shop.url(), shop.url().replace("127.0.0.1", "localhost"), status=1).stderr
+    )
     assert "several" in run(tmp_path, "mirror", shop.url(), other.url("/a"), status=1).stderr
     assert not list(tmp_path.iterdir())
     assert run(tmp_path, "mirror", shop.url(), other.url(), status=1).stderr.count("REPLICA IDENTITY FULL") == 1
@@ -70,7 +85,11 @@ def test_a_narrow_terminal_shows_the_remedy_whole_and_once(shop, other, tmp_path
             shown.extend(os.read(screen, 1 << 16))
         return shown.decode().replace("\r", "\n")
 
-    with open(screen), open(terminal), mirroring(tmp_path, shop.url(), other.url("?create=no"), "--drain", stderr=terminal) as process:
+    with (
+        open(screen),
+        open(terminal),
+        mirroring(tmp_path, shop.url(), other.url("?create=no"), "--drain", stderr=terminal) as process,
+    ):
         eventually(lambda: said().count("retrying") >= 3, "it retries")
         other.sql(remedy(said()))
         assert process.wait(30) == 0

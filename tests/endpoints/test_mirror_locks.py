@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A mirror does not wait for one of the source's locks while it holds another, so it cannot deadlock with a migration."""
+"""A mirror does not wait for one of the source's locks while it holds another, so it cannot deadlock with a
+migration."""
 
 import contextlib
 
@@ -14,7 +15,9 @@ def tables(mirror):
     """Without deadlock detection, the migration always loses: it times out."""
     mirror.source.sql(f"ALTER DATABASE {mirror.source.name} SET deadlock_timeout = '1h'")
     for name in "abc":
-        mirror.source.sql(f"CREATE TABLE {name} (id serial PRIMARY KEY CHECK (id > 0), twice int GENERATED ALWAYS AS (2 * id) STORED)")
+        mirror.source.sql(
+            f"CREATE TABLE {name} (id serial PRIMARY KEY CHECK (id > 0), twice int GENERATED ALWAYS AS (2 * id) STORED)"
+        )
         mirror.source.sql(f"CREATE INDEX ON {name} (twice); INSERT INTO {name} SELECT generate_series(1, 3000)")
 
 
@@ -33,7 +36,10 @@ def wait_until_blocked(mirror):
 
 def test_a_migration_of_several_tables_during_the_snapshot(mirror):
     mirror.load_schema()
-    with transaction(mirror.target, "LOCK a IN SHARE MODE") as brake, mirror.running(FLEXI_QUEUE_MAX_MESSAGES=200) as running:
+    with (
+        transaction(mirror.target, "LOCK a IN SHARE MODE") as brake,
+        mirror.running(FLEXI_QUEUE_MAX_MESSAGES=200) as running,
+    ):
         eventually(lambda: "snapshot of" in running.said(), "the snapshot has begun")
         with transaction(mirror.source, "LOCK c") as migration:
             brake.connection.rollback()
@@ -45,7 +51,10 @@ def test_a_migration_of_several_tables_during_the_snapshot(mirror):
 def test_a_migration_of_several_sequences(mirror):
     mirror.sync()
     mirror.source.sql("SELECT setval('c_id_seq', 7000)")
-    with transaction(mirror.source, "ALTER SEQUENCE c_id_seq RENAME TO third") as migration, mirror.running("--drain") as running:
+    with (
+        transaction(mirror.source, "ALTER SEQUENCE c_id_seq RENAME TO third") as migration,
+        mirror.running("--drain") as running,
+    ):
         wait_until_blocked(mirror)
         migration.execute("ALTER SEQUENCE a_id_seq RENAME TO first")
         migration.connection.rollback()
@@ -57,7 +66,9 @@ def test_publishing_a_new_table_locks_no_other(mirror):
     mirror.sync()
     mirror.source.sql("CREATE TABLE d (id int PRIMARY KEY); INSERT INTO d VALUES (1)")
     with transaction(mirror.source, "LOCK c IN SHARE MODE"), mirror.running():
-        eventually(lambda: mirror.source.sql("SELECT 1 FROM pg_publication_tables WHERE tablename = 'd'"), "it is published")
+        eventually(
+            lambda: mirror.source.sql("SELECT 1 FROM pg_publication_tables WHERE tablename = 'd'"), "it is published"
+        )
 
 
 def test_an_enum_value_is_renamed_during_the_snapshot_of_its_table(mirror):
@@ -68,7 +79,10 @@ def test_an_enum_value_is_renamed_during_the_snapshot_of_its_table(mirror):
         INSERT INTO t VALUES (3001, 'so so', '{{high},{"so so"}}'); DROP TABLE a, b, c""")
     mirror.load_schema()
     is_sending = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'ClientWrite' AND datname = current_database()"
-    with transaction(mirror.target, "LOCK t IN SHARE MODE") as brake, mirror.running("--drain", FLEXI_QUEUE_MAX_MESSAGES=200) as running:
+    with (
+        transaction(mirror.target, "LOCK t IN SHARE MODE") as brake,
+        mirror.running("--drain", FLEXI_QUEUE_MAX_MESSAGES=200) as running,
+    ):
         eventually(lambda: mirror.source.sql(is_sending), "the snapshot has begun")
         mirror.source.sql("ALTER TYPE mood RENAME VALUE 'so so' TO 'fair'")
         brake.connection.rollback()

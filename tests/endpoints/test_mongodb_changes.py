@@ -59,7 +59,9 @@ def test_an_update_says_when_its_document_was_looked_up(mongo, tmp_path):
     counters.delete_one({"_id": 2})
     events = drain(tmp_path, url)[:3]
     assert [event["after"] for event in events] == [{"_id": 1, "n": 2}, {"_id": 1, "n": 2}, None]
-    assert [(event["updateDescription"]["updatedFields"], event["source"]["lookup"]) for event in events] == [({"n": n}, True) for n in (1, 2, 1)]
+    assert [(event["updateDescription"]["updatedFields"], event["source"]["lookup"]) for event in events] == [
+        ({"n": n}, True) for n in (1, 2, 1)
+    ]
     needs_version(mongo, 7)
     mongo.database.command("collMod", "counters", changeStreamPreAndPostImages={"enabled": True})
     for _ in range(2):
@@ -71,7 +73,9 @@ def test_an_update_says_when_its_document_was_looked_up(mongo, tmp_path):
 def test_an_event_may_exceed_16_megabytes(mongo, tmp_path, images):
     name = f"large-{images}"
     needs_version(mongo, 7 if images else 4)
-    large = mongo.database.create_collection(name, **({"changeStreamPreAndPostImages": {"enabled": True}} if images else {}))
+    large = mongo.database.create_collection(
+        name, **({"changeStreamPreAndPostImages": {"enabled": True}} if images else {})
+    )
     large.insert_one({"_id": 1, "text": "a" * 9_000_000})
     copy = (mongo.url(name), mongo.url(f"{name}-mirror", "apply=changes"), "--drain")
     run_copy(tmp_path, *copy)
@@ -102,7 +106,12 @@ def test_a_mirror_keeps_every_type(mongo, tmp_path):
 def test_a_field_that_is_named_like_a_wrapper_is_not_changed_silently(mongo, tmp_path):
     needs_version(mongo, 5)
     mongo.database["literal"].insert_one(RawBSONDocument(bson.encode({"_id": 1, "a": {"$numberLong": "7"}})))
-    assert "cannot express" in run_copy(tmp_path, mongo.url("literal"), mongo.url("literal-mirror", "apply=changes"), "--drain", status=1).said
+    assert (
+        "cannot express"
+        in run_copy(
+            tmp_path, mongo.url("literal"), mongo.url("literal-mirror", "apply=changes"), "--drain", status=1
+        ).said
+    )
 
 
 def test_the_position_of_a_quiet_collection_advances(mongo, tmp_path):
@@ -120,31 +129,57 @@ def test_the_position_of_a_quiet_collection_advances(mongo, tmp_path):
 
 def test_documents_are_stored_once_with_their_digits(mongo, tmp_path):
     file, people = tmp_path / "in.jsonl", mongo.database["people"]
-    first = '{"name":"Ada","_id":{"$oid":"5f1d7f3e9b1e8a3c4d5e6f70"},"n":[1,19.9,12345678901234567890.12,{"$regex":"a"}]}\n'
-    file.write_text(first + '{"name":"Grace"}\n[1]\n' + first + first.replace("Ada", "Other") + '{"bad":{"$oid":"x"}}\n{"name":"Last"}\n')
+    first = (
+        '{"name":"Ada","_id":{"$oid":"5f1d7f3e9b1e8a3c4d5e6f70"},"n":[1,19.9,12345678901234567890.12,{"$regex":"a"}]}\n'
+    )
+    file.write_text(
+        first
+        + '{"name":"Grace"}\n[1]\n'
+        + first
+        + first.replace("Ada", "Other")
+        + '{"bad":{"$oid":"x"}}\n{"name":"Last"}\n'
+    )
     said = run_copy(tmp_path, file, mongo.url("people"), status=1).said
     assert "3 failed" in said and "?payload=" in said and "?upsert=yes" in said
     run_copy(tmp_path, file, mongo.url("people"), "--restart", status=1)
     assert [document["name"] for document in people.find().sort("$natural")] == ["Ada", "Grace", "Last"]
-    assert people.find_one({"name": "Ada"})["n"] == [1, 19.9, bson.Decimal128("12345678901234567890.12"), {"$regex": "a"}]
+    assert people.find_one({"name": "Ada"})["n"] == [
+        1,
+        19.9,
+        bson.Decimal128("12345678901234567890.12"),
+        {"$regex": "a"},
+    ]
     file.write_text('{"sku":"a","price":1.10}\n{"sku":"a","price":2.50}\n{"sku":{"$ne":1}}\n')
     run_copy(tmp_path, file, mongo.url("prices", "key=sku&upsert=yes&fractions=decimal"), status=1)
     assert list(mongo.database["prices"].find()) == [{"_id": "a", "sku": "a", "price": bson.Decimal128("2.50")}]
 
 
 def test_invalid_extended_json_is_not_stored_as_another_value(mongo, tmp_path):
-    invalid = [{"$numberDecimal": "19,90"}, {"$numberDecimal": "1" * 40}, {"$numberDouble": "19,90"}, {"$numberDouble": "abc"}, {"$numberLong": "1,5"}]
+    invalid = [
+        {"$numberDecimal": "19,90"},
+        {"$numberDecimal": "1" * 40},
+        {"$numberDouble": "19,90"},
+        {"$numberDouble": "abc"},
+        {"$numberLong": "1,5"},
+    ]
     invalid += [{"$oid": "z" * 24}, {"$date": "2026-02-30T00:00:00Z"}, {"$date": "2026-01-01T00:00:00"}]
     when = datetime.datetime(2026, 1, 1, 0, 0, 0, 123000)
-    valid = [({"$date": text}, when) for text in ("2026-01-01T02:00:00.123+02:00", "2026-01-01T02:00:00.123+0200", "2026-01-01T00:00:00.123456Z")]
+    valid = [
+        ({"$date": text}, when)
+        for text in ("2026-01-01T02:00:00.123+02:00", "2026-01-01T02:00:00.123+0200", "2026-01-01T00:00:00.123456Z")
+    ]
     valid += [
         ({"$date": "1969-12-31T23:59:59.5Z"}, datetime.datetime(1969, 12, 31, 23, 59, 59, 500000)),
         ({"$date": "9999-01-01T10:30Z"}, datetime.datetime(9999, 1, 1, 10, 30)),
     ]
     valid += [({"$numberDouble": "-Infinity"}, float("-inf")), ({"$numberDecimal": "19.90"}, bson.Decimal128("19.90"))]
-    append_lines(tmp_path / "in.jsonl", [json.dumps({"v": value}).encode() for value in invalid + [value for value, _ in valid]])
+    append_lines(
+        tmp_path / "in.jsonl", [json.dumps({"v": value}).encode() for value in invalid + [value for value, _ in valid]]
+    )
     assert f"{len(invalid)} failed" in run_copy(tmp_path, "in.jsonl", mongo.url("values"), status=1).said
-    assert [document["v"] for document in mongo.database["values"].find().sort("$natural")] == [stored for _, stored in valid]
+    assert [document["v"] for document in mongo.database["values"].find().sort("$natural")] == [
+        stored for _, stored in valid
+    ]
 
 
 def test_a_time_series_is_refused_as_a_destination(mongo, tmp_path):
@@ -169,9 +204,13 @@ def test_a_copy_of_a_missing_collection_ends(mongo, tmp_path):
 
 
 def test_documents_become_rows(mongo, shop, tmp_path):
-    shop.sql("CREATE TABLE items (id text PRIMARY KEY, at timestamptz, price numeric, n bigint, data bytea, tags text[], whole jsonb)")
+    shop.sql(
+        "CREATE TABLE items (id text PRIMARY KEY, at timestamptz, price numeric, n bigint, data bytea, tags text[], whole jsonb)"
+    )
     items, born = mongo.database["items"], datetime.datetime(1950, 1, 1, 0, 0, 0, 5000, datetime.UTC)
-    key = items.insert_one({"at": born, "price": bson.Decimal128("19.90"), "n": bson.Int64(5), "data": b"\xff", "tags": ["a"], "extra": 1}).inserted_id
+    key = items.insert_one(
+        {"at": born, "price": bson.Decimal128("19.90"), "n": bson.Int64(5), "data": b"\xff", "tags": ["a"], "extra": 1}
+    ).inserted_id
     copy = (mongo.url("items"), shop.url("?apply=changes&document=whole"), "--drain")
     run_copy(tmp_path, *copy)
     assert shop.sql("SELECT id, at, price, n, data::text, tags, whole -> 'extra' FROM items") == [
@@ -183,9 +222,17 @@ def test_documents_become_rows(mongo, shop, tmp_path):
 
 
 def test_the_elements_of_arrays_are_converted(mongo, shop, tmp_path):
-    shop.sql("CREATE TABLE lists (_id int PRIMARY KEY, ids text[], times timestamptz[], numbers bigint[], objects jsonb[])")
-    key, text, times = bson.ObjectId(), '"}, ] \\', [datetime.datetime(year, 1, 1, tzinfo=datetime.UTC) for year in (1950, 2026)]
-    mongo.database["lists"].insert_one({"_id": 1, "ids": [text, key, None], "times": times, "numbers": [[bson.Int64(5)], [2.0]], "objects": [key]})
+    shop.sql(
+        "CREATE TABLE lists (_id int PRIMARY KEY, ids text[], times timestamptz[], numbers bigint[], objects jsonb[])"
+    )
+    key, text, times = (
+        bson.ObjectId(),
+        '"}, ] \\',
+        [datetime.datetime(year, 1, 1, tzinfo=datetime.UTC) for year in (1950, 2026)],
+    )
+    mongo.database["lists"].insert_one(
+        {"_id": 1, "ids": [text, key, None], "times": times, "numbers": [[bson.Int64(5)], [2.0]], "objects": [key]}
+    )
     run_copy(tmp_path, mongo.url("lists"), shop.url("?apply=changes"), "--drain")
     assert shop.sql("SELECT * FROM lists") == [(1, [text, str(key), None], times, [[5], [2]], [{"$oid": str(key)}])]
 
@@ -193,7 +240,9 @@ def test_the_elements_of_arrays_are_converted(mongo, shop, tmp_path):
 def test_a_changed_key_does_not_double_the_documents(mongo, shop, tmp_path):
     shop.sql("CREATE TABLE keyed (id int PRIMARY KEY, region int NOT NULL); INSERT INTO keyed VALUES (1, 1)")
     with copying(tmp_path, shop.url("?changes=keyed"), mongo.url("", "apply=changes")) as copy:
-        eventually(lambda: list(mongo.database["keyed"].find()) == [{"_id": 1, "id": 1, "region": 1}], "the row has come")
+        eventually(
+            lambda: list(mongo.database["keyed"].find()) == [{"_id": 1, "id": 1, "region": 1}], "the row has come"
+        )
         shop.sql("ALTER TABLE keyed DROP CONSTRAINT keyed_pkey, ADD PRIMARY KEY (id, region); UPDATE keyed SET id = id")
         eventually(lambda: "has changed from (id) to (id,region)" in copy.said(), "it says why it waits")
     assert mongo.database["keyed"].count_documents({}) == 1
@@ -214,7 +263,9 @@ def test_changes_that_an_election_may_have_rolled_back_are_written_again(mongo, 
     gate.filter(lambda: elect_before_the_last_command)
     mongo.database["elected"].insert_one({"_id": 2})
     (tmp_path / "in.jsonl").write_text('{"op":"c","key":{"id":1},"after":{"id":1}}\n{"op":"d","key":{"id":2}}\n')
-    url = mongo.url("elected", "apply=changes&directConnection=true&w=0&journal=false").replace(f":{mongo.server.address[1]}/", f":{gate.port}/")
+    url = mongo.url("elected", "apply=changes&directConnection=true&w=0&journal=false").replace(
+        f":{mongo.server.address[1]}/", f":{gate.port}/"
+    )
     assert "an election may have rolled back" in run_copy(tmp_path, "in.jsonl", url).said
     assert len(commands) == 7  # after an unknown outcome the batch shrinks, so each change has its own wait
     assert b"majority" in commands[-1] and b"\x08j\x00\x01" in commands[-1]
@@ -225,10 +276,17 @@ def test_changes_that_an_election_may_have_rolled_back_are_written_again(mongo, 
 def test_a_command_that_outlives_its_process_does_not_overwrite_later_writes(option, mongo, tmp_path):
     def put(*documents):
         events = [{"op": "u", "key": {"_id": each["_id"]}, "after": each} for each in documents]
-        append_lines(tmp_path / "in.jsonl", [json.dumps(each).encode() for each in (events if option == "apply=changes" else documents)])
+        append_lines(
+            tmp_path / "in.jsonl",
+            [json.dumps(each).encode() for each in (events if option == "apply=changes" else documents)],
+        )
 
     def running():
-        return list(mongo.client.admin.aggregate([{"$currentOp": {}}, {"$match": {"appName": "flexiconnect", "op": "update", "ns": items.full_name}}]))
+        return list(
+            mongo.client.admin.aggregate(
+                [{"$currentOp": {}}, {"$match": {"appName": "flexiconnect", "op": "update", "ns": items.full_name}}]
+            )
+        )
 
     items = mongo.database[f"outlived-{option}"]
     items.insert_one({"_id": 1})

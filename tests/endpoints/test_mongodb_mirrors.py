@@ -76,7 +76,10 @@ def test_sqlite_is_mirrored_in_both_directions(databases, tmp_path):
 
 def test_other_destinations_get_only_change_events(databases, tmp_path):
     def events(exclude):
-        return [(each["op"], each["source"]["collection"]) for each in drain(tmp_path, databases.url(databases.source, f"changes=*&exclude={exclude}"))]
+        return [
+            (each["op"], each["source"]["collection"])
+            for each in drain(tmp_path, databases.url(databases.source, f"changes=*&exclude={exclude}"))
+        ]
 
     databases.source.a.insert_one({})
     assert events("none") == [("r", "a")]
@@ -88,7 +91,10 @@ def test_other_destinations_get_only_change_events(databases, tmp_path):
 
 
 def test_options_and_indexes_are_copied_and_followed(databases):
-    source, mirror = databases.source.create_collection("t", collation={"locale": "en", "strength": 2}), databases.mirror.t
+    source, mirror = (
+        databases.source.create_collection("t", collation={"locale": "en", "strength": 2}),
+        databases.mirror.t,
+    )
     source.insert_many([{"_id": 1, "email": "a"}, {"_id": 2, "email": "b"}])
     databases.source.command("collMod", "t", validator={"name": {"$exists": True}}, validationLevel="moderate")
     source.create_index("email", unique=True)
@@ -97,7 +103,8 @@ def test_options_and_indexes_are_copied_and_followed(databases):
     source.create_index("n", partialFilterExpression={"n": {"$gt": 1}})
     databases.sync()
     assert definition(mirror) == definition(source)
-    for key, email in ((1, "c"), (2, "a"), (1, "b")):  # the first is looked up as "b", which the mirror's other document still has
+    # The first is looked up as "b", which the mirror's other document still has.
+    for key, email in ((1, "c"), (2, "a"), (1, "b")):
         source.update_one({"_id": key}, {"$set": {"email": email}})
     source.drop_index("n_1")
     databases.source.command("collMod", "t", validationAction="warn")
@@ -142,7 +149,10 @@ def test_tables_are_followed_through_their_migrations(databases, shop):
         "DELETE FROM history WHERE ctid IN ('(0,1)', '(0,2)'); INSERT INTO history VALUES (3); UPDATE history SET n = n + 1; UPDATE history SET n = n + 1",
     )
     sync("UPDATE t SET old = 1 WHERE id = 2", "ALTER TABLE history ADD filled int DEFAULT 7")
-    sync("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id); UPDATE t SET zone = 3 WHERE id = 1", "TRUNCATE history; INSERT INTO history VALUES (9)")
+    sync(
+        "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id); UPDATE t SET zone = 3 WHERE id = 1",
+        "TRUNCATE history; INSERT INTO history VALUES (9)",
+    )
     shop.sql("ALTER TABLE t DROP b")
     databases.run("--drain")
     databases.command("verify", shop.url(), databases.url(databases.mirror))
@@ -150,7 +160,9 @@ def test_tables_are_followed_through_their_migrations(databases, shop):
 
 def test_ids_of_different_types_are_different_rows(databases, shop):
     key = bson.ObjectId()
-    databases.source.t.insert_many({"_id": each, "n": 1} for each in (1, "1", '"1"', key, str(key), "plain", None, {"a": 1}, bson.Int64(2)))
+    databases.source.t.insert_many(
+        {"_id": each, "n": 1} for each in (1, "1", '"1"', key, str(key), "plain", None, {"a": 1}, bson.Int64(2))
+    )
     databases.to = shop.url("?apply=changes&create=yes")
     databases.run("--drain")
     databases.source.t.delete_one({"_id": 1})

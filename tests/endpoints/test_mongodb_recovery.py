@@ -27,7 +27,9 @@ def test_a_restored_mirror_does_not_keep_its_gap(databases):
         databases.mirror[name].drop()
         databases.mirror[name].insert_many(documents)
     databases.source.t.insert_one({})
-    name, arguments = re.fullmatch(r"db\.(\w+)\.updateOne\((.*)\)", remedy(databases.waits("the mirror has lost changes"))).groups()
+    name, arguments = re.fullmatch(
+        r"db\.(\w+)\.updateOne\((.*)\)", remedy(databases.waits("the mirror has lost changes"))
+    ).groups()
     query, update, options = json.loads(f"[{arguments}]")
     databases.mirror[name].update_one(query, update, **options)
     databases.run("--drain")
@@ -85,15 +87,25 @@ def test_a_collection_that_is_restored_alone_causes_one_warning(databases):
 def test_the_stored_formats_of_a_mirror(mongo, databases, tmp_path):
     databases.source.t.insert_one({})
     databases.sync()
-    cursor, owner, table = (databases.mirror[f"flexiconnect_{name}"].find_one() for name in ("cursors", "tables", "definitions"))
-    flow = f"copy {int(owner['owner'].split()[1])} of t in 127.0.0.1:{mongo.server.address[1]}/{databases.source.name}"  # the copy's own number
+    cursor, owner, table = (
+        databases.mirror[f"flexiconnect_{name}"].find_one() for name in ("cursors", "tables", "definitions")
+    )
+    # The copy's own number.
+    flow = f"copy {int(owner['owner'].split()[1])} of t in 127.0.0.1:{mongo.server.address[1]}/{databases.source.name}"
     assert list(cursor) == ["_id", "last_offset"]
     assert owner == {"_id": "t", "owner": flow}
     assert json.loads(table.pop("definition"))["document"] == "document"
-    assert table == {"_id": {"collection": "t", "flow": flow}, "writer": cursor["_id"], "id_names": [], "steps_done": 0, "needs_indexes": False}
+    assert table == {
+        "_id": {"collection": "t", "flow": flow},
+        "writer": cursor["_id"],
+        "id_names": [],
+        "steps_done": 0,
+        "needs_indexes": False,
+    }
     [listed] = databases.mirror.list_collections(filter={"name": "t"})
     identity = listed["info"]["uuid"]
-    member = f'"$uuid:t":"{getattr(identity, "bytes", identity).hex()}"'.encode()  # a UUID or a Binary, by pymongo's version
+    # A UUID or a Binary, by pymongo's version.
+    member = f'"$uuid:t":"{getattr(identity, "bytes", identity).hex()}"'.encode()
     assert any(member in progress for (progress,) in execute_sql(tmp_path, "SELECT progress FROM journal_cursors"))
 
 
@@ -122,7 +134,12 @@ def test_a_change_that_cannot_be_stored_waits(databases, shop):
 def test_the_privileges_and_the_checkpoint_of_version_0_2_0_suffice(databases, tmp_path):
     admin, name = databases.client.admin, databases.source.name
     allowed = {name: ["find", "changeStream"], databases.mirror.name: ["find", "insert", "update", "remove"]}
-    admin.command("createRole", name, roles=[], privileges=[{"resource": {"db": db, "collection": "t"}, "actions": each} for db, each in allowed.items()])
+    admin.command(
+        "createRole",
+        name,
+        roles=[],
+        privileges=[{"resource": {"db": db, "collection": "t"}, "actions": each} for db, each in allowed.items()],
+    )
     admin.command("createUser", name, pwd="password", roles=[name])
     databases.server_url = databases.server_url.replace("//admin:", f"//{name}:")
     databases.use_one_collection()
@@ -148,11 +165,15 @@ def test_a_repeated_delivery_takes_effect_once(databases, shop, tmp_path, change
     def is_equal():
         return [(each.get("a"), each.get("b")) for each in databases.mirror.t.find()] == shop.sql("SELECT a, b FROM t")
 
-    shop.sql("CREATE TABLE t (a int, b int); ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1, 2), (1, 2), (1, 2)")
+    shop.sql(
+        "CREATE TABLE t (a int, b int); ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1, 2), (1, 2), (1, 2)"
+    )
     databases.origin = shop.url("?changes=*")
     databases.run("--drain")
     shop.sql(change)
-    execute_sql(tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END")
+    execute_sql(
+        tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END"
+    )
     with databases.running() as copy:
         eventually(is_equal, "the change is applied, but its outcome is not committed")
         copy.kill()
@@ -163,7 +184,11 @@ def test_a_repeated_delivery_takes_effect_once(databases, shop, tmp_path, change
 
 def test_a_command_may_take_longer_than_a_delivery(databases):
     def is_overdue():
-        return list(databases.client.admin.aggregate([{"$currentOp": {}}, {"$match": {"ns": databases.mirror.t.full_name, "secs_running": {"$gte": 6}}}]))
+        return list(
+            databases.client.admin.aggregate(
+                [{"$currentOp": {}}, {"$match": {"ns": databases.mirror.t.full_name, "secs_running": {"$gte": 6}}}]
+            )
+        )
 
     databases.source.t.insert_one({})
     databases.sync()
@@ -177,7 +202,9 @@ def test_a_command_may_take_longer_than_a_delivery(databases):
             assert "timed out" not in copy.said()
             copy.stop()
         with databases.running("--drain") as copy:
-            eventually(lambda: "an earlier write is still running" in copy.said(), "the next process waits for it", seconds=30)
+            eventually(
+                lambda: "an earlier write is still running" in copy.said(), "the next process waits for it", seconds=30
+            )
             session.abort_transaction()
             copy.finish()
     assert databases.is_equal()
@@ -210,4 +237,6 @@ def test_random_writes_renames_and_kills_leave_an_equal_mirror(databases, seed):
                 copy.kill()
         databases.sync()
         for name in databases.rows(databases.source):
-            assert databases.mirror[name].index_information().keys() == databases.source[name].index_information().keys()
+            assert (
+                databases.mirror[name].index_information().keys() == databases.source[name].index_information().keys()
+            )

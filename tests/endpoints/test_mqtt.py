@@ -95,7 +95,10 @@ def test_a_retained_message_arrives_once(mqtt, tmp_path, version):
     mqtt.reader.publish(topic, b"0", qos=1, retain=True).wait_for_publish()
     for start in (1, 2, 3):
         with copying(tmp_path, f"mqtt://127.0.0.1:{mqtt.port}/{topic}?version={version}", f"file://{out}") as copy:
-            eventually(lambda start=start: (mqtt.folder / "server.log").read_text().count(f"{topic} (QoS 1)") == start, "it has subscribed")
+            eventually(
+                lambda start=start: (mqtt.folder / "server.log").read_text().count(f"{topic} (QoS 1)") == start,
+                "it has subscribed",
+            )
             wanted.append(b"%d" % start)
             mqtt.put(topic, [Message(wanted[-1])])
             eventually(lambda: wanted[-1] in lines(out), "the live message has arrived")
@@ -142,7 +145,11 @@ def test_a_server_that_restricts_client_ids(mqtt, tmp_path):
     system.extra = "clientid_prefixes the-\n"
     system.start()
     try:
-        copy_to_each(tmp_path, [(system.destination("ids") + "&client_id=the-copy", ""), (system.destination("ids"), "client_id")], "no secret")
+        copy_to_each(
+            tmp_path,
+            [(system.destination("ids") + "&client_id=the-copy", ""), (system.destination("ids"), "client_id")],
+            "no secret",
+        )
         assert system.read("ids") == [Message(b'{"n":1}')]
     finally:
         system.end()
@@ -151,7 +158,10 @@ def test_a_server_that_restricts_client_ids(mqtt, tmp_path):
 def test_a_lost_session_is_reported(mqtt, tmp_path):
     mqtt.create("forgotten")
     with copying(tmp_path, mqtt.source("forgotten"), f"file://{tmp_path}/out.jsonl") as copy:
-        eventually(lambda: (mqtt.folder / "server.log").read_text().count("Sending SUBACK to forgotten") == 2, "it has subscribed")
+        eventually(
+            lambda: (mqtt.folder / "server.log").read_text().count("Sending SUBACK to forgotten") == 2,
+            "it has subscribed",
+        )
         mqtt.put("forgotten", [Message(b"1")])
         eventually(lambda: lines(tmp_path / "out.jsonl"), "the message has arrived")
         assert "no longer has the session" not in copy.said()

@@ -65,7 +65,12 @@ def wait_until_said(copy, text):
 
 
 def change(op, key, after=None, table="t", **more):
-    return {"op": op, "key": key, "after": after, "source": {"connector": "mysql", "table": table, "snapshot": False}} | more
+    return {
+        "op": op,
+        "key": key,
+        "after": after,
+        "source": {"connector": "mysql", "table": table, "snapshot": False},
+    } | more
 
 
 # A type, a value in SQL, and its JSON.
@@ -119,7 +124,9 @@ def test_values_are_read_copied_and_verified_exactly(db, tmp_path):
 def test_verify_sees_the_last_digit_of_a_float_and_the_case_of_a_key(db, tmp_path):
     other = Database(db.server)
     for side, number, key in ((db, 1.2345678, "a"), (other, 1.2345679, "A")):
-        side.sql(f"CREATE TABLE f (id int PRIMARY KEY, f float) SELECT 1 id, {number} f; CREATE TABLE k (k varchar(5) PRIMARY KEY) SELECT '{key}' k")
+        side.sql(
+            f"CREATE TABLE f (id int PRIMARY KEY, f float) SELECT 1 id, {number} f; CREATE TABLE k (k varchar(5) PRIMARY KEY) SELECT '{key}' k"
+        )
     assert "different: 2 of 2 tables" in run(tmp_path, "verify", db.url(), other.url(), status=1).stdout
 
 
@@ -145,7 +152,12 @@ CONVERSIONS = [
     ("binary(2)", ['"a"', '"abc"'], r'"\\x4142"', "AB"),
     ("enum('a','b')", ['"c"', '"1"', "2"], '"b"', "b"),
     ("date", ['"2026-02-30"', '"2026-01-01 10:00"', '"03.04.2026"', '""'], '"13.04.2026"', "2026-04-13"),
-    ("datetime", ['"2026-01-01 10:00:00.5"', '"2026-01-01 10:00 PM"'], '"2026-01-01T01:00:00.000+02:30"', "2025-12-31 22:30:00"),
+    (
+        "datetime",
+        ['"2026-01-01 10:00:00.5"', '"2026-01-01 10:00 PM"'],
+        '"2026-01-01T01:00:00.000+02:30"',
+        "2025-12-31 22:30:00",
+    ),
     ("time(1)", ['"839:00:00"', '"1:00:00.25"', "90"], '"-0:00:00.5"', "-00:00:00.5"),
     ("json", [] if mysql_server.IS_MARIADB else ["[0.12345678901234567890]", '[{"a":1,"a":2}]'], '"x"', '"x"'),
 ]
@@ -155,7 +167,9 @@ def test_nothing_is_truncated_or_rounded_in_silence(db, tmp_path):
     db.sql(f"CREATE TABLE t (id serial, {', '.join(f'c{i} {each[0]}' for i, each in enumerate(CONVERSIONS))})")
     rows = [f'{{"c{i}":{value}}}' for i, (_, bad, good, _) in enumerate(CONVERSIONS) for value in (*bad, good)]
     load(tmp_path, db.url("/t"), rows, failed=len(rows) - len(CONVERSIONS))
-    stored = db.sql(f"SELECT concat_ws('', {', '.join(f'CAST(c{i} AS CHAR)' for i in range(len(CONVERSIONS)))}) FROM t ORDER BY id")
+    stored = db.sql(
+        f"SELECT concat_ws('', {', '.join(f'CAST(c{i} AS CHAR)' for i in range(len(CONVERSIONS)))}) FROM t ORDER BY id"
+    )
     assert stored == [(each[3],) for each in CONVERSIONS]
 
 
@@ -173,7 +187,14 @@ def test_refused_rows_are_found_in_a_large_batch(db, tmp_path):
 
 def test_an_upsert_never_overwrites_the_row_of_another_key(db, tmp_path):
     db.sql("CREATE TABLE t (k varchar(9) PRIMARY KEY, u int UNIQUE, n int)")
-    rows = [{"k": "a", "u": 1, "n": 1}, {"k": "a", "n": 2}, {"k": "A", "n": 3}, {"k": "a ", "n": 4}, {"k": "b", "u": 1, "n": 5}, {"n": 6}]
+    rows = [
+        {"k": "a", "u": 1, "n": 1},
+        {"k": "a", "n": 2},
+        {"k": "A", "n": 3},
+        {"k": "a ", "n": 4},
+        {"k": "b", "u": 1, "n": 5},
+        {"n": 6},
+    ]
     assert "has another key" in load(tmp_path, db.url("/t?upsert=k"), rows, failed=4)
     assert db.sql("SELECT * FROM t") == [("a", 1, 2)]
 
@@ -191,9 +212,15 @@ def test_a_created_table_widens_without_changing_values(db, tmp_path):
     run_copy(tmp_path, file, to)
     append_lines(file, [b"b,007,0.125,2026-04-03,", b"c,1,1,,maybe"])
     assert " 1 failed" in run_copy(tmp_path, file, to, status=1).said
-    assert db.sql("SELECT concat_ws(' ', k, code, total, later, paid) FROM t ORDER BY k") == [("A 8 2.500 0",), ("a 7 1.500 1",), ("b 007 0.125 2026-04-03",)]
+    assert db.sql("SELECT concat_ws(' ', k, code, total, later, paid) FROM t ORDER BY k") == [
+        ("A 8 2.500 0",),
+        ("a 7 1.500 1",),
+        ("b 007 0.125 2026-04-03",),
+    ]
     comments = ["text", "text", "decimal, rewritten", "date", "boolean, rewritten"]
-    assert [column[-1] for column in db.sql("SHOW FULL COLUMNS FROM t")] == [f"flexiconnect: {each}" for each in comments]
+    assert [column[-1] for column in db.sql("SHOW FULL COLUMNS FROM t")] == [
+        f"flexiconnect: {each}" for each in comments
+    ]
 
 
 def test_an_integer_cursor_waits_for_late_commits_and_notices_a_truncate(db, tmp_path):
@@ -213,9 +240,13 @@ def test_an_integer_cursor_waits_for_late_commits_and_notices_a_truncate(db, tmp
     assert read(tmp_path, db.url("/t"), "--drain") == [{"id": 1}]
 
 
-@pytest.mark.parametrize(("kind", "source"), [("timestamp", "/t?"), ("datetime", "?query=SELECT * FROM t&")], ids=["table", "query"])
+@pytest.mark.parametrize(
+    ("kind", "source"), [("timestamp", "/t?"), ("datetime", "?query=SELECT * FROM t&")], ids=["table", "query"]
+)
 def test_a_time_cursor_reads_updates_and_late_commits(db, tmp_path, kind, source):
-    db.sql(f"CREATE TABLE t (id int PRIMARY KEY, n int, at {kind}(6) DEFAULT now(6) ON UPDATE now(6)); INSERT INTO t VALUES (0, 0, '2020-01-01'), (9, 9, 0)")
+    db.sql(
+        f"CREATE TABLE t (id int PRIMARY KEY, n int, at {kind}(6) DEFAULT now(6) ON UPDATE now(6)); INSERT INTO t VALUES (0, 0, '2020-01-01'), (9, 9, 0)"
+    )
 
     def poll():
         return [row["n"] for row in read(tmp_path, db.url(f"{source}cursor=at&lag=0s"), "--drain")]
@@ -224,7 +255,10 @@ def test_a_time_cursor_reads_updates_and_late_commits(db, tmp_path, kind, source
         late.begin()
         late.query("INSERT INTO t (id, n) VALUES (1, 1)")
         db.sql("INSERT INTO t (id, n) VALUES (2, 2)")
-        eventually(lambda: db.sql("SELECT 1 FROM t WHERE id = 2 AND at < now() - INTERVAL 1 SECOND"), "only the transaction holds the position back")
+        eventually(
+            lambda: db.sql("SELECT 1 FROM t WHERE id = 2 AND at < now() - INTERVAL 1 SECOND"),
+            "only the transaction holds the position back",
+        )
         assert poll() == [9, 0, 2]
         late.commit()
     db.sql("UPDATE t SET n = 3 WHERE id = 0")
@@ -241,7 +275,10 @@ def test_a_single_read_resumes(db, tmp_path, kind):
 
 def test_a_query_keeps_its_order_and_limit(db, tmp_path):
     db.sql("CREATE TABLE t (f float); INSERT INTO t VALUES (1), (3), (2)")
-    for query, wanted in [("SELECT f FROM t ORDER BY f DESC", [3, 2, 1]), ("WITH w AS (SELECT f FROM t) SELECT f FROM w ORDER BY f LIMIT 2", [1, 2])]:
+    for query, wanted in [
+        ("SELECT f FROM t ORDER BY f DESC", [3, 2, 1]),
+        ("WITH w AS (SELECT f FROM t) SELECT f FROM w ORDER BY f LIMIT 2", [1, 2]),
+    ]:
         assert [row["f"] for row in read(tmp_path, db.url(f"?query={query}"))] == wanted
 
 
@@ -257,13 +294,18 @@ def test_mistakes_are_named(db, tmp_path):
     }
     actions = f'[actions.a]\nfrom = {json.dumps(list(sources))}\nto = ["-"]\n[actions.b]\nto = {json.dumps(list(destinations))}\n'
     (tmp_path / "flexiconnect.toml").write_text(actions)
-    # Each connection would parse all system certificates, which takes most of the command's time limit on a busy machine.
+    # Each connection would parse all system certificates, which takes most of the command's time limit on a busy
+    # machine.
     done = run(tmp_path, "check-config", "--connect", status=3, SSL_CERT_FILE="/dev/null")
-    assert [text for text in (sources | destinations).values() if text not in done.stdout + done.stderr] == [], done.stdout + done.stderr
+    assert [text for text in (sources | destinations).values() if text not in done.stdout + done.stderr] == [], (
+        done.stdout + done.stderr
+    )
 
 
 def test_a_user_with_a_certificate_and_few_privileges(db, tmp_path):
-    db.sql("CREATE TABLE t (id serial, j json, at timestamp DEFAULT now()); CREATE USER few REQUIRE X509; GRANT SELECT, INSERT ON t TO few")
+    db.sql(
+        "CREATE TABLE t (id serial, j json, at timestamp DEFAULT now()); CREATE USER few REQUIRE X509; GRANT SELECT, INSERT ON t TO few"
+    )
     signed = db.server.authority.sign("few", "DNS:few")
     url = db.url(f"/t?sslmode=require&sslcert={signed['certificate']}&sslkey={signed['key']}", login="few")
     large = "x" * 900_000
@@ -278,7 +320,9 @@ def test_a_user_with_a_certificate_and_few_privileges(db, tmp_path):
 
 def test_a_server_without_tls(tmp_path):
     with mysql_server.Server("--skip-ssl" if mysql_server.IS_MARIADB else "--tls-version=") as server:
-        with copying(tmp_path, server.url("mysql?query=SELECT 2&sslmode=require", login="flexi:never-tried"), "out.jsonl") as copy:
+        with copying(
+            tmp_path, server.url("mysql?query=SELECT 2&sslmode=require", login="flexi:never-tried"), "out.jsonl"
+        ) as copy:
             wait_until_said(copy, "offers no TLS")
         assert read(tmp_path, server.url("mysql?query=SELECT 1 n")) == [{"n": 1}]
 
@@ -292,7 +336,11 @@ def test_changes_keep_their_order_and_start_no_cascade_or_trigger(db, tmp_path):
     db.sql("CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, n int, big text NOT NULL)")
     db.sql("CREATE TABLE child (id int PRIMARY KEY, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE)")
     db.sql("CREATE TRIGGER doubles BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 2 * NEW.n")
-    events, wanted, rng = [change("c", {"id": 99}, {"big": ""}), change("t", None), change("c", {"id": 1}, {"id": 1}, "child")], {}, random.Random(1)
+    events, wanted, rng = (
+        [change("c", {"id": 99}, {"big": ""}), change("t", None), change("c", {"id": 1}, {"id": 1}, "child")],
+        {},
+        random.Random(1),
+    )
     for n in range(300):
         key, op = rng.randrange(20), rng.choice("cud")
         if op == "d":
@@ -301,7 +349,11 @@ def test_changes_keep_their_order_and_start_no_cascade_or_trigger(db, tmp_path):
         else:
             is_partial = op == "u" and key in wanted
             wanted[key] = (key, n, wanted[key][2] if is_partial else str(n))
-            events.append(change("u", {"id": key}, {"n": n}, unchanged=["big"]) if is_partial else change("c", {"id": key}, {"n": n, "big": str(n)}))
+            events.append(
+                change("u", {"id": key}, {"n": n}, unchanged=["big"])
+                if is_partial
+                else change("c", {"id": key}, {"n": n, "big": str(n)})
+            )
     append_lines(tmp_path / "in.jsonl", [json.dumps(event).encode() for event in events])
     with copying(tmp_path, "in.jsonl", db.url("?apply=changes"), settings=RETRIES) as copy:
         wait_until_said(copy, "DROP TRIGGER `doubles`")
@@ -320,21 +372,31 @@ def test_documents_are_applied(db, tmp_path):
     db.sql("CREATE TABLE t (id varchar(24) PRIMARY KEY, at datetime(3), n bigint DEFAULT 5, whole json)")
     key, source = {"_id": {"$oid": "a" * 24}}, {"connector": "mongodb", "collection": "t", "snapshot": False}
     documents = [key | {"n": {"$numberLong": "7"}}, key | {"at": {"$date": {"$numberLong": "-1"}}, "other": [1]}]
-    load(tmp_path, db.url("?apply=changes&document=whole"), [change("u", key, each, source=source) for each in documents])
+    load(
+        tmp_path, db.url("?apply=changes&document=whole"), [change("u", key, each, source=source) for each in documents]
+    )
     [(*values, whole)] = db.sql("SELECT id, CAST(at AS CHAR), n, whole FROM t")
     assert (values, json.loads(whole)) == (["a" * 24, "1969-12-31 23:59:59.999", 5], documents[1])
 
 
 def test_a_mirror_clears_only_its_own_tables(db, tmp_path):
     with contextlib.closing(sqlite3.connect(tmp_path / "shop.db")) as source:
-        source.executescript("CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT); INSERT INTO t VALUES (1, '😀'); CREATE TABLE u AS SELECT 1.5 r, x'00' b")
+        source.executescript(
+            "CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT); INSERT INTO t VALUES (1, '😀'); CREATE TABLE u AS SELECT 1.5 r, x'00' b"
+        )
     db.sql("CREATE TABLE t (id int PRIMARY KEY) SELECT 7 id")
     with contextlib.closing(Copy(tmp_path, "sqlite:shop.db", db.url(), command="mirror")) as mirror:
         wait_until_said(mirror, "own=yes")
     assert db.sql("SELECT * FROM t") == [(7,)]
     run(tmp_path, "mirror", "sqlite:shop.db", db.url("?own=yes"), "--drain")
     verify(tmp_path, "sqlite:shop.db", db.url())
-    assert [name for name, *_ in db.sql("DESCRIBE flexiconnect_tables")] == ["name", "owner", "other_writer", "definition", "renaming_from"]
+    assert [name for name, *_ in db.sql("DESCRIBE flexiconnect_tables")] == [
+        "name",
+        "owner",
+        "other_writer",
+        "definition",
+        "renaming_from",
+    ]
 
 
 def test_postgresql_is_mirrored_through_migrations(db, logical_server, tmp_path):
@@ -354,7 +416,9 @@ def test_postgresql_is_mirrored_through_migrations(db, logical_server, tmp_path)
         INSERT INTO t SELECT k, a, -a, 19.9, 1 / 3.0, 0.1, true, '\x00ff', now(), '10:00:00.5', j::jsonb, '{a,NULL}', gen_random_uuid(), '1 day', 'x'
           FROM (VALUES ('a', 1, 'null'), ('A', 2, '"s"'), ('a ', 3, '{"b": 1.50}'), ('ä', 4, NULL)) v(k, a, j);
         CREATE SCHEMA sales; CREATE TABLE sales.bare AS TABLE t; ALTER TABLE sales.bare REPLICA IDENTITY FULL""")
-    migrate("UPDATE sales.bare SET b = 0; DELETE FROM t WHERE k = 'A'; ALTER TABLE t ALTER n TYPE numeric(12,2), ADD c text; UPDATE t SET n = 1e9")
+    migrate(
+        "UPDATE sales.bare SET b = 0; DELETE FROM t WHERE k = 'A'; ALTER TABLE t ALTER n TYPE numeric(12,2), ADD c text; UPDATE t SET n = 1e9"
+    )
 
     # The columns are swapped once, although recording that fails at first.
     db.sql("""CREATE TRIGGER stuck BEFORE INSERT ON flexiconnect_tables FOR EACH ROW

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The binary log as a source. FLEXI_TEST_MYSQL selects the server, and FLEXI_MIRROR_SEEDS=FIRST-LAST the generated mirrors."""
+"""The binary log as a source. FLEXI_TEST_MYSQL selects the server, and FLEXI_MIRROR_SEEDS=FIRST-LAST the generated
+mirrors."""
 
 import concurrent.futures
 import os
@@ -20,7 +21,13 @@ FIRST, LAST = (int(seed) for seed in os.environ.get("FLEXI_MIRROR_SEEDS", "1-3")
 # With GTIDs, MySQL refuses a MyISAM write in such a transaction.
 LOG_ROLLED_BACK_ROWS = "INSERT INTO plain VALUES (1)" if IS_MARIADB else "DO 0"
 TIMES = ["'-01:02:03.5'", "'-00:00:00.000001'", "'838:59:59'", "'-838:59:59'", "'12:00:00.123456'", "'-00:00:01'", "0"]
-DATES = ["'0000-00-00'", "'2026-00-00'", "'2026-04-03 15:30:00.012345'", "'9999-12-31 23:59:59'", "'1970-01-01 02:00:01'"]
+DATES = [
+    "'0000-00-00'",
+    "'2026-00-00'",
+    "'2026-04-03 15:30:00.012345'",
+    "'9999-12-31 23:59:59'",
+    "'1970-01-01 02:00:01'",
+]
 NUMBERS = ["-1e30", "1e30", "0", "-1", "19.90", "-0.000000001", "1000000000.000000001", "16777217", "1e-20"]
 TEXTS = ["''", "'a '", "'é€ж日本😀'", r"""'"\\\n\0~'""", "REPEAT('é', 100)"]
 DOCUMENTS = [
@@ -36,19 +43,57 @@ VALUES = {
     "geometry": ["POINT(1, 2)"],
     "json": DOCUMENTS,
     **{f"{size}int{sign}": NUMBERS for size in ("tiny", "small", "medium", "", "big") for sign in ("", " unsigned")},
-    **dict.fromkeys(["int(5) zerofill", "decimal(65,30)", "decimal(9,9)", "decimal(18)", "decimal(5,2)", "float", "double", "float(7,2)"], NUMBERS),
+    **dict.fromkeys(
+        [
+            "int(5) zerofill",
+            "decimal(65,30)",
+            "decimal(9,9)",
+            "decimal(18)",
+            "decimal(5,2)",
+            "float",
+            "double",
+            "float(7,2)",
+        ],
+        NUMBERS,
+    ),
     **dict.fromkeys(["bit(9)", "bit(64)", "double(12,3)"], NUMBERS),
     **{f"time({scale})": TIMES for scale in range(7)},
     **dict.fromkeys(["date", "datetime", "datetime(1)", "datetime(6)", "timestamp NULL", "timestamp(3) NULL"], DATES),
-    **{f"char(100) CHARSET {name}": TEXTS for name in ("utf8mb4", "utf8mb3", "latin1", "ascii", "cp1251", "sjis", "gbk", "utf16", "utf32")},
-    **dict.fromkeys(["varchar(9)", "varchar(300) COLLATE utf8mb4_bin", "tinytext", "longtext", "binary(4)", "varbinary(9)", "mediumblob"], TEXTS),
-    **dict.fromkeys(["enum('a','é')", "enum('a','é') CHARSET utf16", "set('a','é') CHARSET utf8mb4"], ["'é'", "'a,é'", "'invalid'"]),
+    **{
+        f"char(100) CHARSET {name}": TEXTS
+        for name in ("utf8mb4", "utf8mb3", "latin1", "ascii", "cp1251", "sjis", "gbk", "utf16", "utf32")
+    },
+    **dict.fromkeys(
+        [
+            "varchar(9)",
+            "varchar(300) COLLATE utf8mb4_bin",
+            "tinytext",
+            "longtext",
+            "binary(4)",
+            "varbinary(9)",
+            "mediumblob",
+        ],
+        TEXTS,
+    ),
+    **dict.fromkeys(
+        ["enum('a','é')", "enum('a','é') CHARSET utf16", "set('a','é') CHARSET utf8mb4"], ["'é'", "'a,é'", "'invalid'"]
+    ),
 }
 if IS_MARIADB:
-    VALUES |= dict.fromkeys(["text COMPRESSED", "varchar(255) COMPRESSED", "varchar(9) COLLATE utf8mb4_uca1400_ai_ci"], TEXTS) | {
+    VALUES |= dict.fromkeys(
+        ["text COMPRESSED", "varchar(255) COMPRESSED", "varchar(9) COLLATE utf8mb4_uca1400_ai_ci"], TEXTS
+    ) | {
         "uuid": ["'123e4567-e89b-12d3-a456-426614174000'", "'019e4567-e89b-72d3-a456-426614170000'"],
         "inet4": ["'192.0.2.0'"],
-        "inet6": ["'::'", "'2001:db8::1'", "'::ffff:192.0.2.1'", "'::192.0.2.1'", "'1:0:2:3:4:5:0:7'", "'0:1:2:3:4:5:6:7'", "'1:2:3:4:5:6:7:0'"],
+        "inet6": [
+            "'::'",
+            "'2001:db8::1'",
+            "'::ffff:192.0.2.1'",
+            "'::192.0.2.1'",
+            "'1:0:2:3:4:5:0:7'",
+            "'0:1:2:3:4:5:6:7'",
+            "'1:2:3:4:5:6:7:0'",
+        ],
         "text UNIQUE": ["'hashed'"],
     }
 
@@ -68,14 +113,25 @@ def snapshots(said):
 
 def test_logged_values_equal_selected_ones(feed):
     columns = ", ".join(f"`{kind}` {kind}" for kind in VALUES)
-    feed.source.sql(f"CREATE TABLE t (id int PRIMARY KEY, n int, {columns}, v int AS (id + 1) VIRTUAL, s int AS (id + 2) STORED, i int DEFAULT 3 INVISIBLE)")
+    feed.source.sql(
+        f"CREATE TABLE t (id int PRIMARY KEY, n int, {columns}, v int AS (id + 1) VIRTUAL, s int AS (id + 2) STORED, i int DEFAULT 3 INVISIBLE)"
+    )
     if not IS_MARIADB:
         feed.source.sql("CREATE INDEX computed ON t ((n + 1))")
-    rows = [", ".join([str(n), *(values[n] if n < len(values) else "NULL" for values in VALUES.values())]) for n in range(10)]
+    rows = [
+        ", ".join([str(n), *(values[n] if n < len(values) else "NULL" for values in VALUES.values())])
+        for n in range(10)
+    ]
     insert = f"INSERT IGNORE INTO t (id, `{'`, `'.join(VALUES)}`) VALUES ({'), ('.join(rows)})"
     feed.source.sql(insert)
     selected = [event["after"] for event in feed.drain()]
-    expected = {"time(3)": "-01:02:03.5", "date": "0000-00-00", "bigint": -(2**63), "binary(4)": "\\x00000000", "enum('a','é')": "é"}
+    expected = {
+        "time(3)": "-01:02:03.5",
+        "date": "0000-00-00",
+        "bigint": -(2**63),
+        "binary(4)": "\\x00000000",
+        "enum('a','é')": "é",
+    }
     assert expected.items() <= selected[0].items() and selected[1]["bigint unsigned"] == 2**64 - 1
 
     for compression in ("ON", "OFF"):
@@ -84,17 +140,25 @@ def test_logged_values_equal_selected_ones(feed):
     assert [event["op"] for event in events] == list("u" * 10 + "d" * 10 + "c" * 10) * 2, feed.said
     for event in events:
         for row in filter(None, (event["before"], event["after"])):
-            assert {name: (row[name], value) for name, value in selected[row["id"]].items() if name != "n" and row[name] != value} == {}, event["op"]
+            assert {
+                name: (row[name], value)
+                for name, value in selected[row["id"]].items()
+                if name != "n" and row[name] != value
+            } == {}, event["op"]
     assert events[0]["json_nulls"] == ["json"]
 
 
 def test_only_committed_rows_become_events(feed):
     sql = feed.source.sql
-    sql("CREATE TABLE t (id varchar(9) PRIMARY KEY); CREATE TABLE plain (n int) ENGINE = MyISAM; INSERT INTO t VALUES ('a')")
+    sql(
+        "CREATE TABLE t (id varchar(9) PRIMARY KEY); CREATE TABLE plain (n int) ENGINE = MyISAM; INSERT INTO t VALUES ('a')"
+    )
     feed.url += "&exclude=pl*"
     assert brief(feed.drain()) == "ra"
     sql("UPDATE t SET id = 'A'")
-    sql(f"BEGIN; INSERT INTO t VALUES (1); SAVEPOINT s; INSERT INTO t VALUES (2); {LOG_ROLLED_BACK_ROWS}; ROLLBACK TO S; COMMIT")
+    sql(
+        f"BEGIN; INSERT INTO t VALUES (1); SAVEPOINT s; INSERT INTO t VALUES (2); {LOG_ROLLED_BACK_ROWS}; ROLLBACK TO S; COMMIT"
+    )
     for n, end in ((3, "PREPARE 'x'; XA ROLLBACK 'x'"), (4, "PREPARE 'x'; XA COMMIT 'x'"), (5, "COMMIT 'x' ONE PHASE")):
         sql(f"XA START 'x'; INSERT INTO t VALUES ({n}); XA END 'x'; XA {end}")
     sql("FLUSH LOGS; /* a comment */ TRUNCATE `t`")
@@ -110,7 +174,9 @@ def test_only_committed_rows_become_events(feed):
 
 
 def test_kills_repeat_and_lose_no_event(feed):
-    feed.source.sql(f"CREATE TABLE t (a char(1), n int, PRIMARY KEY (a, n)); INSERT INTO t SELECT ELT(1 + n % 3, 'a', 'B', 'é'), n FROM {numbers(1, 3000)}")
+    feed.source.sql(
+        f"CREATE TABLE t (a char(1), n int, PRIMARY KEY (a, n)); INSERT INTO t SELECT ELT(1 + n % 3, 'a', 'B', 'é'), n FROM {numbers(1, 3000)}"
+    )
     for op in "rd":
         with feed.running(FLEXI_QUEUE_MAX_MESSAGES=5) as copy:
             feed.wait_for("op", copy)
@@ -136,13 +202,17 @@ def test_a_snapshot_of_a_busy_table_meets_its_changes_exactly(feed, engine):
         finally:
             done.set()
     assert not any(writer.exception() for writer in writers)
-    assert sorted((event["key"]["id"],) for event in events + feed.drain()) == feed.source.sql("SELECT id FROM t ORDER BY id")
+    assert sorted((event["key"]["id"],) for event in events + feed.drain()) == feed.source.sql(
+        "SELECT id FROM t ORDER BY id"
+    )
 
 
 def test_a_snapshot_locks_briefly_while_a_commit_is_pending(feed):
     sql, user = feed.source.sql, feed.source.name
     sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE other (id int); INSERT INTO t VALUES (1)")
-    sql(f"CREATE USER {user} IDENTIFIED BY 'x'; GRANT SELECT ON t TO {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}")
+    sql(
+        f"CREATE USER {user} IDENTIFIED BY 'x'; GRANT SELECT ON t TO {user}; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {user}"
+    )
     feed.url = feed.source.url("?changes=t", login=f"{user}:x")
     prepare = ["XA START 'z'", "INSERT INTO other VALUES (1)", "XA END 'z'", "XA PREPARE 'z'"]
     with feed.source.connect() as connection:
@@ -175,17 +245,25 @@ WITH_SNAPSHOT = [
 def test_migrations_take_a_snapshot_only_if_rows_may_have_changed(mirror):
     cases = {f"t{n}": statements for n, statements in enumerate(IN_PLACE + WITH_SNAPSHOT)}
     for t in cases:
-        mirror.source.sql(f"CREATE TABLE {t} (id int PRIMARY KEY, a int, b varchar(9)); INSERT INTO {t} VALUES (1, NULL, 'one'), (2, 2, 'two')")
+        mirror.source.sql(
+            f"CREATE TABLE {t} (id int PRIMARY KEY, a int, b varchar(9)); INSERT INTO {t} VALUES (1, NULL, 'one'), (2, 2, 'two')"
+        )
     mirror.sync()
     for t, statements in cases.items():
-        mirror.source.sql(f"INSERT INTO {t} VALUES (3, 3, 'three'); {statements.format(t=t)}; INSERT INTO {t} (id) VALUES (4)")
+        mirror.source.sql(
+            f"INSERT INTO {t} VALUES (3, 3, 'three'); {statements.format(t=t)}; INSERT INTO {t} (id) VALUES (4)"
+        )
     assert snapshots(mirror.sync()) == {t for t, statements in cases.items() if statements in WITH_SNAPSHOT}
 
 
 def test_a_value_that_the_mirror_cannot_store_names_the_remedy(mirror):
-    mirror.source.sql("CREATE TABLE t (id int PRIMARY KEY, d date, f float); INSERT INTO t VALUES (1, '0000-00-00', 1.23457e10)")
+    mirror.source.sql(
+        "CREATE TABLE t (id int PRIMARY KEY, d date, f float); INSERT INTO t VALUES (1, '0000-00-00', 1.23457e10)"
+    )
     with mirror.running() as copy:
-        eventually(lambda: "add zero_dates=null to its address), and use --restart" in copy.said(), "it names the remedy")
+        eventually(
+            lambda: "add zero_dates=null to its address), and use --restart" in copy.said(), "it names the remedy"
+        )
     mirror.source.sql("UPDATE t SET d = NULL")
     mirror.sync("--restart")
 
@@ -193,15 +271,23 @@ def test_a_value_that_the_mirror_cannot_store_names_the_remedy(mirror):
 def test_changes_that_are_not_logged_as_rows_reach_the_mirror(mirror):
     sql, other = mirror.source.sql, MysqlDatabase(mirror.source.server)
     other.sql("CREATE TABLE root (id int PRIMARY KEY, n int); INSERT INTO root VALUES (1, 0), (2, 0), (3, 0), (4, 0)")
-    for table, parent, actions in (("child", f"{other.name}.root", "CASCADE ON UPDATE CASCADE"), ("leaf", "child", "SET NULL")):
-        sql(f"CREATE TABLE {table} (id int PRIMARY KEY, p int, CONSTRAINT {table} FOREIGN KEY (p) REFERENCES {parent} (id) ON DELETE {actions})")
+    for table, parent, actions in (
+        ("child", f"{other.name}.root", "CASCADE ON UPDATE CASCADE"),
+        ("leaf", "child", "SET NULL"),
+    ):
+        sql(
+            f"CREATE TABLE {table} (id int PRIMARY KEY, p int, CONSTRAINT {table} FOREIGN KEY (p) REFERENCES {parent} (id) ON DELETE {actions})"
+        )
         sql(f"INSERT INTO {table} SELECT id, id FROM {parent}")
     mirror.sync()
     for statement, tables in (("UPDATE root SET n = 1", set()), ("UPDATE root SET id = 9 WHERE id = 1", {"child"})):
         other.sql(statement)
         assert snapshots(mirror.sync()) == tables
     with mirror.running():
-        for statement in (f"DELETE FROM {other.name}.root WHERE id = 2", "SET binlog_format = STATEMENT; INSERT INTO leaf VALUES (7, 3)"):
+        for statement in (
+            f"DELETE FROM {other.name}.root WHERE id = 2",
+            "SET binlog_format = STATEMENT; INSERT INTO leaf VALUES (7, 3)",
+        ):
             sql(statement)
             eventually(lambda: not mirror.differences(), "the mirror is equal")
     sql(f"DELETE FROM {other.name}.root WHERE id = 3; ALTER TABLE child DROP FOREIGN KEY child")
@@ -210,10 +296,14 @@ def test_changes_that_are_not_logged_as_rows_reach_the_mirror(mirror):
 
 def test_large_transactions_that_are_undecided_or_partly_rolled_back(mirror):
     sql = mirror.source.sql
-    sql("CREATE TABLE t (id int PRIMARY KEY, a text); CREATE TABLE x LIKE t; CREATE TABLE plain (n int) ENGINE = MyISAM")
+    sql(
+        "CREATE TABLE t (id int PRIMARY KEY, a text); CREATE TABLE x LIKE t; CREATE TABLE plain (n int) ENGINE = MyISAM"
+    )
     mirror.sync()
     rows = f"SELECT n, REPEAT('x', 60000) FROM {numbers(1, 150)}"
-    sql(f"BEGIN; INSERT INTO t VALUES (0, ''); SAVEPOINT s; INSERT INTO t {rows}; {LOG_ROLLED_BACK_ROWS}; ROLLBACK TO s; COMMIT")
+    sql(
+        f"BEGIN; INSERT INTO t VALUES (0, ''); SAVEPOINT s; INSERT INTO t {rows}; {LOG_ROLLED_BACK_ROWS}; ROLLBACK TO s; COMMIT"
+    )
     sql(f"XA START 'x'; INSERT INTO x {rows}; XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'")
     mirror.sync()
 
@@ -222,13 +312,17 @@ def test_a_packet_above_16_mib(feed):
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE large (a longblob, b longblob)")
     feed.url += "&exclude=large"
     feed.drain()
-    feed.source.sql("BEGIN; INSERT INTO large VALUES (REPEAT('x', 9000000), REPEAT('y', 9000000)); INSERT INTO t VALUES (1); COMMIT")
+    feed.source.sql(
+        "BEGIN; INSERT INTO large VALUES (REPEAT('x', 9000000), REPEAT('y', 9000000)); INSERT INTO t VALUES (1); COMMIT"
+    )
     assert brief(feed.drain()) == "c1"
 
 
 @pytest.mark.skipif(IS_MARIADB, reason="only MySQL logs parts of documents")
 def test_a_partial_json_update_takes_a_snapshot(feed):
-    feed.source.sql("CREATE TABLE t (id int PRIMARY KEY, j json); INSERT INTO t VALUES (1, JSON_ARRAY(1, REPEAT('x', 99)))")
+    feed.source.sql(
+        "CREATE TABLE t (id int PRIMARY KEY, j json); INSERT INTO t VALUES (1, JSON_ARRAY(1, REPEAT('x', 99)))"
+    )
     feed.drain()
     feed.source.sql("SET binlog_row_value_options = PARTIAL_JSON; UPDATE t SET j = JSON_SET(j, '$[0]', 2)")
     assert feed.drain()[-1]["after"]["j"] == [2, "x" * 99]
@@ -239,7 +333,9 @@ def test_without_snapshots_a_gap_is_reported(feed):
     assert '"0000-00-00"' in run(feed.folder, "copy", feed.url, "-", "--peek").stdout
     feed.url += "&snapshot=no&zero_dates=null"
     assert feed.drain() == []
-    feed.source.sql("ALTER TABLE t ADD a int DEFAULT 5; INSERT INTO t VALUES (2, 0, 6); ALTER TABLE t DROP a; CREATE TABLE u SELECT 3 id")
+    feed.source.sql(
+        "ALTER TABLE t ADD a int DEFAULT 5; INSERT INTO t VALUES (2, 0, 6); ALTER TABLE t DROP a; CREATE TABLE u SELECT 3 id"
+    )
     feed.source.sql("SET binlog_format = STATEMENT; DELETE FROM t")
     assert [event["after"] for event in feed.drain()] == [{"id": 2, "d": None, "a": 6}, {"id": 3}]
     assert "binlog_format" in feed.said
@@ -248,7 +344,9 @@ def test_without_snapshots_a_gap_is_reported(feed):
 def test_a_logged_statement_in_another_database_causes_a_warning(feed):
     other, name = MysqlDatabase(feed.source.server), feed.source.name
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY)")
-    other.sql(f"CREATE TABLE u (id int); CREATE TRIGGER copy_id AFTER INSERT ON u FOR EACH ROW INSERT INTO {name}.t VALUES (NEW.id)")
+    other.sql(
+        f"CREATE TABLE u (id int); CREATE TRIGGER copy_id AFTER INSERT ON u FOR EACH ROW INSERT INTO {name}.t VALUES (NEW.id)"
+    )
     feed.drain()
     other.sql("INSERT INTO u VALUES (1)")
     assert (brief(feed.drain()), "binlog_format" in feed.said) == ("c1", False)
@@ -259,8 +357,12 @@ def test_a_logged_statement_in_another_database_causes_a_warning(feed):
 
 def test_check_config_prints_what_is_missing(feed):
     sql, user = feed.source.sql, feed.source.name
-    sql(f"CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); CREATE USER {user} IDENTIFIED BY 'x'; GRANT SELECT ON t TO {user}")
-    sql(f"GRANT REPLICATION CLIENT ON *.* TO {user}; SET GLOBAL binlog_row_metadata = MINIMAL, GLOBAL binlog_format = MIXED")
+    sql(
+        f"CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); CREATE USER {user} IDENTIFIED BY 'x'; GRANT SELECT ON t TO {user}"
+    )
+    sql(
+        f"GRANT REPLICATION CLIENT ON *.* TO {user}; SET GLOBAL binlog_row_metadata = MINIMAL, GLOBAL binlog_format = MIXED"
+    )
     feed.url = feed.source.url("?changes=t", login=f"{user}:x")
     (feed.folder / "check.toml").write_text(f'[actions.a]\nfrom = ["{feed.url}"]\nto = ["file:out"]\n')
     try:
@@ -277,7 +379,10 @@ def test_only_a_purge_of_unread_changes_stops_the_source(feed):
 
     def purge():
         sql("FLUSH LOGS")
-        eventually(lambda: len(sql(f"PURGE BINARY LOGS TO '{sql(LOG_STATUS)[0][0]}'; SHOW BINARY LOGS")) == 1, "one file is left")
+        eventually(
+            lambda: len(sql(f"PURGE BINARY LOGS TO '{sql(LOG_STATUS)[0][0]}'; SHOW BINARY LOGS")) == 1,
+            "one file is left",
+        )
 
     sql("CREATE TABLE t (id int PRIMARY KEY)")
     feed.drain()
@@ -293,7 +398,10 @@ def test_a_restored_server_stays_refused_when_it_has_used_the_gtids_again(feed):
     sql = feed.source.sql
 
     def restore():
-        eventually(lambda: not sql("SELECT 1 FROM information_schema.processlist WHERE command LIKE 'Binlog%'"), "no reader is left")
+        eventually(
+            lambda: not sql("SELECT 1 FROM information_schema.processlist WHERE command LIKE 'Binlog%'"),
+            "no reader is left",
+        )
         sql("RESET MASTER" if IS_MARIADB else "RESET BINARY LOGS AND GTIDS")
 
     restore()
@@ -316,7 +424,10 @@ def test_invalid_enum_values_are_mirrored_and_excuse_no_other_value(mirror):
     ):
         sql(change)
         said = mirror.drain()
-        for rows in ("SELECT id, k + 0, e + 0, blank + 0, v FROM t ORDER BY id", "SELECT e + 0 FROM keyless ORDER BY 1"):
+        for rows in (
+            "SELECT id, k + 0, e + 0, blank + 0, v FROM t ORDER BY id",
+            "SELECT e + 0 FROM keyless ORDER BY 1",
+        ):
             assert target.sql(rows) == sql(rows)
     assert "innodb_flush_log_at_trx_commit = 1" in said
     assert mirror.verify().returncode == 0
@@ -344,7 +455,8 @@ def test_it_resumes_after_the_server_has_crashed(feed):
 
 def test_bytes_that_are_not_utf8_stay_distinct_and_cause_a_warning(mirror):
     mirror.source.sql("CREATE TABLE t (id int, e enum('é', 'ü'), fine text, PRIMARY KEY (id, e)) COLLATE latin1_bin")
-    mirror.source.sql("ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")  # the labels keep their bytes
+    # The labels keep their bytes.
+    mirror.source.sql("ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
     for number in (1, 2):  # the snapshot, then the log
         mirror.source.sql(f"INSERT INTO t VALUES ({number}, 1, 'é'), ({number}, 2, '\ufffd')")
         assert re.findall(r"warning: .*column `(\w+)` has bytes that are not UTF-8", mirror.sync()) == ["e"]
@@ -364,7 +476,9 @@ def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, u
         assert [event["after"]["odd"] for event in feed.drain()] == ["??", "?"]
         assert named_columns(feed.said) == ["odd"]
     for cursor in ("id", "none"):
-        assert named_columns(run_copy(feed.folder, feed.source.url(f"/t?cursor={cursor}"), f"{cursor}.jsonl", "--drain").said) == ["odd"]
+        assert named_columns(
+            run_copy(feed.folder, feed.source.url(f"/t?cursor={cursor}"), f"{cursor}.jsonl", "--drain").said
+        ) == ["odd"]
     query = feed.source.url("?query=SELECT id, lower(fine), odd AS größe FROM t ORDER BY id DESC")
     assert named_columns(run_copy(feed.folder, query, "query.jsonl").said) == ["größe"]
     assert [row["id"] for row in json_lines((feed.folder / "query.jsonl").read_text())] == [4, 3, 2, 1]

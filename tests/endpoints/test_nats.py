@@ -59,7 +59,10 @@ def test_each_who_reads_a_stream_gets_all_of_it(nats, tmp_path):
     nats.create("orders")
     nats.put("orders", numbered(50))
     first, second = tmp_path / "first.jsonl", tmp_path / "second.jsonl"
-    with copying(tmp_path, nats.source("orders"), f"file://{first}"), copying(tmp_path, nats.source("orders"), f"file://{second}"):
+    with (
+        copying(tmp_path, nats.source("orders"), f"file://{first}"),
+        copying(tmp_path, nats.source("orders"), f"file://{second}"),
+    ):
         eventually(lambda: len(lines(first)) == len(lines(second)) == 50, "both have all")
 
 
@@ -120,17 +123,33 @@ def test_check_config_notices_a_subject_that_the_named_stream_lacks(nats, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("options", "warned"), [("", "loses messages if no JetStream stream"), ("?stream=none", "disconnected subscribers miss messages"), ("?stream=ORDERS", None)]
+    ("options", "warned"),
+    [
+        ("", "loses messages if no JetStream stream"),
+        ("?stream=none", "disconnected subscribers miss messages"),
+        ("?stream=ORDERS", None),
+    ],
 )
 def test_core_nats_is_warned_of(options, warned, tmp_path):
-    (tmp_path / "flexiconnect.toml").write_text(f'[actions.orders]\nfrom = ["nats://localhost/orders{options}"]\nto = ["-"]\n')
-    run = subprocess.run([BINARY, "check-config"], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=20)
+    (tmp_path / "flexiconnect.toml").write_text(
+        f'[actions.orders]\nfrom = ["nats://localhost/orders{options}"]\nto = ["-"]\n'
+    )
+    run = subprocess.run(
+        [BINARY, "check-config"], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=20
+    )
     assert run.returncode == 0
-    assert ("warning: actions.orders.from has nats://localhost/orders, which " in run.stderr and warned in run.stderr) if warned else run.stderr == ""
+    assert (
+        ("warning: actions.orders.from has nats://localhost/orders, which " in run.stderr and warned in run.stderr)
+        if warned
+        else run.stderr == ""
+    )
 
 
 def test_a_copy_to_a_subject_without_a_stream_warns(nats, tmp_path):
-    assert "loses messages if no JetStream stream" in run_copy(tmp_path, "-", f"nats://127.0.0.1:{nats.port}/unstored", stdin=b"1\n").said
+    assert (
+        "loses messages if no JetStream stream"
+        in run_copy(tmp_path, "-", f"nats://127.0.0.1:{nats.port}/unstored", stdin=b"1\n").said
+    )
 
 
 def test_logins(tmp_path):
@@ -157,7 +176,9 @@ def test_tls_believes_only_whom_it_should(tmp_path):
     authority = certificates.Authority(tmp_path / "certificates")
     for names, right in (("IP:127.0.0.1", True), ("DNS:other.example.com", False)):
         signed = authority.sign("server", names)
-        with serving(tmp_path / names.partition(":")[0], "--tls", "--tlscert", signed["certificate"], "--tlskey", signed["key"]) as server:
+        with serving(
+            tmp_path / names.partition(":")[0], "--tls", "--tlscert", signed["certificate"], "--tlskey", signed["key"]
+        ) as server:
             here = f"natss://127.0.0.1:{server.port}/orders"
             believed = f"{here}?ca_file={authority.file('ca.pem')}"
             assert (tried(tmp_path, believed)[0] == 0) == right

@@ -53,7 +53,10 @@ def handle(client: httpx.Client, action: str, payload: dict[str, Any], **options
 
 def test_every_action_of_one_process_goes_by_it(nats: Nats, tmp_path: pathlib.Path) -> None:
     mail = {"from": "me@example.com", "to": "you@example.com", "subject": "By", "message": "NATS"}
-    with part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi"), **EXAMPLE_USER_EXISTS) as (_, ends), http_client(ends["http"]) as client:
+    with (
+        part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi"), **EXAMPLE_USER_EXISTS) as (_, ends),
+        http_client(ends["http"]) as client,
+    ):
         for action, payload in (("log", {"name": "by", "data": "NATS"}), ("auth", EXAMPLE_USER), ("mail", mail)):
             answer = handle(client, action, payload, via="nats", ack="stored")
             assert (answer.status_code, answer.headers["x-flexi-way"]) == (202, "nats"), answer.text
@@ -61,14 +64,36 @@ def test_every_action_of_one_process_goes_by_it(nats: Nats, tmp_path: pathlib.Pa
 
 
 def test_any_program_calls_the_broker(nats: Nats, tmp_path: pathlib.Path) -> None:
-    with part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi")) as (_, ends), http_client(ends["http"]) as client:
-        stored = ask(nats, "flexi", {"method": "log", "params": {"name": "asked", "data": "by nats-py"}, "meta": {"ack": "stored", "id": "first"}})
-        again = ask(nats, "flexi", {"id": 7, "method": "log", "params": {"name": "asked", "data": "by nats-py"}, "meta": {"ack": "stored", "id": "first"}})
+    with (
+        part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi")) as (_, ends),
+        http_client(ends["http"]) as client,
+    ):
+        stored = ask(
+            nats,
+            "flexi",
+            {
+                "method": "log",
+                "params": {"name": "asked", "data": "by nats-py"},
+                "meta": {"ack": "stored", "id": "first"},
+            },
+        )
+        again = ask(
+            nats,
+            "flexi",
+            {
+                "id": 7,
+                "method": "log",
+                "params": {"name": "asked", "data": "by nats-py"},
+                "meta": {"ack": "stored", "id": "first"},
+            },
+        )
         assert (stored["id"], again["id"], again["result"]["duplicate"]) == (None, 7, True)
         assert [entry["data"] for entry in client.get("/logs").json()["data"]] == ["by nats-py"]
         refused = ask(nats, "flexi", {"method": "log", "params": {"data": "nameless"}})
         assert refused["error"]["data"]["kind"] == "invalid_argument"
-        assert ask(nats, "flexi", {"method": "users.list"})["error"]["data"]["kind"] == "permission_denied", "who reads and administers says who he is"
+        assert ask(nats, "flexi", {"method": "users.list"})["error"]["data"]["kind"] == "permission_denied", (
+            "who reads and administers says who he is"
+        )
 
 
 def test_a_program_of_any_language_is_a_service(nats: Nats, tmp_path: pathlib.Path) -> None:
@@ -95,7 +120,11 @@ def test_a_program_of_any_language_is_a_service(nats: Nats, tmp_path: pathlib.Pa
     config.write_text(f'[actions.resize]\nurl = "{nats.source("resizer")}"\nack = "stored"\n')
     with part(tmp_path / "all", "", FLEXI_CONFIG=config) as (_, ends), http_client(ends["http"]) as client:
         answer = handle(client, "resize", {"width": 640})
-        assert (answer.status_code, answer.json()["data"], answer.headers["x-flexi-way"]) == (202, {"width": 320}, "nats"), answer.text
+        assert (answer.status_code, answer.json()["data"], answer.headers["x-flexi-way"]) == (
+            202,
+            {"width": 320},
+            "nats",
+        ), answer.text
         over.set()
         service.join()
         assert handle(client, "resize", {"width": 640}, via="nats").status_code == 503
@@ -115,7 +144,9 @@ def count(ends: dict[str, str]) -> int:
 
 def test_replicas_share_a_subject(nats: Nats, tmp_path: pathlib.Path, token: dict[str, object]) -> None:
     subject = nats.source("flexi.logger")
-    first, second = (part(tmp_path / f"logger-{number}", "logger", FLEXI_NATS_LISTEN=subject, **token) for number in range(2))
+    first, second = (
+        part(tmp_path / f"logger-{number}", "logger", FLEXI_NATS_LISTEN=subject, **token) for number in range(2)
+    )
     broker = part(tmp_path / "broker", "broker", FLEXI_PEERS_LOGGER=subject, **token)
     with first as (process, one), second as (_, two), broker as (_, ends), http_client(ends["http"]) as client:
         for number in range(40):
@@ -130,21 +161,34 @@ def test_replicas_share_a_subject(nats: Nats, tmp_path: pathlib.Path, token: dic
 
 
 def test_a_server_that_restarts_is_found_again(nats: Nats, tmp_path: pathlib.Path) -> None:
-    with part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi")) as (_, ends), http_client(ends["http"]) as client:
+    with (
+        part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi")) as (_, ends),
+        http_client(ends["http"]) as client,
+    ):
         entry = {"name": "n", "data": "d"}
         assert handle(client, "log", entry, via="nats", ack="stored").status_code == 202
         nats.kill()
         assert handle(client, "log", entry, via="nats", ack="stored").status_code == 503
         assert handle(client, "log", entry, ack="stored").status_code == 202, "the other ways are there"
         nats.start()
-        eventually(lambda: handle(client, "log", entry, via="nats", ack="stored").status_code == 202, "it is a way again")
+        eventually(
+            lambda: handle(client, "log", entry, via="nats", ack="stored").status_code == 202, "it is a way again"
+        )
 
 
 def test_no_stream_keeps_a_password(nats: Nats, tmp_path: pathlib.Path) -> None:
     nats.ask(lambda _, jetstream: jetstream.add_stream(name="everything", subjects=["flexi", "flexi.>"]))
-    with part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi.calls"), **EXAMPLE_USER_EXISTS) as (_, ends), http_client(ends["http"]) as client:
+    with (
+        part(tmp_path / "all", "", FLEXI_NATS_LISTEN=nats.source("flexi.calls"), **EXAMPLE_USER_EXISTS) as (_, ends),
+        http_client(ends["http"]) as client,
+    ):
         assert handle(client, "auth", EXAMPLE_USER, via="nats").status_code == 202
-    with part(tmp_path / "authentication", "authentication", FLEXI_NATS_LISTEN=nats.source("flexi.authentication"), **EXAMPLE_USER_EXISTS):
+    with part(
+        tmp_path / "authentication",
+        "authentication",
+        FLEXI_NATS_LISTEN=nats.source("flexi.authentication"),
+        **EXAMPLE_USER_EXISTS,
+    ):
         peers = {"FLEXI_PEERS_AUTHENTICATION": nats.source("flexi.authentication")}
         with part(tmp_path / "broker", "broker", **peers) as (_, ends), http_client(ends["http"]) as client:
             assert handle(client, "auth", EXAMPLE_USER).status_code == 202

@@ -18,7 +18,13 @@ def bodies(messages):
 
 
 def api(server, operation, **body):
-    reply = json.loads(server.ask(lambda connection, _: connection.request(f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", 10)).data)
+    reply = json.loads(
+        server.ask(
+            lambda connection, _: connection.request(
+                f"$JS.API.{operation}", json.dumps(body).encode() if body else b"", 10
+            )
+        ).data
+    )
     assert "error" not in reply, reply
     return reply
 
@@ -28,7 +34,12 @@ def create_stream(server, **config):
 
 
 def create_team(server, **config):
-    api(server, "CONSUMER.DURABLE.CREATE.orders.team", stream_name="orders", config={"durable_name": "team", "ack_policy": "explicit"} | config)
+    api(
+        server,
+        "CONSUMER.DURABLE.CREATE.orders.team",
+        stream_name="orders",
+        config={"durable_name": "team", "ack_policy": "explicit"} | config,
+    )
 
 
 def take_without_ack(server, consumer, count, nak_from=None):
@@ -60,7 +71,9 @@ def read_until(folder, source, messages):
 @pytest.mark.parametrize("options", ["", "?id=n"])
 def test_two_subjects_of_one_stream_both_receive_everything(nats, tmp_path, options):
     create_stream(nats, subjects=["orders.*"])
-    with copying(tmp_path, file_of(tmp_path, numbered(50)) + options, nats.destination("orders.a"), nats.destination("orders.b")) as copy:
+    with copying(
+        tmp_path, file_of(tmp_path, numbered(50)) + options, nats.destination("orders.a"), nats.destination("orders.b")
+    ) as copy:
         copy.finish()
     assert api(nats, "STREAM.INFO.orders", subjects_filter=">")["state"]["subjects"] == {"orders.a": 50, "orders.b": 50}
 
@@ -79,7 +92,11 @@ def test_a_source_respects_the_limits_of_the_server(tmp_path):
         assert "can't be read" not in read_until(tmp_path, server.source("orders"), numbered(200))
 
 
-@pytest.mark.parametrize("limits", [{"max_batch": 3, "max_waiting": 1}, {"max_ack_pending": 1}, {"max_bytes": 1000, "max_expires": 10**8}], ids=" ".join)
+@pytest.mark.parametrize(
+    "limits",
+    [{"max_batch": 3, "max_waiting": 1}, {"max_ack_pending": 1}, {"max_bytes": 1000, "max_expires": 10**8}],
+    ids=" ".join,
+)
 def test_a_source_respects_the_limits_of_its_consumer(nats, tmp_path, limits):
     create_stream(nats)
     create_team(nats, **limits)
@@ -92,11 +109,16 @@ def test_a_consumer_that_would_lose_messages_is_refused(nats, tmp_path, setting)
     create_stream(nats)
     create_team(nats, **setting)
     nats.put("orders", numbered(3))
-    assert next(iter(setting)) in run_copy(tmp_path, nats.source("orders") + "?group=team", "-", "--drain", status=1).said
+    assert (
+        next(iter(setting)) in run_copy(tmp_path, nats.source("orders") + "?group=team", "-", "--drain", status=1).said
+    )
     assert api(nats, "CONSUMER.INFO.orders.team")["num_pending"] == 3
 
 
-@pytest.mark.parametrize(("setting", "warning"), [({"max_deliver": 5, "filter_subject": "orders"}, "max_deliver 5"), ({}, "no filter_subject")])
+@pytest.mark.parametrize(
+    ("setting", "warning"),
+    [({"max_deliver": 5, "filter_subject": "orders"}, "max_deliver 5"), ({}, "no filter_subject")],
+)
 def test_a_risky_consumer_is_reported(nats, tmp_path, setting, warning):
     create_stream(nats, subjects=["orders", "other"])
     create_team(nats, **setting)
@@ -109,7 +131,9 @@ def test_restart_leaves_the_copy_of_a_work_queue_intact(nats, tmp_path):
     create_stream(nats, retention="workqueue")
     nats.put("orders", numbered(4))
     run_copy(tmp_path, nats.source("orders"), "out", "--limit", 2)
-    assert "cannot be peeked or read again" in run_copy(tmp_path, nats.source("orders"), "out", "--restart", status=1).said
+    assert (
+        "cannot be peeked or read again" in run_copy(tmp_path, nats.source("orders"), "out", "--restart", status=1).said
+    )
     run_copy(tmp_path, nats.source("orders"), "out", "--drain")
     assert lines(tmp_path / "out") == bodies(numbered(4))
 
@@ -121,7 +145,9 @@ def test_joining_a_group_leaves_other_members_alone(nats, tmp_path):
     take_without_ack(nats, "team", 5)
     config = api(nats, "CONSUMER.INFO.orders.team")["config"]
     read_until(tmp_path, nats.source("orders") + "?group=team", numbered(20)[5:])
-    eventually(lambda: api(nats, "CONSUMER.INFO.orders.team")["num_ack_pending"] == 5, "only our messages are acknowledged")
+    eventually(
+        lambda: api(nats, "CONSUMER.INFO.orders.team")["num_ack_pending"] == 5, "only our messages are acknowledged"
+    )
     info = api(nats, "CONSUMER.INFO.orders.team")
     assert (info["config"], info["num_redelivered"]) == (config, 0)
 
@@ -154,7 +180,11 @@ def test_a_binary_key_survives(nats, tmp_path):
     key = base64.b64encode(b"\0\r\n\xff")
     nats.create("orders")
     nats.create("relayed")
-    with copying(tmp_path, file_of(tmp_path, [Message(b'{"$message":{"key":{"base64":"%s"},"json":1}}' % key)]), nats.destination("orders")) as copy:
+    with copying(
+        tmp_path,
+        file_of(tmp_path, [Message(b'{"$message":{"key":{"base64":"%s"},"json":1}}' % key)]),
+        nats.destination("orders"),
+    ) as copy:
         copy.finish()
     with copying(tmp_path, nats.source("orders"), nats.destination("relayed")):
         eventually(lambda: nats.read("relayed"), "the message has arrived")
@@ -221,9 +251,13 @@ def test_begin_latest_reads_a_recreated_stream_from_its_start(nats, tmp_path):  
 
 
 def test_overtaking_at_the_limit_of_an_account_causes_a_warning(tmp_path):
-    (tmp_path / "server.conf").write_text("accounts { A { jetstream { max_file: 5000 }, users: [{user: a, password: b}] } }\nno_auth_user: a\n")
+    (tmp_path / "server.conf").write_text(
+        "accounts { A { jetstream { max_file: 5000 }, users: [{user: a, password: b}] } }\nno_auth_user: a\n"
+    )
     with serving(tmp_path / "nats", "-c", tmp_path / "server.conf") as server:
         create_stream(server)
-        with copying(tmp_path, file_of(tmp_path, [Message(b"1" * 6000), Message(b"2")]), server.destination("orders")) as copy:
+        with copying(
+            tmp_path, file_of(tmp_path, [Message(b"1" * 6000), Message(b"2")]), server.destination("orders")
+        ) as copy:
             eventually(lambda: "resource limits exceeded" in copy.said(), "the refusal is reported")
         assert copy.said().count("have overtaken") == len(server.read("orders"))

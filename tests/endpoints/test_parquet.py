@@ -60,7 +60,10 @@ def inferable_types(pa, rng):
         (pa.int64(), lambda: rng.choice([-(2**63), 2**63 - 1, 0, rng.getrandbits(60)])),
         (pa.decimal128(18, 2), lambda: Decimal(f"{rng.randrange(-9999, 9999)}e-2")),
         (pa.decimal128(38, 12), lambda: Decimal(f"{rng.randrange(1 - 10**38, 10**38)}e-12")),
-        (pa.float64(), lambda: struct.unpack("d", struct.pack("Q", rng.randrange(0x7FF << 52)))[0] * rng.choice([1, -1])),
+        (
+            pa.float64(),
+            lambda: struct.unpack("d", struct.pack("Q", rng.randrange(0x7FF << 52)))[0] * rng.choice([1, -1]),
+        ),
         (pa.string(), lambda: "".join(rng.choices('ab1 "\\\n\0ü😀', k=rng.randrange(20)))),
         (pa.date32(), lambda: moment().date()),
         (pa.timestamp("us"), moment),
@@ -75,7 +78,10 @@ def declared_types(pa, rng):
     return [
         *(integers(f"int{bits}", -(2 ** (bits - 1)), 2 ** (bits - 1) - 1) for bits in (8, 16, 32)),
         *(integers(f"uint{bits}", 0, 2**bits - 1) for bits in (8, 16, 32, 64)),
-        *((pa.decimal128(digits, 4), lambda limit=10**digits: Decimal(f"{rng.randrange(1 - limit, limit)}e-4")) for digits in (4, 5, 9, 10, 19)),
+        *(
+            (pa.decimal128(digits, 4), lambda limit=10**digits: Decimal(f"{rng.randrange(1 - limit, limit)}e-4"))
+            for digits in (4, 5, 9, 10, 19)
+        ),
         (pa.float32(), lambda: rng.randrange(-9999, 9999) / 8),
         (pa.binary(), lambda: rng.randbytes(rng.randrange(20))),
         (pa.time64("us"), lambda: datetime.time(*map(rng.randrange, (24, 60, 60, 10**6)))),
@@ -90,13 +96,18 @@ def nested_type(pa, rng, leaves, depth):
         kind, make = pa.list_(parts[0][0]), lambda: [parts[0][1]() for _ in range(rng.randrange(5))]
     else:
         fields = dict(zip(['a "b', "ü.c"], parts, strict=True))
-        kind, make = pa.struct({name: part[0] for name, part in fields.items()}), lambda: {name: part[1]() for name, part in fields.items()}
+        kind, make = (
+            pa.struct({name: part[0] for name, part in fields.items()}),
+            lambda: {name: part[1]() for name, part in fields.items()},
+        )
     return kind, lambda: None if rng.random() < 0.15 else make()
 
 
 def generated_table(pa, rng, leaves):
     """It has more rows than one of DuckDB's chunks."""
-    columns = [nested_type(pa, rng, [leaf], 0) for leaf in leaves] + [nested_type(pa, rng, leaves, depth) for depth in (1, 2, 3)]
+    columns = [nested_type(pa, rng, [leaf], 0) for leaf in leaves] + [
+        nested_type(pa, rng, leaves, depth) for depth in (1, 2, 3)
+    ]
     return pa.table({f"c{i}": pa.array([make() for _ in range(2200)], kind) for i, (kind, make) in enumerate(columns)})
 
 
@@ -104,7 +115,10 @@ def generated_table(pa, rng, leaves):
 def test_generated_json_gets_its_exact_types(pa, tmp_path, seed):
     rng = random.Random(seed)
     table = generated_table(pa, rng, inferable_types(pa, rng))
-    rows = ({name: row[name] for name in rng.sample(list(row), len(row)) if row[name] is not None or rng.random() < 0.5} for row in table.to_pylist())
+    rows = (
+        {name: row[name] for name in rng.sample(list(row), len(row)) if row[name] is not None or rng.random() < 0.5}
+        for row in table.to_pylist()
+    )
     (tmp_path / "in.jsonl").write_text("".join(spelt(row) + "\n" for row in rows))
     run_copy(tmp_path, "in.jsonl", "out.parquet?codec=" + ("zstd", "gzip", "none")[seed % 3])
     written = read(pa, tmp_path / "out.parquet").select(table.column_names)
@@ -117,7 +131,11 @@ def test_generated_files_keep_their_types_and_values(pa, tmp_path, seed):
     rng = random.Random(seed)
     table = generated_table(pa, rng, inferable_types(pa, rng) + declared_types(pa, rng))
     codec = rng.choice(["snappy", "zstd", "gzip", "brotli", "lz4", "none"])
-    layout = {"row_group_size": rng.choice([700, 5000]), "use_dictionary": rng.random() < 0.5, "data_page_version": rng.choice(["1.0", "2.0"])}
+    layout = {
+        "row_group_size": rng.choice([700, 5000]),
+        "use_dictionary": rng.random() < 0.5,
+        "data_page_version": rng.choice(["1.0", "2.0"]),
+    }
     pa.parquet.write_table(table, tmp_path / "in.parquet", compression=codec, **layout)
     run_copy(tmp_path, "in.parquet", "out.jsonl", "out.parquet")
     for line, row in zip((tmp_path / "out.jsonl").read_bytes().splitlines(), table.to_pylist(), strict=True):
@@ -147,7 +165,12 @@ def test_uncommon_types_are_read_and_written_again(pa, tmp_path):
     assert line == "{" + ",".join(f'"{i}":{case[2]}' for i, case in enumerate(cases)) + "}"
     assert read(pa, tmp_path / "out.parquet").equals(table)
 
-    old = {"": pa.array([1], pa.timestamp("ns")), "a": [[datetime.datetime(9999, 12, 31)]], "A": pa.nulls(1), "d": pa.array([-719163], pa.date32())}
+    old = {
+        "": pa.array([1], pa.timestamp("ns")),
+        "a": [[datetime.datetime(9999, 12, 31)]],
+        "A": pa.nulls(1),
+        "d": pa.array([-719163], pa.date32()),
+    }
     pa.parquet.write_table(pa.table(old), tmp_path / "no extension", use_deprecated_int96_timestamps=True)
     wanted = {"": "1970-01-01T00:00:00.000000001", "a": ["9999-12-31T00:00:00"], "A": None, "d": "0001-12-31 BC"}
     assert json.loads(run_copy(tmp_path, "no extension", "-").stdout) == wanted
@@ -166,7 +189,9 @@ def test_values_without_a_common_type_are_kept_as_json(pa, tmp_path):
         (wide, "{}"),
     ]
     deep = "[" * 40 + "1" + "]" * 40
-    lines = ["{" + "".join(f'"{i}":{case[row]},' for i, case in enumerate(cases)) + f'"deep":{deep}}}\n' for row in (0, 1)]
+    lines = [
+        "{" + "".join(f'"{i}":{case[row]},' for i, case in enumerate(cases)) + f'"deep":{deep}}}\n' for row in (0, 1)
+    ]
     (tmp_path / "in.jsonl").write_text("".join(lines))
     run_copy(tmp_path, "in.jsonl", "out.parquet")
     for column, case in zip(read(pa, tmp_path / "out.parquet").columns[:-1], cases, strict=True):
@@ -175,9 +200,21 @@ def test_values_without_a_common_type_are_kept_as_json(pa, tmp_path):
 
 
 def test_a_rejected_record_leaves_no_trace(pa, tmp_path):
-    bad = ["text", "[1]", '{"x":1,"x":2}', '{"y":1,"ID":2}', '{"":1}', '{"id":"a","total":1.234}', '{"id":{"a":[tru]}}', '{"id":{"a":1}', '{"id":1}{"id":1}']
+    bad = [
+        "text",
+        "[1]",
+        '{"x":1,"x":2}',
+        '{"y":1,"ID":2}',
+        '{"":1}',
+        '{"id":"a","total":1.234}',
+        '{"id":{"a":[tru]}}',
+        '{"id":{"a":1}',
+        '{"id":1}{"id":1}',
+    ]
     (tmp_path / "in.jsonl").write_text("\n".join(['{"id":1,"total":5}', *bad, '{"id":2}', ""]))
-    done = run_copy(tmp_path, "in.jsonl", "out.parquet?types=total:decimal(12,2),tags:list(int8)", "--rejects=bad.jsonl", status=1)
+    done = run_copy(
+        tmp_path, "in.jsonl", "out.parquet?types=total:decimal(12,2),tags:list(int8)", "--rejects=bad.jsonl", status=1
+    )
     assert 'in.jsonl:7: column "total": "1.234" does not fit decimal(12,2)' in done.said
     assert len((tmp_path / "bad.jsonl").read_text().splitlines()) == len(bad)
     table = read(pa, tmp_path / "out.parquet")
@@ -186,10 +223,19 @@ def test_a_rejected_record_leaves_no_trace(pa, tmp_path):
 
 
 def test_csv_cells_are_typed_unless_that_would_change_one(pa, tmp_path):
-    (tmp_path / "in.csv").write_text("id;zip;total;day;note;paid\n1;10115;1.234,50;03.04.2026;1,5;true\n2;01067;n/a;;x;false\n")
+    (tmp_path / "in.csv").write_text(
+        "id;zip;total;day;note;paid\n1;10115;1.234,50;03.04.2026;1,5;true\n2;01067;n/a;;x;false\n"
+    )
     run_copy(tmp_path, "in.csv?decimal=,&dates=dmy&null=n/a", "out.parquet")
     assert read(pa, tmp_path / "out.parquet").to_pylist() == [
-        {"id": 1, "zip": "10115", "total": Decimal("1234.50"), "day": datetime.date(2026, 4, 3), "note": "1,5", "paid": True},
+        {
+            "id": 1,
+            "zip": "10115",
+            "total": Decimal("1234.50"),
+            "day": datetime.date(2026, 4, 3),
+            "note": "1,5",
+            "paid": True,
+        },
         {"id": 2, "zip": "01067", "total": None, "day": None, "note": "x", "paid": False},
     ]
 
@@ -209,20 +255,35 @@ def test_a_table_passes_through_a_file(pa, server, tmp_path):  # noqa: F811
         ("date", "infinity", pa.string()),
     ]
     columns = ", ".join(f"'{value}'::{native} AS c{i}" for i, (native, value, _) in enumerate(cases))
-    server.server.run("postgres", f"CREATE TABLE exported AS SELECT {columns}; INSERT INTO exported VALUES (2); ALTER TABLE exported ADD id serial PRIMARY KEY")
+    server.server.run(
+        "postgres",
+        f"CREATE TABLE exported AS SELECT {columns}; INSERT INTO exported VALUES (2); ALTER TABLE exported ADD id serial PRIMARY KEY",
+    )
     run_copy(tmp_path, server.source("exported"), "orders.parquet", "--drain")
     assert read(pa, tmp_path / "orders.parquet").schema.types == [case[2] for case in cases] + [pa.int32()]
     run_copy(tmp_path, "orders.parquet", server.source("imported") + "?create=yes")
     select = f"SELECT ({', '.join(f'c{i}' for i in range(len(cases)))})::text FROM {{}} ORDER BY c0"
-    assert server.server.run("postgres", select.format("imported")) == server.server.run("postgres", select.format("exported"))
+    assert server.server.run("postgres", select.format("imported")) == server.server.run(
+        "postgres", select.format("exported")
+    )
 
 
 def test_files_that_cannot_be_read_exactly_are_named(pa, tmp_path):
     (folder := tmp_path / "in").mkdir()
-    for name, column in {"good": [1], "long": pa.array([1], pa.decimal256(50, 2)), "cases": [{"a": 1, "A": 2}], "json": pa.array(["{"], pa.json_())}.items():
+    for name, column in {
+        "good": [1],
+        "long": pa.array([1], pa.decimal256(50, 2)),
+        "cases": [{"a": 1, "A": 2}],
+        "json": pa.array(["{"], pa.json_()),
+    }.items():
         pa.parquet.write_table(pa.table({"n": column}), folder / f"{name}.parquet")
     good = (folder / "good.parquet").read_bytes()
-    for name, content in {"cut": good[:-5], "empty": b"", "page": good[:4] + b"\xff" * 20 + good[24:], "footer": good[:-8] + b"\xff\xff\xff\x7fPAR1"}.items():
+    for name, content in {
+        "cut": good[:-5],
+        "empty": b"",
+        "page": good[:4] + b"\xff" * 20 + good[24:],
+        "footer": good[:-8] + b"\xff\xff\xff\x7fPAR1",
+    }.items():
         (folder / f"{name}.parquet").write_bytes(content)
     done = run_copy(tmp_path, "in", "-", status=1)
     assert done.stdout == b'{"n":1}\n'
@@ -244,7 +305,15 @@ def test_without_the_library_the_error_says_how_to_get_it(tmp_path):
     program = shutil.copy(BINARY, tmp_path / "bin")
     (tmp_path / "in.parquet").touch()
     for addresses in (["in.parquet", "-"], ["-", "out.parquet"]):
-        done = subprocess.run([program, "copy", *addresses], cwd=tmp_path, env=clean_environment({}), input="", capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [program, "copy", *addresses],
+            cwd=tmp_path,
+            env=clean_environment({}),
+            input="",
+            capture_output=True,
+            text=True,
+            timeout=60,
+        )
         assert done.returncode > 0
         assert "make duckdb" in done.stderr
         assert str(tmp_path / "lib/flexiconnect") in done.stderr
@@ -255,26 +324,52 @@ def test_a_download_with_another_checksum_is_not_installed(tmp_path):
     (tmp_path / "npm").write_text("#!/bin/sh\necho other >package.tgz\n")
     (tmp_path / "npm").chmod(0o755)
     environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "XDG_CACHE_HOME": str(tmp_path)}
-    done = subprocess.run([ROOT / "tools/duckdb", tmp_path / "lib"], env=environment, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(
+        [ROOT / "tools/duckdb", tmp_path / "lib"], env=environment, capture_output=True, text=True, timeout=60
+    )
     assert (done.returncode, "SHA-256" in done.stderr, os.listdir(tmp_path / "lib")) == (1, True, [])
 
 
 def test_arrows_durations_are_seconds_in_every_unit(pa, tmp_path):
     span = datetime.timedelta(seconds=-90)
-    nested = pa.struct({"n": pa.int64(), "list": pa.list_(pa.duration("ms")), "map": pa.map_(pa.string(), pa.duration("us"))})
+    nested = pa.struct(
+        {"n": pa.int64(), "list": pa.list_(pa.duration("ms")), "map": pa.map_(pa.string(), pa.duration("us"))}
+    )
     units = {unit: pa.array([span], pa.duration(unit)) for unit in ("s", "ms", "us", "ns")}
-    others = {"longest": pa.array([2**63 - 1], pa.duration("ns")), "nested": pa.array([{"n": 7, "list": [span, None], "map": [("k", span)]}], nested)}
+    others = {
+        "longest": pa.array([2**63 - 1], pa.duration("ns")),
+        "nested": pa.array([{"n": 7, "list": [span, None], "map": [("k", span)]}], nested),
+    }
     pa.parquet.write_table(pa.table(units | others), tmp_path / "in.parquet")
     run_copy(tmp_path, "in.parquet", "out.parquet")
-    wanted = dict.fromkeys(units, -90) | {"longest": Decimal("9223372036.854775807"), "nested": {"n": 7, "list": [-90, None], "map": {"k": -90}}}
+    wanted = dict.fromkeys(units, -90) | {
+        "longest": Decimal("9223372036.854775807"),
+        "nested": {"n": 7, "list": [-90, None], "map": {"k": -90}},
+    }
     for file in ("in.parquet", "out.parquet"):
         assert exact(run_copy(tmp_path, file, "-").stdout) == wanted
 
 
-@pytest.mark.parametrize("layout", [{"use_dictionary": True}, {"use_dictionary": False, "data_page_version": "2.0"}], ids=["dictionary", "version 2"])
+@pytest.mark.parametrize(
+    "layout",
+    [{"use_dictionary": True}, {"use_dictionary": False, "data_page_version": "2.0"}],
+    ids=["dictionary", "version 2"],
+)
 def test_a_wrong_page_checksum_refuses_the_file(pa, tmp_path, layout):
-    file, table = tmp_path / "in.parquet", pa.table({"n": range(400), "text": [f"<{n}>".ljust(500) for n in range(400)]})
-    pa.parquet.write_table(table, file, compression="none", write_page_checksum=True, row_group_size=200, data_page_size=1, write_batch_size=100, **layout)
+    file, table = (
+        tmp_path / "in.parquet",
+        pa.table({"n": range(400), "text": [f"<{n}>".ljust(500) for n in range(400)]}),
+    )
+    pa.parquet.write_table(
+        table,
+        file,
+        compression="none",
+        write_page_checksum=True,
+        row_group_size=200,
+        data_page_size=1,
+        write_batch_size=100,
+        **layout,
+    )
     assert run_copy(tmp_path, file, "-").stdout.count(b"\n") == 400
     (tmp_path / "damaged.parquet").write_bytes(file.read_bytes().replace(b"<390>", b"<391>"))
     assert "checksum is wrong" in run_copy(tmp_path, "damaged.parquet", "-", status=1).said

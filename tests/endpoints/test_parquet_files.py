@@ -35,7 +35,8 @@ def write_numbers(pa, file, numbers):
 
 @contextlib.contextmanager
 def held_before_writing(folder):
-    """A copy that has delivered in.jsonl and waits for the lock of out.parquet, which is released when the block ends."""
+    """A copy that has delivered in.jsonl and waits for the lock of out.parquet, which is released when the block
+    ends."""
     with (folder / ".out.parquet.flexiconnect").open("a") as journal:
         fcntl.flock(journal, fcntl.LOCK_EX)
         with copying(folder, "in.jsonl", "out.parquet") as copy:
@@ -65,7 +66,9 @@ def test_one_file_takes_more_than_the_journal_holds_and_later_copies(pa, tmp_pat
     assert numbers_in(pa, tmp_path) == [7]
 
 
-@pytest.mark.parametrize("address", ["out.parquet", "out/?format=parquet", "out.parquet?max_bytes=1024"], ids=["file", "folder", "named"])
+@pytest.mark.parametrize(
+    "address", ["out.parquet", "out/?format=parquet", "out.parquet?max_bytes=1024"], ids=["file", "folder", "named"]
+)
 def test_a_kill_before_the_commit_of_a_delivery_repeats_nothing(pa, tmp_path, address):
     kill_behind_a_delivery(tmp_path, address, bodies(range(300)))
     assert numbers_in(pa, tmp_path, "**/*.parquet") == list(range(300))
@@ -80,10 +83,14 @@ def test_a_kill_before_or_after_the_rename_loses_and_repeats_nothing(pa, tmp_pat
     log.write_bytes(staged[:-1] + b"?")
     assert "is damaged" in run_copy(tmp_path, *again, status=1).said
     command = [BINARY, "copies", "remove", "--all", "--data-dir=data"]
-    assert b"would be lost" in subprocess.run(command, cwd=tmp_path, env=clean_environment({}), capture_output=True, timeout=60).stderr
+    assert (
+        b"would be lost"
+        in subprocess.run(command, cwd=tmp_path, env=clean_environment({}), capture_output=True, timeout=60).stderr
+    )
 
     log.write_bytes(staged)
-    (tmp_path / ".out.parquet.flexiconnect").write_bytes(b"whole 17 %s\n" % staged[:16])  # killed just before the rename
+    # Killed just before the rename.
+    (tmp_path / ".out.parquet.flexiconnect").write_bytes(b"whole 17 %s\n" % staged[:16])
     run_copy(tmp_path, *again)
     log.write_bytes(staged)  # and just after it
     run_copy(tmp_path, "-", "out.parquet", stdin=b'{"n":2}\n')
@@ -136,7 +143,12 @@ def test_a_source_resumes_within_a_file_and_notices_another_content(pa, tmp_path
     (folder / "[2].parquet").touch()
     write_numbers(pa, folder / "[10].parquet", [7, 8])
     assert copied() == [7, 8]
-    assert run_copy(tmp_path, "file:-?format=parquet", "-", stdin=gzip.compress((folder / "[10].parquet").read_bytes())).stdout == b'{"n":7}\n{"n":8}\n'
+    assert (
+        run_copy(
+            tmp_path, "file:-?format=parquet", "-", stdin=gzip.compress((folder / "[10].parquet").read_bytes())
+        ).stdout
+        == b'{"n":7}\n{"n":8}\n'
+    )
 
 
 def test_a_followed_pattern_waits_for_a_complete_file_and_survives_a_kill(pa, tmp_path):
@@ -146,13 +158,17 @@ def test_a_followed_pattern_waits_for_a_complete_file_and_survives_a_kill(pa, tm
     write_numbers(pa, tmp_path / "in-1.parquet", [0, 1])
     addresses = ("in-*.parquet?follow=yes", "out.jsonl", "out.parquet")
     with copying(tmp_path, *addresses) as copy:
-        eventually(lambda: output.exists() and output.read_bytes().count(b"\n") == 2, "the complete file arrives", seconds=60)
+        eventually(
+            lambda: output.exists() and output.read_bytes().count(b"\n") == 2, "the complete file arrives", seconds=60
+        )
         (tmp_path / "in-0.parquet").write_bytes(content)
         eventually(lambda: output.read_bytes().count(b"\n") == 3, "the late file arrives", seconds=60)
         copy.kill()
     write_numbers(pa, tmp_path / "in-2.parquet", [3])
     run_copy(tmp_path, *addresses, "--drain", "--data-dir=data")
-    assert numbers_in(pa, tmp_path) == [json.loads(line)["n"] for line in output.read_bytes().splitlines()] == [0, 1, 2, 3]
+    assert (
+        numbers_in(pa, tmp_path) == [json.loads(line)["n"] for line in output.read_bytes().splitlines()] == [0, 1, 2, 3]
+    )
 
 
 def test_stored_formats_stay(pa, tmp_path):
@@ -160,7 +176,9 @@ def test_stored_formats_stay(pa, tmp_path):
     run_copy(tmp_path, "-", "out.parquet")
     [state] = tmp_path.glob("flexiconnect-data/copies/*/copy.json")
     (state.parent / "staged").mkdir()
-    (state.parent / "staged/1").write_bytes(b"ab957a019faf38b0" + header + b'\xf0\x13\x03\x00\x0b\x07decimal\x01\x01,\x13{"n":"1,5","t":"a"}')
+    (state.parent / "staged/1").write_bytes(
+        b"ab957a019faf38b0" + header + b'\xf0\x13\x03\x00\x0b\x07decimal\x01\x01,\x13{"n":"1,5","t":"a"}'
+    )
     run_copy(tmp_path, "-", "out.parquet")
     assert numbers_in(pa, tmp_path) == [1.5]
     assert re.fullmatch(r"whole \d+ ab957a019faf38b0\n", (tmp_path / ".out.parquet.flexiconnect").read_text())
@@ -172,7 +190,9 @@ def test_types_that_can_differ_within_a_folder_are_reported(pa, tmp_path):
 
     assert said("parts/k={{ $.k }}/?format=parquet").count('the column "n" changes from int64 to decimal(18,1)') == 1
     assert "types=n:decimal(18,1)" in said("one/?format=parquet"), "another copy may write other types"
-    assert "option types" not in said("fixed/k={{ $.k }}/?format=parquet&types=n:decimal(18,1)") + said("{{ $.k }}.parquet")
+    assert "option types" not in said("fixed/k={{ $.k }}/?format=parquet&types=n:decimal(18,1)") + said(
+        "{{ $.k }}.parquet"
+    )
 
 
 def test_the_columns_of_partition_folders_are_reported_with_a_step_that_adds_them(pa, tmp_path):

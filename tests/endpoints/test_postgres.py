@@ -71,7 +71,9 @@ def test_a_row_that_is_committed_late_is_not_skipped(server, tmp_path):
 def test_a_trigger_makes_it_quick(server, tmp_path):
     """The one that docs/connectors/postgres.md has."""
     server.create("told")
-    server.run("CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE format('NOTIFY %I', TG_TABLE_NAME); RETURN NULL; END $$")
+    server.run(
+        "CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE format('NOTIFY %I', TG_TABLE_NAME); RETURN NULL; END $$"
+    )
     server.run("CREATE TRIGGER tell AFTER INSERT ON told EXECUTE FUNCTION tell()")
     out = tmp_path / "out"
     with copying(tmp_path, server.source("told") + "?poll=1h", f"file://{out}") as copy:
@@ -95,8 +97,12 @@ def test_numbers_that_begin_again_are_new_rows(server, tmp_path):
 
 def test_a_table_of_ones_own(server, tmp_path):
     """Its rows are JSON objects, both ways; what a message lacks gets its default."""
-    server.run("CREATE TABLE people (number serial PRIMARY KEY, name text NOT NULL, size numeric(5,2), seen date DEFAULT '2026-12-21')")
-    server.run("CREATE TABLE copies (message_id text UNIQUE, number int, name text NOT NULL, size numeric(5,2), seen date DEFAULT '2026-01-01')")
+    server.run(
+        "CREATE TABLE people (number serial PRIMARY KEY, name text NOT NULL, size numeric(5,2), seen date DEFAULT '2026-12-21')"
+    )
+    server.run(
+        "CREATE TABLE copies (message_id text UNIQUE, number int, name text NOT NULL, size numeric(5,2), seen date DEFAULT '2026-01-01')"
+    )
     server.run("INSERT INTO people (name, size) VALUES ('Müller', 1.80), ('Jo \"J\" \\ Doe', NULL)")
     with copying(tmp_path, server.source("people") + "?cursor=number", server.destination("copies")) as copy:
         eventually(lambda: server.run("SELECT count(*) FROM copies") == [(2,)], "both have come")
@@ -105,20 +111,37 @@ def test_a_table_of_ones_own(server, tmp_path):
         (1, "Müller", "1.80", "2026-12-21"),
         (2, 'Jo "J" \\ Doe', None, "2026-12-21"),
     ]
-    (tmp_path / "in").write_text('{"name":"one"}\n{"name":null}\n{"name":"two","size":"large"}\n{"nom":"three"}\nfour\n{"size":2,"name":"five"}\n')
+    (tmp_path / "in").write_text(
+        '{"name":"one"}\n{"name":null}\n{"name":"two","size":"large"}\n{"nom":"three"}\nfour\n{"size":2,"name":"five"}\n'
+    )
     with copying(tmp_path, f"file://{tmp_path}/in", server.destination("copies")) as copy:
         assert copy.wait(60) == 1, copy.said()
     assert "4 failed" in copy.said()
     assert 'has no column \\"nom\\"' in copy.said()
-    assert server.run("SELECT name, seen::text FROM copies WHERE number IS NULL") == [("one", "2026-01-01"), ("five", "2026-01-01")]
+    assert server.run("SELECT name, seen::text FROM copies WHERE number IS NULL") == [
+        ("one", "2026-01-01"),
+        ("five", "2026-01-01"),
+    ]
 
 
 @pytest.mark.parametrize(
     ("table", "made", "said"),
     [
-        ("missing", None, 'there is no such table. To fix it: CREATE TABLE \\"missing\\" (id bigint GENERATED ALWAYS AS IDENTITY'),
-        ("bare", "CREATE TABLE bare (payload json)", 'To fix it: ALTER TABLE \\"bare\\" ADD COLUMN \\"our_id\\" text UNIQUE'),
-        ("loose", "CREATE TABLE loose (message_id text, payload json)", 'To fix it: CREATE UNIQUE INDEX ON \\"loose\\" (\\"message_id\\")'),
+        (
+            "missing",
+            None,
+            'there is no such table. To fix it: CREATE TABLE \\"missing\\" (id bigint GENERATED ALWAYS AS IDENTITY',
+        ),
+        (
+            "bare",
+            "CREATE TABLE bare (payload json)",
+            'To fix it: ALTER TABLE \\"bare\\" ADD COLUMN \\"our_id\\" text UNIQUE',
+        ),
+        (
+            "loose",
+            "CREATE TABLE loose (message_id text, payload json)",
+            'To fix it: CREATE UNIQUE INDEX ON \\"loose\\" (\\"message_id\\")',
+        ),
     ],
     ids=["table", "column", "index"],
 )
@@ -126,7 +149,9 @@ def test_says_what_a_table_lacks_and_waits_for_it(server, table, made, said, tmp
     if made:
         server.run(made)
     (tmp_path / "in").write_text("1\n")
-    with copying(tmp_path, f"file://{tmp_path}/in", server.destination(table) + ("?id=our_id" if table == "bare" else "")) as copy:
+    with copying(
+        tmp_path, f"file://{tmp_path}/in", server.destination(table) + ("?id=our_id" if table == "bare" else "")
+    ) as copy:
         eventually(lambda: said in copy.said(), "it says what would do")
         advice = copy.said().split("To fix it: ")[1].split('","')[0].split('"}')[0].replace("\\", "")
         server.run(advice.split(" (127.0.0.1")[0])
@@ -144,10 +169,28 @@ def test_a_refused_login_is_named(server, tmp_path):
 def test_check_config_tries_tables_files_and_schedules(server, tmp_path):
     server.create("tried")
     (tmp_path / "in.jsonl").touch()
-    sources = [server.source("tried"), server.source("untried"), f"file://{tmp_path}/in.jsonl", f"file://{tmp_path}/none.jsonl", "cron:0 7 24 12 *?zone=UTC"]
-    destinations = [server.destination("copy_of_tried"), f"file://{tmp_path}/out.jsonl", f"file://{tmp_path}/none/out.jsonl"]
+    sources = [
+        server.source("tried"),
+        server.source("untried"),
+        f"file://{tmp_path}/in.jsonl",
+        f"file://{tmp_path}/none.jsonl",
+        "cron:0 7 24 12 *?zone=UTC",
+    ]
+    destinations = [
+        server.destination("copy_of_tried"),
+        f"file://{tmp_path}/out.jsonl",
+        f"file://{tmp_path}/none/out.jsonl",
+    ]
     (tmp_path / "flexi.toml").write_text(f"[actions.orders]\nfrom = {sources}\nto = {destinations}\n")
-    command = [BINARY, "--config", tmp_path / "flexi.toml", "--data-dir", tmp_path / "data", "check-config", "--connect"]
+    command = [
+        BINARY,
+        "--config",
+        tmp_path / "flexi.toml",
+        "--data-dir",
+        tmp_path / "data",
+        "check-config",
+        "--connect",
+    ]
     run = subprocess.run(command, env=clean_environment({}), capture_output=True, text=True, timeout=30)
     assert run.returncode == 3
     there = [line.split("/")[-1] for line in run.stdout.splitlines() if " is there" in line]
@@ -172,7 +215,9 @@ def column(server, sql):
 @pytest.mark.parametrize("count", [10, 100], ids=["insert", "copy"])
 @pytest.mark.parametrize("id_type", ["char(36)", "varchar(32)", "uuid", "bytea"])
 def test_id_column_types(server, id_type, count, tmp_path):
-    server.run(f"DROP TABLE IF EXISTS typed; CREATE TABLE typed (id serial, message_id {id_type} UNIQUE, payload char(20))")
+    server.run(
+        f"DROP TABLE IF EXISTS typed; CREATE TABLE typed (id serial, message_id {id_type} UNIQUE, payload char(20))"
+    )
     messages = [f'[{number},\t"\\\\"]' for number in range(count)]
     for state in ("first", "second"):  # a new data folder delivers the same ids again
         (tmp_path / state).mkdir()
@@ -203,19 +248,27 @@ def test_a_value_for_a_generated_column_is_one_dead_letter(server, tmp_path):
 
 
 def test_refused_rows_leave_the_others_in_order(server, tmp_path):
-    server.run("CREATE DOMAIN four AS varchar(4); CREATE TABLE picky (id serial, message_id text UNIQUE, payload four UNIQUE CHECK (payload <> '700'))")
+    server.run(
+        "CREATE DOMAIN four AS varchar(4); CREATE TABLE picky (id serial, message_id text UNIQUE, payload four UNIQUE CHECK (payload <> '700'))"
+    )
     server.run("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$")
-    server.run("CREATE TRIGGER refuse BEFORE INSERT ON picky FOR EACH ROW WHEN (NEW.payload = '1500') EXECUTE FUNCTION refuse()")
+    server.run(
+        "CREATE TRIGGER refuse BEFORE INSERT ON picky FOR EACH ROW WHEN (NEW.payload = '1500') EXECUTE FUNCTION refuse()"
+    )
     with copying(tmp_path, source_file(tmp_path, [99999, *range(3000), 5]), server.destination("picky")) as copy:
         assert copy.wait(60) == 1, copy.said()
     assert "4 failed" in copy.said()
-    assert column(server, "SELECT payload::int FROM picky ORDER BY id") == [number for number in range(3000) if number not in (700, 1500)]
+    assert column(server, "SELECT payload::int FROM picky ORDER BY id") == [
+        number for number in range(3000) if number not in (700, 1500)
+    ]
 
 
 def test_a_missing_privilege_waits(server, tmp_path):
     server.create("guarded")
     server.run("CREATE ROLE guest LOGIN PASSWORD 'flexi-test-secret'")
-    with copying(tmp_path, source_file(tmp_path, range(100)), server.destination("guarded").replace("//postgres:", "//guest:")) as copy:
+    with copying(
+        tmp_path, source_file(tmp_path, range(100)), server.destination("guarded").replace("//postgres:", "//guest:")
+    ) as copy:
         eventually(lambda: "lacks a privilege" in copy.said(), "it names the problem")
         server.run("GRANT INSERT, SELECT (message_id) ON guarded TO guest")
         copy.finish()
@@ -257,10 +310,16 @@ def test_bytea_holds_the_bytes_themselves(server, tmp_path):
     with copying(tmp_path, server.source("blobs"), server.destination("blobs_copy")) as copy:
         eventually(lambda: column(server, "SELECT count(*) FROM blobs_copy") == [len(values)], "all rows arrive")
         assert copy.stop() == 0, copy.said()
-    assert [value if value is None else bytes(value) for value in column(server, "SELECT payload FROM blobs_copy ORDER BY id")] == values
+    assert [
+        value if value is None else bytes(value)
+        for value in column(server, "SELECT payload FROM blobs_copy ORDER BY id")
+    ] == values
 
 
-@pytest.mark.parametrize(("read", "written"), [("outer_view", "parent"), ("parent", "child"), ("child", "parent"), ("function_view", "child")])
+@pytest.mark.parametrize(
+    ("read", "written"),
+    [("outer_view", "parent"), ("parent", "child"), ("child", "parent"), ("function_view", "child")],
+)
 def test_late_commits_in_views_and_partitions(server, read, written, tmp_path):
     server.run("""DROP TABLE IF EXISTS parent CASCADE;
         CREATE TABLE parent (id serial, payload json) PARTITION BY RANGE (id); CREATE TABLE child PARTITION OF parent DEFAULT;
@@ -286,7 +345,12 @@ def test_a_materialized_view_is_refused(server, tmp_path):
 def dump_and_restore(server, table):
     dsn = server.server.dsn_of("postgres")
     dump = subprocess.check_output([f"{programs()}/pg_dump", "--clean", "--table", table, dsn])
-    subprocess.run([f"{programs()}/psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", dsn], input=dump, check=True, capture_output=True)
+    subprocess.run(
+        [f"{programs()}/psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", dsn],
+        input=dump,
+        check=True,
+        capture_output=True,
+    )
 
 
 MAINTENANCE = {
@@ -330,15 +394,21 @@ def test_only_new_rows_arrive_after_maintenance(server, statement, added, tmp_pa
     ],
 )
 @pytest.mark.parametrize("is_running", [False, True])
-def test_a_sequence_that_was_set_back_and_has_caught_up_causes_a_warning(server, tmp_path, statement, warnings, is_running):
+def test_a_sequence_that_was_set_back_and_has_caught_up_causes_a_warning(
+    server, tmp_path, statement, warnings, is_running
+):
     url, out = server.source("refilled") + "?poll=1h", tmp_path / "out"
-    server.run("DROP TABLE IF EXISTS refilled; CREATE TABLE refilled (id serial PRIMARY KEY, payload int, is_sent boolean)")
+    server.run(
+        "DROP TABLE IF EXISTS refilled; CREATE TABLE refilled (id serial PRIMARY KEY, payload int, is_sent boolean)"
+    )
     server.run("INSERT INTO refilled (payload) SELECT generate_series(1, 3)")
     with contextlib.ExitStack() as stack:
         copy = stack.enter_context(copying(tmp_path, url, "file:out"))
         eventually(lambda: "3" in lines(out), "the first rows arrive")
         assert is_running or copy.stop() == 0
-        server.run(f"BEGIN; LOCK refilled; {statement}; INSERT INTO refilled (payload) SELECT generate_series(4, 9); NOTIFY refilled; COMMIT")
+        server.run(
+            f"BEGIN; LOCK refilled; {statement}; INSERT INTO refilled (payload) SELECT generate_series(4, 9); NOTIFY refilled; COMMIT"
+        )
         if not is_running:
             copy = stack.enter_context(copying(tmp_path, url, "file:out"))
         eventually(lambda: "9" in lines(out), "the newest row arrives")
@@ -351,7 +421,9 @@ def test_a_sequence_that_was_set_back_and_has_caught_up_causes_a_warning(server,
 def test_a_source_needs_only_the_privilege_on_its_columns(server, tmp_path):
     server.run("CREATE TABLE narrow (id serial PRIMARY KEY, payload int, secret text)")
     server.run("CREATE ROLE narrow LOGIN PASSWORD 'narrow'; GRANT SELECT (id, payload) ON narrow TO narrow")
-    with copying(tmp_path, "postgres://narrow:narrow@" + server.source("narrow").split("@")[1] + "?poll=20ms", "file:out"):
+    with copying(
+        tmp_path, "postgres://narrow:narrow@" + server.source("narrow").split("@")[1] + "?poll=20ms", "file:out"
+    ):
         for number in ("1", "2"):
             server.run(f"INSERT INTO narrow (payload) VALUES ({number})")
             eventually(lambda number=number: number in lines(tmp_path / "out"), "the row arrives")
@@ -391,8 +463,13 @@ def test_client_certificate_and_channel_binding(server, tmp_path):
     rules.with_name("clients.pem").write_bytes((tmp_path / "tls/ca.pem").read_bytes())
     server.run("ALTER SYSTEM SET ssl_ca_file = 'clients.pem'")
     server.run("SELECT pg_reload_conf()")
-    url = server.destination("bound").replace("//postgres:", "//certified:") + "?sslmode=require&channel_binding=require"
-    tries = [(url, "refuses the login"), (f"{url}&sslcert={tmp_path}/tls/certified.pem&sslkey={tmp_path}/tls/certified.key", None)]
+    url = (
+        server.destination("bound").replace("//postgres:", "//certified:") + "?sslmode=require&channel_binding=require"
+    )
+    tries = [
+        (url, "refuses the login"),
+        (f"{url}&sslcert={tmp_path}/tls/certified.pem&sslkey={tmp_path}/tls/certified.key", None),
+    ]
     copy_to_each(tmp_path, tries, "flexi-test-secret")
 
 
@@ -425,11 +502,15 @@ def test_invalid_text_in_a_database_without_an_encoding(server, tmp_path):
     """The source names the row and waits, and resumes once it is corrected."""
     server.run("CREATE DATABASE legacy ENCODING SQL_ASCII LOCALE 'C' TEMPLATE template0")
     server.server.run(
-        "legacy", r"CREATE TABLE notes (id bigint PRIMARY KEY, payload text); INSERT INTO notes VALUES (1, 'a'), (2, 'b'), (3, E'caf\xe9'), (4, 'd')"
+        "legacy",
+        r"CREATE TABLE notes (id bigint PRIMARY KEY, payload text); INSERT INTO notes VALUES (1, 'a'), (2, 'b'), (3, E'caf\xe9'), (4, 'd')",
     )
     with copying(tmp_path, server.source("notes").replace("/postgres/", "/legacy/") + "?poll=10ms", "file:out") as copy:
         eventually(lambda: "the row after id 2 is not valid UTF-8" in copy.said(), "the cause is reported")
-        server.server.run("legacy", "UPDATE notes SET payload = convert_from(convert(payload::bytea, 'LATIN1', 'UTF8'), 'SQL_ASCII') WHERE id = 3")
+        server.server.run(
+            "legacy",
+            "UPDATE notes SET payload = convert_from(convert(payload::bytea, 'LATIN1', 'UTF8'), 'SQL_ASCII') WHERE id = 3",
+        )
         eventually(lambda: lines(tmp_path / "out") == ["a", "b", "café", "d"], "it resumes")
 
 
@@ -437,7 +518,9 @@ def test_the_options_of_libpq_reach_the_server(server, tmp_path):
     """Another search_path is another destination, which gets the file again."""
     (tmp_path / "in.jsonl").write_text('{"n":1}\n')
     for schema in ("north", "south"):
-        server.run(f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.sessions (n int, client text DEFAULT current_setting('application_name'))")
+        server.run(
+            f"CREATE SCHEMA {schema}; CREATE TABLE {schema}.sessions (n int, client text DEFAULT current_setting('application_name'))"
+        )
         options = f"?connect_timeout=10&application_name=shop&target_session_attrs=prefer-standby&options=-c%20search_path%3D{schema}"
         with copying(tmp_path, "in.jsonl", server.destination("sessions") + options) as copy:
             copy.finish()
@@ -450,6 +533,10 @@ def test_the_options_of_other_clients_apply(server, tmp_path):
         CREATE SCHEMA shadow; CREATE TABLE shadow.prisma {columns}; CREATE TABLE prisma {columns}""")
     for number, ssl in enumerate(["true", "false"]):
         append_lines(tmp_path / "in.jsonl", [b'{"n":%d}' % number])
-        with copying(tmp_path, "in.jsonl", server.destination(f"prisma?ssl={ssl}&client_encoding=utf8&schema=public&options=-csearch_path%3Dshadow")) as copy:
+        with copying(
+            tmp_path,
+            "in.jsonl",
+            server.destination(f"prisma?ssl={ssl}&client_encoding=utf8&schema=public&options=-csearch_path%3Dshadow"),
+        ) as copy:
             copy.finish()
     assert server.run("SELECT * FROM public.prisma ORDER BY n") == [(0, True), (1, False)]

@@ -20,19 +20,36 @@ LARGE = "(SELECT string_agg(md5(n::text), '') FROM generate_series(1, 500) n)"  
 
 
 def command(folder, *arguments):
-    done = subprocess.run([BINARY, *arguments], cwd=folder, env=clean_environment({}), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30)
+    done = subprocess.run(
+        [BINARY, *arguments],
+        cwd=folder,
+        env=clean_environment({}),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=30,
+    )
     return done.returncode, done.stdout + done.stderr
 
 
 def test_a_snapshot_is_followed_by_every_change(shop, tmp_path):
-    shop.sql(f'{ORDERS}; CREATE SCHEMA crm; CREATE TABLE crm."Big Customers" (a text, b int, PRIMARY KEY (b, a)); CREATE TABLE unread (n int)')
+    shop.sql(
+        f'{ORDERS}; CREATE SCHEMA crm; CREATE TABLE crm."Big Customers" (a text, b int, PRIMARY KEY (b, a)); CREATE TABLE unread (n int)'
+    )
     shop.sql("INSERT INTO orders VALUES (2, NULL), (1, 'old')")
     url = shop.url("?changes=orders,crm.Big Customers")
     snapshot = drain(tmp_path, url)
     assert brief(snapshot) == [("r", None, {"id": 1, "note": "old"}), ("r", None, {"id": 2, "note": None})]
-    assert snapshot[0]["source"].items() >= {"connector": "postgresql", "db": shop.name, "schema": "public", "table": "orders", "snapshot": True}.items()
-    shop.sql("INSERT INTO unread VALUES (1); INSERT INTO crm.\"Big Customers\" VALUES ('x', 7); UPDATE orders SET note = 'new' WHERE id = 1")
-    shop.sql("UPDATE orders SET id = 3 WHERE id = 2; DELETE FROM orders WHERE id = 1; TRUNCATE orders, unread; UPDATE unread SET n = 2")
+    assert (
+        snapshot[0]["source"].items()
+        >= {"connector": "postgresql", "db": shop.name, "schema": "public", "table": "orders", "snapshot": True}.items()
+    )
+    shop.sql(
+        "INSERT INTO unread VALUES (1); INSERT INTO crm.\"Big Customers\" VALUES ('x', 7); UPDATE orders SET note = 'new' WHERE id = 1"
+    )
+    shop.sql(
+        "UPDATE orders SET id = 3 WHERE id = 2; DELETE FROM orders WHERE id = 1; TRUNCATE orders, unread; UPDATE unread SET n = 2"
+    )
     events = drain(tmp_path, url)
     assert brief(events) == [
         ("c", None, {"a": "x", "b": 7}),
@@ -70,13 +87,20 @@ def test_values_are_exact_and_the_same_in_snapshot_and_stream(shop, other, tmp_p
         "int4range": ("'[1,5)'", '"[1,5)"'),
     }
     for database in (shop, other):
-        database.sql(f"CREATE DOMAIN price AS numeric; CREATE TABLE t (id int PRIMARY KEY, {', '.join(f'c{n} {kind}' for n, kind in enumerate(cells))})")
-        database.sql(f"ALTER DATABASE {database.name} SET DateStyle = German; ALTER DATABASE {database.name} SET TimeZone = 'Asia/Tokyo'")
+        database.sql(
+            f"CREATE DOMAIN price AS numeric; CREATE TABLE t (id int PRIMARY KEY, {', '.join(f'c{n} {kind}' for n, kind in enumerate(cells))})"
+        )
+        database.sql(
+            f"ALTER DATABASE {database.name} SET DateStyle = German; ALTER DATABASE {database.name} SET TimeZone = 'Asia/Tokyo'"
+        )
     out = tmp_path / "out.jsonl"
     for number in (1, 2):
         shop.sql(f"INSERT INTO t VALUES ({number}, {', '.join(literal for literal, _ in cells.values())})")
         run_copy(tmp_path, shop.url("?changes=t"), out, other.url("?apply=changes"), "--drain")
-        assert f'"after":{{"id":{number},' + ",".join(f'"c{n}":{text}' for n, (_, text) in enumerate(cells.values())) + "}" in lines(out)[-1]
+        assert (
+            f'"after":{{"id":{number},' + ",".join(f'"c{n}":{text}' for n, (_, text) in enumerate(cells.values())) + "}"
+            in lines(out)[-1]
+        )
     assert other.sql("SELECT t::text FROM t ORDER BY id") == shop.sql("SELECT t::text FROM t ORDER BY id")
 
 
@@ -113,11 +137,20 @@ def test_an_interrupted_snapshot_continues_and_misses_nothing(shop, other, tmp_p
     [
         ("CREATE TABLE t (n int)", "ALTER TABLE t REPLICA IDENTITY FULL"),
         ("CREATE TABLE t (n int PRIMARY KEY DEFERRABLE)", "REPLICA IDENTITY FULL"),
-        ("CREATE TABLE t (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF t DEFAULT", "ALTER TABLE part REPLICA IDENTITY FULL"),
-        (f"{PARTITIONED}; CREATE UNIQUE INDEX other ON part (k); ALTER TABLE part REPLICA IDENTITY USING INDEX other", "another replica identity"),
+        (
+            "CREATE TABLE t (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF t DEFAULT",
+            "ALTER TABLE part REPLICA IDENTITY FULL",
+        ),
+        (
+            f"{PARTITIONED}; CREATE UNIQUE INDEX other ON part (k); ALTER TABLE part REPLICA IDENTITY USING INDEX other",
+            "another replica identity",
+        ),
         (f"{PARTITIONED}; ALTER TABLE t REPLICA IDENTITY FULL", "another replica identity"),
         (f"{PARTITIONED}; ALTER TABLE part SET UNLOGGED", "unlogged or foreign"),
-        ("CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (n)) INHERITS (t)", "child inherits from"),
+        (
+            "CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (n)) INHERITS (t)",
+            "child inherits from",
+        ),
         ("CREATE UNLOGGED TABLE t (n int PRIMARY KEY)", "SET LOGGED"),
         ("CREATE VIEW t AS SELECT 1 n", "is not a table"),
         ('CREATE TABLE "T" (n int PRIMARY KEY)', "there is no table"),
@@ -150,8 +183,13 @@ def test_check_config_prints_what_is_missing(shop, pg_database, tmp_path):
 
 
 def test_the_snapshot_shows_no_more_than_a_publication_allows(shop, tmp_path):
-    shop.sql('CREATE TABLE t (id int PRIMARY KEY, secret text); CREATE PUBLICATION "it\'s" FOR TABLE t (id) WHERE (id > 1)')
-    for rows, wanted in (("(1, 'a'), (2, 'b')", ("r", None, {"id": 2})), ("(0, 'a'), (3, 'b')", ("c", None, {"id": 3}))):
+    shop.sql(
+        'CREATE TABLE t (id int PRIMARY KEY, secret text); CREATE PUBLICATION "it\'s" FOR TABLE t (id) WHERE (id > 1)'
+    )
+    for rows, wanted in (
+        ("(1, 'a'), (2, 'b')", ("r", None, {"id": 2})),
+        ("(0, 'a'), (3, 'b')", ("c", None, {"id": 3})),
+    ):
         shop.sql(f"INSERT INTO t VALUES {rows}")
         assert brief(drain(tmp_path, shop.url("?changes=t&publication=it's"))) == [wanted]
 
@@ -163,7 +201,9 @@ def test_a_mirror_keeps_unchanged_large_values(shop, other, tmp_path):
     out = tmp_path / "out.jsonl"
     copy = (shop.url("?changes=t"), out, other.url("?apply=changes"), "--drain")
     run_copy(tmp_path, *copy)
-    shop.sql("UPDATE t SET n = 1 WHERE id = 1; UPDATE t SET id = 20 WHERE id = 2; UPDATE t SET id = 30 WHERE id = 3; UPDATE t SET id = 31 WHERE id = 30")
+    shop.sql(
+        "UPDATE t SET n = 1 WHERE id = 1; UPDATE t SET id = 20 WHERE id = 2; UPDATE t SET id = 30 WHERE id = 3; UPDATE t SET id = 31 WHERE id = 30"
+    )
     run_copy(tmp_path, *copy)
     assert json.loads(lines(out)[3]).items() >= {"after": {"id": 1, "n": 1}, "unchanged": ["body"]}.items()
     assert sorted(other.sql("TABLE t")) == sorted(shop.sql("TABLE t"))
@@ -173,7 +213,8 @@ def test_a_mirror_waits_for_a_new_column_or_key(shop, other, tmp_path):
     for database in (shop, other):
         database.sql(ORDERS)
     addresses = shop.url("?changes=orders"), other.url("?apply=changes")
-    with copying(tmp_path, *addresses, "--drain") as copy:  # a later snapshot would give the first row the new column too
+    # A later snapshot would give the first row the new column too.
+    with copying(tmp_path, *addresses, "--drain") as copy:
         copy.finish()
     with copying(tmp_path, *addresses) as copy:
         shop.sql("INSERT INTO orders VALUES (1, 'a')")
@@ -201,7 +242,9 @@ def test_a_partitioned_table_is_mirrored_into_an_identity_column(shop, other, tm
 
 def test_row_security_on_a_mirror_makes_changes_wait(shop, other, tmp_path):
     shop.sql(f"{ORDERS}; INSERT INTO orders VALUES (1)")
-    other.sql(f"{ORDERS}; CREATE ROLE writer LOGIN PASSWORD 'secret'; GRANT ALL ON orders TO writer; GRANT CREATE ON SCHEMA public TO writer")
+    other.sql(
+        f"{ORDERS}; CREATE ROLE writer LOGIN PASSWORD 'secret'; GRANT ALL ON orders TO writer; GRANT CREATE ON SCHEMA public TO writer"
+    )
     other.sql(
         "ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY most ON orders USING (true); CREATE POLICY stay ON orders AS RESTRICTIVE FOR DELETE USING (false)"
     )
@@ -210,12 +253,17 @@ def test_row_security_on_a_mirror_makes_changes_wait(shop, other, tmp_path):
 
 
 def test_a_refused_change_is_one_dead_letter(shop, other, tmp_path):
-    shop.sql(f"{ORDERS}; INSERT INTO orders SELECT n, repeat('x', CASE n WHEN 40 THEN 9 ELSE 1 END) FROM generate_series(1, 100) n")
+    shop.sql(
+        f"{ORDERS}; INSERT INTO orders SELECT n, repeat('x', CASE n WHEN 40 THEN 9 ELSE 1 END) FROM generate_series(1, 100) n"
+    )
     other.sql("CREATE TABLE copied (id int PRIMARY KEY, note varchar(3))")
     said = run_copy(tmp_path, shop.url("?changes=orders"), other.url("/copied?apply=changes"), "--drain", status=1).said
     assert "1 failed" in said and "too long" in said
     assert other.sql("SELECT count(*) FROM copied") == [(99,)]
-    assert "several tables" in run_copy(tmp_path, shop.url("?changes=a,b"), other.url("/copied?apply=changes"), status=1).said
+    assert (
+        "several tables"
+        in run_copy(tmp_path, shop.url("?changes=a,b"), other.url("/copied?apply=changes"), status=1).said
+    )
 
 
 def test_a_table_that_is_created_again_gets_a_new_snapshot(shop, tmp_path):
@@ -248,17 +296,36 @@ def test_a_lost_slot_stops_the_source_until_it_is_restarted(shop, tmp_path):
 def test_the_slot_of_quiet_tables_advances(shop, other, tmp_path):
     shop.sql(ORDERS)
     with copying(tmp_path, shop.url("?changes=orders"), "file:out"):
-        eventually(lambda: shop.sql("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()"), "the slot is read")
+        eventually(
+            lambda: shop.sql("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()"),
+            "the slot is read",
+        )
         other.sql("CREATE TABLE busy AS SELECT generate_series(1, 10000)")
         [(end,)] = other.sql("SELECT pg_current_wal_lsn()::text")
-        eventually(lambda: shop.sql("SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND confirmed_flush_lsn >= %s", end), "it advances")
+        eventually(
+            lambda: shop.sql(
+                "SELECT 1 FROM pg_replication_slots WHERE database = current_database() AND confirmed_flush_lsn >= %s",
+                end,
+            ),
+            "it advances",
+        )
 
 
 def test_back_pressure_keeps_the_connection_and_raises_an_alert(shop, serve, make_webhook, tmp_path):
     shop.sql(ORDERS)
-    webhook, reader = make_webhook(), "SELECT active_pid FROM pg_replication_slots WHERE active AND database = current_database()"
-    settings = {"FLEXI_QUEUE_MAX_MESSAGES": 10, "FLEXI_ALERTS_TO": webhook.url, "FLEXI_ALERTS_AFTER": 0, "FLEXI_ALERTS_INTERVAL": "100ms"}
-    server = serve(action(sources=[shop.url("?changes=orders")], to=["file:out"]), FLEXI_ALERTS_RETAINED_BYTES="100kB", **settings)
+    webhook, reader = (
+        make_webhook(),
+        "SELECT active_pid FROM pg_replication_slots WHERE active AND database = current_database()",
+    )
+    settings = {
+        "FLEXI_QUEUE_MAX_MESSAGES": 10,
+        "FLEXI_ALERTS_TO": webhook.url,
+        "FLEXI_ALERTS_AFTER": 0,
+        "FLEXI_ALERTS_INTERVAL": "100ms",
+    }
+    server = serve(
+        action(sources=[shop.url("?changes=orders")], to=["file:out"]), FLEXI_ALERTS_RETAINED_BYTES="100kB", **settings
+    )
     server.cli("flows", "pause", "orders")
     eventually(lambda: "retained_bytes" in server.get("/sources")[0], "it streams")
     before = shop.sql(reader)

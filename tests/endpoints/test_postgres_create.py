@@ -41,7 +41,14 @@ def day(r):
 
 LOOKALIKES = ["007", "+4930123", "1e5", "1,50", ".5", "5.", "0x1f", "TRUE", "yes", "NaN", "1.2.3", "03.04.2026"]
 LOOKALIKES += ["2026-02-30", "0000-01-01", "2026-04-03T24:00:00", "2016-12-31T23:59:60Z", "[1]"]
-LOOKALIKES += [" 1", " ", "1 234", "2026-04-03T10:00:00.1234567Z", "2026-04-03T10:00:00+25:00", "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11"]
+LOOKALIKES += [
+    " 1",
+    " ",
+    "1 234",
+    "2026-04-03T10:00:00.1234567Z",
+    "2026-04-03T10:00:00+25:00",
+    "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11",
+]
 CELLS = [
     ("bigint", lambda r: str(r.choice([0, -(2**63), 2**63 - 1, r.randint(-999, 999)]))),
     ("numeric", lambda r: r.choice([str(2**63), "19.90", "0.000", f"-1.{r.getrandbits(90)}0"])),
@@ -49,7 +56,10 @@ CELLS = [
     ("uuid", lambda r: str(uuid.UUID(int=r.getrandbits(128)))),
     ("date", day),
     *(("timestamp without time zone", lambda r, time=time: day(r) + time) for time in (" 23:59", "T01:02:03.450")),
-    *(("timestamp with time zone", lambda r, time=time: day(r) + time) for time in ("T00:00:00Z", " 01:02:03.000010+02", "T23:00:00-09:30")),
+    *(
+        ("timestamp with time zone", lambda r, time=time: day(r) + time)
+        for time in ("T00:00:00Z", " 01:02:03.000010+02", "T23:00:00-09:30")
+    ),
     ("text", lambda r: ""),
 ]
 
@@ -58,11 +68,16 @@ CELLS = [
 def test_widening_gives_back_every_cell(server, tmp_path, seed):
     """Each column gets one kind of cell, then another, and then text. The table must then equal the files."""
     r, table = random.Random(seed), f"widened{seed}"
-    pairs = [(a, b) for a in CELLS for b in CELLS if a is b or a[0] != b[0]] + [(("text", lambda r, text=text: text),) * 2 for text in LOOKALIKES]
+    pairs = [(a, b) for a in CELLS for b in CELLS if a is b or a[0] != b[0]] + [
+        (("text", lambda r, text=text: text),) * 2 for text in LOOKALIKES
+    ]
     names, rows = [f"c{i}" for i in range(len(pairs))], []
 
     def add(makers):
-        part = [[str(len(rows) + n), *(make(r) if n == 0 or r.random() < 0.8 else "" for make in makers)] for n in range(r.choice([2, 70]))]
+        part = [
+            [str(len(rows) + n), *(make(r) if n == 0 or r.random() < 0.8 else "" for make in makers)]
+            for n in range(r.choice([2, 70]))
+        ]
         load(server, tmp_path, table, [["n", *names], *part], suffix="csv")
         rows.extend(part)
         return list(types(server, table).values())[1:]
@@ -74,12 +89,17 @@ def test_widening_gives_back_every_cell(server, tmp_path, seed):
     assert add([a[1] for a, _ in pairs]) == [a[0] for a, _ in pairs]
     assert add([b[1] for _, b in pairs]) == [common(pair) for pair in pairs]
     add([lambda r: r.choice(LOOKALIKES)] * len(pairs))
-    assert server.run(f"SELECT * FROM {table} ORDER BY n") == [(int(n), *(cell or None for cell in cells)) for n, *cells in rows]
+    assert server.run(f"SELECT * FROM {table} ORDER BY n") == [
+        (int(n), *(cell or None for cell in cells)) for n, *cells in rows
+    ]
 
 
 def test_converted_cells_are_never_turned_into_other_text(server, tmp_path):
     header, options = ["total", "day", "at", "ip"], "&decimal=,&dates=dmy&null=n/a"
-    rows = [["1.234,50", "03.04.2026", "2026-04-03T10:00:00Z", "192.168.100.200"], ["n/a", "", "2026-04-03T10:00:00+02:00", ""]]
+    rows = [
+        ["1.234,50", "03.04.2026", "2026-04-03T10:00:00Z", "192.168.100.200"],
+        ["n/a", "", "2026-04-03T10:00:00+02:00", ""],
+    ]
     load(server, tmp_path, "converted", [header, *rows], options, "csv")
     rows = [["x", "", "", ""], ["", "x", "", ""], ["", "", "x", ""], ["2", "", "", ""]]
     said = load(server, tmp_path, "converted", [header, *rows], options, "csv", status=1)
@@ -92,7 +112,22 @@ def test_converted_cells_are_never_turned_into_other_text(server, tmp_path):
 
 
 def test_every_field_gets_its_own_column(server, tmp_path):
-    names = ["", "a", "A", "a b", "a_b", 'q"\\', "x" + "ü" * 40 + "1", "x" + "ü" * 40 + "2", "payload", "message_id", "xmin", "xmin_", "ctid", "n\0l"]
+    names = [
+        "",
+        "a",
+        "A",
+        "a b",
+        "a_b",
+        'q"\\',
+        "x" + "ü" * 40 + "1",
+        "x" + "ü" * 40 + "2",
+        "payload",
+        "message_id",
+        "xmin",
+        "xmin_",
+        "ctid",
+        "n\0l",
+    ]
     row = {name: str(n) for n, name in enumerate(names)} | {"nested": {"b": [1], "a": "\0"}}
     assert "1 failed" in load(server, tmp_path, "fresh.odd", [[1], {"": "0", "a": "1"}], status=1)
     load(server, tmp_path, "fresh.odd", [row, row])
@@ -126,8 +161,12 @@ def test_values_of_other_writers_survive(server, tmp_path):
 
 def test_rows_are_stored_once_across_kills(server, tmp_path):
     rows = [{"n": n, "v": n if n < 50 else f"x{n}", f"f{n // 20}": True} for n in range(90)]
-    kill_behind_a_delivery(tmp_path, server.destination("killed") + "?create=yes", [json.dumps(row).encode() for row in rows])
-    assert server.run("SELECT jsonb_strip_nulls(to_jsonb(k)) FROM killed k ORDER BY n") == [(row | {"v": str(row["v"])},) for row in rows]
+    kill_behind_a_delivery(
+        tmp_path, server.destination("killed") + "?create=yes", [json.dumps(row).encode() for row in rows]
+    )
+    assert server.run("SELECT jsonb_strip_nulls(to_jsonb(k)) FROM killed k ORDER BY n") == [
+        (row | {"v": str(row["v"])},) for row in rows
+    ]
 
 
 def test_two_flows_create_and_alter_one_table(server, tmp_path):
@@ -138,8 +177,12 @@ def test_two_flows_create_and_alter_one_table(server, tmp_path):
             for file in (first, second):
                 file.parent.mkdir()
                 append_lines(file, [time])
-                stack.enter_context(copying(file.parent, f"file://{file}?follow=yes", server.destination("shared") + "?create=yes"))
-            eventually(lambda: len(server.run("SELECT 1 FROM pg_locks WHERE NOT granted")) == 2, "both want to create it")
+                stack.enter_context(
+                    copying(file.parent, f"file://{file}?follow=yes", server.destination("shared") + "?create=yes")
+                )
+            eventually(
+                lambda: len(server.run("SELECT 1 FROM pg_locks WHERE NOT granted")) == 2, "both want to create it"
+            )
         for before, (file, line) in enumerate([(first, b'{"at":"never"}'), (second, time)], 2):
             eventually(lambda before=before: count(server, "shared") == before, "the rows arrive")
             append_lines(file, [line])
@@ -151,12 +194,26 @@ def test_types_follow_the_source_through_steps(server, tmp_path):
     server.run("CREATE TABLE priced (id serial, price numeric(6,2), tags int[], gone inet, doc jsonb, n smallint)")
     server.run("INSERT INTO priced VALUES (DEFAULT, 19.90, '{}', NULL, 'null', 0)")
     step = "select $.id, $.price as cost, $.tags, $.gone, $.doc as body, $.n * 100000 as n"
-    with copying(tmp_path, server.source("priced") + "?poll=20ms", server.destination("costs") + "?create=yes", steps=[step]) as copy:
+    with copying(
+        tmp_path, server.source("priced") + "?poll=20ms", server.destination("costs") + "?create=yes", steps=[step]
+    ) as copy:
         eventually(lambda: count(server, "costs") == 1, "the first row arrives")
-        assert types(server, "costs") == {"id": "integer", "cost": "numeric(6,2)", "tags": "integer[]", "gone": "inet", "body": "jsonb", "n": "bigint"}
-        server.run("ALTER TABLE priced ALTER price TYPE numeric(10,4); INSERT INTO priced (price, n) VALUES (1.2345, 1)")
+        assert types(server, "costs") == {
+            "id": "integer",
+            "cost": "numeric(6,2)",
+            "tags": "integer[]",
+            "gone": "inet",
+            "body": "jsonb",
+            "n": "bigint",
+        }
+        server.run(
+            "ALTER TABLE priced ALTER price TYPE numeric(10,4); INSERT INTO priced (price, n) VALUES (1.2345, 1)"
+        )
         eventually(lambda: count(server, "costs") == 2, "the second row arrives")
-        assert server.run("SELECT cost::text, body::text, n FROM costs ORDER BY id") == [("19.90", "null", 0), ("1.2345", None, 100000)]
+        assert server.run("SELECT cost::text, body::text, n FROM costs ORDER BY id") == [
+            ("19.90", "null", 0),
+            ("1.2345", None, 100000),
+        ]
         server.run("ALTER TABLE priced ALTER gone TYPE text; INSERT INTO priced (gone) VALUES ('x')")
         eventually(lambda: "To fix it: " in copy.said(), "it names the statement")
         server.run(copy.said().split("To fix it: ")[1].split("::text")[0].replace("\\", ""))
@@ -189,11 +246,19 @@ def test_mixed_rows_take_few_round_trips(server, tmp_path, option):
         CREATE TABLE fired (place serial, n int, note text);
         CREATE OR REPLACE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO fired VALUES (DEFAULT, NEW.n, NEW.note); RETURN NULL; END';
         CREATE TRIGGER fire AFTER INSERT OR UPDATE ON mixed FOR EACH ROW EXECUTE FUNCTION fire()""")
-    rows = [{"k": n % 5 if is_upsert else n, "n": n} | ({"note": r.choice([None, str(n)])} if n % 2 else {}) for n in range(1000)]
+    rows = [
+        {"k": n % 5 if is_upsert else n, "n": n} | ({"note": r.choice([None, str(n)])} if n % 2 else {})
+        for n in range(1000)
+    ]
     append_lines(tmp_path / "in", [json.dumps(row).encode() for row in rows])
     with Gate(("127.0.0.1", server.server.port)) as gate:
         gate.filter(trips.connection)
-        run_copy(tmp_path, "in", server.destination("mixed").replace(f":{server.server.port}/", f":{gate.port}/") + f"?sslmode=disable&{option}")
+        run_copy(
+            tmp_path,
+            "in",
+            server.destination("mixed").replace(f":{server.server.port}/", f":{gate.port}/")
+            + f"?sslmode=disable&{option}",
+        )
     notes, wanted = {}, []
     for row in rows:
         notes[row["k"]] = row.get("note", notes.get(row["k"], "none"))
@@ -204,5 +269,7 @@ def test_mixed_rows_take_few_round_trips(server, tmp_path, option):
 
 def test_refused_rows_in_a_pipeline_are_the_only_dead_letters(server, tmp_path):
     server.run("CREATE TABLE picky (place serial, n int CHECK (mod(n, 97) > 0), note text)")
-    assert "4 failed" in load(server, tmp_path, "picky", [{"n": n} | ({"note": ""} if n % 3 else {}) for n in range(300)], status=1)
+    assert "4 failed" in load(
+        server, tmp_path, "picky", [{"n": n} | ({"note": ""} if n % 3 else {}) for n in range(300)], status=1
+    )
     assert server.run("SELECT n FROM picky ORDER BY place") == [(n,) for n in range(300) if n % 97]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Migrations of a change source's tables: the application's writes keep working, and the mirror ends equal or the copy names a remedy."""
+"""Migrations of a change source's tables: the application's writes keep working, and the mirror ends equal or the copy
+names a remedy."""
 
 import contextlib
 import subprocess
@@ -52,10 +53,17 @@ def test_a_stored_generated_column_breaks_no_writes_and_is_in_no_event(shop, tmp
         assert not can_update(shop)
         assert drain(tmp_path, url) == []
     shop.sql("UPDATE t SET note = 'x' WHERE id = 1; DELETE FROM t WHERE id = 2")
-    assert brief(drain(tmp_path, url)) == [("u", {"id": 1, "n": 1, "note": None}, {"id": 1, "n": 1, "note": "x"}), ("d", {"id": 2, "n": 2, "note": None}, None)]
+    assert brief(drain(tmp_path, url)) == [
+        ("u", {"id": 1, "n": 1, "note": None}, {"id": 1, "n": 1, "note": "x"}),
+        ("d", {"id": 2, "n": 2, "note": None}, None),
+    ]
 
 
-@pytest.mark.parametrize("definition", [f"{TABLE}; {FULL}", f"{PARTITIONED}; ALTER TABLE low REPLICA IDENTITY FULL"], ids=["table", "partition"])
+@pytest.mark.parametrize(
+    "definition",
+    [f"{TABLE}; {FULL}", f"{PARTITIONED}; ALTER TABLE low REPLICA IDENTITY FULL"],
+    ids=["table", "partition"],
+)
 def test_a_virtual_column_in_the_replica_identity_is_refused(pair, definition):
     pair.source.require_version(18)
     pair.both(f"{definition}; {VIRTUAL}")
@@ -82,7 +90,10 @@ LOST_IDENTITIES = {
     "key": (TABLE, "ALTER TABLE t DROP CONSTRAINT t_pkey"),
     "nothing": (TABLE, "ALTER TABLE t REPLICA IDENTITY NOTHING"),
     "index": (f"{TABLE}; CREATE UNIQUE INDEX i ON t (n); ALTER TABLE t REPLICA IDENTITY USING INDEX i", "DROP INDEX i"),
-    "partition": (f"{PARTITIONED.replace('PRIMARY KEY', '')}; {FULL}; ALTER TABLE low REPLICA IDENTITY FULL", "CREATE TABLE rest PARTITION OF t DEFAULT"),
+    "partition": (
+        f"{PARTITIONED.replace('PRIMARY KEY', '')}; {FULL}; ALTER TABLE low REPLICA IDENTITY FULL",
+        "CREATE TABLE rest PARTITION OF t DEFAULT",
+    ),
     "virtual": (f"{TABLE}; {FULL}", VIRTUAL),
 }
 
@@ -118,7 +129,12 @@ def test_the_publication_is_also_guarded_during_a_snapshot(pair):
 def test_a_publication_without_its_slot_can_be_dropped(shop):
     shop.sql("CREATE PUBLICATION flexiconnect_orders_1; CREATE PUBLICATION theirs")
     for name, status in (("flexiconnect_orders_1", 0), ("theirs", 1)):
-        assert subprocess.run([BINARY, "slots", "drop", shop.url(), name, "--yes"], capture_output=True, timeout=30).returncode == status
+        assert (
+            subprocess.run(
+                [BINARY, "slots", "drop", shop.url(), name, "--yes"], capture_output=True, timeout=30
+            ).returncode
+            == status
+        )
     assert shop.sql("SELECT pubname FROM pg_publication") == [("theirs",)]
 
 
@@ -133,9 +149,15 @@ DURING_SNAPSHOT = {
     "create again": (TABLE, f"DROP TABLE t; {TABLE}; INSERT INTO t VALUES (3, 3)"),
     "partition type": (PARTITIONED, "ALTER TABLE t ALTER n TYPE bigint"),
     "partition truncate": (PARTITIONED, "UPDATE t SET n = 5; TRUNCATE low; INSERT INTO t VALUES (3, 3)"),
-    "attach": (PARTITIONED, "CREATE TABLE rest (LIKE t); INSERT INTO rest VALUES (20, 20); ALTER TABLE t ATTACH PARTITION rest DEFAULT"),
+    "attach": (
+        PARTITIONED,
+        "CREATE TABLE rest (LIKE t); INSERT INTO rest VALUES (20, 20); ALTER TABLE t ATTACH PARTITION rest DEFAULT",
+    ),
     "detach": (PARTITIONED, "UPDATE t SET n = 5; ALTER TABLE t DETACH PARTITION low"),
-    "attach again": (PARTITIONED, "ALTER TABLE t DETACH PARTITION low; UPDATE low SET n = 5; ALTER TABLE t ATTACH PARTITION low DEFAULT"),
+    "attach again": (
+        PARTITIONED,
+        "ALTER TABLE t DETACH PARTITION low; UPDATE low SET n = 5; ALTER TABLE t ATTACH PARTITION low DEFAULT",
+    ),
 }
 
 
@@ -206,7 +228,9 @@ def test_the_key_changes_while_changes_are_unread(pair, identity, mirror_first):
     pair.source.sql(f"{ROWS}; ALTER TABLE t REPLICA IDENTITY {identity}")
     pair.sync()
     # Row 4 needs the former key. Row 3 does not if its insert and delete share a batch.
-    pair.source.sql(f"INSERT INTO t VALUES (4, 4), (3, 1); DELETE FROM t WHERE id = 3; {new_key}; INSERT INTO t VALUES (2, 5)")
+    pair.source.sql(
+        f"INSERT INTO t VALUES (4, 4), (3, 1); DELETE FROM t WHERE id = 3; {new_key}; INSERT INTO t VALUES (2, 5)"
+    )
     if mirror_first:
         pair.mirror.sql(new_key)
     if mirror_first and identity == "DEFAULT":

@@ -22,7 +22,9 @@ def stock_of_seven(pair, definition):
     pair.source.sql("INSERT INTO t VALUES (1, 3); INSERT INTO stock VALUES (1, 7)")
 
 
-@pytest.mark.parametrize("definition", [TRIGGER, RULE, RULE.replace("ON UPDATE", "ON INSERT"), RULE.replace("ON UPDATE", "ON DELETE")])
+@pytest.mark.parametrize(
+    "definition", [TRIGGER, RULE, RULE.replace("ON UPDATE", "ON INSERT"), RULE.replace("ON UPDATE", "ON DELETE")]
+)
 def test_triggers_and_rules_do_not_fire(pair, definition):
     stock_of_seven(pair, definition)
     pair.sync()
@@ -33,7 +35,10 @@ def test_triggers_and_rules_do_not_fire(pair, definition):
 def test_foreign_keys_neither_cascade_nor_refuse(pair):
     pair.tables = "c,b,a"
     pair.both(FAMILY)
-    for change in ("INSERT INTO a VALUES (1); INSERT INTO b VALUES (1, 1); INSERT INTO c VALUES (1, 1)", "UPDATE a SET id = 2"):
+    for change in (
+        "INSERT INTO a VALUES (1); INSERT INTO b VALUES (1, 1); INSERT INTO c VALUES (1, 1)",
+        "UPDATE a SET id = 2",
+    ):
         pair.source.sql(change)
         pair.sync()
     pair.mirror.sql("INSERT INTO a SELECT generate_series(10, 50000)")  # more than one DELETE removes
@@ -43,7 +48,9 @@ def test_foreign_keys_neither_cascade_nor_refuse(pair):
 
 @pytest.mark.parametrize("mode", ["ALWAYS", "REPLICA"])
 @pytest.mark.parametrize(
-    "definition", [TRIGGER + "; ALTER TABLE part ENABLE {} TRIGGER take", RULE + "; ALTER TABLE t ENABLE {} RULE take"], ids=["trigger", "rule"]
+    "definition",
+    [TRIGGER + "; ALTER TABLE part ENABLE {} TRIGGER take", RULE + "; ALTER TABLE t ENABLE {} RULE take"],
+    ids=["trigger", "rule"],
 )
 def test_what_is_enabled_for_replicas_makes_changes_wait(pair, definition, mode):
     stock_of_seven(pair, definition.format(mode))
@@ -59,11 +66,15 @@ def test_an_option_keeps_triggers(pair, option, mode, stock):
     assert pair.mirror.sql("SELECT n FROM stock") == [(stock,)]
 
 
-@pytest.mark.parametrize("definition", ["", TRIGGER, RULE, "CREATE TABLE child (id int REFERENCES stock ON DELETE CASCADE)"])
+@pytest.mark.parametrize(
+    "definition", ["", TRIGGER, RULE, "CREATE TABLE child (id int REFERENCES stock ON DELETE CASCADE)"]
+)
 def test_without_the_privilege_only_bare_tables_are_written(pair, definition):
     stock_of_seven(pair, definition)
     role = pair.mirror.name
-    pair.mirror.sql(f"CREATE ROLE {role} LOGIN PASSWORD 'secret'; GRANT ALL ON stock, t TO {role}; GRANT CREATE ON SCHEMA public TO {role}")
+    pair.mirror.sql(
+        f"CREATE ROLE {role} LOGIN PASSWORD 'secret'; GRANT ALL ON stock, t TO {role}; GRANT CREATE ON SCHEMA public TO {role}"
+    )
     pair.to = pair.mirror.url("?apply=changes", f"{role}:secret")
     if definition:
         pair.mirror.sql(remedy(pair.waits("session_replication_role")))
@@ -72,14 +83,17 @@ def test_without_the_privilege_only_bare_tables_are_written(pair, definition):
 
 def test_a_view_that_depends_on_its_trigger_makes_changes_wait(pair):
     stock_of_seven(pair, "")
-    pair.mirror.sql("DROP TABLE t; CREATE VIEW t AS SELECT 1 id, 1 n; CREATE TRIGGER take INSTEAD OF INSERT ON t FOR EACH ROW EXECUTE FUNCTION take()")
+    pair.mirror.sql(
+        "DROP TABLE t; CREATE VIEW t AS SELECT 1 id, 1 n; CREATE TRIGGER take INSTEAD OF INSERT ON t FOR EACH ROW EXECUTE FUNCTION take()"
+    )
     pair.waits("To write through this view")
 
 
 def test_a_mirror_of_the_previous_release_keeps_its_triggers_and_warns(pair):
     stock_of_seven(pair, "")
     pair.sync()
-    pair.mirror.sql(f"{TRIGGER}; DELETE FROM flexiconnect_cursors WHERE writer LIKE 'triggers:%'")  # 0.2.0 wrote only the cursor row
+    # 0.2.0 wrote only the cursor row.
+    pair.mirror.sql(f"{TRIGGER}; DELETE FROM flexiconnect_cursors WHERE writer LIKE 'triggers:%'")
     for key, option, stock in ((2, "", 6), (3, "", 5), (4, "&triggers=none", 5)):
         pair.source.sql(f"INSERT INTO t VALUES ({key}, 1)")
         pair.to += option
@@ -90,7 +104,11 @@ def test_a_mirror_of_the_previous_release_keeps_its_triggers_and_warns(pair):
 def test_changes_of_a_parent_leave_its_children_alone(pair):
     pair.tables = "t,child"
     pair.both("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE child (PRIMARY KEY (id)) INHERITS (t)")
-    for change in ("INSERT INTO t VALUES (1), (2); INSERT INTO child VALUES (1)", "DELETE FROM ONLY t WHERE id = 1", "TRUNCATE ONLY t"):
+    for change in (
+        "INSERT INTO t VALUES (1), (2); INSERT INTO child VALUES (1)",
+        "DELETE FROM ONLY t WHERE id = 1",
+        "TRUNCATE ONLY t",
+    ):
         pair.source.sql(change)
         pair.sync()
 
@@ -162,7 +180,9 @@ def test_the_advice_for_a_renamed_column_keeps_its_values(pair, column):
 
 @pytest.mark.parametrize("more", ["", ", id int GENERATED ALWAYS AS IDENTITY", ", id serial PRIMARY KEY DEFERRABLE"])
 def test_a_table_without_a_key_is_mirrored(pair, more):
-    pair.both(f"CREATE TABLE t (n numeric, j json, p point, a int[], body text{more}); ALTER TABLE t REPLICA IDENTITY FULL")
+    pair.both(
+        f"CREATE TABLE t (n numeric, j json, p point, a int[], body text{more}); ALTER TABLE t REPLICA IDENTITY FULL"
+    )
     insert = "INSERT INTO t VALUES (1.0, NULL, '(1,2)', '{1}'), (1.00, NULL, '(1,2)', '{1}'), (NULL, NULL, NULL, NULL), (NULL, 'null', NULL, NULL)"
     for change in (
         f"{insert}; {insert}",
@@ -202,10 +222,17 @@ def test_a_new_value_of_an_identity_column_is_mirrored(pair, option):
     assert pair.mirror.sql("TABLE t ORDER BY id") == pair.source.sql("SELECT *, 'kept' FROM t ORDER BY id")
 
 
-@pytest.mark.parametrize(("second", "warning"), [({"_id": 2, "v": 1.234}, "rounds some values"), ({"_id": "2"}, "ids of several types")])
+@pytest.mark.parametrize(
+    ("second", "warning"), [({"_id": 2, "v": 1.234}, "rounds some values"), ({"_id": "2"}, "ids of several types")]
+)
 def test_documents_that_a_table_cannot_hold_exactly_are_warned_of(pair, second, warning):
     pair.mirror.sql("CREATE TABLE t (id text PRIMARY KEY, v numeric(6,2))")
     source = {"connector": "mongodb", "db": "shop", "collection": "t"}
-    events = [{"op": "c", "key": {"_id": each["_id"]}, "after": each, "source": source} for each in ({"_id": 1, "v": 1.5}, second, second)]
-    said = run_copy(pair.folder, "-", pair.to, stdin="".join(json.dumps(event) + "\n" for event in events).encode()).said
+    events = [
+        {"op": "c", "key": {"_id": each["_id"]}, "after": each, "source": source}
+        for each in ({"_id": 1, "v": 1.5}, second, second)
+    ]
+    said = run_copy(
+        pair.folder, "-", pair.to, stdin="".join(json.dumps(event) + "\n" for event in events).encode()
+    ).said
     assert said.count("warning") == said.count(warning) == 1, said

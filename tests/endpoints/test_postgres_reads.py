@@ -53,9 +53,17 @@ def test_every_way_of_reading_copies_types_and_values(server, tmp_path):
     server.run("CREATE TYPE mood AS ENUM ('', 'ok'); CREATE TYPE couple AS (a int, b text)")
     server.run(f"CREATE TABLE every (id serial, at timestamptz DEFAULT now(), {columns})")
     for n in range(5):
-        server.run(f"INSERT INTO every VALUES (DEFAULT, DEFAULT{', %s' * len(values)})", *((each + [None] * 5)[n] for each in values.values()))
+        server.run(
+            f"INSERT INTO every VALUES (DEFAULT, DEFAULT{', %s' * len(values)})",
+            *((each + [None] * 5)[n] for each in values.values()),
+        )
     server.run(f"CREATE VIEW most AS SELECT id{''.join(f', c{n}' for n in range(len(VALUES)))} FROM every")
-    sources = [server.source("every") + "?cursor=none", server.source("every") + "?cursor=at", query(server, "TABLE every -- all\n;"), server.source("most")]
+    sources = [
+        server.source("every") + "?cursor=none",
+        server.source("every") + "?cursor=at",
+        query(server, "TABLE every -- all\n;"),
+        server.source("most"),
+    ]
     for n, (source, table) in enumerate(zip(sources, ["every"] * 3 + ["most"], strict=True)):
         run_copy(tmp_path, source, server.destination(f"every{n}") + "?create=yes", "--drain")
         assert (types(server, f"every{n}"), texts(server, f"every{n}")) == (types(server, table), texts(server, table))
@@ -103,11 +111,19 @@ def test_a_stopped_read_is_no_success_and_survives_a_kill(server, tmp_path):
 
 
 def test_a_query_only_reads(server, tmp_path):
-    server.run("CREATE TABLE safe AS SELECT 1 AS n; CREATE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'DELETE FROM safe'")
-    for sql, problem in [("SELECT wipe()", "read-only"), ("SELECT 1; DELETE FROM safe", "one SELECT"), ("SELECT n, n FROM safe", "two columns")]:
+    server.run(
+        "CREATE TABLE safe AS SELECT 1 AS n; CREATE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'DELETE FROM safe'"
+    )
+    for sql, problem in [
+        ("SELECT wipe()", "read-only"),
+        ("SELECT 1; DELETE FROM safe", "one SELECT"),
+        ("SELECT n, n FROM safe", "two columns"),
+    ]:
         assert problem in run_copy(tmp_path, query(server, sql), "-", status=1).said
     for n in (1, 2):  # each query has its own position
-        assert json_lines(run_copy(tmp_path, query(server, f"SELECT n + {n} AS n FROM safe"), "-").stdout) == [{"n": n + 1}]
+        assert json_lines(run_copy(tmp_path, query(server, f"SELECT n + {n} AS n FROM safe"), "-").stdout) == [
+            {"n": n + 1}
+        ]
 
 
 def test_ties_future_times_and_nulls(server, tmp_path):
@@ -122,12 +138,18 @@ def test_ties_future_times_and_nulls(server, tmp_path):
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("FLEXI_TEST_SEEDS", "2"))))
 def test_a_time_cursor_reads_late_commits_once(server, tmp_path, seed):
-    """Transactions commit in a random order, long after the lag. With an odd seed, the reader's role cannot see when they began."""
+    """Transactions commit in a random order, long after the lag. With an odd seed, the reader's role cannot see when
+    they began."""
     r, table, out = random.Random(seed), f"live{seed}", tmp_path / "out.jsonl"
-    server.run(f"CREATE TABLE {table} (u uuid PRIMARY KEY DEFAULT gen_random_uuid(), writer int, version serial, at timestamptz DEFAULT now())")
+    server.run(
+        f"CREATE TABLE {table} (u uuid PRIMARY KEY DEFAULT gen_random_uuid(), writer int, version serial, at timestamptz DEFAULT now())"
+    )
     source = server.source(table) + "?cursor=at&lag=100ms&poll=10ms"
     if seed % 2:
-        server.run(f"CREATE ROLE {table} LOGIN PASSWORD %s; GRANT SELECT ON {table} TO {table}", urllib.parse.urlsplit(source).password)
+        server.run(
+            f"CREATE ROLE {table} LOGIN PASSWORD %s; GRANT SELECT ON {table} TO {table}",
+            urllib.parse.urlsplit(source).password,
+        )
         source = source.replace("//postgres:", f"//{table}:")
     with contextlib.ExitStack() as stack:
         writers = [stack.enter_context(transaction(server)) for _ in range(3)]
@@ -136,10 +158,24 @@ def test_a_time_cursor_reads_late_commits_once(server, tmp_path, seed):
                 for _ in range(3):
                     for n, writer in enumerate(writers):
                         insert = f"INSERT INTO {table} (writer) SELECT {n} FROM generate_series(1, {r.randint(1, 40)})"
-                        writer.cursor().execute(r.choice(["SELECT", insert, insert, f"UPDATE {table} SET version = DEFAULT, at = now() WHERE writer = {n}"]))
+                        writer.cursor().execute(
+                            r.choice(
+                                [
+                                    "SELECT",
+                                    insert,
+                                    insert,
+                                    f"UPDATE {table} SET version = DEFAULT, at = now() WHERE writer = {n}",
+                                ]
+                            )
+                        )
                     r.choice(writers[1:]).commit()
-                    [(version,)] = server.run(f"INSERT INTO {table} (at) SELECT clock_timestamp() FROM pg_sleep(0.11) RETURNING version")
-                    eventually(lambda version=version: f'"version":{version},' in "".join(lines(out)), "open transactions delay no other row")
+                    [(version,)] = server.run(
+                        f"INSERT INTO {table} (at) SELECT clock_timestamp() FROM pg_sleep(0.11) RETURNING version"
+                    )
+                    eventually(
+                        lambda version=version: f'"version":{version},' in "".join(lines(out)),
+                        "open transactions delay no other row",
+                    )
                 copy.kill()
         for n, writer in enumerate(writers):
             writer.cursor().execute(f"INSERT INTO {table} (writer) SELECT {n} FROM generate_series(1, 900)")
@@ -156,7 +192,11 @@ def test_a_time_cursor_reads_the_hour_that_the_clocks_repeat(server, tmp_path):
     start, end = now - datetime.timedelta(days=100), now + datetime.timedelta(minutes=30)
     zone = "STD0DST," + ",".join(f"{time.timetuple().tm_yday - 1}/{time:%H:%M}" for time in (start, end))
     server.run("CREATE TABLE autumn (n int PRIMARY KEY, at timestamp)")
-    source = server.source("autumn").split("?")[0] + "?cursor=at&options=" + urllib.parse.quote(f"-c TimeZone={zone}", safe="")
+    source = (
+        server.source("autumn").split("?")[0]
+        + "?cursor=at&options="
+        + urllib.parse.quote(f"-c TimeZone={zone}", safe="")
+    )
     for number, time in enumerate([now - datetime.timedelta(minutes=1), now, end - datetime.timedelta(minutes=55)]):
         server.run(f"INSERT INTO autumn VALUES ({number}, '{time}')")
         assert [row["n"] for row in json_lines(run_copy(tmp_path, source, "-", "--drain").stdout)] == [number]

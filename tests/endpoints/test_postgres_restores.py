@@ -32,7 +32,12 @@ def copy_data(server, source, target):
 
 def test_written_rows_survive_a_crash_despite_asynchronous_commit(own_server, tmp_path):
     database = Database(own_server)
-    for statement in (TABLE, "ALTER SYSTEM SET wal_writer_delay = '10s'", "ALTER SYSTEM SET synchronous_commit = off", "SELECT pg_reload_conf()"):
+    for statement in (
+        TABLE,
+        "ALTER SYSTEM SET wal_writer_delay = '10s'",
+        "ALTER SYSTEM SET synchronous_commit = off",
+        "SELECT pg_reload_conf()",
+    ):
         database.sql(statement)
     for options, lines, count in (
         ("?upsert=id", ['{"id":1}'], 1),
@@ -69,7 +74,9 @@ def test_a_restored_mirror_makes_changes_wait(pair, is_running):
     pair.sync("--restart")
 
 
-@pytest.mark.parametrize("lost, new, seen_early", [(True, True, True), (True, True, False), (True, False, False), (False, True, False)])
+@pytest.mark.parametrize(
+    "lost, new, seen_early", [(True, True, True), (True, True, False), (True, False, False), (False, True, False)]
+)
 def test_a_restored_source_stays_stopped(own_server, shop, tmp_path, lost, new, seen_early):
     pair = Pair(Database(own_server), shop, tmp_path)
     pair.both(TABLE)
@@ -98,8 +105,14 @@ def test_a_slot_that_is_merely_behind_repeats_nothing(pair):
         for change in ("INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2), (3), (4)", "CREATE TEMP TABLE filler ()"):
             pair.source.sql(change)
         for flags in (("--limit", "2"), ("--drain",), ("--drain",)):
-            eventually(lambda: not pair.source.sql("SELECT 1 FROM pg_replication_slots WHERE active"), "the slot is free")
-            pair.source.sql("SELECT pg_drop_replication_slot(%s); SELECT pg_copy_logical_replication_slot('earlier', %s)", slot, slot)
+            eventually(
+                lambda: not pair.source.sql("SELECT 1 FROM pg_replication_slots WHERE active"), "the slot is free"
+            )
+            pair.source.sql(
+                "SELECT pg_drop_replication_slot(%s); SELECT pg_copy_logical_replication_slot('earlier', %s)",
+                slot,
+                slot,
+            )
             pair.run(*flags)
         assert pair.is_equal()
 
@@ -109,7 +122,9 @@ def test_an_existing_slot_becomes_a_failover_slot(pair):
     pair.both(TABLE)
     pair.sync()
     [slot] = pair.source.slots()
-    connection = psycopg2.connect(pair.source.server.dsn_of(pair.source.name), connection_factory=psycopg2.extras.LogicalReplicationConnection)
+    connection = psycopg2.connect(
+        pair.source.server.dsn_of(pair.source.name), connection_factory=psycopg2.extras.LogicalReplicationConnection
+    )
     connection.cursor().execute(f"ALTER_REPLICATION_SLOT {slot} (FAILOVER false)")
     connection.close()
     pair.sync()
@@ -128,7 +143,11 @@ def test_a_source_continues_on_a_promoted_standby(shop, request, tmp_path):
             standby.run("postgres", f"ALTER SYSTEM SET {setting}")
         standby.stop()
         standby.start()
-        copy = (source.url("?changes=t").replace("@", f"@127.0.0.1:{standby.port},"), shop.url("?apply=changes"), "--drain")
+        copy = (
+            source.url("?changes=t").replace("@", f"@127.0.0.1:{standby.port},"),
+            shop.url("?apply=changes"),
+            "--drain",
+        )
 
         def is_synchronised():
             source.sql("INSERT INTO t SELECT count(*) FROM t; SELECT pg_log_standby_snapshot()")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""External RabbitMQ brokers: queue types, message properties, and which failures concern a message or the destination."""
+"""External RabbitMQ brokers: queue types, message properties, and which failures concern a message or the
+destination."""
 
 import datetime
 import json
@@ -63,10 +64,13 @@ def publish(channel, queue, bodies):
 def test_messages_wait_for_a_missing_queue_or_exchange(vhost, channel, tmp_path, kind):
     source, url = write(tmp_path, *numbers(0, 50)), f"{vhost.url}?{kind}=orders"
     with copying(tmp_path, source, url) as copy:
-        eventually(lambda: f'there is no {kind} "orders" in the virtual host' in unquoted(copy), "it says what is missing")
+        eventually(
+            lambda: f'there is no {kind} "orders" in the virtual host' in unquoted(copy), "it says what is missing"
+        )
         channel.queue_declare("orders", durable=True)
         channel.queue_bind("orders", "amq.fanout")
-        channel.exchange_declare("orders", arguments={"alternate-exchange": "amq.fanout"})  # routes from the moment it exists
+        # Routes from the moment it exists.
+        channel.exchange_declare("orders", arguments={"alternate-exchange": "amq.fanout"})
         copy.finish()
     assert drain(channel, "orders") == numbers(0, 50)
 
@@ -85,14 +89,20 @@ def test_one_that_no_queue_takes_holds_up_no_other(vhost, channel, tmp_path):
     for number in range(10):
         channel.basic_publish("amq.topic", "unknown" if number == 5 else "known", str(number).encode())
     with copying(tmp_path, f"{vhost.url}?queue=in", f"{vhost.url}?exchange=amq.direct") as copy:
-        eventually(lambda: channel.queue_declare("orders", passive=True).method.message_count == 9, "the others have come")
-        eventually(lambda: 'no queue is bound for the key "unknown"' in unquoted(copy), "and it is said why one has not")
+        eventually(
+            lambda: channel.queue_declare("orders", passive=True).method.message_count == 9, "the others have come"
+        )
+        eventually(
+            lambda: 'no queue is bound for the key "unknown"' in unquoted(copy), "and it is said why one has not"
+        )
         copy.stop()
 
 
 def test_check_config_looks_whether_it_is_there(vhost, channel, tmp_path):
     config = tmp_path / "tried.toml"
-    config.write_text(f'[actions.orders]\nfrom = ["{vhost.url}?queue=orders"]\nto = ["{vhost.url}?exchange=amq.topic", "{vhost.url}?exchange=none"]\n')
+    config.write_text(
+        f'[actions.orders]\nfrom = ["{vhost.url}?queue=orders"]\nto = ["{vhost.url}?exchange=amq.topic", "{vhost.url}?exchange=none"]\n'
+    )
 
     def said():
         command = [BINARY, "--config", config, "check-config", "--connect"]
@@ -167,10 +177,22 @@ def test_while_rabbitmq_takes_nothing_messages_wait(own_rabbitmq, tmp_path):
 
 
 def test_properties_and_header_types_are_kept_between_queues(vhost, channel, tmp_path):
-    headers = {"text": "17", "number": -17, "flag": True, "null": None, "time": datetime.datetime(2020, 1, 2), "table": {"list": [1, "b", None]}}
+    headers = {
+        "text": "17",
+        "number": -17,
+        "flag": True,
+        "null": None,
+        "time": datetime.datetime(2020, 1, 2),
+        "table": {"list": [1, "b", None]},
+    }
     headers |= {"type": "a header", "reply-to": 5, "correlation-id": "another header"}  # named like properties
-    texts = {name: name for name in ("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id")}
-    sent = pika.BasicProperties(headers=headers, priority=7, expiration="600000", timestamp=1_700_000_000, delivery_mode=2, **texts)
+    texts = {
+        name: name
+        for name in ("content_type", "content_encoding", "correlation_id", "reply_to", "message_id", "type", "app_id")
+    }
+    sent = pika.BasicProperties(
+        headers=headers, priority=7, expiration="600000", timestamp=1_700_000_000, delivery_mode=2, **texts
+    )
     for queue in ("in", "out"):
         channel.queue_declare(queue, durable=True)
     channel.basic_publish("", "in", b" 5", sent)
@@ -181,19 +203,28 @@ def test_properties_and_header_types_are_kept_between_queues(vhost, channel, tmp
     assert (body, vars(received)) == (b" 5", vars(sent))
 
 
-@pytest.mark.parametrize("headers", [{"amqp-expiration": "soon"}, {"CC": "not an array"}, {"x" * 256: "1"}], ids=["expiration", "cc", "name"])
+@pytest.mark.parametrize(
+    "headers", [{"amqp-expiration": "soon"}, {"CC": "not an array"}, {"x" * 256: "1"}], ids=["expiration", "cc", "name"]
+)
 def test_an_invalid_message_holds_up_no_other(vhost, channel, tmp_path, headers):
     channel.queue_declare("orders", durable=True)
     invalid = json.dumps({"$message": {"headers": headers, "text": "invalid"}}).encode()
-    assert " 1 failed" in copied(tmp_path, write(tmp_path, *numbers(0, 10), invalid, *numbers(10, 20)), f"{vhost.url}?queue=orders")
+    assert " 1 failed" in copied(
+        tmp_path, write(tmp_path, *numbers(0, 10), invalid, *numbers(10, 20)), f"{vhost.url}?queue=orders"
+    )
     assert list(dict.fromkeys(drain(channel, "orders"))) == numbers(0, 20)
 
 
 def test_a_quorum_queue_redelivers_under_the_same_id(vhost, channel, tmp_path):
     channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum"})
     out = tmp_path / "out.jsonl"
-    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders&prefetch=500", f"file://{out}"):
-        eventually(lambda: channel.queue_declare("orders", passive=True).method.consumer_count, "the source has subscribed")
+    with (
+        Gate(("127.0.0.1", vhost.port)) as gate,
+        copying(tmp_path, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders&prefetch=500", f"file://{out}"),
+    ):
+        eventually(
+            lambda: channel.queue_declare("orders", passive=True).method.consumer_count, "the source has subscribed"
+        )
         gate.freeze("up")  # holds back the acknowledgements
         for body in numbers(0, 1000):
             channel.basic_publish("", "orders", body, pika.BasicProperties(message_id=body.decode()))
@@ -207,7 +238,10 @@ def test_a_quorum_queue_redelivers_under_the_same_id(vhost, channel, tmp_path):
 def test_a_full_buffer_consumes_nothing(vhost, channel, tmp_path):
     channel.queue_declare("orders", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": 2})
     publish(channel, "orders", numbers(0, 200))
-    arguments, settings = (tmp_path, f"{vhost.url}?queue=orders&prefetch=20", f"{vhost.url}?queue=out"), {"FLEXI_QUEUE_MAX_MESSAGES": "10"}
+    arguments, settings = (
+        (tmp_path, f"{vhost.url}?queue=orders&prefetch=20", f"{vhost.url}?queue=out"),
+        {"FLEXI_QUEUE_MAX_MESSAGES": "10"},
+    )
     for run in range(5):
         with copying(*arguments, settings=settings) as copy:
             eventually(lambda copy=copy, run=run: copy.said().count("is down") > run, "the destination is missing")
@@ -301,7 +335,10 @@ def test_a_full_queue_does_not_flood_its_neighbour(vhost, channel, tmp_path):
 def test_late_confirms_repeat_nothing(vhost, channel, tmp_path):
     channel.queue_declare("orders", durable=True)
     source = write(tmp_path, b"0") + "?follow=yes"
-    with Gate(("127.0.0.1", vhost.port)) as gate, copying(tmp_path, source, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders") as copy:
+    with (
+        Gate(("127.0.0.1", vhost.port)) as gate,
+        copying(tmp_path, source, f"{vhost.url_of(vhost.name, gate.port)}?queue=orders") as copy,
+    ):
         eventually(lambda: depth(channel, "orders"), "the destination is connected")
         gate.freeze("down")
         append_lines(tmp_path / "in.jsonl", numbers(1, 100))
@@ -329,7 +366,9 @@ def test_stops_while_the_broker_is_frozen(vhost, channel, tmp_path):
 def test_binary_data_within_a_header_causes_one_warning(vhost, channel, tmp_path, value, warnings):
     channel.queue_declare("orders", durable=True)
     for body in numbers(0, 2):
-        channel.basic_publish("", "orders", body, pika.BasicProperties(headers={"plain": b"\xff", "nested": {"list": [value]}}))
+        channel.basic_publish(
+            "", "orders", body, pika.BasicProperties(headers={"plain": b"\xff", "nested": {"list": [value]}})
+        )
     assert run_copy(tmp_path, f"{vhost.url}?queue=orders", "out", "--limit", 2).said.count("U+FFFD") == warnings
 
 

@@ -40,7 +40,10 @@ def test_is_stored_once_though_the_answer_was_lost(server, tmp_path):
         addresses = (f"file://{source}?follow=yes", f"redis://127.0.0.1:{gate.port}/answers")
         with copying(tmp_path, *addresses) as copy:
             eventually(lambda: stored.xlen("answers") == 1, "it runs")
-            eventually(lambda: '"waiting":0' in run_cli("copies", "--json", "--data-dir", tmp_path / "data").stdout, "the first answer has passed the gate")
+            eventually(
+                lambda: '"waiting":0' in run_cli("copies", "--json", "--data-dir", tmp_path / "data").stdout,
+                "the first answer has passed the gate",
+            )
             gate.freeze("down")
             source.write_bytes(b"".join(body + b"\n" for body in bodies(50)))
             eventually(lambda: stored.xlen("answers") > 1, "Redis has stored some")
@@ -58,7 +61,9 @@ def test_takes_over_what_another_consumer_left(server, tmp_path):
     server.put("left", [Message(body) for body in bodies(3)])
     server.client.xgroup_create("left", "team", id="0")
     server.client.xreadgroup("team", "one that died", {"left": ">"}, count=2)
-    with copying(tmp_path, f"redis://127.0.0.1:{server.port}/left?group=team&claim_after=300ms", f"file://{out}") as copy:
+    with copying(
+        tmp_path, f"redis://127.0.0.1:{server.port}/left?group=team&claim_after=300ms", f"file://{out}"
+    ) as copy:
         eventually(lambda: sorted(lines(out)) == bodies(3), "all have come")
         eventually(lambda: server.client.xpending("left", "team")["pending"] == 0, "all are acknowledged")
         assert copy.stop() == 0, copy.said()
@@ -91,7 +96,9 @@ def test_a_server_that_may_forget_is_told_of(server, tmp_path):
 
     assert said().endswith("/orders is there\n")
     server.client.config_set("appendfsync", "everysec")
-    assert "is there, but it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
+    assert (
+        "is there, but it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
+    )
     server.client.config_set("appendfsync", "always")
     server.client.config_set("maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
     assert "maxmemory-policy is allkeys-lru, not noeviction" in said()

@@ -57,7 +57,9 @@ def test_an_interrupted_batch_is_recognised_after_its_ids_expired(server, tmp_pa
     source, destination, wanted = tmp_path / "in.jsonl", server.destination("expired") + "?remember=1s", bodies(12_000)
     source.touch()
     copy_file(tmp_path, destination)
-    execute_sql(tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END")
+    execute_sql(
+        tmp_path, "CREATE TRIGGER stuck BEFORE INSERT ON journal_deliveries BEGIN SELECT raise(ABORT, 'stuck'); END"
+    )
     append_lines(source, wanted)
     with copying(tmp_path, f"file://{source}", destination) as copy:
         eventually(lambda: "delivery progress cannot be saved" in copy.said(), "a batch is stored but not committed")
@@ -72,7 +74,9 @@ def test_an_interrupted_batch_is_recognised_after_its_ids_expired(server, tmp_pa
 def test_messages_wait_for_a_missing_permission(server, tmp_path, command):
     server.client.execute_command("ACL", "SETUSER", command, "on", ">secret", "~*", "+@all", f"-{command}")
     append_lines(tmp_path / "in.jsonl", bodies(10))
-    with copying(tmp_path, f"file://{tmp_path}/in.jsonl", f"redis://{command}:secret@127.0.0.1:{server.port}/{command}") as copy:
+    with copying(
+        tmp_path, f"file://{tmp_path}/in.jsonl", f"redis://{command}:secret@127.0.0.1:{server.port}/{command}"
+    ) as copy:
         eventually(lambda: "a destination is down" in copy.said(), "the failure is reported")
         assert stored(server, command) == []
         server.client.execute_command("ACL", "SETUSER", command, "+@all")
@@ -134,7 +138,9 @@ def test_many_outputs_of_one_input_are_recognised(server, tmp_path):
     """They share a position, and fill several scripts."""
     for first in (0, 20_000):
         append_lines(tmp_path / "in.jsonl", [b'{"all":%a}' % list(range(first, first + 20_000))])
-        with copying(tmp_path, "in.jsonl", server.destination("siblings"), steps=["split $.all as $.n", "select $.n"]) as copy:
+        with copying(
+            tmp_path, "in.jsonl", server.destination("siblings"), steps=["split $.all as $.n", "select $.n"]
+        ) as copy:
             copy.finish()
         shutil.rmtree(tmp_path / "data")
         assert server.client.xlen("siblings") == first + 20_000

@@ -29,11 +29,22 @@ def test_postgres_without_system_columns(shop, tmp_path, relation):
 
 @pytest.mark.parametrize("engine", ["postgres", "mysql"])
 def test_a_view_is_refilled_with_fewer_rows(request, tmp_path, engine):
-    database = request.getfixturevalue("shop") if engine == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    database = (
+        request.getfixturevalue("shop")
+        if engine == "postgres"
+        else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    )
     database.sql("CREATE TABLE t (id serial); CREATE VIEW shown AS SELECT id FROM t")
-    for statement, warnings in (("INSERT INTO t VALUES (1), (2)", 0), ("DELETE FROM t WHERE id = 1", 0), ("TRUNCATE t", 0), ("INSERT INTO t VALUES (1)", 1)):
+    for statement, warnings in (
+        ("INSERT INTO t VALUES (1), (2)", 0),
+        ("DELETE FROM t WHERE id = 1", 0),
+        ("TRUNCATE t", 0),
+        ("INSERT INTO t VALUES (1)", 1),
+    ):
         database.sql(statement)
-        assert run_copy(tmp_path, database.url("/shown?cursor=id"), "-", "--drain").said.count("row 2 is gone") == warnings
+        assert (
+            run_copy(tmp_path, database.url("/shown?cursor=id"), "-", "--drain").said.count("row 2 is gone") == warnings
+        )
 
 
 def test_a_replaced_postgres_view_is_read_again(shop, tmp_path):
@@ -70,7 +81,9 @@ def test_mysql_without_the_process_privilege(binlog_server, tmp_path):
 def test_sqlite_within_one_file(tmp_path, column, rows, warnings):
     for values, expected in (("(1, 1), (2, 2)", 0), (rows, warnings)):
         with contextlib.closing(sqlite3.connect(tmp_path / "t.db")) as connection:
-            connection.executescript(f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {column}, v); INSERT INTO t VALUES {values}")
+            connection.executescript(
+                f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {column}, v); INSERT INTO t VALUES {values}"
+            )
         assert run_copy(tmp_path, "t.db?table=t&cursor=id", "-", "--drain").said.count(WARNING) == expected
 
 
@@ -89,13 +102,19 @@ def database(request, engine, tmp_path):
 
     if engine == "sqlite":
         return lambda name: f"t.db?table={name}&cursor=id", run_on_sqlite
-    server = request.getfixturevalue("shop") if engine == "postgres" else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    server = (
+        request.getfixturevalue("shop")
+        if engine == "postgres"
+        else MysqlDatabase(request.getfixturevalue("binlog_server"))
+    )
     return lambda name: server.url(f"/{name}?cursor=id"), server.sql
 
 
 def test_each_refill_of_a_running_source_is_reported(database, tmp_path):
     (url, sql), out = database, tmp_path / "out.jsonl"
-    sql("CREATE TABLE t (id int PRIMARY KEY, v int); CREATE VIEW shown AS SELECT id, v FROM t; INSERT INTO t VALUES (1, 0), (2, 0)")
+    sql(
+        "CREATE TABLE t (id int PRIMARY KEY, v int); CREATE VIEW shown AS SELECT id, v FROM t; INSERT INTO t VALUES (1, 0), (2, 0)"
+    )
 
     def refill(last):
         rows = ", ".join(f"({number}, {last})" for number in range(1, last + 1))
@@ -107,7 +126,11 @@ def test_each_refill_of_a_running_source_is_reported(database, tmp_path):
             refill(last + 1 if last < 4 else 1)
         eventually(lambda: "row 4 is gone" in copy.said(), "the shorter table is noticed", seconds=20)
         assert copy.stop() == 0
-        assert [copy.said().count(f"row {finding}") for finding in ("2 has changed", "3 has changed", "4 is gone")] == [1, 1, 1]
+        assert [copy.said().count(f"row {finding}") for finding in ("2 has changed", "3 has changed", "4 is gone")] == [
+            1,
+            1,
+            1,
+        ]
 
 
 def test_a_finding_is_reported_again_after_the_cursor_has_moved_back(shop, tmp_path):
@@ -118,7 +141,9 @@ def test_a_finding_is_reported_again_after_the_cursor_has_moved_back(shop, tmp_p
             shop.sql("TRUNCATE t RESTART IDENTITY; INSERT INTO t (v) VALUES (0), (0)")
             eventually(lambda count=count: out.exists() and out.read_text().count('"id":2') == count, "the rows arrive")
             shop.sql("UPDATE t SET v = 1")
-            eventually(lambda count=count: copy.said().count("/t: row 2 has changed") == count, "the update is reported")
+            eventually(
+                lambda count=count: copy.said().count("/t: row 2 has changed") == count, "the update is reported"
+            )
 
 
 def key_column(engine, has_counter):
@@ -138,7 +163,9 @@ def test_a_refill_is_read_or_reported(engine, database, tmp_path, has_counter):
     statements = ["DELETE FROM"] if engine == "sqlite" else ["DELETE FROM", "TRUNCATE"]
     for number, case in enumerate(itertools.product(statements, [True, False], [2, 3, 4])):
         (statement, polls_when_empty, size), name = case, f"t{number}"
-        sql(f"CREATE TABLE {name} (id {key_column(engine, has_counter)}, v int); INSERT INTO {name} VALUES (1, 1), (2, 2), (3, 3)")
+        sql(
+            f"CREATE TABLE {name} (id {key_column(engine, has_counter)}, v int); INSERT INTO {name} VALUES (1, 1), (2, 2), (3, 3)"
+        )
         assert read_values(tmp_path, url(name)) == ([1, 2, 3], False)
         sql(f"{statement} {name}")
         if polls_when_empty:

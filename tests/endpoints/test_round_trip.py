@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Generated records go from Kafka through each system and back. They must come out as the table in docs/guides/flows.md says.
+"""Generated records go from Kafka through each system and back. They must come out as the table in docs/guides/flows.md
+says.
 
 Kafka is at both ends because it can hold every record. FLEXI_TEST_SEED selects other records."""
 
@@ -32,15 +33,47 @@ ROW_OF = {
 HEADER = "x-generated"
 # Pieces that some format or protocol treats specially.
 PIECES = (
-    *(b" ", b"\t", b"\n", b"\r", b"\r\n", b"\0", b"\xff", b"\xef\xbb\xbf", b"\x1f\x8b", b"\\", b'"', b"'", b",", b"\\u0000", b"\\ud800", b"\\x41"),
-    *(b"null", b"true", b"5", b"1.10", b"1e400", b"18446744073709551617", b"{}", b"[]", b'""', b'"\\u0000"', b'"\\ud800"', b'{"a": 1, "a": 2}'),
+    *(
+        b" ",
+        b"\t",
+        b"\n",
+        b"\r",
+        b"\r\n",
+        b"\0",
+        b"\xff",
+        b"\xef\xbb\xbf",
+        b"\x1f\x8b",
+        b"\\",
+        b'"',
+        b"'",
+        b",",
+        b"\\u0000",
+        b"\\ud800",
+        b"\\x41",
+    ),
+    *(
+        b"null",
+        b"true",
+        b"5",
+        b"1.10",
+        b"1e400",
+        b"18446744073709551617",
+        b"{}",
+        b"[]",
+        b'""',
+        b'"\\u0000"',
+        b'"\\ud800"',
+        b'{"a": 1, "a": 2}',
+    ),
     *(b'{"$message":{"text":"x"}}', b'{"$message":1}', "Größe 😀".encode(), b"+OK\r\n", b"MSG a 1 0\r\n"),
 )
 
 
 def documented_table():
     section = PAGE.read_text().split("### What each connector carries")[1].split("\n#")[0]
-    head, *rows = ([cell.strip() for cell in line.split("|")] for line in re.findall(r"^\| (.*) \|$", section, re.MULTILINE))
+    head, *rows = (
+        [cell.strip() for cell in line.split("|")] for line in re.findall(r"^\| (.*) \|$", section, re.MULTILINE)
+    )
     return {name: dict(zip(head[1:], row[1:], strict=True)) for row in rows for name in row[0].split(", ")}
 
 
@@ -58,7 +91,13 @@ def generate(rng, kind):
 
 def record_with(value, part=None, content=None):
     record = {"value": value, "key": None, "headers": []}
-    return record | {part: content} if part in ("value", "key") else record | {"headers": [(HEADER, content)]} if part else record
+    return (
+        record | {part: content}
+        if part in ("value", "key")
+        else record | {"headers": [(HEADER, content)]}
+        if part
+        else record
+    )
 
 
 def generate_records(row):
@@ -69,7 +108,17 @@ def generate_records(row):
         kind, part = case.split()
         value = any_value(rng)
         sent = record_with(value, part, generate(rng, kind))
-        pairs.append((sent, {"kept": sent, "empty": record_with(value, part, b""), "dropped": record_with(value), "dead letter": None}[outcome]))
+        pairs.append(
+            (
+                sent,
+                {
+                    "kept": sent,
+                    "empty": record_with(value, part, b""),
+                    "dropped": record_with(value),
+                    "dead letter": None,
+                }[outcome],
+            )
+        )
     rng.shuffle(pairs)
     return pairs
 
@@ -100,13 +149,26 @@ def test_records_come_back_as_documented(system, kafka, tmp_path):
         if kind == "NatsCore":
             eventually(lambda: system.listens("flexiconnect", system.name), "the copy has subscribed")
         failed = len(pairs) - len(expected)
-        there = run_copy(tmp_path, kafka.source("sent"), system.destination(system.name), "--limit", len(pairs), status=int(failed > 0))
+        there = run_copy(
+            tmp_path,
+            kafka.source("sent"),
+            system.destination(system.name),
+            "--limit",
+            len(pairs),
+            status=int(failed > 0),
+        )
         assert f" {failed} failed" in there.said
         eventually(lambda: len(kafka.consume("returned")) >= len(expected), "all records have come back")
         assert back.stop() == 0, back.said()
 
     returned = [
-        {"value": each.value(), "key": each.key(), "headers": [header for header in each.headers() if header[0] == HEADER]}
+        {
+            "value": each.value(),
+            "key": each.key(),
+            "headers": [header for header in each.headers() if header[0] == HEADER],
+        }
         for each in kafka.consume("returned")
     ]
-    assert [(got, wanted) for got, wanted in zip(returned, expected, strict=True) if got != wanted] == [], f"seed {SEED}"
+    assert [(got, wanted) for got, wanted in zip(returned, expected, strict=True) if got != wanted] == [], (
+        f"seed {SEED}"
+    )

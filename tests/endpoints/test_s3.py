@@ -42,16 +42,37 @@ def rows(*bounds):
 
 def check_config(folder, *flags, source=None, to="-", **variables):
     """Its exit code and output. HOME hides the developer's own profiles."""
-    settings = {"HOME": folder, "FLEXI_ACTIONS_A_TO": to} | ({"FLEXI_ACTIONS_A_FROM": source} if source else {}) | variables
-    done = subprocess.run([BINARY, "check-config", *flags], cwd=folder, env=clean_environment(settings), capture_output=True, text=True, timeout=60)
+    settings = (
+        {"HOME": folder, "FLEXI_ACTIONS_A_TO": to} | ({"FLEXI_ACTIONS_A_FROM": source} if source else {}) | variables
+    )
+    done = subprocess.run(
+        [BINARY, "check-config", *flags],
+        cwd=folder,
+        env=clean_environment(settings),
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
     assert "secret+" not in urllib.parse.unquote(done.stdout + done.stderr)
     return done.returncode, done.stdout + done.stderr
 
 
 def test_text_formats_and_unusual_keys(store, tmp_path):
     folder = "formats/a b+c=ä&<%41>~"
-    places = {"1": "", "2/": "format=csv&compression=gzip", "3/": "format=json&compression=zstd", "4.tsv": "", "5.jsonl.gz": "", "6/": "format=lines"}
-    run_copy(tmp_path, "-", *(store.url(f"{urllib.parse.quote(folder)}/{key}", options) for key, options in places.items()), stdin=rows(3))
+    places = {
+        "1": "",
+        "2/": "format=csv&compression=gzip",
+        "3/": "format=json&compression=zstd",
+        "4.tsv": "",
+        "5.jsonl.gz": "",
+        "6/": "format=lines",
+    }
+    run_copy(
+        tmp_path,
+        "-",
+        *(store.url(f"{urllib.parse.quote(folder)}/{key}", options) for key, options in places.items()),
+        stdin=rows(3),
+    )
     keys = store.list("formats/")
     names = [re.sub(r"\d{8}T\d{6}Z-0{12}-[0-9a-f]{12}", "*", key.removeprefix(folder)) for key in keys]
     assert names == ["/1/*.jsonl", "/2/*.csv.gz", "/3/*.json.zst", "/4.tsv", "/5.jsonl.gz", "/6/*.txt"]
@@ -61,7 +82,10 @@ def test_text_formats_and_unusual_keys(store, tmp_path):
 
 def test_a_named_object_is_never_replaced(store, tmp_path):
     run_copy(tmp_path, "-", store.url("named/o.jsonl"), stdin=rows(2))
-    assert "named/o.jsonl exists and is never replaced" in run_copy(tmp_path, "-", store.url("named/o.jsonl"), stdin=rows(2, 4)).said
+    assert (
+        "named/o.jsonl exists and is never replaced"
+        in run_copy(tmp_path, "-", store.url("named/o.jsonl"), stdin=rows(2, 4)).said
+    )
     assert store.read("named/") == rows(4)
     assert run_copy(tmp_path, store.url("named/o.jsonl"), "-").stdout == rows(2)
 
@@ -71,7 +95,9 @@ def test_size_quota_and_end_of_input_each_write_objects(store, tmp_path):
     to = store.url("size/", "max_age=1h&max_bytes=1200")
     run_copy(tmp_path, "in.jsonl", to, "--step", "where true")
     assert [store.get(key).count(b"\n") for key in store.list("size/")] == [100, 100, 100, 100, 50]
-    with copying(tmp_path, "in.jsonl", store.url("quota/", "max_age=1h"), settings={"FLEXI_QUEUE_MAX_MESSAGES": 200}) as copy:
+    with copying(
+        tmp_path, "in.jsonl", store.url("quota/", "max_age=1h"), settings={"FLEXI_QUEUE_MAX_MESSAGES": 200}
+    ) as copy:
         copy.finish()
     assert store.read("quota/") == store.read("size/") == rows(1000, 1450)
 
@@ -111,7 +137,15 @@ def test_late_and_replaced_objects_are_read_once(mock, tmp_path):
 
 
 def test_a_damaged_object_holds_up_no_other(mock, tmp_path):
-    objects = {"a.gz": gzip.compress(rows(9))[:-6], "b.json": b'[{"n":"0"},', "c.csv": b"n\n", "d": b"", "e": b"forbidden", "f.csv": b"n\n1", "g.zip": b"PK"}
+    objects = {
+        "a.gz": gzip.compress(rows(9))[:-6],
+        "b.json": b'[{"n":"0"},',
+        "c.csv": b"n\n",
+        "d": b"",
+        "e": b"forbidden",
+        "f.csv": b"n\n1",
+        "g.zip": b"PK",
+    }
     for key, body in objects.items():
         mock.put(key, body)
     mock.intercept = lambda request: request.key == "e" and error(403, "AccessDenied")
@@ -123,7 +157,10 @@ def test_a_damaged_object_holds_up_no_other(mock, tmp_path):
 
 def test_an_endless_line_is_refused(mock, tmp_path):
     mock.put("bomb.gz", gzip.compress(b"first\n") + gzip.compress(b"x" * (1 << 20)) * 4000)
-    assert "s3://lake/bomb.gz:2: the record has more than 64 MiB" in run_copy(tmp_path, mock.url("bomb.gz"), "-", status=1).said
+    assert (
+        "s3://lake/bomb.gz:2: the record has more than 64 MiB"
+        in run_copy(tmp_path, mock.url("bomb.gz"), "-", status=1).said
+    )
 
 
 def test_a_broken_download_resumes(mock, tmp_path):
@@ -190,7 +227,10 @@ def test_a_caller_that_waits_gets_an_object_at_once(mock, tmp_path):
     try:
         with instance.client() as client:
             for number, ack in enumerate(("accepted", "stored")):
-                assert client.post("/handle", json={"action": "orders", "ack": ack, "orders": {"n": number}}).status_code == 202
+                assert (
+                    client.post("/handle", json={"action": "orders", "ack": ack, "orders": {"n": number}}).status_code
+                    == 202
+                )
         assert [json_lines(mock.get(key)) for key in mock.list("")] == [[{"n": 0}, {"n": 1}]]
     finally:
         instance.kill()
@@ -203,13 +243,19 @@ def test_credentials(mock, tmp_path):
         if request.bucket == "lake":
             return "authorization" not in request.headers and request.apply()
         asked.append(request.path)
-        proof = request.headers.get("x-aws-ec2-metadata-token") or request.headers.get("authorization") or request.body.decode().rpartition("Token=")[2]
+        proof = (
+            request.headers.get("x-aws-ec2-metadata-token")
+            or request.headers.get("authorization")
+            or request.body.decode().rpartition("Token=")[2]
+        )
         answers = {
             ("PUT", "/latest/api/token", ""): "proof",
             ("GET", "/latest/meta-data/iam/security-credentials/", "proof"): "role",
             ("GET", "/latest/meta-data/iam/security-credentials/role", "proof"): json.dumps(login),
             ("GET", "/agent", "proof"): json.dumps(login),
-            ("POST", "/sts", "proof"): "".join(f"<{name}>{value}</{name}>" for name, value in login.items()).replace("Token", "SessionToken"),
+            ("POST", "/sts", "proof"): "".join(f"<{name}>{value}</{name}>" for name, value in login.items()).replace(
+                "Token", "SessionToken"
+            ),
         }
         return 200, answers[request.command, request.path, proof].encode(), {}
 
@@ -219,8 +265,12 @@ def test_credentials(mock, tmp_path):
 
     mock.intercept, mock.token, mock.region = provide, login["Token"], "eu-west-1"
     (tmp_path / ".aws").mkdir()
-    (tmp_path / ".aws/config").write_text("[default]\nregion=eu-west-1\n[profile p]\nregion = eu-west-1\ns3 =\n  region = x\n[profile r]\nrole_arn = a\n")
-    (tmp_path / ".aws/credentials").write_text(f"[p]\r\naws_access_key_id = {KEY_ID}\r\naws_secret_access_key={SECRET}\r\naws_session_token={mock.token}")
+    (tmp_path / ".aws/config").write_text(
+        "[default]\nregion=eu-west-1\n[profile p]\nregion = eu-west-1\ns3 =\n  region = x\n[profile r]\nrole_arn = a\n"
+    )
+    (tmp_path / ".aws/credentials").write_text(
+        f"[p]\r\naws_access_key_id = {KEY_ID}\r\naws_secret_access_key={SECRET}\r\naws_session_token={mock.token}"
+    )
     (tmp_path / "token").write_text("proof\n")
     assert "set AWS_ACCESS_KEY_ID" in connect()[1]
     assert "role_arn is not supported" in connect(AWS_PROFILE="r")[1]
@@ -229,7 +279,12 @@ def test_credentials(mock, tmp_path):
     assert connect("credentials=none")[0] == 0
     assert asked == []
     assert connect("credentials=instance")[0] == 0
-    assert connect(AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{mock.endpoint}/agent", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE="token")[0] == 0
+    assert (
+        connect(
+            AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{mock.endpoint}/agent", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE="token"
+        )[0]
+        == 0
+    )
     assert connect(AWS_WEB_IDENTITY_TOKEN_FILE="token", AWS_ROLE_ARN="arn:role")[0] == 0
     assert "add region=eu-west-1" in connect("profile=p&region=us-west-2")[1]
 
@@ -238,7 +293,9 @@ def test_expired_credentials_are_loaded_again(mock, tmp_path):
     file, mock.token = tmp_path / "credentials", "new"
     file.write_text(f"[default]\naws_access_key_id={KEY_ID}\naws_secret_access_key={SECRET}\naws_session_token=old\n")
     (tmp_path / "in.jsonl").write_bytes(rows(1))
-    with copying(tmp_path, "in.jsonl", mock.url("", login=""), settings={"HOME": tmp_path, "AWS_SHARED_CREDENTIALS_FILE": file}) as copy:
+    with copying(
+        tmp_path, "in.jsonl", mock.url("", login=""), settings={"HOME": tmp_path, "AWS_SHARED_CREDENTIALS_FILE": file}
+    ) as copy:
         eventually(lambda: "renew the credentials" in copy.said(), "the token is refused")
         append_lines(file, [b"aws_session_token=new"])
         copy.finish()
@@ -246,10 +303,15 @@ def test_expired_credentials_are_loaded_again(mock, tmp_path):
 
 
 def test_mistakes_name_their_remedy(store, tmp_path):
-    assert "check the secret key" in check_config(tmp_path, "--connect", to=store.url("", login=f"{KEY_ID}:secret+2@"))[1]
+    assert (
+        "check the secret key" in check_config(tmp_path, "--connect", to=store.url("", login=f"{KEY_ID}:secret+2@"))[1]
+    )
     assert "create the bucket" in check_config(tmp_path, "--connect", to=store.url("", bucket="pond"))[1]
     assert "names no bucket" in check_config(tmp_path, to=store.url("lake", bucket="store:9000"))[1]
-    assert "set journal.url" in check_config(tmp_path, to=store.url(""), FLEXI_AMQP_URL=f"amqp://127.0.0.1:{store.port}")[1]
+    assert (
+        "set journal.url"
+        in check_config(tmp_path, to=store.url(""), FLEXI_AMQP_URL=f"amqp://127.0.0.1:{store.port}")[1]
+    )
     for source, to in (("in", "in/out"), ("**/*.jsonl", "{{ $.n }}/"), ("in/*.csv", "in/all.csv")):
         assert "could be read again" in check_config(tmp_path, source=store.url(source), to=store.url(to))[1]
     assert check_config(tmp_path, source=store.url("in/*"), to=store.url("in/out"))[0] == 0
@@ -269,5 +331,7 @@ def test_tls(tmp_path, request):
 
 def test_csv_merges_null_and_empty_text(mock, tmp_path):
     for second, warnings in ((b'"x"', 0), (b'""', 1)):
-        said = run_copy(tmp_path, "-", mock.url("cells/", "format=csv"), stdin=b'{"n":1,"a":null}\n{"n":2,"a":%s}\n' % second).said
+        said = run_copy(
+            tmp_path, "-", mock.url("cells/", "format=csv"), stdin=b'{"n":1,"a":null}\n{"n":2,"a":%s}\n' % second
+        ).said
         assert said.count('"a" has both null and empty text') == warnings

@@ -69,7 +69,13 @@ def load(folder, address, *lines, status=0, name="in.jsonl"):
 
 def running(folder, *arguments, **settings):
     (folder / "copy.log").unlink(missing_ok=True)
-    return contextlib.closing(MirrorCopy(folder, *arguments, settings={"FLEXI_QUEUE_RETRY_DELAY": "100ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"} | settings))
+    return contextlib.closing(
+        MirrorCopy(
+            folder,
+            *arguments,
+            settings={"FLEXI_QUEUE_RETRY_DELAY": "100ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"} | settings,
+        )
+    )
 
 
 def sync(folder, *arguments):
@@ -128,11 +134,23 @@ def test_columns_are_added_and_widened(tmp_path, b):
 
 def test_affinity_changes_no_value(tmp_path, b):
     rng = random.Random(SEED)
-    numbers = ["19.90", "9007199254740993", "9223372036854775808", "1.234567890123456e18", "1e400", "1e-400", "0.1234567890123456789"]
+    numbers = [
+        "19.90",
+        "9007199254740993",
+        "9223372036854775808",
+        "1.234567890123456e18",
+        "1e400",
+        "1e-400",
+        "0.1234567890123456789",
+    ]
     numbers += [f"{rng.randrange(10 ** rng.randint(1, 20))}e{rng.randint(-20, 5)}" for _ in range(10)]
     texts = ["007", " 1", "+1", "1.", ".5", "1\n", "NaN", "0x10"]
     b.run("PRAGMA journal_mode = WAL; CREATE TABLE t (sent TEXT, i INTEGER, r REAL, s STRING, x TEXT, u)")
-    lines = [f'{{"sent":{json.dumps(value)},"{column}":{value}}}' for value in numbers + [json.dumps(text) for text in texts] for column in "irsxu"]
+    lines = [
+        f'{{"sent":{json.dumps(value)},"{column}":{value}}}'
+        for value in numbers + [json.dumps(text) for text in texts]
+        for column in "irsxu"
+    ]
     load(tmp_path, "b.db?table=t", *lines, '{"sent":"\\"1e5\\"","s":"1e5"}', status=1)
     for sent, stored in b.sql("SELECT sent, coalesce(i, r, s, x, u) FROM t"):
         assert stored == json.loads(sent) if sent.startswith('"') else Decimal(str(stored)) == Decimal(sent)
@@ -160,7 +178,9 @@ def test_the_cursor_row_alone_stores_once(tmp_path, b):
 def test_an_interrupted_read_continues_or_stops(tmp_path, a):
     a.run(f"PRAGMA encoding = 'UTF-16'; PRAGMA page_size = 1024; CREATE TABLE t AS SELECT n, 'ß' s FROM {series(6)}")
     source = "a.db?query=SELECT s || n AS v FROM t;"
-    assert drain(tmp_path, source, "--limit", 2) + drain(tmp_path, source, "--limit", 2) == [{"v": f"ß{n}"} for n in (1, 2, 3, 4)]
+    assert drain(tmp_path, source, "--limit", 2) + drain(tmp_path, source, "--limit", 2) == [
+        {"v": f"ß{n}"} for n in (1, 2, 3, 4)
+    ]
     a.run("DELETE FROM t WHERE n = 1")
     stopped = run_copy(tmp_path, source, "-", status=1)
     assert "interrupted after row 4" in stopped.said
@@ -182,7 +202,9 @@ def test_a_time_cursor_finds_rows_that_share_its_value(tmp_path, a):
     def read(*flags):
         return [row["id"] for row in drain(tmp_path, "a.db?table=t&cursor=at", *flags)]
 
-    a.run(f"CREATE TABLE t (id INTEGER PRIMARY KEY, at DATETIME, v); INSERT INTO t SELECT n, '2026-01-01 10:00', 0 FROM {series(1500)}")
+    a.run(
+        f"CREATE TABLE t (id INTEGER PRIMARY KEY, at DATETIME, v); INSERT INTO t SELECT n, '2026-01-01 10:00', 0 FROM {series(1500)}"
+    )
     assert read("--limit", 1200) + read() == list(range(1, 1501))
     a.run("INSERT INTO t VALUES (2000, '2026-01-01 10:01', 0), (2001, '2026-01-01 10:01', 0)")
     assert read() == [2000, 2001]
@@ -207,19 +229,36 @@ def test_changes_are_the_difference_between_two_scans(tmp_path, a):
         return json_lines(out.read_bytes().rpartition(b"\n")[0]) if out.exists() else []
 
     out = tmp_path / "out.jsonl"
-    a.run("CREATE TABLE t (id INTEGER PRIMARY KEY, v); INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c'); CREATE TABLE skipped AS SELECT 1")
+    a.run(
+        "CREATE TABLE t (id INTEGER PRIMARY KEY, v); INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c'); CREATE TABLE skipped AS SELECT 1"
+    )
     before = a.path.read_bytes()
     with running(tmp_path, "a.db?changes=*&exclude=skip*&poll=10ms", out):
         eventually(lambda: len(events()) == 3, "the snapshot has arrived")
         assert a.path.read_bytes() == before
         a.run("BEGIN; UPDATE t SET v = 'x' WHERE id = 1; UPDATE t SET id = 4 WHERE id = 2; COMMIT")
         eventually(lambda: len(events()) >= 6, "the changes have arrived")
-    assert brief(events()[3:]) == [("d", {"id": 2}, None), ("u", None, {"id": 1, "v": "x"}), ("c", None, {"id": 4, "v": "b"})]
+    assert brief(events()[3:]) == [
+        ("d", {"id": 2}, None),
+        ("u", None, {"id": 1, "v": "x"}),
+        ("c", None, {"id": 4, "v": "b"}),
+    ]
 
 
 def test_a_mirror_of_generated_tables_is_equal_after_kills(tmp_path, a, b):
     rng = random.Random(SEED)
-    types = ["", "INTEGER", "REAL", "TEXT COLLATE NOCASE", "BLOB", "NUMERIC(10,2)", "BOOLEAN", "DATETIME", "DECIMAL_TEXT", "JSON_TEXT"]
+    types = [
+        "",
+        "INTEGER",
+        "REAL",
+        "TEXT COLLATE NOCASE",
+        "BLOB",
+        "NUMERIC(10,2)",
+        "BOOLEAN",
+        "DATETIME",
+        "DECIMAL_TEXT",
+        "JSON_TEXT",
+    ]
     values = [
         None,
         0,
@@ -245,10 +284,18 @@ def test_a_mirror_of_generated_tables_is_equal_after_kills(tmp_path, a, b):
     pools = [rng.sample(values, rng.choice((2, 3, len(values)))) for _ in range(12)]
     endings = [")", ", PRIMARY KEY (k))", ", PRIMARY KEY (v, k))", ", PRIMARY KEY (k)) WITHOUT ROWID"]
     a.run(f"PRAGMA journal_mode = {rng.choice(['WAL', 'DELETE'])}")
-    a.run(";".join(f"CREATE TABLE t{n} (k {rng.choice(types)}, v {rng.choice(types)}{endings[n % 4]}" for n in range(len(pools))))
+    a.run(
+        ";".join(
+            f"CREATE TABLE t{n} (k {rng.choice(types)}, v {rng.choice(types)}{endings[n % 4]}"
+            for n in range(len(pools))
+        )
+    )
 
     def write():
-        statements = ["REPLACE INTO t{} (k, v) VALUES (?, ?)"] * 3 + ["UPDATE t{} SET v = ? WHERE k IS ?", "DELETE FROM t{} WHERE k IS ? OR v IS ?"]
+        statements = ["REPLACE INTO t{} (k, v) VALUES (?, ?)"] * 3 + [
+            "UPDATE t{} SET v = ? WHERE k IS ?",
+            "DELETE FROM t{} WHERE k IS ? OR v IS ?",
+        ]
         with a.connect() as application:
             application.execute("BEGIN IMMEDIATE")
             for n in rng.choices(range(len(pools)), k=40):
@@ -261,7 +308,9 @@ def test_a_mirror_of_generated_tables_is_equal_after_kills(tmp_path, a, b):
         sync(tmp_path, "a.db?changes=*", MIRROR, "--limit", str(rng.randint(1, 30)))
         with running(tmp_path, "a.db?changes=*&poll=10ms", MIRROR) as copy:
             for _ in range(4):
-                eventually(lambda copy=copy: a.content() == b.content() or "table t" in copy.said(), "the mirror is equal")
+                eventually(
+                    lambda copy=copy: a.content() == b.content() or "table t" in copy.said(), "the mirror is equal"
+                )
                 assert a.content() == b.content(), copy.said()
                 write()
             a.run(f"ALTER TABLE t{turn} ADD COLUMN extra DEFAULT 5")
@@ -292,7 +341,9 @@ def test_a_mirror_waits_instead_of_losing_rows(tmp_path, a, b):
     assert a.content() == b.content()
 
 
-@pytest.mark.parametrize("other", [("c.db?changes=*", "b.db?apply=changes"), ("c.db?table=t", "b.db?table=t")], ids=["changes", "rows"])
+@pytest.mark.parametrize(
+    "other", [("c.db?changes=*", "b.db?apply=changes"), ("c.db?table=t", "b.db?table=t")], ids=["changes", "rows"]
+)
 def test_a_table_that_another_flow_writes_is_not_cleared(tmp_path, a, b, other):
     a.run("CREATE TABLE t (id INTEGER PRIMARY KEY, v); INSERT INTO t VALUES (9, 'x')")
     shutil.copy(a.path, tmp_path / "c.db")
@@ -328,16 +379,25 @@ def test_a_mirror_of_postgres_follows_its_migrations(tmp_path, shop, b):
         sync(tmp_path, shop.url("?changes=*"), MIRROR)
         return [dict(zip(b.types(), row, strict=True)) for row in b.rows()]
 
-    assert migrate(r"""
+    assert (
+        migrate(r"""
         CREATE TABLE t (id int PRIMARY KEY, x text, y text, twice int GENERATED ALWAYS AS (2) STORED); INSERT INTO t VALUES (1, 'x', 'y');
         CREATE SCHEMA s; CREATE TABLE s.bag (n numeric, f float8, b bytea, j jsonb, a int[], t text, ok bool); ALTER TABLE s.bag REPLICA IDENTITY FULL;
-        INSERT INTO s.bag SELECT 19.90, 'NaN', '\x00ff', 'null', '{1,2}', '\x00', true FROM generate_series(1, 2)""") == [{"id": 1, "x": "x", "y": "y"}]
+        INSERT INTO s.bag SELECT 19.90, 'NaN', '\x00ff', 'null', '{1,2}', '\x00', true FROM generate_series(1, 2)""")
+        == [{"id": 1, "x": "x", "y": "y"}]
+    )
     assert migrate("""UPDATE s.bag SET f = '-Infinity', j = '"1"' WHERE ctid = '(0,1)';
-        ALTER TABLE t RENAME x TO z; ALTER TABLE t RENAME y TO x; ALTER TABLE t RENAME z TO y""") == [{"id": 1, "x": "y", "y": "x"}]
-    assert b.rows("s.bag") == [("19.90", f, b"\0\xff", j, "[1,2]", "\\x00", 1) for f, j in (("NaN", "null"), (-math.inf, '"1"'))]
+        ALTER TABLE t RENAME x TO z; ALTER TABLE t RENAME y TO x; ALTER TABLE t RENAME z TO y""") == [
+        {"id": 1, "x": "y", "y": "x"}
+    ]
+    assert b.rows("s.bag") == [
+        ("19.90", f, b"\0\xff", j, "[1,2]", "\\x00", 1) for f, j in (("NaN", "null"), (-math.inf, '"1"'))
+    ]
     assert migrate("ALTER TABLE t DROP y") == [{"id": 1, "x": "y", "y": "x"}]
     assert migrate("ALTER TABLE t ADD y int") == [{"id": 1, "x": "y", "y_dropped": "x", "y": None}]
-    rows = migrate("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (x), ALTER id TYPE numeric(4,2); INSERT INTO t (id, x) VALUES (1, 'z')")
+    rows = migrate(
+        "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (x), ALTER id TYPE numeric(4,2); INSERT INTO t (id, x) VALUES (1, 'z')"
+    )
     assert [(row["id"], row["x"]) for row in rows] == [("1.00", "y"), ("1.00", "z")]
     verify(tmp_path, shop.url(), "sqlite:b.db")
     b.run("UPDATE t SET y = 5")
@@ -374,7 +434,10 @@ def test_a_mirror_of_a_collection_has_whole_documents(tmp_path, mongo, b):
     mongo.database.t.replace_one({"_id": 1}, {"b": [1.5]})
     mongo.database.t.delete_one({"_id": 2})
     sync(tmp_path, mongo.url("", "changes=*"), MIRROR)
-    assert {key: json.loads(document) for key, document in b.rows()} == {"1": {"_id": 1, "b": [1.5]}, '"1"': {"_id": "1", "document": 2, "_ID": 3}}
+    assert {key: json.loads(document) for key, document in b.rows()} == {
+        "1": {"_id": 1, "b": [1.5]},
+        '"1"': {"_id": "1", "document": 2, "_ID": 3},
+    }
     verify(tmp_path, mongo.url(""), "b.db")
 
 
@@ -399,14 +462,21 @@ def test_stored_formats_stay(tmp_path, a, b, options, checkpoint):
 
 def test_a_replayed_upsert_is_warned_of(b, tmp_path):
     b.run("CREATE TABLE t (id int PRIMARY KEY)")
-    assert "overwrites later changes" not in load(tmp_path, "b.db?table=t&upsert=id", '{"id":1,"n":1}', '{"id":1}', status=1)
+    assert "overwrites later changes" not in load(
+        tmp_path, "b.db?table=t&upsert=id", '{"id":1,"n":1}', '{"id":1}', status=1
+    )
     b.run("ALTER TABLE t ADD n int")
     assert "overwrites later changes" in run_copy(tmp_path, "in.jsonl", "b.db?table=t&upsert=id", "--retry-failed").said
 
 
-@pytest.mark.parametrize(("second", "is_mixed"), [("2026-04-03T09:00:00", True), ("2026-04-03 11:00:00+02:00", True), ("2026-04-03 11:00:00.5Z", False)])
+@pytest.mark.parametrize(
+    ("second", "is_mixed"),
+    [("2026-04-03T09:00:00", True), ("2026-04-03 11:00:00+02:00", True), ("2026-04-03 11:00:00.5Z", False)],
+)
 def test_a_cursor_with_mixed_time_formats_is_warned_of(a, tmp_path, second, is_mixed):
     a.run(f"CREATE TABLE t (at text); INSERT INTO t VALUES ('2026-04-03 10:00:00'), ('{second}')")
     assert ("several formats or zones" in run_copy(tmp_path, "a.db?table=t&cursor=at", "-", "--drain").said) == is_mixed
-    rows = json_lines(run_copy(tmp_path, "a.db?query=SELECT at, julianday(at) AS day FROM t&cursor=day", "-", "--drain").stdout)
+    rows = json_lines(
+        run_copy(tmp_path, "a.db?query=SELECT at, julianday(at) AS day FROM t&cursor=day", "-", "--drain").stdout
+    )
     assert rows[0 if is_mixed else 1]["at"] == second

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What connectors store keeps its format. A later release resumes from these values, so a change to one needs a migration."""
+"""What connectors store keeps its format. A later release resumes from these values, so a change to one needs a
+migration."""
 
 import calendar
 import contextlib

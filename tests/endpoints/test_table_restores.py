@@ -30,7 +30,9 @@ MAINTENANCE = {
 
 def change(op, number=0, value=0):
     key = {"id": number, "part": KEY}
-    return json.dumps({"op": op, "key": key, "after": key | {"v": value}, "source": {"connector": "postgresql", "table": "t"}}).encode()
+    return json.dumps(
+        {"op": op, "key": key, "after": key | {"v": value}, "source": {"connector": "postgresql", "table": "t"}}
+    ).encode()
 
 
 class Target:
@@ -81,7 +83,9 @@ def test_rows_that_came_and_went_hide_no_restore(target, lost, in_one_run):
 def test_a_restored_table_without_a_key(target, shop, tmp_path):
     def warnings(statement):
         shop.sql(statement)
-        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said.count(LOST_CHANGES)
+        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said.count(
+            LOST_CHANGES
+        )
 
     warnings("CREATE TABLE t (n int); ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1), (1)")
     target.sql(BACKUP)
@@ -115,7 +119,12 @@ def test_other_output_settings_are_no_restore(target):
 def test_maintenance_loses_nothing(target):
     target.sql(TABLE)
     target.warnings(change("c"))
-    statements = [f"{BACKUP}; {RESTORES['recreated']}", "UPDATE t SET own = 1", "ALTER TABLE t ADD extra int", *MAINTENANCE[target.engine]]
+    statements = [
+        f"{BACKUP}; {RESTORES['recreated']}",
+        "UPDATE t SET own = 1",
+        "ALTER TABLE t ADD extra int",
+        *MAINTENANCE[target.engine],
+    ]
     for value, statement in enumerate(statements):
         target.sql(statement)
         assert target.warnings(change("u", 0, value)) == 0, statement
@@ -141,7 +150,9 @@ def test_a_commit_that_the_journal_missed_is_no_restore(target, tmp_path):
 def test_a_created_table_is_restored_and_repaired(target, shop, tmp_path):
     def warnings(statement, *flags):
         shop.sql(statement)
-        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain", *flags).said.count(LOST_CHANGES)
+        return run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain", *flags).said.count(
+            LOST_CHANGES
+        )
 
     warnings(f"{TABLE}; INSERT INTO t VALUES (1, 'a')")
     target.sql(BACKUP)
@@ -157,7 +168,12 @@ def server(target, shop, serve):
     for database in (shop, target):
         database.sql("CREATE TABLE t (n int)")
     shop.sql("ALTER TABLE t REPLICA IDENTITY FULL; INSERT INTO t VALUES (1)")
-    started = serve(action(sources=[{"name": "shop", "url": shop.url("?changes=*")}], to=[{"name": "mirror", "url": target.url + "&create=yes"}]))
+    started = serve(
+        action(
+            sources=[{"name": "shop", "url": shop.url("?changes=*")}],
+            to=[{"name": "mirror", "url": target.url + "&create=yes"}],
+        )
+    )
     eventually(lambda: target.sql("SELECT n FROM t"), "the row has arrived")
     return started
 
@@ -182,13 +198,21 @@ def test_the_named_statement_lets_a_restored_database_drain(target, shop, server
     target.sql("UPDATE flexiconnect_cursors SET last_offset = 0")
     shop.sql("UPDATE t SET n = 2")
     server.start()
-    advice = eventually(lambda: re.search(r'To let it drain, run: ((?:[^"\\]|\\.)*)"', server.log_files[-1].read_text()), "it names a statement")
+    advice = eventually(
+        lambda: re.search(r'To let it drain, run: ((?:[^"\\]|\\.)*)"', server.log_files[-1].read_text()),
+        "it names a statement",
+    )
     target.sql(json.loads(f'"{advice[1]}"'))
     eventually(lambda: list(target.sql("SELECT n FROM t")) == [(2,)], "the backlog has drained")
 
 
 def test_a_dropped_column_stays_with_one_warning(target, shop, tmp_path):
-    migrations = {TABLE: 0, "ALTER TABLE t RENAME own TO mine": 0, "ALTER TABLE t DROP v": 1, "ALTER TABLE t ADD extra int": 0}
+    migrations = {
+        TABLE: 0,
+        "ALTER TABLE t RENAME own TO mine": 0,
+        "ALTER TABLE t DROP v": 1,
+        "ALTER TABLE t ADD extra int": 0,
+    }
     for number, (statement, warnings) in enumerate(migrations.items()):
         shop.sql(f"{statement}; INSERT INTO t VALUES ({number}, 'a')")
         said = run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said
@@ -202,26 +226,41 @@ NOT_COPIED = 'the generated column "w" is not copied'
 def test_a_generated_column_is_created_or_reported(target, shop, tmp_path):
     shop.sql(GENERATED)
     said = run_copy(tmp_path, shop.url("?changes=*"), target.url + "&create=yes", "--drain").said
-    assert (list(target.sql("SELECT * FROM g")), said.count(NOT_COPIED)) == (([(1, 2)], 0) if target.engine == "postgres" else ([(1,)], 1))
+    assert (list(target.sql("SELECT * FROM g")), said.count(NOT_COPIED)) == (
+        ([(1, 2)], 0) if target.engine == "postgres" else ([(1,)], 1)
+    )
 
 
 def test_a_first_child_table_is_no_restore_of_its_parent(logical_server, shop, tmp_path):
     mirror, insert = Database(logical_server), "INSERT INTO t VALUES (1)"
     create = "CREATE TABLE t (n int); ALTER TABLE t REPLICA IDENTITY FULL"
-    inherit = "CREATE TABLE child () INHERITS (t); ALTER TABLE child REPLICA IDENTITY FULL; INSERT INTO child VALUES (2)"
+    inherit = (
+        "CREATE TABLE child () INHERITS (t); ALTER TABLE child REPLICA IDENTITY FULL; INSERT INTO child VALUES (2)"
+    )
     for statement in (create, insert, inherit, insert, insert):
         shop.sql(statement)
-        assert LOST_CHANGES not in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+        assert (
+            LOST_CHANGES
+            not in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+        )
     assert mirror.sql("SELECT count(*) FROM t") == [(4,)]
     mirror.sql("DELETE FROM ONLY t")
     shop.sql(insert)
-    assert LOST_CHANGES in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+    assert (
+        LOST_CHANGES
+        in run_copy(tmp_path, shop.url("?changes=*"), mirror.url("?apply=changes&create=yes"), "--drain").said
+    )
 
 
 def test_a_collection_reports_a_dropped_column(mongo, shop, tmp_path):
     url = mongo.url(uuid.uuid4().hex, "apply=changes&create=yes")
     shop.sql("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)")
-    for statement, dropped in (("SELECT", []), ("ALTER TABLE t RENAME a TO c", []), ("ALTER TABLE t DROP b", ["b"]), ("ALTER TABLE t ADD d int", [])):
+    for statement, dropped in (
+        ("SELECT", []),
+        ("ALTER TABLE t RENAME a TO c", []),
+        ("ALTER TABLE t DROP b", ["b"]),
+        ("ALTER TABLE t ADD d int", []),
+    ):
         shop.sql(f"{statement}; UPDATE t SET id = id")
         said = run_copy(tmp_path, shop.url("?changes=t"), url, "--drain").said
         assert re.findall(r'no longer has the column "(\w+)"', said) == dropped
@@ -229,8 +268,16 @@ def test_a_collection_reports_a_dropped_column(mongo, shop, tmp_path):
 
 def test_a_collection_reports_a_generated_column(mongo, shop, tmp_path):
     shop.sql(GENERATED)
-    assert NOT_COPIED in run_copy(tmp_path, shop.url("?changes=g"), mongo.url(uuid.uuid4().hex, "apply=changes&create=yes"), "--drain").said
-    assert "generated columns, except into PostgreSQL: g.w" in run(tmp_path, "mirror", shop.url(), "new.db", "--dry-run").stdout
+    assert (
+        NOT_COPIED
+        in run_copy(
+            tmp_path, shop.url("?changes=g"), mongo.url(uuid.uuid4().hex, "apply=changes&create=yes"), "--drain"
+        ).said
+    )
+    assert (
+        "generated columns, except into PostgreSQL: g.w"
+        in run(tmp_path, "mirror", shop.url(), "new.db", "--dry-run").stdout
+    )
 
 
 def test_a_collection_without_a_definition_is_replaced(mongo, tmp_path):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Address templates: refused addresses and values, and many targets. test_conformance.py has the recovery of each destination."""
+"""Address templates: refused addresses and values, and many targets. test_conformance.py has the recovery of each
+destination."""
 
 import json
 import shutil
@@ -13,7 +14,14 @@ from program import BINARY, clean_environment, run_cli
 from waiting import eventually
 
 LOOPS = [("kafka", "a.b", "a."), ("redis", "ab", "a"), ("nats", "a.>", "a.b."), ("mqtt", "$share/g/+/#", "")]
-UNREPEATABLE = ["date('NOW')", "date(coalesce($.v, 'now'))", "unixepoch()", "strftime('%Y')", "current_date", "abs(random())"]
+UNREPEATABLE = [
+    "date('NOW')",
+    "date(coalesce($.v, 'now'))",
+    "unixepoch()",
+    "strftime('%Y')",
+    "current_date",
+    "abs(random())",
+]
 
 
 def records(values):
@@ -26,7 +34,11 @@ def route(folder, values, *arguments, status=0):
 
 
 def numbers_by_file(folder):
-    return {str(file.relative_to(folder)): [row["n"] for row in json_lines(file.read_bytes())] for file in folder.rglob("*.jsonl") if file.is_file()}
+    return {
+        str(file.relative_to(folder)): [row["n"] for row in json_lines(file.read_bytes())]
+        for file in folder.rglob("*.jsonl")
+        if file.is_file()
+    }
 
 
 def test_misplaced_templates_are_refused(tmp_path):
@@ -51,13 +63,18 @@ def test_misplaced_templates_are_refused(tmp_path):
         ("file:in.jsonl", "file:{{ $.v }}.jsonl", "read again"),
         ("file:logs/", "file:./logs/{{ $.v }}.txt", "read again"),
         ("file:logs/**/[ab]*.log", "file:logs/x/y/{{ $.v }}", "read again"),
-        *((f"{scheme}://{here}/{source}", f"{scheme}://{here}/{prefix}{{{{ $.v }}}}", "read again") for scheme, source, prefix in LOOPS),
+        *(
+            (f"{scheme}://{here}/{source}", f"{scheme}://{here}/{prefix}{{{{ $.v }}}}", "read again")
+            for scheme, source, prefix in LOOPS
+        ),
         ("file:logs/*.log", "file:logs/{{ $.v }}.txt", None),
         ("file:logs/", "file:logs/{{ $.v }}/all", None),
         (f"mqtt://{here}/a/+", f"mqtt://{here}/a/{{{{ $.v }}}}/b", None),
         ("kafka://127.0.0.1:2/a", f"kafka://{here}/{{{{ $.v }}}}", None),
     ]
-    (tmp_path / "flexiconnect.toml").write_text("".join(action(f"a{n}", source and [source], to=[to]) for n, (source, to, _) in enumerate(cases)))
+    (tmp_path / "flexiconnect.toml").write_text(
+        "".join(action(f"a{n}", source and [source], to=[to]) for n, (source, to, _) in enumerate(cases))
+    )
     said = run_cli("check-config", cwd=tmp_path, settings={"HIDDEN": "{{ $.v }}"}).stderr.splitlines()
     for number, (_, to, reason) in enumerate(cases):
         problems = "\n".join(line for line in said if f"actions.a{number}." in line)
@@ -73,7 +90,14 @@ def test_a_value_cannot_leave_its_folder(tmp_path):
     out.mkdir()
     (out / "link").symlink_to(outside)
     (out / "taken").touch()
-    refused = {"..": "starts with '.'", "a/b": "contains '/'", "a\0b": "control character", "": "is empty", "x" * 231: "230 bytes", "x" * 256: "255 bytes"}
+    refused = {
+        "..": "starts with '.'",
+        "a/b": "contains '/'",
+        "a\0b": "control character",
+        "": "is empty",
+        "x" * 231: "230 bytes",
+        "x" * 256: "255 bytes",
+    }
     refused |= {"link": "symbolic link", "taken": "not a folder", None: "null"}
     accepted = ["DE", "a b?once=no", "%2F", "~", "-", "Köln", "x" * 230]
     route(tmp_path, [*accepted, *refused], "out/{{ $.v }}/all.jsonl", "--rejects", "rejects", status=1)
@@ -84,7 +108,12 @@ def test_a_value_cannot_leave_its_folder(tmp_path):
 
 def test_two_values_are_not_confused(tmp_path):
     (tmp_path / "in.jsonl").write_text('{"a":"x","b":"y-z"}\n{"a":"x-y","b":"z"}\n')
-    assert "another separator" in run_copy(tmp_path, "in.jsonl", "out/{{ $.a }}-{{ coalesce($.b, '://?a=%41') }}.csv?delimiter=;", status=1).said
+    assert (
+        "another separator"
+        in run_copy(
+            tmp_path, "in.jsonl", "out/{{ $.a }}-{{ coalesce($.b, '://?a=%41') }}.csv?delimiter=;", status=1
+        ).said
+    )
     assert (tmp_path / "out/x-y-z.csv").read_text().split() == ["a;b", "x;y-z"]
 
 
@@ -92,9 +121,13 @@ def test_many_files_need_few_descriptors_and_recognise_repeats(tmp_path):
     append_lines(tmp_path / "in.jsonl", records([number % 200 for number in range(600)]))
     for _ in range(2):
         command = ["prlimit", "--nofile=200", BINARY, "copy", "in.jsonl", "out/{{ $.v }}.jsonl", "--data-dir", "data"]
-        done = subprocess.run(command, cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            command, cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=60
+        )
         assert done.returncode == 0, done.stderr
-        assert numbers_by_file(tmp_path / "out") == {f"{value}.jsonl": [value, value + 200, value + 400] for value in range(200)}
+        assert numbers_by_file(tmp_path / "out") == {
+            f"{value}.jsonl": [value, value + 200, value + 400] for value in range(200)
+        }
         shutil.rmtree(tmp_path / "data")
         (tmp_path / "out/7.jsonl").unlink()
     assert not list(tmp_path.rglob("*{*"))
@@ -103,7 +136,9 @@ def test_many_files_need_few_descriptors_and_recognise_repeats(tmp_path):
 def test_a_server_routes_to_files_and_webhooks(serve, make_webhook, tmp_path):
     webhook, token = make_webhook(), "T0KEN0123456789abcdef"
     files = "file:out/%7B%7B{{ coalesce($.v,  'a,file:/../*#') }}.jsonl"
-    server = serve(FLEXI_ACTIONS_ORDERS_TO=f"{files}, {webhook.address}/{token}/{{{{ coalesce($.v, 'A@b?c/1') }}}}/new?x=1")
+    server = serve(
+        FLEXI_ACTIONS_ORDERS_TO=f"{files}, {webhook.address}/{token}/{{{{ coalesce($.v, 'A@b?c/1') }}}}/new?x=1"
+    )
     for value in ("..", "a b?c#@ä"):
         server.send({"v": value})
     assert all("starts with '.'" in letter["reason"] for letter in server.expect_dead_letters(2))
@@ -154,8 +189,16 @@ def test_more_topics_than_stay_open(system, tmp_path):
 
 
 def test_a_fixed_destination_that_a_wildcard_reads_is_warned_of(tmp_path):
-    cases = [("mqtt", "a/#", "a/b", True), ("mqtt", "a/+", "a/b/c", False), ("nats", "a.*", "a.b", True), ("nats", "a.>", "b.a", False)]
-    flows = [action(f"a{n}", [f"{scheme}://127.0.0.1:1/{source}"], to=[f"{scheme}://127.0.0.1:1/{to}"]) for n, (scheme, source, to, _) in enumerate(cases)]
+    cases = [
+        ("mqtt", "a/#", "a/b", True),
+        ("mqtt", "a/+", "a/b/c", False),
+        ("nats", "a.*", "a.b", True),
+        ("nats", "a.>", "b.a", False),
+    ]
+    flows = [
+        action(f"a{n}", [f"{scheme}://127.0.0.1:1/{source}"], to=[f"{scheme}://127.0.0.1:1/{to}"])
+        for n, (scheme, source, to, _) in enumerate(cases)
+    ]
     (tmp_path / "flexiconnect.toml").write_text("".join(flows))
     done = run_cli("check-config", cwd=tmp_path)
     assert done.returncode == 0, done.stderr

@@ -28,13 +28,20 @@ def test_two_stars_match_every_depth(tmp_path):
     assert not (tmp_path / "logs/b/c/out.log").exists()
 
 
-@pytest.mark.parametrize(("source", "mode"), [("logs/*/*.log", 0), ("logs/*/x.log", 0), ("logs/**/*.log?follow=yes", 0o400)])
+@pytest.mark.parametrize(
+    ("source", "mode"), [("logs/*/*.log", 0), ("logs/*/x.log", 0), ("logs/**/*.log?follow=yes", 0o400)]
+)
 def test_an_unreadable_folder_is_an_error(tmp_path, source, mode):
     make_files(tmp_path, "logs/a/x.log", "logs/b/x.log")
     unprivileged = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
     (tmp_path / "logs/a").chmod(mode)
     done = subprocess.run(
-        [*unprivileged, BINARY, "copy", source, "-", "--drain"], cwd=tmp_path, env=clean_environment({}), capture_output=True, text=True, timeout=60
+        [*unprivileged, BINARY, "copy", source, "-", "--drain"],
+        cwd=tmp_path,
+        env=clean_environment({}),
+        capture_output=True,
+        text=True,
+        timeout=60,
     )
     (tmp_path / "logs/a").chmod(0o700)
     assert (done.returncode, done.stdout) == (1, "logs/b/x.log\n"), done.stderr
@@ -46,7 +53,13 @@ def test_an_unreadable_folder_is_an_error(tmp_path, source, mode):
     ("name", "broken", "whole", "reason"),
     [
         ("a.csv", b"\xe4\n1\n", b"n\n1\n", "not valid UTF-8"),
-        pytest.param("a.gz", gzip.compress(b'{"n":"1"}\n')[:-8], gzip.compress(b'{"n":"1"}\n'), "ends too early", marks=pytest.mark.long),
+        pytest.param(
+            "a.gz",
+            gzip.compress(b'{"n":"1"}\n')[:-8],
+            gzip.compress(b'{"n":"1"}\n'),
+            "ends too early",
+            marks=pytest.mark.long,
+        ),
     ],
     ids=["csv", "gzip"],
 )
@@ -55,14 +68,23 @@ def test_a_followed_file_fails_visibly_and_recovers(serve, make_webhook, tmp_pat
     make_files(tmp_path, "in/b")
     (tmp_path / "in" / name).touch()
     server = serve(
-        action(sources=["file:in?follow=yes&format=auto"], to=["file:out"]), FLEXI_ALERTS_AFTER="0", FLEXI_ALERTS_INTERVAL="50ms", FLEXI_ALERTS_TO=recipient.url
+        action(sources=["file:in?follow=yes&format=auto"], to=["file:out"]),
+        FLEXI_ALERTS_AFTER="0",
+        FLEXI_ALERTS_INTERVAL="50ms",
+        FLEXI_ALERTS_TO=recipient.url,
     )
     expect_lines(tmp_path / "out", ["in/b"])
     (tmp_path / "in" / name).write_bytes(broken)
     [row] = until(lambda: server.rows("sources", "failing"), "the source is failing")
     assert name in row["because"] and reason in row["because"]
     until(lambda: any(reason in alert for alert in received(recipient)), "it alerts")
-    until(lambda: any(row.startswith("flexi_source_failing") and row.endswith(" 1") for row in server.http.get("/metrics").text.splitlines()), "the metric")
+    until(
+        lambda: any(
+            row.startswith("flexi_source_failing") and row.endswith(" 1")
+            for row in server.http.get("/metrics").text.splitlines()
+        ),
+        "the metric",
+    )
     make_files(tmp_path, "in/c")
     until(lambda: "in/c" in lines(tmp_path / "out"), "other files are still read")
     with (tmp_path / "in" / name).open("r+b") as file:

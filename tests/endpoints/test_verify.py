@@ -42,7 +42,10 @@ def plant(rng, source, mirror, table, has_key):
     columns = ", ".join(f"c{n} {name}" for n, name in enumerate(types))
     source.sql(f"CREATE TABLE {table} (a text, b int, {columns} {', PRIMARY KEY (a, b)' * has_key})")
     mirror.sql(f'CREATE TABLE {table} (a text COLLATE "und-x-icu", b int, {columns})')
-    rows = [[rng.choice("aBé'\\"), n if has_key else n % 2, *(rng.choice([*VALUES[name], None]) for name in types)] for n in range(200)]
+    rows = [
+        [rng.choice("aBé'\\"), n if has_key else n % 2, *(rng.choice([*VALUES[name], None]) for name in types)]
+        for n in range(200)
+    ]
     insert(source, table, rows[3:])
     for row in rng.sample(rows, 60):
         column = rng.randrange(4)
@@ -53,19 +56,29 @@ def plant(rng, source, mirror, table, has_key):
 def test_finds_exactly_the_planted_differences(shop, other, tmp_path):
     for seed in range(8):
         plant(random.Random(seed), shop, other, f"t{seed}", has_key=seed < 6)
-    other.sql(f"ALTER DATABASE {other.name} SET timezone = 'Asia/Tokyo'; ALTER DATABASE {other.name} SET extra_float_digits = -5")
+    other.sql(
+        f"ALTER DATABASE {other.name} SET timezone = 'Asia/Tokyo'; ALTER DATABASE {other.name} SET extra_float_digits = -5"
+    )
     found = verify(tmp_path, shop.url(), other.url(), "--max-rows=1000", status=1)
     other.sql(f"ALTER DATABASE {other.name} RESET ALL")
     for seed in range(8):
         table = found[f"t{seed}"]
-        sides = [side.sql(f"SELECT a, b, c0::text, c1::text, c2::text, c3::text FROM t{seed}") for side in (shop, other)]
+        sides = [
+            side.sql(f"SELECT a, b, c0::text, c1::text, c2::text, c3::text FROM t{seed}") for side in (shop, other)
+        ]
         if seed >= 6:
             ours, theirs = map(collections.Counter, sides)
             assert (table["missing"], table["extra"]) == ((ours - theirs).total(), (theirs - ours).total())
             continue
         ours, theirs = ({row[:2]: row[2:] for row in rows} for rows in sides)
-        expected = [("missing", key, []) for key in ours.keys() - theirs] + [("extra", key, []) for key in theirs.keys() - ours]
-        expected += [("different", key, [f"c{n}" for n in range(4) if ours[key][n] != row[n]]) for key, row in theirs.items() if ours.get(key, row) != row]
+        expected = [("missing", key, []) for key in ours.keys() - theirs] + [
+            ("extra", key, []) for key in theirs.keys() - ours
+        ]
+        expected += [
+            ("different", key, [f"c{n}" for n in range(4) if ours[key][n] != row[n]])
+            for key, row in theirs.items()
+            if ours.get(key, row) != row
+        ]
         assert differences(table) == sorted(expected)
 
 
@@ -77,9 +90,20 @@ def test_compares_what_a_mirror_copies(shop, other, tmp_path):
     other.sql(f"""{both} CREATE TABLE own (); CREATE TABLE narrow AS SELECT 2 id; CREATE TABLE p AS SELECT 'x' note, 1 id;
         CREATE TABLE computed AS SELECT 1 id, 5 g""")
     found = verify(tmp_path, shop.url(), other.url(), "--wait=0", status=1)
-    states = {"absent": "missing", "child": "different", "computed": "different", "narrow": "different", "p": "equal", "s.A b": "equal"}
+    states = {
+        "absent": "missing",
+        "child": "different",
+        "computed": "different",
+        "narrow": "different",
+        "p": "equal",
+        "s.A b": "equal",
+    }
     assert {name: table["state"] for name, table in found.items()} == states
-    assert (found["narrow"]["missing_columns"], found["p"]["extra_columns"], found["p"]["rows"]) == (["secret"], ["note"], 1)
+    assert (found["narrow"]["missing_columns"], found["p"]["extra_columns"], found["p"]["rows"]) == (
+        ["secret"],
+        ["note"],
+        1,
+    )
     assert (found["p"]["omitted_columns"], found["computed"]["omitted_columns"]) == (["g"], [])
     said = run(tmp_path, "verify", shop.url("?exclude=absent"), other.url(), "--exclude=c*", "--exclude=narrow").stdout
     assert "tables that only the mirror has: own\n" in said and "equal: 2 tables" in said
@@ -90,12 +114,24 @@ def test_compares_what_a_mirror_copies(shop, other, tmp_path):
 
 
 def test_rechecks_keep_rows_whose_keys_are_unusual(shop, other, tmp_path):
-    for n, (kind, key) in enumerate([("int", None), ("int", 1), ("jsonb", '"1"'), ("int[]", "{1}"), ("real", "0.1"), ("char(3)", "a"), ("bytea", "\\x00")]):
+    for n, (kind, key) in enumerate(
+        [
+            ("int", None),
+            ("int", 1),
+            ("jsonb", '"1"'),
+            ("int[]", "{1}"),
+            ("real", "0.1"),
+            ("char(3)", "a"),
+            ("bytea", "\\x00"),
+        ]
+    ):
         shop.sql(f"CREATE TABLE t{n} (id {kind} PRIMARY KEY)")
         other.sql(f"CREATE TABLE t{n} (id {kind}); INSERT INTO t{n} VALUES (%s)", key)
     for side in (shop, other):
         side.sql("INSERT INTO t1 VALUES (1)")
-    assert [table["extra"] for table in verify(tmp_path, shop.url(), other.url(), "--wait=1", status=1).values()] == [1] * 7
+    assert [table["extra"] for table in verify(tmp_path, shop.url(), other.url(), "--wait=1", status=1).values()] == [
+        1
+    ] * 7
 
 
 def test_what_cannot_be_compared_is_never_equal(shop, other, tmp_path):
@@ -106,7 +142,9 @@ def test_what_cannot_be_compared_is_never_equal(shop, other, tmp_path):
     assert "no table to compare" in failure(shop.url(), other.url())
     shop.sql(f"CREATE ROLE {shop.name} LOGIN PASSWORD 'x'")
     for side in (shop, other):
-        side.sql("CREATE TABLE t AS SELECT generate_series(1, 5000) n; ALTER TABLE t ENABLE ROW LEVEL SECURITY; GRANT SELECT ON t TO PUBLIC")
+        side.sql(
+            "CREATE TABLE t AS SELECT generate_series(1, 5000) n; ALTER TABLE t ENABLE ROW LEVEL SECURITY; GRANT SELECT ON t TO PUBLIC"
+        )
     assert "BYPASSRLS" in failure(*(side.url(login=f"{shop.name}:x") for side in (shop, other)))
     assert "no table typo" in failure(shop.url(), other.url(), "--include=t,typo")
     assert "exclude" in failure(shop.url("?exclud=t"), other.url())
@@ -118,7 +156,11 @@ def test_what_cannot_be_compared_is_never_equal(shop, other, tmp_path):
 
 def fill_with_all_types(database):
     database.sql(f"CREATE TABLE t (id uuid PRIMARY KEY, {', '.join(f'c{n} {name}' for n, name in enumerate(VALUES))})")
-    insert(database, "t", [[f"{n:032}", *(values[n] if n < len(values) else None for values in VALUES.values())] for n in range(7)])
+    insert(
+        database,
+        "t",
+        [[f"{n:032}", *(values[n] if n < len(values) else None for values in VALUES.values())] for n in range(7)],
+    )
 
 
 def test_through_sqlite_and_back(shop, other, tmp_path):
@@ -130,16 +172,27 @@ def test_through_sqlite_and_back(shop, other, tmp_path):
     with contextlib.closing(sqlite3.connect(tmp_path / "shop.db", isolation_level=None)) as file:
         file.execute("UPDATE t SET c0 = '1.01', c3 = NULL, c5 = '[1]', c8 = x'01', c9 = 0 WHERE c9")
     for pair in pairs:
-        assert [row[2] for row in differences(verify(tmp_path, *pair, "--wait=0", status=1)["t"])] == [["c0", "c3", "c5", "c8", "c9"]]
+        assert [row[2] for row in differences(verify(tmp_path, *pair, "--wait=0", status=1)["t"])] == [
+            ["c0", "c3", "c5", "c8", "c9"]
+        ]
 
 
 def test_with_mongodb_on_either_side(shop, other, mongo, tmp_path):
     fill_with_all_types(shop)
-    values = {"at": datetime.datetime(1960, 1, 2), "list": [bson.Int64(5), bson.Decimal128("1.50"), b"\0", 1e30], "none": None}
+    values = {
+        "at": datetime.datetime(1960, 1, 2),
+        "list": [bson.Int64(5), bson.Decimal128("1.50"), b"\0", 1e30],
+        "none": None,
+    }
     ids = 1, "1", bson.ObjectId("0" * 24), "0" * 24, {"b": 1, "a": 2}
     mongo.database.documents.insert_many({"_id": each, "n": 1, **values} for each in ids)
     copy = mongo.url("").replace("/shop", "/copy")
-    pairs = [(shop.url(), mongo.url("")), (mongo.url(""), other.url()), (mongo.url(""), copy), (mongo.url("documents"), "shop.db")]
+    pairs = [
+        (shop.url(), mongo.url("")),
+        (mongo.url(""), other.url()),
+        (mongo.url(""), copy),
+        (mongo.url("documents"), "shop.db"),
+    ]
     for pair in pairs:
         run(tmp_path, "mirror", *pair, "--drain")
         verify(tmp_path, *pair, "--wait=0")
@@ -148,7 +201,9 @@ def test_with_mongodb_on_either_side(shop, other, mongo, tmp_path):
     for pair in pairs:
         for name, table in verify(tmp_path, *pair, "--wait=0", status=1).items():
             assert [row[2] for row in differences(table)] == [["c1", "c2"] if name == "t" else ["n", "none"]]
-    other.sql("CREATE TABLE flat (id text PRIMARY KEY, at timestamptz, note text); INSERT INTO flat VALUES (repeat('0', 24), '1960-01-02Z', 'own')")
+    other.sql(
+        "CREATE TABLE flat (id text PRIMARY KEY, at timestamptz, note text); INSERT INTO flat VALUES (repeat('0', 24), '1960-01-02Z', 'own')"
+    )
     mongo.database.flat.insert_one({"_id": ids[2], "At": values["at"], "new": 1})
     flat = verify(tmp_path, mongo.url("flat"), other.url(), "--wait=0", status=1)["flat"]
     assert (flat["differences"], flat["missing_columns"], flat["extra_columns"]) == ([], ["new"], ["note"])
@@ -157,13 +212,20 @@ def test_with_mongodb_on_either_side(shop, other, mongo, tmp_path):
 def test_tells_lag_from_damage_under_pgbench(shop, other, tmp_path):
     pgbench = postgresql.programs() / "pgbench"
     subprocess.run([pgbench, "-iq", shop.url()], check=True)
-    shop.sql("ALTER TABLE pgbench_history REPLICA IDENTITY FULL; INSERT INTO pgbench_branches VALUES (0, 0); INSERT INTO pgbench_history VALUES (0)")
+    shop.sql(
+        "ALTER TABLE pgbench_history REPLICA IDENTITY FULL; INSERT INTO pgbench_branches VALUES (0, 0); INSERT INTO pgbench_history VALUES (0)"
+    )
     run(tmp_path, "mirror", shop.url(), other.url(), "--drain")
-    with mirroring(tmp_path, shop.url(), other.url()), subprocess.Popen([pgbench, "-n", "-T600", "-R200", shop.url()]) as load:
+    with (
+        mirroring(tmp_path, shop.url(), other.url()),
+        subprocess.Popen([pgbench, "-n", "-T600", "-R200", shop.url()]) as load,
+    ):
         try:
             eventually(lambda: other.sql("SELECT count(*) > 100 FROM pgbench_history")[0][0], "changes arrive")
             verify(tmp_path, shop.url(), other.url())
-            other.sql("UPDATE pgbench_branches SET bbalance = 1 WHERE bid = 0; DELETE FROM pgbench_history WHERE tid = 0")
+            other.sql(
+                "UPDATE pgbench_branches SET bbalance = 1 WHERE bid = 0; DELETE FROM pgbench_history WHERE tid = 0"
+            )
             found = verify(tmp_path, shop.url(), other.url(), status=1)
         finally:
             load.kill()
@@ -176,5 +238,8 @@ def test_a_pattern_that_matches_no_table_is_warned_of(tmp_path):
         with contextlib.closing(sqlite3.connect(tmp_path / name)) as database:
             database.executescript("CREATE TABLE orders (id int); CREATE TABLE audit (id int)")
     done = run(tmp_path, "verify", "a.db", "b.db", "--json", "--include=ord*,Aud*", "--exclude=audit,audits")
-    assert [line.split(" (")[0] for line in done.stderr.splitlines()] == ["warning: no table matches Aud*", "warning: no table matches audits"]
+    assert [line.split(" (")[0] for line in done.stderr.splitlines()] == [
+        "warning: no table matches Aud*",
+        "warning: no table matches audits",
+    ]
     assert json.loads(done.stdout)["result"] == "equal"

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""be9ed59 is killed with messages in flight and the current program continues, for each connector as source and as destination.
+"""be9ed59 is killed with messages in flight and the current program continues, for each connector as source and as
+destination.
 
-It needs that program in FLEXI_RELEASED_BINARY, so pytest runs this file only when it is named. See tests/released/README.md."""
+It needs that program in FLEXI_RELEASED_BINARY, so pytest runs this file only when it is named. See
+tests/released/README.md."""
 
 import os
 
@@ -20,7 +22,9 @@ FAILING_WRITES = {
     "queued": "DELETE ON queue_messages",  # delivered from the queue, but not removed
     "late": "INSERT ON source_positions",  # noted, but the position is not saved
 }
-on_released_systems = pytest.mark.parametrize("running", [kind for kind in systems() if kind.__name__ in RELEASED_SYSTEMS], indirect=True, scope="module")
+on_released_systems = pytest.mark.parametrize(
+    "running", [kind for kind in systems() if kind.__name__ in RELEASED_SYSTEMS], indirect=True, scope="module"
+)
 
 
 def upgrade(folder, source, destination, put, read, moment):
@@ -52,7 +56,14 @@ def test_source(system, tmp_path, moment):
         pytest.skip("it keeps no messages for a disconnected reader")
     system.name += f"-{moment}"
     out = tmp_path / "out.jsonl"
-    messages = upgrade(tmp_path, source_of(system), f"file://{out}", lambda step: system.put(system.name, step), lambda: lines(out), moment)
+    messages = upgrade(
+        tmp_path,
+        source_of(system),
+        f"file://{out}",
+        lambda step: system.put(system.name, step),
+        lambda: lines(out),
+        moment,
+    )
     check_delivered(system, lines(out), messages)
 
 
@@ -61,7 +72,14 @@ def test_source(system, tmp_path, moment):
 def test_destination(system, tmp_path, moment):
     system.name += f"-{moment}"
     url, file = destination_of(system), tmp_path / "in.jsonl"
-    messages = upgrade(tmp_path, f"file://{file}?follow=yes", url, lambda step: append_lines(file, bodies(step)), lambda: system.read(system.name), moment)
+    messages = upgrade(
+        tmp_path,
+        f"file://{file}?follow=yes",
+        url,
+        lambda step: append_lines(file, bodies(step)),
+        lambda: system.read(system.name),
+        moment,
+    )
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
@@ -77,7 +95,9 @@ def test_server(serve, make_webhook, tmp_path, request, queue, field):
     old.configure(action(sources=["file:in?follow=yes"], **{field: [webhook.url]}))
     try:
         old.start()
-        execute_sql(tmp_path, f"CREATE TRIGGER stuck BEFORE {FAILING_WRITES['late']} BEGIN SELECT raise(ABORT, 'stuck'); END")
+        execute_sql(
+            tmp_path, f"CREATE TRIGGER stuck BEFORE {FAILING_WRITES['late']} BEGIN SELECT raise(ABORT, 'stuck'); END"
+        )
         append_lines(file, bodies(numbered(10)))
         eventually(lambda: len(webhook.requests) == 10, "the first lines have arrived")
         webhook.always = UNAVAILABLE

@@ -34,12 +34,14 @@ inline std::string without_working_directory(std::string text) {
   return text;
 }
 
-/// Ids are derived from `canonical`. Consumer groups, sessions and slots are named after the action or `copy_folder`, `path` and `options`.
+/// Ids are derived from `canonical`. Consumer groups, sessions and slots are named after the action or `copy_folder`,
+/// `path` and `options`.
 /// @return nothing if the address is refused
 inline boost::json::object address_facts(const std::string& url) {
   boost::json::object facts;
   if (apps::open_source(url)) facts["source"] = true;
-  if (const auto destination = apps::check_destination(url)) facts["destination"] = destination.value() ? "connector" : "service";
+  if (const auto destination = apps::check_destination(url))
+    facts["destination"] = destination.value() ? "connector" : "service";
   if (facts.empty()) return facts;
 
   const auto endpoint = drivers::Endpoint::parse(url).value();
@@ -66,7 +68,8 @@ inline boost::json::object address_facts(const std::string& url) {
   facts["plain_display"] = identity.plain_display;
   facts["label"] = identity.label;
   facts["queue"] = apps::identities_of("orders", copy.from, apps::Buffer::rabbitmq).front().label;
-  constexpr std::size_t kFolderSampling = 8;  // claiming one syncs the disk, and its name depends only on `plain_display`
+  // Claiming one syncs the disk, and its name depends only on `plain_display`.
+  constexpr std::size_t kFolderSampling = 8;
   if (facts.contains("source") && url.size() % kFolderSampling == 0) {
     facts["copy_folder"] = apps::claim_copy_folder("data", copy).value();
     std::filesystem::remove_all("data/copies");

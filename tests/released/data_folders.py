@@ -1,12 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Data folders as a released program leaves them when it is killed: with what it had stored, and with what still waited."""
+"""Data folders as a released program leaves them when it is killed: with what it had stored, and with what still
+waited."""
 
 import socket
 import tarfile
 
 from promises import ENTRY, MAIL, eventually, something_of_each
 
-USER = {"email": "released@example.com", "first_name": "R", "last_name": "L", "password": "a long password", "active": 1}
+USER = {
+    "email": "released@example.com",
+    "first_name": "R",
+    "last_name": "L",
+    "password": "a long password",
+    "active": 1,
+}
 ORDERS = [{"order": 1, "price": 19.9}, {"order": 2, "note": "Grüße"}, {"order": 3}]
 TEXTS = [f"waited {number}" for number in range(3)]
 
@@ -18,7 +25,11 @@ def closed_port():
 
 
 def embedded_settings(port):
-    return {"FLEXI_ACTIONS_ORDERS_URL": f"http://127.0.0.1:{port}/orders", "FLEXI_QUEUE_RETRY_DELAY": "100ms", "FLEXI_QUEUE_RETRY_FACTOR": "1"}
+    return {
+        "FLEXI_ACTIONS_ORDERS_URL": f"http://127.0.0.1:{port}/orders",
+        "FLEXI_QUEUE_RETRY_DELAY": "100ms",
+        "FLEXI_QUEUE_RETRY_FACTOR": "1",
+    }
 
 
 def fill_embedded(client):
@@ -33,12 +44,20 @@ def fill_embedded(client):
 def fill_spool(client):
     """What waits for a RabbitMQ that is away."""
     for text in TEXTS:
-        answer = client.post("/handle", json={"action": "log", "log": ENTRY | {"data": text}, "via": "amqp", "ack": "accepted"})
+        answer = client.post(
+            "/handle", json={"action": "log", "log": ENTRY | {"data": text}, "via": "amqp", "ack": "accepted"}
+        )
         assert answer.status_code == 202 and answer.headers["x-flexi-way"] == "amqp;queue=spool", answer.headers
-    assert client.post("/handle", json={"action": "mail", "mail": MAIL, "via": "amqp", "ack": "accepted"}).status_code == 202
+    assert (
+        client.post("/handle", json={"action": "mail", "mail": MAIL, "via": "amqp", "ack": "accepted"}).status_code
+        == 202
+    )
 
 
-KINDS = {"embedded": (embedded_settings, fill_embedded), "spool": (lambda port: {"FLEXI_AMQP_URL": f"amqp://127.0.0.1:{port}"}, fill_spool)}
+KINDS = {
+    "embedded": (embedded_settings, fill_embedded),
+    "spool": (lambda port: {"FLEXI_AMQP_URL": f"amqp://127.0.0.1:{port}"}, fill_spool),
+}
 
 
 def record(make_instance, archive, kind):

@@ -2,7 +2,8 @@
 """Drives be9ed59 into each state that an upgrade must resume from, kills it, and packs its working folder.
 
 A temporary trigger makes one kind of write fail, which holds the program at a moment that otherwise lasts milliseconds.
-Destinations below `missing/` are unavailable until a test creates that folder. Destinations with `once=no` cannot hide a repeat.
+Destinations below `missing/` are unavailable until a test creates that folder. Destinations with `once=no` cannot hide
+a repeat.
 """
 
 import os
@@ -53,7 +54,10 @@ IN_OPEN_INTENT = "EXISTS (SELECT 1 FROM source_positions WHERE source GLOB '* di
 
 
 def fail_writes(folder, name, event, condition="1"):
-    execute_sql(folder, f"CREATE TRIGGER fail_{name} BEFORE {event} WHEN {condition} BEGIN SELECT raise(ABORT, 'held for a sample'); END")
+    execute_sql(
+        folder,
+        f"CREATE TRIGGER fail_{name} BEFORE {event} WHEN {condition} BEGIN SELECT raise(ABORT, 'held for a sample'); END",
+    )
 
 
 def allow_writes(folder):
@@ -66,11 +70,15 @@ def position(folder, action, suffix=""):
 
 
 def wait_until_saved(folder, action):
-    until(lambda: position(folder, action).split()[2:3] == [str((folder / f"{action}.in").stat().st_size)], f"the position of {action} is saved")
+    until(
+        lambda: position(folder, action).split()[2:3] == [str((folder / f"{action}.in").stat().st_size)],
+        f"the position of {action} is saved",
+    )
 
 
 def record_sources(serve, folder, archive):
-    """Positions that are current (saved, keyed), behind (late) or absent (unsaved); a batch that is written wholly (intent) or partly (torn) but not noted."""
+    """Positions that are current (saved, keyed), behind (late) or absent (unsaved); a batch that is written wholly
+    (intent) or partly (torn) but not noted."""
     started = [action for action in SOURCE_ACTIONS if action != "unsaved"]
     for action in SOURCE_ACTIONS:
         append(folder / f"{action}.in", numbered(0, 20 if action in started else 0))
@@ -78,7 +86,12 @@ def record_sources(serve, folder, archive):
     for action in started:
         wait_until_saved(folder, action)
         expect_lines(folder / f"{action}.out", numbered(0, 20))
-    fail_writes(folder, "positions", "INSERT ON source_positions", "new.source IN ('late file:late.in', 'unsaved file:unsaved.in')")
+    fail_writes(
+        folder,
+        "positions",
+        "INSERT ON source_positions",
+        "new.source IN ('late file:late.in', 'unsaved file:unsaved.in')",
+    )
     for action in ("saved", "keyed", "unsaved", "late"):
         append(folder / f"{action}.in", numbered(20 if action in started else 0, SOURCE_LINES))
         expect_lines(folder / f"{action}.out", numbered(0, SOURCE_LINES))
@@ -86,17 +99,28 @@ def record_sources(serve, folder, archive):
     fail_writes(folder, "notes", "INSERT ON queue_ids", IN_OPEN_INTENT)
     for action in ("intent", "torn"):
         append(folder / f"{action}.in", numbered(20, SOURCE_LINES))
-        until(lambda action=action: len(lines(folder / f"{action}.out")) > UNNOTED_LINE, "a batch is written directly (this depends on timing: record again)")
-    until(lambda: server.log_files[-1].read_text().count("a source waits for the queue") >= 2, "neither batch can be noted")
+        until(
+            lambda action=action: len(lines(folder / f"{action}.out")) > UNNOTED_LINE,
+            "a batch is written directly (this depends on timing: record again)",
+        )
+    until(
+        lambda: server.log_files[-1].read_text().count("a source waits for the queue") >= 2,
+        "neither batch can be noted",
+    )
     server.kill()
     allow_writes(folder)
     os.truncate(folder / "torn.out", (folder / "torn.out").stat().st_size - 5)
-    assert position(folder, "intent", " directly") and position(folder, "torn", " directly") and not position(folder, "unsaved")
+    assert (
+        position(folder, "intent", " directly")
+        and position(folder, "torn", " directly")
+        and not position(folder, "unsaved")
+    )
     relocation.pack(folder, archive, {f"{action}.in": action for action in SOURCE_ACTIONS})
 
 
 def record_callers(serve, folder, archive, webhook):
-    """Messages with caller keys that name their state at the webhook, and one that its file has but the queue still holds."""
+    """Messages with caller keys that name their state at the webhook, and one that its file has but the queue still
+    holds."""
     server = serve(CALLERS.format(webhook=webhook.address))
     server.expect_receipt(server.send({"n": 0}, key="delivered"), "stored")
     webhook.always = REJECTED
@@ -131,7 +155,10 @@ def record_copy(folder, archive, destinations):
     append(folder / "copy.in", numbered(20, COPY_LINES))
     with copying(folder, "file:copy.in", *destinations) as copy:
         until(lambda: "a source waits for the queue" in copy.said(), "nothing more can be noted")
-        until(lambda: not execute_sql(folder, "SELECT 1 FROM queue_messages WHERE action = 'copy@file:copy.out'"), "the available destination has caught up")
+        until(
+            lambda: not execute_sql(folder, "SELECT 1 FROM queue_messages WHERE action = 'copy@file:copy.out'"),
+            "the available destination has caught up",
+        )
         copy.kill()
     allow_writes(folder)
     assert 20 < len(lines(folder / "copy.out")) < COPY_LINES, "this depends on timing: record again"

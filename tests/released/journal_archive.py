@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Packs and unpacks the working folders of journal_samples.py, with dumps of their PostgreSQL databases.
 
-Each intent in a file's journal starts with a hash of that file's device, inode and birth time, which unpack() rewrites. Sources find their position by content."""
+Each intent in a file's journal starts with a hash of that file's device, inode and birth time, which unpack() rewrites.
+Sources find their position by content."""
 
 import base64
 import contextlib
@@ -38,11 +39,18 @@ def unpack(archive, folder):
     for journal in folder.glob(".*.flexiconnect"):
         file = varint(fingerprint(identity_of(folder / journal.stem.removeprefix("."))))
         intents = [base64.b64decode(line.removeprefix(b"v2 ")) for line in journal.read_bytes().splitlines()]
-        journal.write_bytes(b"".join(b"v2 %s\n" % base64.b64encode(file + re.sub(rb"\A[\x80-\xff]*[\x00-\x7f]", b"", intent)) for intent in intents))
+        journal.write_bytes(
+            b"".join(
+                b"v2 %s\n" % base64.b64encode(file + re.sub(rb"\A[\x80-\xff]*[\x00-\x7f]", b"", intent))
+                for intent in intents
+            )
+        )
 
 
 def dump(database, file):
-    text = subprocess.check_output(["pg_dump", "--no-owner", "--rows-per-insert=1000", database.server.dsn_of(database.name)], text=True)
+    text = subprocess.check_output(
+        ["pg_dump", "--no-owner", "--rows-per-insert=1000", database.server.dsn_of(database.name)], text=True
+    )
     file.write_text("".join(line for line in text.splitlines(True) if not line.startswith("\\")))
 
 
@@ -53,7 +61,10 @@ def restore(database, file):
 def renew_ids(folder, database):
     """Ids are remembered for a day after their delivery, so those times move forward by the age of the sample."""
     prefix, now = "flexi_journal" if database else "journal", time.time_ns() // 1000
-    script = "".join(f"UPDATE {prefix}_{table} SET at = at + {now} - (SELECT max(at) FROM {prefix}_deliveries);" for table in ("keys", "deliveries"))
+    script = "".join(
+        f"UPDATE {prefix}_{table} SET at = at + {now} - (SELECT max(at) FROM {prefix}_deliveries);"
+        for table in ("keys", "deliveries")
+    )
     if database:
         database.server.run(database.name, script)
     else:

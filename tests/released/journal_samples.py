@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Drives a version that has the journal (eb534be1 and later) into each state that an upgrade must resume from, kills it, and packs its state.
+"""Drives a version that has the journal (eb534be1 and later) into each state that an upgrade must resume from, kills
+it, and packs its state.
 
-The techniques are those of flow_samples.py. Endpoints are named and retention is long, so that no state depends on a folder, a port or the date."""
+The techniques are those of flow_samples.py. Endpoints are named and retention is long, so that no state depends on a
+folder, a port or the date."""
 
 import contextlib
 import fcntl
@@ -16,7 +18,9 @@ from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, in
 UNCOMMITTED = "delivery progress cannot be saved"
 LINES = 300
 COPIES = {"copy_torn": ("file:copy.out",), "copy_waiting": ("file:copy.out?once=no", "file:locked.out")}
-MIRROR_TABLES = "CREATE TABLE customers (id int PRIMARY KEY, name text); CREATE TABLE items (id int PRIMARY KEY, name text)"
+MIRROR_TABLES = (
+    "CREATE TABLE customers (id int PRIMARY KEY, name text); CREATE TABLE items (id int PRIMARY KEY, name text)"
+)
 CUSTOMERS, ITEMS = 20, 1000
 
 
@@ -29,7 +33,11 @@ def flows(folder, webhook):
     def file(name, options=""):
         return f"file:{folder}/{name}?shared=yes{options}"
 
-    outputs = {"current": file("current.out", "&once=no"), "down": file("missing/down.out", "&once=no"), "paused": file("paused.out", "&once=no")}
+    outputs = {
+        "current": file("current.out", "&once=no"),
+        "down": file("missing/down.out", "&once=no"),
+        "paused": file("paused.out", "&once=no"),
+    }
     return (
         flow("lines", file("lines.in", "&follow=yes"), **outputs)
         + flow("keyed", file("keyed.in", "&follow=yes&id=n"), out=file("keyed.out", "&once=no"))
@@ -49,13 +57,16 @@ def locked(path):
 
 
 def fail_shared_deliveries(database):
-    [(table,)] = database.run("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname LIKE '%deliveries'")
+    [(table,)] = database.run(
+        "SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname LIKE '%deliveries'"
+    )
     database.run("CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'held for a sample'; END$$")
     database.run(f"CREATE TRIGGER fail BEFORE INSERT ON {table} FOR EACH ROW EXECUTE FUNCTION fail()")
 
 
 def record_flows(start, folder, archive, webhook, database=None):
-    """Each destination's name and each caller's key names its state. With `database`, the journal is shared, and its leases are still held."""
+    """Each destination's name and each caller's key names its state. With `database`, the journal is shared, and its
+    leases are still held."""
     for name in ("lines", "keyed", "uncommitted"):
         append(folder / f"{name}.in", numbered(0, 20))
     server = start()
@@ -93,7 +104,8 @@ def record_flows(start, folder, archive, webhook, database=None):
 
 
 def record_copy(folder, archive, destinations):
-    """A copy with a torn, uncommitted batch, or with a backlog for its second destination. Half of its source is unread."""
+    """A copy with a torn, uncommitted batch, or with a backlog for its second destination. Half of its source is
+    unread."""
     append(folder / "copy.in", numbered(0, 20))
     with copying(folder, "file:copy.in", *destinations) as copy:
         copy.finish()
@@ -103,7 +115,12 @@ def record_copy(folder, archive, destinations):
     append(folder / "copy.in", numbered(20, LINES))
     lock = contextlib.nullcontext() if torn else locked(folder / ".locked.out.flexiconnect")
     with lock, copying(folder, "file:copy.in", *destinations) as copy:
-        until(lambda: UNCOMMITTED in copy.said() or (LINES,) in execute_sql(folder, "SELECT delivered FROM journal_cursors"), "the batch is written")
+        until(
+            lambda: (
+                UNCOMMITTED in copy.said() or (LINES,) in execute_sql(folder, "SELECT delivered FROM journal_cursors")
+            ),
+            "the batch is written",
+        )
         copy.kill()
     allow_writes(folder)
     assert len(lines(folder / "copy.out")) == LINES
@@ -118,7 +135,8 @@ def mirror_flow(source, mirror):
 
 
 def record_mirror(serve, folder, archive, source, mirror):
-    """The snapshot of `customers` is complete. That of `items` is in four parts: applied, applied but uncommitted, in the journal, and unread."""
+    """The snapshot of `customers` is complete. That of `items` is in four parts: applied, applied but uncommitted, in
+    the journal, and unread."""
     serve().terminate()
     fail_writes(folder, "deliveries", "INSERT ON journal_deliveries", "new.first_offset >= 200")
     for database in (source, mirror):
@@ -126,7 +144,10 @@ def record_mirror(serve, folder, archive, source, mirror):
     for table, count in (("customers", CUSTOMERS), ("items", ITEMS)):
         source.sql(f"INSERT INTO {table} SELECT n, repeat('Grüße', 1000) || n FROM generate_series(1, {count}) n")
     server = serve(mirror_flow(source, mirror), FLEXI_QUEUE_MAX_MESSAGES=200)
-    until(lambda: UNCOMMITTED in server.log() and server.get("/flows")[0]["full"], "the mirror is held, and its quota is full")
+    until(
+        lambda: UNCOMMITTED in server.log() and server.get("/flows")[0]["full"],
+        "the mirror is held, and its quota is full",
+    )
     server.kill()
     allow_writes(folder)
     [(accepted, committed)] = execute_sql(folder, "SELECT accepted, delivered FROM journal_cursors")
@@ -138,7 +159,8 @@ def record_mirror(serve, folder, archive, source, mirror):
 
 
 def restore_mirror(folder, source, mirror):
-    """A dump has neither replication slots nor oids, so this creates the slot again, and puts its LSN and the new oids into the checkpoint."""
+    """A dump has neither replication slots nor oids, so this creates the slot again, and puts its LSN and the new oids
+    into the checkpoint."""
     journal_archive.restore(source, folder / "source.sql")
     journal_archive.restore(mirror, folder / "mirror.sql")
     [(checkpoint,)] = execute_sql(folder, "SELECT checkpoint FROM journal_sources")
@@ -147,7 +169,9 @@ def restore_mirror(folder, source, mirror):
     def with_oid(entry, table):
         return f"{source.sql('SELECT %s::regclass::oid', table)[0][0]} {entry.partition(' ')[2]}"
 
-    [(position["lsn"],)] = source.sql("SELECT (lsn - '0/0')::bigint FROM pg_create_logical_replication_slot(%s, 'pgoutput')", position["slot"])
+    [(position["lsn"],)] = source.sql(
+        "SELECT (lsn - '0/0')::bigint FROM pg_create_logical_replication_slot(%s, 'pgoutput')", position["slot"]
+    )
     position["tables"] = [with_oid(entry, "customers") for entry in position["tables"]]
     position["partial_snapshot"] = with_oid(position["partial_snapshot"], "items")
     execute_sql(folder, f"UPDATE journal_sources SET checkpoint = x'{json.dumps(position).encode().hex()}'")

@@ -39,7 +39,9 @@ def command_line():
         for name in COMMAND.findall(text):
             command = (*above, name)
             shown = help_of(*command)
-            found[" ".join(command)] = {either: kind for short, name, kind in OPTION.findall(shown) for either in (short, name) if either}
+            found[" ".join(command)] = {
+                either: kind for short, name, kind in OPTION.findall(shown) for either in (short, name) if either
+            }
             if "Commands:" in shown:
                 todo.append(command)
     return found
@@ -85,7 +87,14 @@ def protocol_buffers(folder):
     with tempfile.TemporaryDirectory() as made:
         out = pathlib.Path(made) / "set"
         subprocess.run(
-            ["protoc", f"-I{folder}", "-I/usr/include", f"--descriptor_set_out={out}", "logs.proto", "flexiconnect/v1/flexiconnect.proto"],
+            [
+                "protoc",
+                f"-I{folder}",
+                "-I/usr/include",
+                f"--descriptor_set_out={out}",
+                "logs.proto",
+                "flexiconnect/v1/flexiconnect.proto",
+            ],
             check=True,
             cwd=folder,
         )
@@ -94,13 +103,15 @@ def protocol_buffers(folder):
     for file in described.file:
         for message in file.message_type:
             found[f"{file.package}.{message.name}"] = {
-                str(field.number): f"{field.name} {field.type} {field.type_name} {field.label}" for field in message.field
+                str(field.number): f"{field.name} {field.type} {field.type_name} {field.label}"
+                for field in message.field
             }
         for enum in file.enum_type:
             found[f"{file.package}.{enum.name}"] = {str(value.number): value.name for value in enum.value}
         for service in file.service:
             found[f"{file.package}.{service.name}"] = {
-                method.name: f"{method.input_type} {method.output_type} {method.client_streaming} {method.server_streaming}" for method in service.method
+                method.name: f"{method.input_type} {method.output_type} {method.client_streaming} {method.server_streaming}"
+                for method in service.method
             }
     return found
 
@@ -117,13 +128,25 @@ def open_api(value):
 
 
 def schemas(folder=ROOT / "schemas"):
-    rpc = subprocess.run(["capnp", "compile", "-ocapnp", "flexiconnect.capnp"], check=True, capture_output=True, text=True, cwd=folder).stdout
-    return {"gRPC": protocol_buffers(folder), "RPC": scoped(rpc.splitlines()), "HTTP": open_api(yaml.safe_load((folder / "openapi.yaml").read_text()))["paths"]}
+    rpc = subprocess.run(
+        ["capnp", "compile", "-ocapnp", "flexiconnect.capnp"], check=True, capture_output=True, text=True, cwd=folder
+    ).stdout
+    return {
+        "gRPC": protocol_buffers(folder),
+        "RPC": scoped(rpc.splitlines()),
+        "HTTP": open_api(yaml.safe_load((folder / "openapi.yaml").read_text()))["paths"],
+    }
 
 
 def requests(existing):
     """(name, method, path, body): each route once as it should be asked, and once as it should not."""
-    user = {"email": f"{uuid.uuid4().hex}@example.com", "first_name": "A", "last_name": "B", "password": "a long password", "active": 1}
+    user = {
+        "email": f"{uuid.uuid4().hex}@example.com",
+        "first_name": "A",
+        "last_name": "B",
+        "password": "a long password",
+        "active": 1,
+    }
     log, mail, login = ENTRY, MAIL, program.EXAMPLE_USER
     return [
         ("hit", "post", "/", None), ("page", "get", "/", None),
@@ -170,7 +193,11 @@ def seen(response):
     """An answer, but for ids and times."""
     found = {"status": response.status_code, "type": response.headers.get("content-type", "").split(";")[0]}
     found |= {name: "there" for name in response.headers if name.startswith("x-flexi-")}
-    found |= {name: response.headers[name].split(";")[0] for name in ("x-flexi-way", "x-flexi-error") if name in response.headers}
+    found |= {
+        name: response.headers[name].split(";")[0]
+        for name in ("x-flexi-way", "x-flexi-error")
+        if name in response.headers
+    }
     if found["type"] == "application/json":
         body = response.json()
         found |= {"body": kinds(body)}
@@ -196,7 +223,10 @@ def answers(instance):
         found = {}
         for name, method, path, body in requests(something_of_each(client)):
             if name == "system":
-                eventually(lambda: client.get("/system").json()["data"]["actions"][0]["p50_ms"] is not None, "the calls so far are sampled")
+                eventually(
+                    lambda: client.get("/system").json()["data"]["actions"][0]["p50_ms"] is not None,
+                    "the calls so far are sampled",
+                )
             found[name] = seen(client.request(method.upper(), path, **({"json": body} if body is not None else {})))
         return found
 
@@ -220,7 +250,11 @@ def ways(instance, amqp_url):
         for outcome, calls in (("good", good), ("bad", bad)):
             for action, payload, via, ack in calls:
                 answer = way.call(action, payload, via, ack, uuid.uuid4().hex)
-                said = {"message": answer.message, "way": answer.way_name, "data": kinds(answer.data)} if answer.ok else {"kind": answer.kind}
+                said = (
+                    {"message": answer.message, "way": answer.way_name, "data": kinds(answer.data)}
+                    if answer.ok
+                    else {"kind": answer.kind}
+                )
                 found.setdefault(way.name, {})[f"{outcome} {action} {via} {ack}"] = said
         way.close()
     return found
@@ -240,5 +274,9 @@ def declared(vhost):
     return {
         "queues": rows("queues", "durable", "auto_delete", "arguments"),
         "exchanges": rows("exchanges", "type", "durable", "arguments"),
-        "bindings": {f"{row['source_name']} {row['routing_key']} {row['destination_name']}": "bound" for row in bound if row["source_name"]},
+        "bindings": {
+            f"{row['source_name']} {row['routing_key']} {row['destination_name']}": "bound"
+            for row in bound
+            if row["source_name"]
+        },
     }

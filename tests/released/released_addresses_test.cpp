@@ -27,7 +27,8 @@ TEST_F(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
     const std::string url(row.at("address").as_string());
     auto facts = address_facts(url);
     for (const auto& fact : row.at("facts").as_object())
-      EXPECT_EQ(boost::json::serialize(facts[fact.key()]), boost::json::serialize(fact.value())) << fact.key() << " of " << url;
+      EXPECT_EQ(boost::json::serialize(facts[fact.key()]), boost::json::serialize(fact.value()))
+          << fact.key() << " of " << url;
   }
   EXPECT_GT(count, 1000);
 }

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Packs the working folder of a killed be9ed59, and unpacks it as if that program had been killed here a moment ago.
 
-The stored state depends on its surroundings in four ways, and unpack() rewrites each in the databases and file journals:
+The stored state depends on its surroundings in four ways, and unpack() rewrites each in the databases and file
+journals:
 
 - Source positions and file journals contain the device, inode and birth time of a file.
 - The id of a line is a digest that covers the same identity.
@@ -26,7 +27,9 @@ DAY_MICROSECONDS = 86_400_000_000
 
 
 def identity_of(file):
-    fields = subprocess.run(["stat", "--format=%Hd.%Ld.%i.%.9W", file], env={"LC_ALL": "C"}, check=True, capture_output=True, text=True).stdout
+    fields = subprocess.run(
+        ["stat", "--format=%Hd.%Ld.%i.%.9W", file], env={"LC_ALL": "C"}, check=True, capture_output=True, text=True
+    ).stdout
     return ".".join(str(int(field)) for field in fields.split("."))
 
 
@@ -43,7 +46,11 @@ def line_ids(action, file, identity=None):
 def pack(folder, archive, sources, webhook=None):
     """`sources` maps the name of each source file to its action; `webhook` is the address of a receiver."""
     files = {file.name: identity_of(file) for file in folder.iterdir() if file.suffix in (".in", ".out", ".csv")}
-    (folder / MANIFEST).write_text(json.dumps({"killed_at": time.time_ns() // 1000, "files": files, "sources": sources, "webhook": webhook}, indent=1))
+    (folder / MANIFEST).write_text(
+        json.dumps(
+            {"killed_at": time.time_ns() // 1000, "files": files, "sources": sources, "webhook": webhook}, indent=1
+        )
+    )
     with tarfile.open(archive, "w:xz") as packed:
         for name in sorted((*files, *(journal.name for journal in folder.glob(".*.flexiconnect")), MANIFEST, "data")):
             packed.add(folder / name, name)
@@ -56,7 +63,9 @@ def unpack(archive, folder, webhook=None):
     age = time.time_ns() // 1000 - sample["killed_at"]
     words = {identity: identity_of(folder / name) for name, identity in sample["files"].items()}
     for name, action in sample["sources"].items():
-        words.update(zip(line_ids(action, folder / name, sample["files"][name]), line_ids(action, folder / name), strict=True))
+        words.update(
+            zip(line_ids(action, folder / name, sample["files"][name]), line_ids(action, folder / name), strict=True)
+        )
 
     def relocate(value):
         if isinstance(value, int) and abs(value - sample["killed_at"]) < DAY_MICROSECONDS:

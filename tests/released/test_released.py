@@ -84,10 +84,18 @@ class TestPromises:
         assert checked.returncode == 0, checked.stdout + checked.stderr
 
     def test_schemas(self, version):
-        compare(version, "schemas", promises.schemas(pathlib.Path(os.environ["FLEXI_RECORD_SCHEMAS"]) if RECORDED else promises.ROOT / "schemas"))
+        compare(
+            version,
+            "schemas",
+            promises.schemas(
+                pathlib.Path(os.environ["FLEXI_RECORD_SCHEMAS"]) if RECORDED else promises.ROOT / "schemas"
+            ),
+        )
 
     def test_routes(self, version, make_instance):
-        compare(version, "routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start()))
+        compare(
+            version, "routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start())
+        )
 
     def test_ways(self, version, make_instance, vhost):
         instance = make_instance(settings={"FLEXI_AMQP_URL": vhost.url}).start()
@@ -111,20 +119,29 @@ class TestData:
         service = Service()
         instance = make_instance(data_dir=data, settings=data_folders.embedded_settings(service.port)).start()
         with instance.client() as client:
-            got = lambda: sorted((json.loads(request["body"]) for request in service.requests), key=lambda order: order["order"])  # noqa: E731
+            got = lambda: sorted(
+                (json.loads(request["body"]) for request in service.requests), key=lambda order: order["order"]
+            )  # noqa: E731
             eventually(lambda: len(service.requests) >= len(data_folders.ORDERS), "the orders arrive")
             eventually(lambda: client.get("/ledger").json()["data"]["in_flight"] == 0, "nothing is in flight")
             assert got() == data_folders.ORDERS
-            assert [entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"]] == [promises.ENTRY["data"]]
+            assert [entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"]] == [
+                promises.ENTRY["data"]
+            ]
             assert [mail["subject"] for mail in client.get("/mails").json()["data"]] == [promises.MAIL["subject"]]
             assert len(client.get("/dlq").json()["data"]) == 1
             for user in (data_folders.USER, program.EXAMPLE_USER):
-                assert client.post("/authenticate", json={name: user[name] for name in ("email", "password")}).status_code == 202
+                assert (
+                    client.post("/authenticate", json={name: user[name] for name in ("email", "password")}).status_code
+                    == 202
+                )
         service.close()
 
     def test_what_was_spooled_reaches_rabbitmq_and_its_store(self, version, make_instance, tmp_path, vhost):
         data = data_folders.unpack(HERE / version / "spool.tar.xz", tmp_path)
         with make_instance(data_dir=data, settings={"FLEXI_AMQP_URL": vhost.url}).start().client() as client:
-            stored = lambda: sorted(entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"])  # noqa: E731
+            stored = lambda: sorted(
+                entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"]
+            )  # noqa: E731
             eventually(lambda: stored() == data_folders.TEXTS, "the entries are stored once", 60)
             eventually(lambda: len(client.get("/mails").json()["data"]) == 1, "the mail is there")

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sources, destinations and copies of a killed be9ed59 resume with nothing lost or repeated. flow_samples.py describes the samples.
+"""Sources, destinations and copies of a killed be9ed59 resume with nothing lost or repeated. flow_samples.py describes
+the samples.
 
 All tests except `test_order_…` also pass with be9ed59 itself, which shows that the samples are relocated faithfully."""
 
@@ -11,7 +12,19 @@ import pytest
 import relocation
 from copying import copying
 from flow_samples import COPIES, COPY_LINES, SOURCE_ACTIONS, SOURCE_LINES
-from flow_support import UNAVAILABLE, action, append, digest, expect_lines, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    UNAVAILABLE,
+    action,
+    append,
+    digest,
+    expect_lines,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 
 FOLDER = pathlib.Path(__file__).parent / "be9ed59"
 RECORDING = os.environ.get("FLEXI_RECORD_RELEASED") == FOLDER.name
@@ -78,7 +91,9 @@ class TestSources:
 
 
 LATE = {"sources": ["file:late.in?follow=yes"], "to": ["file:late.out?once=no", "file:missing/late.out?once=no"]}
-NAMED = {field: [{"name": f"{field}{index}", "url": url} for index, url in enumerate(urls)] for field, urls in LATE.items()}
+NAMED = {
+    field: [{"name": f"{field}{index}", "url": url} for index, url in enumerate(urls)] for field, urls in LATE.items()
+}
 RECONFIGURATIONS = {
     "named": [action("late", **NAMED)],
     "renamed": [action("sales", renamed_from="late", **LATE)],
@@ -125,7 +140,12 @@ class TestCallers:
     def test_old_keys_have_receipts(self, start, webhook):
         webhook.always = UNAVAILABLE
         server = start()
-        for key, state in {"delivered": "stored", "dead": "dead_lettered", "waiting": "queued", "later": "queued"}.items():
+        for key, state in {
+            "delivered": "stored",
+            "dead": "dead_lettered",
+            "waiting": "queued",
+            "later": "queued",
+        }.items():
             states = {row["destination"]: row["state"] for row in server.get(f"/receipts/{key}")["destinations"]}
             assert states == {"file:orders.out": "queued" if key == "later" else "stored", webhook.address: state}, key
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Flows, copies and a mirror of a killed version resume in order, with nothing lost or repeated. journal_samples.py describes the samples.
+"""Flows, copies and a mirror of a killed version resume in order, with nothing lost or repeated. journal_samples.py
+describes the samples.
 
 The tests also pass with the recorded version itself, which shows that the samples are restored faithfully."""
 
@@ -87,7 +88,13 @@ class TestResume:
 
     @each_journal
     def test_messages_of_callers_keep_their_state(self, server, tmp_path, make_webhook):
-        for key, state in {"delivered": "stored", "dead": "dead_lettered", "discarded": "discarded", "waiting": "queued", "delayed": "queued"}.items():
+        for key, state in {
+            "delivered": "stored",
+            "dead": "dead_lettered",
+            "discarded": "discarded",
+            "waiting": "queued",
+            "delayed": "queued",
+        }.items():
             assert server.state_of(key) == state, key
         for key, number in {"delivered": 0, "waiting": 3}.items():
             assert server.post({"n": -1}, key=key).status_code == 409, key
@@ -102,7 +109,12 @@ class TestResume:
         server.expect_ledger(accepted=6 * LINES + 6)
         assert sorted(received(receiver)) == ["a;b", *numbered(1, 2), *numbered(3, 5)]
         headers = receiver.requests[receiver.ids().index("envelope")]["headers"]
-        assert [headers[name] for name in ("webhook-id", "x-flexi-key", "content-type", "trace")] == ["orders:envelope", "customer 7", "text/csv", "17"]
+        assert [headers[name] for name in ("webhook-id", "x-flexi-key", "content-type", "trace")] == [
+            "orders:envelope",
+            "customer 7",
+            "text/csv",
+            "17",
+        ]
 
     @pytest.mark.parametrize("name", COPIES)
     def test_a_half_finished_copy_is_completed(self, version, tmp_path, name):
@@ -117,7 +129,9 @@ class TestResume:
         journal_archive.unpack(HERE / version / "mirror.tar.xz", tmp_path)
         samples.restore_mirror(tmp_path, shop, other)
         [slot] = shop.slots()
-        shop.sql(f"UPDATE items SET name = 'changed' WHERE id IN (1, {ITEMS}); DELETE FROM items WHERE id = 2; INSERT INTO customers VALUES (0, 'new')")
+        shop.sql(
+            f"UPDATE items SET name = 'changed' WHERE id IN (1, {ITEMS}); DELETE FROM items WHERE id = 2; INSERT INTO customers VALUES (0, 'new')"
+        )
         server = serve(samples.mirror_flow(shop, other))
         until(lambda: other.sql("SELECT 1 FROM customers WHERE id = 0"), "the last change is applied")
         server.expect_ledger(accepted=CUSTOMERS + ITEMS + 4, stored=CUSTOMERS + ITEMS + 4)
@@ -125,4 +139,7 @@ class TestResume:
             assert other.sql(query) == shop.sql(query)
         until(lambda: shop.slots() == [slot], "only the recorded slot remains")
         server.terminate()
-        shop.sql("SELECT pg_terminate_backend(active_pid, 10000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = %s", slot)
+        shop.sql(
+            "SELECT pg_terminate_backend(active_pid, 10000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = %s",
+            slot,
+        )

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Three processes on one shared journal, in seeded schedules. They crash, freeze in the middle of a step, are cut off, lose the answers to their
-// commits and are restarted, and so is their database, whose disk also fills up. Each start may have other addresses in its settings.
+// Three processes on one shared journal, in seeded schedules. They crash, freeze in the middle of a step, are cut off,
+// lose the answers to their commits and are restarted, and so is their database, whose disk also fills up. Each start
+// may have other addresses in its settings.
 #include <gmock/gmock.h>
 
 #include <numeric>
@@ -20,7 +21,8 @@ class ClusterWorld {
     bool journal_ignores_fences = false, destination_ignores_fences = false;
   };
 
-  ClusterWorld(std::uint64_t seed, Defects defects, bool has_steps = false) : random_(seed), defects_(defects), has_steps_(has_steps) {
+  ClusterWorld(std::uint64_t seed, Defects defects, bool has_steps = false)
+      : random_(seed), defects_(defects), has_steps_(has_steps) {
     database_.checks_fences = !defects.journal_ignores_fences;
     database_.observe = [this](auto& transaction) { observe(transaction); };
     for (std::uint64_t i = 0; i < 3; ++i) start(nodes_.emplace_back(database_, 3 * seed + i));
@@ -105,13 +107,16 @@ class ClusterWorld {
     node.address = address;
     if (fault(10)) node.place = random_();
     pipeline::FlowSpec flow{.action = "orders"};
-    flow.sources = {scripted_source(named("orders", "table", address), false, [this, address](auto& intake) { return read_table(intake, address); }),
-                    scripted_source(named("orders", "group"), true, [this](auto& intake) { return read_group(intake); })};
+    flow.sources = {scripted_source(named("orders", "table", address), false,
+                                    [this, address](auto& intake) { return read_table(intake, address); }),
+                    scripted_source(named("orders", "group"), true,
+                                    [this](auto& intake) { return read_group(intake); })};
     flow.sources[1].has_group = true;
     const auto reopen = [this, &node]() -> Result<std::unique_ptr<core::Destination>> {
       return std::unique_ptr<core::Destination>(new FencedTable(*this, node));
     };
-    flow.destinations = {{.identity = out, .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
+    flow.destinations = {
+        {.identity = out, .ordered = reopen().value(), .retry = {{.first = 100ms, .longest = 1s}}, .reopen = reopen}};
     if (has_steps_)
       flow.destinations.push_back(scripted_steps("orders", 2, [this, &node](int message) {
         stall(node);
@@ -153,10 +158,13 @@ class ClusterWorld {
     auto& node = nodes_[random_() % nodes_.size()];
     if (node.is_frozen || answered_ == kPerInput) return;
     const int message = caller + answered_;
-    node.pipeline->publish({.id = core::MessageId::parse(std::to_string(message)).value(), .action = "orders", .payload = core::Json{std::to_string(message)}},
+    node.pipeline->publish({.id = core::MessageId::parse(std::to_string(message)).value(),
+                            .action = "orders",
+                            .payload = core::Json{std::to_string(message)}},
                            {}, [this, message](Result<core::Reply> reply) {
                              if (!reply) return;
-                             check(std::ranges::count(journal_order_, message) == 1, "a caller is answered before the commit");
+                             check(std::ranges::count(journal_order_, message) == 1,
+                                   "a caller is answered before the commit");
                              answered_ = std::max(answered_, message - caller + 1);
                            });
   }
@@ -167,7 +175,8 @@ class ClusterWorld {
         if (!(*row.batch)[i].input_id.empty()) continue;
         const int message = std::stoi(std::string((*row.batch)[i].record.value_bytes()));
         check(std::ranges::count(journal_order_, message) == 0, "a message is in the journal twice");
-        check(message == table || message >= group || std::ranges::count(journal_order_, message - 1) == 1, "a row has overtaken another");
+        check(message == table || message >= group || std::ranges::count(journal_order_, message - 1) == 1,
+              "a row has overtaken another");
         journal_order_.push_back(message);
       }
   }
@@ -181,8 +190,8 @@ class ClusterWorld {
 
   bool is_complete() {
     const auto counts = database_.rows.real->load().value().cursors.at(0).counts;
-    return std::ssize(journal_order_) == 3 * kPerInput && counts.accepted == std::ssize(expected()) && counts.delivered == counts.accepted &&
-           counts.pending == 0 && answered_ == kPerInput;
+    return std::ssize(journal_order_) == 3 * kPerInput && counts.accepted == std::ssize(expected()) &&
+           counts.delivered == counts.accepted && counts.pending == 0 && answered_ == kPerInput;
   }
 
   void pass(std::chrono::milliseconds time) {
@@ -232,12 +241,14 @@ class ClusterWorld {
 };
 
 TEST(ClusterSimulation, StepsCommitTheirOutputsOnce) {
-  for (std::uint64_t seed = 0; seed < schedule_count(20); ++seed) ASSERT_EQ(ClusterWorld(seed, {}, true).run(), "") << seed;
+  for (std::uint64_t seed = 0; seed < schedule_count(20); ++seed)
+    ASSERT_EQ(ClusterWorld(seed, {}, true).run(), "") << seed;
 }
 
 TEST(ClusterSimulation, RandomSchedulesLoseAndDoubleNothing) {
   const auto first = first_seed(), count = schedule_count(60);
-  for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(ClusterWorld(seed, {}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+  for (auto seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(ClusterWorld(seed, {}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 
 bool any_schedule_fails_with(ClusterWorld::Defects defects) {
@@ -246,13 +257,19 @@ bool any_schedule_fails_with(ClusterWorld::Defects defects) {
   return false;
 }
 
-TEST(ClusterSimulation, CatchesAJournalWithoutFences) { EXPECT_TRUE(any_schedule_fails_with({.journal_ignores_fences = true})); }
-TEST(ClusterSimulation, CatchesADestinationWithoutAFence) { EXPECT_TRUE(any_schedule_fails_with({.destination_ignores_fences = true})); }
+TEST(ClusterSimulation, CatchesAJournalWithoutFences) {
+  EXPECT_TRUE(any_schedule_fails_with({.journal_ignores_fences = true}));
+}
+TEST(ClusterSimulation, CatchesADestinationWithoutAFence) {
+  EXPECT_TRUE(any_schedule_fails_with({.destination_ignores_fences = true}));
+}
 
 TEST(Assignment, EndpointsSpreadEvenlyAndStayWhereTheyAre) {
   std::vector<core::RowId> all(7);
   std::iota(all.begin(), all.end(), 1);
-  core::Members members{.nodes = {{.id = "a", .offered = all}, {.id = "b", .offered = all}, {.id = "c", .offered = all, .silent_for = 3s}}};
+  core::Members members{.nodes = {{.id = "a", .offered = all},
+                                  {.id = "b", .offered = all},
+                                  {.id = "c", .offered = all, .silent_for = 3s}}};
   for (const auto endpoint : all) members.leases.push_back({endpoint, 0, "a"});
   const auto loads = [&members] {
     std::map<std::string, int> counts;

@@ -42,7 +42,9 @@ class ManualScheduler final : public pipeline::Scheduler {
 
  private:
   struct ManualTask final : Task {
-    ManualTask(ManualScheduler& scheduler, Step work) : owner(scheduler), step(std::move(work)) { owner.tasks_.push_back(this); }
+    ManualTask(ManualScheduler& scheduler, Step work) : owner(scheduler), step(std::move(work)) {
+      owner.tasks_.push_back(this);
+    }
     ~ManualTask() override { stop(); }
     void wake() override { due = kAgain; }
     void stop() override { owner.tasks_.remove(this); }
@@ -58,8 +60,8 @@ class ManualScheduler final : public pipeline::Scheduler {
   std::list<ManualTask*> tasks_;
 };
 
-/// An empty SQLite journal in memory whose commits a test can intercept. Only one exists at a time: they share a connection, because
-/// preparing its statements takes longer than a schedule.
+/// An empty SQLite journal in memory whose commits a test can intercept. Only one exists at a time: they share a
+/// connection, because preparing its statements takes longer than a schedule.
 class InterceptedJournal final : public core::Journal {
  public:
   InterceptedJournal() : real(stores::journal::open(connection()).value()) { connection().execute("BEGIN").value(); }
@@ -74,41 +76,58 @@ class InterceptedJournal final : public core::Journal {
 
   bool contended = false;
   const std::unique_ptr<core::Journal> real;
-  std::function<Result<void>(const core::Transaction&)> on_commit = [this](auto& transaction) { return real->commit(transaction); };
+  std::function<Result<void>(const core::Transaction&)> on_commit = [this](auto& transaction) {
+    return real->commit(transaction);
+  };
 
   Result<void> commit(const core::Transaction& transaction) override { return on_commit(transaction); }
   Result<Snapshot> load() override { return real->load(); }
-  Result<std::optional<core::BatchRow>> read(core::RowId flow, core::Offset offset) override { return real->read(flow, offset); }
+  Result<std::optional<core::BatchRow>> read(core::RowId flow, core::Offset offset) override {
+    return real->read(flow, offset);
+  }
   Result<std::vector<core::BatchRow>> list_batches(core::RowId flow, core::Offset offset, std::size_t limit) override {
     return real->list_batches(flow, offset, limit);
   }
   Result<void> scan(const Scan& range, const Visitor& visit) override { return real->scan(range, visit); }
   Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override { return real->find_attempts(id); }
   Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override { return real->find_spans(position); }
-  Result<std::vector<core::KeyRow>> find_keys(core::RowId flow, std::span<const std::string_view> ids) override { return real->find_keys(flow, ids); }
+  Result<std::vector<core::KeyRow>> find_keys(core::RowId flow, std::span<const std::string_view> ids) override {
+    return real->find_keys(flow, ids);
+  }
   Result<std::vector<core::HeldRow>> find_held(std::string_view id) override { return real->find_held(id); }
   Result<std::vector<core::HeldRow>> list_held(const HeldQuery& query) override { return real->list_held(query); }
-  Result<std::optional<core::DeliveryRow>> find_delivery(core::RowId flow, core::RowId cursor, core::Offset offset) override {
+  Result<std::optional<core::DeliveryRow>> find_delivery(core::RowId flow, core::RowId cursor,
+                                                         core::Offset offset) override {
     return real->find_delivery(flow, cursor, offset);
   }
   Result<std::vector<core::SeenRow>> load_seen(core::RowId source) override { return real->load_seen(source); }
   Result<std::optional<FormerSource>> find_former_source(std::string_view action, std::string_view display) override {
     return real->find_former_source(action, display);
   }
-  Result<core::Offset> purge(const core::Transaction::Range& range, Timestamp before, core::Offset below) override { return real->purge(range, before, below); }
+  Result<core::Offset> purge(const core::Transaction::Range& range, Timestamp before, core::Offset below) override {
+    return real->purge(range, before, below);
+  }
 
  private:
   static drivers::sqlite::Connection& connection() {
-    static const auto shared = drivers::sqlite::Connection::open(":memory:", drivers::sqlite::Connection::Mode::read_write_create).value();
+    static const auto shared =
+        drivers::sqlite::Connection::open(":memory:", drivers::sqlite::Connection::Mode::read_write_create).value();
     return *shared;
   }
 };
 
-inline core::EndpointIdentity named(const std::string& action, const std::string& name, const std::string& address = {}) {
-  return {.name = name, .kind = "memory", .address = name + address, .base = name + address, .display = name, .label = action + "@" + name};
+inline core::EndpointIdentity named(const std::string& action, const std::string& name,
+                                    const std::string& address = {}) {
+  return {.name = name,
+          .kind = "memory",
+          .address = name + address,
+          .base = name + address,
+          .display = name,
+          .label = action + "@" + name};
 }
 
-inline pipeline::SourceSpec scripted_source(core::EndpointIdentity identity, bool redelivers, std::function<Result<void>(core::Intake&)> script) {
+inline pipeline::SourceSpec scripted_source(core::EndpointIdentity identity, bool redelivers,
+                                            std::function<Result<void>(core::Intake&)> script) {
   struct Scripted final : core::Source {
     Result<void> run(core::Intake& intake) override { return on_run(intake); }
     bool redelivers() const override { return sends_again; }
@@ -134,7 +153,8 @@ struct ScriptedDestination final : core::Destination {
 };
 
 /// The script gives an input's outputs. Its invalid_argument rejects the input, and any other error is an outage.
-inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::size_t max_inputs, std::function<Result<std::vector<std::string>>(int)> script) {
+inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::size_t max_inputs,
+                                                std::function<Result<std::vector<std::string>>(int)> script) {
   struct Scripted final : core::Steps {
     std::size_t max_inputs() const override { return largest; }
     Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override {
@@ -142,7 +162,8 @@ inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::
         const auto values = on_input(std::stoi(std::string(input.record.value_bytes())));
         if (!values && values.error().kind != core::ErrorKind::invalid_argument) return values.error();
         std::vector<Output> outputs;
-        for (std::size_t i = 0; values && i < values.value().size(); ++i) outputs.push_back({.record = {.value = values.value()[i]}});
+        for (std::size_t i = 0; values && i < values.value().size(); ++i)
+          outputs.push_back({.record = {.value = values.value()[i]}});
         if (!values) sink.reject(input, values.error());
         else if (!sink.finish(input, outputs)) break;
       }
@@ -161,7 +182,9 @@ inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::
 
 struct ScriptedTarget final : pipeline::RequestTarget {
   explicit ScriptedTarget(std::function<void(core::Request, Done)> script) : on_send(std::move(script)) {}
-  void send(core::Request request, core::CallContext, Done done) override { on_send(std::move(request), std::move(done)); }
+  void send(core::Request request, core::CallContext, Done done) override {
+    on_send(std::move(request), std::move(done));
+  }
   std::function<void(core::Request, Done)> on_send;
 };
 

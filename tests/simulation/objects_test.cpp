@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records go to objects in seeded schedules with crashes, a full disk, outages, lost answers and uploads that arrive late. Each restart changes the
-// format and the size of ranges, and the template gives random keys.
+// Records go to objects in seeded schedules with crashes, a full disk, outages, lost answers and uploads that arrive
+// late. Each restart changes the format and the size of ranges, and the template gives random keys.
 #include <gmock/gmock.h>
 
 #include <map>
@@ -41,10 +41,13 @@ struct BucketStore final : formats::ObjectStore {
     if (bucket.fault == Bucket::Fault::down) return core::unavailable("down");
     if (bucket.fault == Bucket::Fault::write_only) return Found::unknown;
     const auto found = bucket.objects.find(name.key);
-    return found == bucket.objects.end() ? Found::nothing : found->second.token == name.token ? Found::ours : Found::foreign;
+    return found == bucket.objects.end()       ? Found::nothing
+           : found->second.token == name.token ? Found::ours
+                                               : Found::foreign;
   }
 
-  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content, const std::atomic<bool>&) override {
+  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content,
+                      const std::atomic<bool>&) override {
     Bucket::Object object{.token = name.token};
     FLEXI_TRY(content.copy_to([&object](std::string_view bytes) {
       object.text += bytes;
@@ -53,8 +56,10 @@ struct BucketStore final : formats::ObjectStore {
     const std::lock_guard lock(bucket.mutex);
     const auto fault = bucket.fault.load();
     if (fault == Bucket::Fault::down) return core::unavailable("down");
-    const bool created = (fault == Bucket::Fault::late_arrival ? bucket.in_transit : bucket.objects).emplace(name.key, object).second;
-    if (fault == Bucket::Fault::late_arrival || fault == Bucket::Fault::lost_answer) return core::deadline_exceeded("no answer");
+    const bool created =
+        (fault == Bucket::Fault::late_arrival ? bucket.in_transit : bucket.objects).emplace(name.key, object).second;
+    if (fault == Bucket::Fault::late_arrival || fault == Bucket::Fault::lost_answer)
+      return core::deadline_exceeded("no answer");
     return created;
   }
 
@@ -111,7 +116,8 @@ class ObjectsWorld {
   Result<void> read(core::Intake& intake) {
     for (int number = std::stoi("0" + intake.checkpoint()); number < kMessages; ++number) {
       const auto value = is_malformed(number) ? "no row" : R"({"n":)" + std::to_string(number) + R"(,"m":0})";
-      intake.add({.value = value, .key = is_filtered(number) ? "skip" : "keep"}, {.partition = "p", .sequence = static_cast<std::uint64_t>(number)});
+      intake.add({.value = value, .key = is_filtered(number) ? "skip" : "keep"},
+                 {.partition = "p", .sequence = static_cast<std::uint64_t>(number)});
       if (number + 1 == kMessages || fault(20)) intake.push(std::to_string(number + 1));
       if (fault(3)) return core::unavailable("the connection was lost");
     }
@@ -123,11 +129,16 @@ class ObjectsWorld {
     const std::string format = below(2) == 0 ? "csv" : "tsv", ending = below(2) == 0 ? "/" : "." + format;
     const auto key = std::make_shared<RandomKey>();
     key->next = [this, ending, targets = below(3) == 0 ? 100 : 2] { return std::to_string(below(targets)) + ending; };
-    const formats::ObjectOptions options{.encoding = {.format = format, .header = false}, .policy = {.max_bytes = below(2) == 0 ? 60 : 1000, .max_age = 3s}};
+    const formats::ObjectOptions options{.encoding = {.format = format, .header = false},
+                                         .policy = {.max_bytes = below(2) == 0 ? 60 : 1000, .max_age = 3s}};
     pipeline::FlowSpec flow{.action = "orders"};
-    flow.sources.push_back(scripted_source(named("orders", "source"), false, [this](auto& intake) { return read(intake); }));
+    flow.sources.push_back(scripted_source(named("orders", "source"), false, [this](auto& intake) {
+      return read(intake);
+    }));
     flow.destinations.push_back({.identity = named("orders", "lake", ending),
-                                 .ordered = formats::make_object_destination(std::make_unique<BucketStore>(bucket_), "x" + ending, options).value(),
+                                 .ordered = formats::make_object_destination(std::make_unique<BucketStore>(bucket_),
+                                                                             "x" + ending, options)
+                                                .value(),
                                  .shape = skipping,
                                  .target = key});
     return pipeline_->configure({flow}).has_value();
@@ -138,7 +149,11 @@ class ObjectsWorld {
     do {
       pipeline_.reset();
       crashed_ = false;
-      pipeline_ = pipeline::Pipeline::open({.journal = journal_, .scheduler = scheduler_, .log = runtime::LogSink::none(), .metrics = metrics}).value();
+      pipeline_ = pipeline::Pipeline::open({.journal = journal_,
+                                            .scheduler = scheduler_,
+                                            .log = runtime::LogSink::none(),
+                                            .metrics = metrics})
+                      .value();
     } while (!configure());
     bucket_.fault = Bucket::Fault::none;
     pipeline_->start_sources();
@@ -147,7 +162,9 @@ class ObjectsWorld {
   void random_event() {
     if (fault(15)) bucket_.fault = static_cast<Bucket::Fault>(below(5));
     if (const std::lock_guard lock(bucket_.mutex); fault(5)) bucket_.objects.merge(bucket_.in_transit);
-    if (const std::lock_guard lock(bucket_.mutex); fault(3)) bucket_.objects.try_emplace(std::to_string(below(2)) + ".csv");  // another writer's
+    // Another writer's.
+    if (const std::lock_guard lock(bucket_.mutex); fault(3))
+      bucket_.objects.try_emplace(std::to_string(below(2)) + ".csv");
     if (fault(2)) configure();
     else if (!scheduler_.run_one()) scheduler_.advance(2s);
     crashed_ |= fault(1);
@@ -160,17 +177,20 @@ class ObjectsWorld {
       std::istringstream lines(object.text);
       int previous = -1;
       for (std::string line; std::getline(lines, line); stored.insert(previous)) {
-        if (line.find(key.ends_with(".csv") ? ',' : '\t') == line.npos) return "an object's format does not match its name";
+        if (line.find(key.ends_with(".csv") ? ',' : '\t') == line.npos)
+          return "an object's format does not match its name";
         if (std::stoi(line) <= previous) return "the order has changed";
         previous = std::stoi(line);
       }
     }
     for (int number = 0; number < kMessages; ++number) {
       if (stored.count(number) > 1) return "a record is stored twice";
-      if (stored.contains(number) == (is_filtered(number) || is_malformed(number))) return "a record is missing, or should be";
+      if (stored.contains(number) == (is_filtered(number) || is_malformed(number)))
+        return "a record is missing, or should be";
     }
     const auto counts = journal_.load().value().cursors.at(0).counts;
-    const bool adds_up = counts.delivered == std::ssize(stored) && counts.dead == kMessages / 7 && counts.filtered == kMessages / 7 && counts.pending == 0;
+    const bool adds_up = counts.delivered == std::ssize(stored) && counts.dead == kMessages / 7 &&
+                         counts.filtered == kMessages / 7 && counts.pending == 0;
     return adds_up ? "" : "the counts differ from what happened";
   }
 
@@ -183,7 +203,8 @@ class ObjectsWorld {
 };
 
 TEST(Objects, HoldEachRecordOnce) {
-  for (auto seed = first_seed(); seed < first_seed() + schedule_count(60); ++seed) ASSERT_EQ(ObjectsWorld(seed).run(), "") << "seed " << seed;
+  for (auto seed = first_seed(); seed < first_seed() + schedule_count(60); ++seed)
+    ASSERT_EQ(ObjectsWorld(seed).run(), "") << "seed " << seed;
 }
 
 TEST(Objects, TheSimulationFindsALostPlan) {
@@ -200,8 +221,10 @@ TEST(Objects, APlanKeepsItsStoredFormat) {
   EXPECT_EQ(plan.end(), 10);
   EXPECT_EQ(plan.object_of(6), 0);
   EXPECT_EQ(plan.object_of(7), std::nullopt);
-  const formats::EncodeOptions encoding{.format = "csv", .delimiter = ";", .columns = "n", .escape_formulas = false, .bom = true};
-  const formats::Manifest manifest{.location = "L", .objects = {{.name = {.key = "o.csv", .token = "t"}, .encoding = encoding}}};
+  const formats::EncodeOptions encoding{
+      .format = "csv", .delimiter = ";", .columns = "n", .escape_formulas = false, .bom = true};
+  const formats::Manifest manifest{.location = "L",
+                                   .objects = {{.name = {.key = "o.csv", .token = "t"}, .encoding = encoding}}};
   EXPECT_EQ(manifest.encode(), plan.manifest);
   EXPECT_EQ(formats::Manifest::decode(plan.manifest).encode(), plan.manifest);
 }

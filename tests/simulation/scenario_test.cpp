@@ -18,9 +18,13 @@ using testing::ElementsAre;
 class Scenario : public testing::Test {
  protected:
   Scenario() {
-    journal.on_commit = [this](auto& transaction) { return crashed ? Result<void>(core::unavailable("killed")) : journal.real->commit(transaction); };
+    journal.on_commit = [this](auto& transaction) {
+      return crashed ? Result<void>(core::unavailable("killed")) : journal.real->commit(transaction);
+    };
     flow.destinations.push_back({.identity = named("orders", "out"),
-                                 .ordered = std::make_shared<ScriptedDestination>([this](auto& delivery) { return store(delivery); })});
+                                 .ordered = std::make_shared<ScriptedDestination>([this](auto& delivery) {
+                                   return store(delivery);
+                                 })});
   }
 
   Result<void> store(const core::Delivery& delivery) {
@@ -59,9 +63,14 @@ class Scenario : public testing::Test {
   }
 
   void publish(const std::string& id, core::Ack ack = core::Ack::accepted, const std::string& payload = "1") {
-    pipeline->publish({.id = core::MessageId::parse(id).value(), .action = "orders", .payload = core::Json{payload}, .ack = ack}, {},
-                      [this](Result<core::Reply> reply) {
-                        answers.emplace_back(!reply ? core::to_string(reply.error().kind) : reply.value().duplicate ? "duplicate" : "new");
+    pipeline->publish({.id = core::MessageId::parse(id).value(),
+                       .action = "orders",
+                       .payload = core::Json{payload},
+                       .ack = ack},
+                      {}, [this](Result<core::Reply> reply) {
+                        answers.emplace_back(!reply                    ? core::to_string(reply.error().kind)
+                                             : reply.value().duplicate ? "duplicate"
+                                                                       : "new");
                       });
     run();
   }
@@ -72,7 +81,9 @@ class Scenario : public testing::Test {
   }
 
   void use_webhook() {
-    flow.destinations = {{.identity = named("orders", "out"), .requests = std::make_shared<ScriptedTarget>([this](auto, auto done) { calls.push_back(done); })}};
+    flow.destinations = {
+        {.identity = named("orders", "out"),
+         .requests = std::make_shared<ScriptedTarget>([this](auto, auto done) { calls.push_back(done); })}};
   }
 
   ManualScheduler scheduler{1};
@@ -198,7 +209,11 @@ TEST_F(Scenario, AWebhooksBacklogFollowsItsNameToAnOrderedDestination) {
 
 TEST_F(Scenario, KeysKeepTheirPrefixThroughARenameAndAReassignment) {
   const auto send = [this](const std::string& action, const std::string& payload) {
-    pipeline->publish({.id = core::MessageId::parse("17").value(), .action = action, .payload = core::Json{payload}, .id_from_caller = true}, {}, [](auto) {});
+    pipeline->publish({.id = core::MessageId::parse("17").value(),
+                       .action = action,
+                       .payload = core::Json{payload},
+                       .id_from_caller = true},
+                      {}, [](auto) {});
     run();
   };
   auto other = flow;
@@ -258,13 +273,14 @@ TEST_F(Scenario, OnlySourcesWithPositionsShrinkTheirBatchesBesideRequests) {
   const auto batch_kib = [this](bool contended, std::string_view partition) {
     journal.contended = contended;
     std::uint64_t count = 0;
-    flow.sources = {scripted_source(named("orders", "in"), false, [&count, partition](core::Intake& intake) -> Result<void> {
-      const std::string value(1024, 'x');
-      intake.add({.value = value}, {partition, 0});
-      intake.push();
-      while (intake.add({.value = value}, {partition, ++count})) continue;
-      return core::ok();
-    })};
+    flow.sources = {
+        scripted_source(named("orders", "in"), false, [&count, partition](core::Intake& intake) -> Result<void> {
+          const std::string value(1024, 'x');
+          intake.add({.value = value}, {partition, 0});
+          intake.push();
+          while (intake.add({.value = value}, {partition, ++count})) continue;
+          return core::ok();
+        })};
     start();
     return count;
   };
@@ -274,12 +290,14 @@ TEST_F(Scenario, OnlySourcesWithPositionsShrinkTheirBatchesBesideRequests) {
 }
 
 TEST(StoredNames, PositionIdsKeepTheirValues) {
-  const auto id = pipeline::position_id(pipeline::partition_base("orders\nkafka://one/orders", "0"), 17, {.value = "{}", .key = "a"});
+  const auto id = pipeline::position_id(pipeline::partition_base("orders\nkafka://one/orders", "0"), 17,
+                                        {.value = "{}", .key = "a"});
   EXPECT_EQ(core::Entry{.position_id = id}.id(), "7ea491f08e040b8004da4d5c2844e0b6");
 }
 
 TEST(StoredNames, TheNameHashIsThatOfTheFirstRelease) {
-  for (const std::string name : {"", "copy@file:a @file:b", "12345678"}) EXPECT_EQ(runtime::name_hash(name), std::hash<std::string>()(name));
+  for (const std::string name : {"", "copy@file:a @file:b", "12345678"})
+    EXPECT_EQ(runtime::name_hash(name), std::hash<std::string>()(name));
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A shared journal in memory: the rows are in one SQLite journal, and each process reaches them through a link that can fail.
+// A shared journal in memory: the rows are in one SQLite journal, and each process reaches them through a link that can
+// fail.
 
 #include <map>
 
@@ -13,7 +14,8 @@ struct SharedDatabase {
   InterceptedJournal rows;
   Timestamp now{std::chrono::days(20'000)};
   std::map<core::RowId, std::uint64_t> versions{};
-  std::map<std::string, std::tuple<core::NodeRow, Timestamp, Timestamp>> nodes{};  ///< with the last heartbeat and the expiry
+  /// With the last heartbeat and the expiry.
+  std::map<std::string, std::tuple<core::NodeRow, Timestamp, Timestamp>> nodes{};
   std::map<std::pair<core::RowId, std::int64_t>, core::LeaseRow> leases{};
   std::int64_t configuration = 0;
   std::uint64_t last_token = 0, generation = 0;
@@ -47,7 +49,9 @@ class JournalLink final : public core::SharedJournal {
     for (auto& row : state.flows) row.version = db_.generation + db_.versions[row.id];
     for (auto& row : state.cursors) {
       row.version = db_.generation + db_.versions[row.id];
-      if (const auto pause = std::ranges::find(state.pauses, row.id, &core::PauseRow::endpoint); pause != state.pauses.end()) row.paused = pause->reason;
+      if (const auto pause = std::ranges::find(state.pauses, row.id, &core::PauseRow::endpoint);
+          pause != state.pauses.end())
+        row.paused = pause->reason;
     }
     return state;
   }
@@ -61,7 +65,8 @@ class JournalLink final : public core::SharedJournal {
     if (!transaction.deliveries.empty() && transaction.flows.empty()) stall();
     FLEXI_TRY(reach());
     for (const auto& fence : transaction.fences)
-      if (const auto& lease = db_.leases.at({fence.endpoint, fence.slot}); db_.checks_fences && (lease.token != fence.token || lease.is_void))
+      if (const auto& lease = db_.leases.at({fence.endpoint, fence.slot});
+          db_.checks_fences && (lease.token != fence.token || lease.is_void))
         return core::conflict("fenced");
     if (db_.is_full && !transaction.batches.empty()) return core::unavailable("the disk is full");
     FLEXI_TRY(real_.commit(transaction));
@@ -73,7 +78,8 @@ class JournalLink final : public core::SharedJournal {
       if (std::ranges::count(transaction.revoked, lease.endpoint) > 0) lease.token = ++db_.last_token;
     db_.configuration += !transaction.revoked.empty() || !transaction.cursors.empty();
     db_.observe(transaction);
-    if (loses_answer()) return core::Error{.kind = core::ErrorKind::unavailable, .message = "no answer", .sent = core::Sent::maybe};
+    if (loses_answer())
+      return core::Error{.kind = core::ErrorKind::unavailable, .message = "no answer", .sent = core::Sent::maybe};
     return load();
   }
   Result<Changes> poll() override {
@@ -82,10 +88,12 @@ class JournalLink final : public core::SharedJournal {
     for (const auto& [id, node] : db_.nodes) membership += db_.is_live(id) ? id : "";
     return Changes{std::move(state), static_cast<std::int64_t>(db_.generation) + db_.configuration, membership};
   }
-  Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease, std::optional<std::chrono::milliseconds> forget_after) override {
+  Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease,
+                                  std::optional<std::chrono::milliseconds> forget_after) override {
     FLEXI_TRY(reach());
     db_.nodes[self.id] = {self, db_.now, db_.now + lease};
-    std::erase_if(db_.nodes, [&](auto& entry) { return forget_after && std::get<2>(entry.second) + *forget_after < db_.now; });
+    std::erase_if(db_.nodes,
+                  [&](auto& entry) { return forget_after && std::get<2>(entry.second) + *forget_after < db_.now; });
     core::Members members;
     for (const auto& [id, node] : db_.nodes) {
       auto& row = members.nodes.emplace_back(std::get<0>(node));
@@ -95,7 +103,8 @@ class JournalLink final : public core::SharedJournal {
     for (const auto& [key, row] : db_.leases) members.leases.push_back(row);
     return members;
   }
-  Result<std::vector<core::LeaseRow>> change_leases(const std::string& self, std::span<const core::LeaseRow> leases) override {
+  Result<std::vector<core::LeaseRow>> change_leases(const std::string& self,
+                                                    std::span<const core::LeaseRow> leases) override {
     FLEXI_TRY(reach());
     std::vector<core::LeaseRow> changed;
     for (const auto& wanted : leases) {
@@ -105,7 +114,8 @@ class JournalLink final : public core::SharedJournal {
     }
     return changed;
   }
-  Result<std::vector<core::SeenRow>> load_seen_from(core::RowId source, std::span<const std::int64_t> first_serials) override {
+  Result<std::vector<core::SeenRow>> load_seen_from(core::RowId source,
+                                                    std::span<const std::int64_t> first_serials) override {
     FLEXI_TRY(auto rows, load_seen(source));
     std::erase_if(rows, [&](auto& row) {
       const auto slot = static_cast<std::size_t>(row.serial >> core::SeenRow::kSlotShift);
@@ -114,21 +124,36 @@ class JournalLink final : public core::SharedJournal {
     return rows;
   }
 
-  Result<std::optional<core::BatchRow>> read(core::RowId flow, core::Offset offset) override { return pass(&Journal::read, flow, offset); }
+  Result<std::optional<core::BatchRow>> read(core::RowId flow, core::Offset offset) override {
+    return pass(&Journal::read, flow, offset);
+  }
   Result<std::vector<core::BatchRow>> list_batches(core::RowId flow, core::Offset offset, std::size_t limit) override {
     return pass(&Journal::list_batches, flow, offset, limit);
   }
   Result<void> scan(const Scan& range, const Visitor& visit) override { return pass(&Journal::scan, range, visit); }
-  Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override { return pass(&Journal::find_attempts, id); }
-  Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override { return pass(&Journal::find_spans, position); }
-  Result<std::vector<core::KeyRow>> find_keys(core::RowId flow, std::span<const std::string_view> ids) override { return pass(&Journal::find_keys, flow, ids); }
+  Result<std::vector<core::AttemptRow>> find_attempts(std::string_view id) override {
+    return pass(&Journal::find_attempts, id);
+  }
+  Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override {
+    return pass(&Journal::find_spans, position);
+  }
+  Result<std::vector<core::KeyRow>> find_keys(core::RowId flow, std::span<const std::string_view> ids) override {
+    return pass(&Journal::find_keys, flow, ids);
+  }
   Result<std::vector<core::HeldRow>> find_held(std::string_view id) override { return pass(&Journal::find_held, id); }
-  Result<std::vector<core::HeldRow>> list_held(const HeldQuery& query) override { return pass(&Journal::list_held, query); }
-  Result<std::optional<core::DeliveryRow>> find_delivery(core::RowId flow, core::RowId cursor, core::Offset offset) override {
+  Result<std::vector<core::HeldRow>> list_held(const HeldQuery& query) override {
+    return pass(&Journal::list_held, query);
+  }
+  Result<std::optional<core::DeliveryRow>> find_delivery(core::RowId flow, core::RowId cursor,
+                                                         core::Offset offset) override {
     return pass(&Journal::find_delivery, flow, cursor, offset);
   }
-  Result<std::vector<core::SeenRow>> load_seen(core::RowId source) override { return pass(&Journal::load_seen, source); }
-  Result<std::optional<FormerSource>> find_former_source(std::string_view, std::string_view) override { return std::nullopt; }
+  Result<std::vector<core::SeenRow>> load_seen(core::RowId source) override {
+    return pass(&Journal::load_seen, source);
+  }
+  Result<std::optional<FormerSource>> find_former_source(std::string_view, std::string_view) override {
+    return std::nullopt;
+  }
   Result<core::Offset> purge(const core::Transaction::Range& range, Timestamp before, core::Offset below) override {
     return pass(&Journal::purge, range, before, below);
   }

@@ -13,7 +13,8 @@ using testing::HasSubstr;
 
 TEST(Simulation, RandomSchedulesKeepTheInvariants) {
   const auto first = first_seed(), count = schedule_count(1500);
-  for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(World({seed}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+  for (auto seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(World({seed}).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 
 TEST(Simulation, ACrashAtEveryCommitBoundaryKeepsThem) {
@@ -40,7 +41,8 @@ TEST(Simulation, CatchesACheckpointThatIsNotCommittedWithItsBatch) {
 }
 
 TEST(Simulation, CatchesRedeliveriesThatAreForgottenInACrash) {
-  EXPECT_THAT(first_violation_with([](core::Transaction& transaction) { transaction.seen.clear(); }), HasSubstr("in the journal twice"));
+  EXPECT_THAT(first_violation_with([](core::Transaction& transaction) { transaction.seen.clear(); }),
+              HasSubstr("in the journal twice"));
 }
 
 TEST(Simulation, CatchesACursorThatIsOnlyAHighWaterMark) {
@@ -52,11 +54,13 @@ TEST(Simulation, CatchesACursorThatIsOnlyAHighWaterMark) {
       change.progress = progress.encode();
     }
   };
-  EXPECT_THAT(first_violation_with(defect), testing::AnyOf(HasSubstr("lacks messages"), HasSubstr("the counts differ")));
+  EXPECT_THAT(first_violation_with(defect),
+              testing::AnyOf(HasSubstr("lacks messages"), HasSubstr("the counts differ")));
 }
 
 TEST(Simulation, CatchesDeadLettersThatAreCountedButNotKept) {
-  EXPECT_THAT(first_violation_with([](core::Transaction& transaction) { transaction.held.clear(); }), HasSubstr("lacks messages"));
+  EXPECT_THAT(first_violation_with([](core::Transaction& transaction) { transaction.held.clear(); }),
+              HasSubstr("lacks messages"));
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Steps with 0 to 3 outputs feed a table and a chained action, in seeded schedules with crashes, a full disk, outages and a small quota.
-// The steps are also removed and added again.
+// Steps with 0 to 3 outputs feed a table and a chained action, in seeded schedules with crashes, a full disk, outages
+// and a small quota. The steps are also removed and added again.
 #include <gmock/gmock.h>
 
 #include "tests/simulation/fakes.hpp"
@@ -45,7 +45,8 @@ class StepsWorld {
     restart();
     settle();
     std::size_t count = kMessages - through_steps_.size();
-    for (const auto rows = journal_.list_batches(1, 0, 1000); const auto& row : rows.value()) count += row.targets.size() == 1;
+    for (const auto rows = journal_.list_batches(1, 0, 1000); const auto& row : rows.value())
+      count += row.targets.size() == 1;
     return count;
   }
 
@@ -73,18 +74,22 @@ class StepsWorld {
   std::vector<pipeline::FlowSpec> specs() {
     const auto table = [this](const char* action, Table& target) {
       const auto deliver = [this, &target](const core::Delivery& delivery) { return store(target, delivery); };
-      return pipeline::DestinationSpec{.identity = named(action, "table"), .ordered = std::make_shared<ScriptedDestination>(deliver, 2)};
+      return pipeline::DestinationSpec{.identity = named(action, "table"),
+                                       .ordered = std::make_shared<ScriptedDestination>(deliver, 2)};
     };
-    pipeline::FlowSpec orders{.action = "orders",
-                              .sources = {scripted_source(named("orders", "in"), false, [this](auto& intake) { return read(intake); })},
-                              .destinations = {table("orders", tables_[0]), {.identity = named("orders", "next"), .action = "archive"}}};
+    pipeline::FlowSpec orders{
+        .action = "orders",
+        .sources = {scripted_source(named("orders", "in"), false, [this](auto& intake) { return read(intake); })},
+        .destinations = {table("orders", tables_[0]), {.identity = named("orders", "next"), .action = "archive"}}};
     if (has_steps_)
-      orders.destinations.push_back(scripted_steps("orders", 1 + scheduler_.random() % 3, [this](int message) -> Result<std::vector<std::string>> {
-        if (fault(30)) scheduler_.run_one();
-        if (fault(15)) return core::unavailable("the service is down");
-        if (is_rejected(message)) return core::invalid_argument("no such field");
-        return outputs_of(message);
-      }));
+      orders.destinations.push_back(scripted_steps("orders", 1 + scheduler_.random() % 3,
+                                                   [this](int message) -> Result<std::vector<std::string>> {
+                                                     if (fault(30)) scheduler_.run_one();
+                                                     if (fault(15)) return core::unavailable("the service is down");
+                                                     if (is_rejected(message))
+                                                       return core::invalid_argument("no such field");
+                                                     return outputs_of(message);
+                                                   }));
     return {orders, {.action = "archive", .destinations = {table("archive", tables_[1])}}};
   }
 
@@ -93,7 +98,9 @@ class StepsWorld {
     do {
       pipeline_.reset();
       crashed_ = false;
-      pipeline_ = pipeline::Pipeline::open({journal_, scheduler_, runtime::LogSink::none(), metrics, {.max_messages = quota_}}).value();
+      pipeline_ =
+          pipeline::Pipeline::open({journal_, scheduler_, runtime::LogSink::none(), metrics, {.max_messages = quota_}})
+              .value();
     } while (!pipeline_->configure(specs()));
     pipeline_->start_sources();
   }
@@ -123,9 +130,11 @@ class StepsWorld {
     check(journal_.real->commit(transaction).has_value(), "the journal refuses a transaction");
     has_moved_ |= !transaction.batches.empty() || !transaction.deliveries.empty();
     for (const auto& row : transaction.batches)
-      for (std::size_t i = 0; !transaction.sources.empty() && i < row.batch->size(); ++i) through_steps_.push_back(row.targets.size() == 1);
+      for (std::size_t i = 0; !transaction.sources.empty() && i < row.batch->size(); ++i)
+        through_steps_.push_back(row.targets.size() == 1);
     for (const auto& change : transaction.changes)
-      check(change.added.accepted == change.added.delivered + change.added.filtered + change.added.dead + change.added.pending,
+      check(change.added.accepted ==
+                change.added.delivered + change.added.filtered + change.added.dead + change.added.pending,
             "a transaction does not add up");
     crashed_ = fault(3);
     return crashed_ ? Result<void>(core::unavailable("killed")) : core::ok();
@@ -174,7 +183,9 @@ class StepsWorld {
       if (!through_steps_[message]) expected.insert(std::to_string(message));
       else if (!is_rejected(message)) std::ranges::move(outputs_of(message), std::inserter(expected, expected.end()));
     }
-    for (const auto& table : tables_) check(std::multiset(table.values.begin(), table.values.end()) == expected, "a table lacks outputs, or has others");
+    for (const auto& table : tables_)
+      check(std::multiset(table.values.begin(), table.values.end()) == expected,
+            "a table lacks outputs, or has others");
   }
 
   ManualScheduler scheduler_;
@@ -190,7 +201,8 @@ class StepsWorld {
 
 TEST(StepsSimulation, RandomSchedulesCommitEachOutputOnce) {
   const auto first = first_seed(), count = schedule_count(150);
-  for (auto seed = first; seed < first + count; ++seed) ASSERT_EQ(StepsWorld(seed).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+  for (auto seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(StepsWorld(seed).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
 }
 
 TEST(StepsSimulation, CatchesOutputsThatAreCommittedWithoutTheCursor) {
@@ -199,11 +211,14 @@ TEST(StepsSimulation, CatchesOutputsThatAreCommittedWithoutTheCursor) {
       if (!transaction.batches.empty()) change.progress.reset();
   };
   std::string violation;
-  for (std::uint64_t seed = 0; seed < 50 && violation != "an id is stored twice"; ++seed) violation = StepsWorld(seed, defect).run();
+  for (std::uint64_t seed = 0; seed < 50 && violation != "an id is stored twice"; ++seed)
+    violation = StepsWorld(seed, defect).run();
   EXPECT_EQ(violation, "an id is stored twice");
 }
 
-TEST(StepsSimulation, ABacklogOfOutputsDoesNotKeepTheirInputs) { EXPECT_EQ(StepsWorld(0).inputs_kept_in_an_outage(), 0U); }
+TEST(StepsSimulation, ABacklogOfOutputsDoesNotKeepTheirInputs) {
+  EXPECT_EQ(StepsWorld(0).inputs_kept_in_an_outage(), 0U);
+}
 
 }  // namespace
 }  // namespace flexi::simulation

@@ -27,7 +27,8 @@ World::World(Options options) : options_(std::move(options)), scheduler_(options
   add_input("orders", "first", static_cast<InputKind>(below(4)));
   outputs_.push_back({"orders", "table", chance(70)});
   outputs_.push_back({"orders", "hook", chance(30), chance(30)});
-  if (const auto more = below(4); more < 2) add_input(more == 0 ? "orders" : "other", "second", static_cast<InputKind>(below(4)));
+  if (const auto more = below(4); more < 2)
+    add_input(more == 0 ? "orders" : "other", "second", static_cast<InputKind>(below(4)));
   if (inputs_.back().action == "other") outputs_.push_back({"other", "file"});
 }
 
@@ -35,17 +36,22 @@ void World::add_input(std::string action, std::string name, InputKind kind) {
   auto& input = inputs_.emplace_back(Input{std::move(action), std::move(name), kind});
   for (auto count = 3 + below(5); count > 0; --count) {
     const int number = static_cast<int>(messages_.size());
-    const std::string values[] = {" {\"a\": 1}\n", " 5", "", std::string("\0\xff\r\n", 4), "{\"$message\":{\"text\":\"x\"}}", "[1.0]"};
+    const std::string values[] = {
+        " {\"a\": 1}\n", " 5", "", std::string("\0\xff\r\n", 4), "{\"$message\":{\"text\":\"x\"}}", "[1.0]"};
     const char* keys[] = {"", "a", "a", "b", "skip"};
-    messages_.push_back({.bytes = values[below(std::size(values))], .key = keys[below(std::size(keys))], .headers = {{"n", std::to_string(number)}}});
+    messages_.push_back({.bytes = values[below(std::size(values))],
+                         .key = keys[below(std::size(keys))],
+                         .headers = {{"n", std::to_string(number)}}});
     origins_.push_back(&input);
     input.messages.push_back(number);
-    if (kind >= InputKind::with_ids && chance(25)) input.messages.push_back(int{input.messages[below(input.messages.size())]});
+    if (kind >= InputKind::with_ids && chance(25))
+      input.messages.push_back(int{input.messages[below(input.messages.size())]});
   }
 }
 
 void World::check(bool holds, const char* violation, int message) {
-  if (!holds && violation_.empty()) violation_ = violation + (message < 0 ? "" : " (message " + std::to_string(message) + ")");
+  if (!holds && violation_.empty())
+    violation_ = violation + (message < 0 ? "" : " (message " + std::to_string(message) + ")");
 }
 
 // The process
@@ -55,10 +61,15 @@ std::vector<pipeline::FlowSpec> World::specs(const Output* toggled) {
   std::vector<pipeline::FlowSpec> flows;
   for (auto& output : outputs_) {
     if (output.configured == (&output == toggled)) continue;
-    if (flows.empty() || flows.back().action != output.action) flows.push_back({.action = output.action, .retention = retention_});
-    auto& spec = flows.back().destinations.emplace_back(pipeline::DestinationSpec{named(output.action, output.name, chance(20) ? ":2" : ":1")});
+    if (flows.empty() || flows.back().action != output.action)
+      flows.push_back({.action = output.action, .retention = retention_});
+    auto& spec = flows.back().destinations.emplace_back(pipeline::DestinationSpec{
+        named(output.action, output.name, chance(20) ? ":2" : ":1")});
     if (output.filters) spec.shape = skipping;
-    if (output.ordered) spec.ordered = std::make_shared<ScriptedDestination>([this, &output](auto& delivery) { return store(output, delivery); }, 1 + below(8));
+    if (output.ordered)
+      spec.ordered =
+          std::make_shared<ScriptedDestination>([this, &output](auto& delivery) { return store(output, delivery); },
+                                                1 + below(8));
     else
       spec.requests = std::make_shared<ScriptedTarget>([this, &output](core::Request request, auto done) {
         calls_.push_back({&output, std::move(request), std::move(done)});
@@ -66,8 +77,8 @@ std::vector<pipeline::FlowSpec> World::specs(const Output* toggled) {
   }
   for (auto& input : inputs_) {
     if (input.kind == InputKind::caller) continue;
-    auto spec =
-        scripted_source(named(input.action, input.name), input.kind != InputKind::checkpointed, [this, &input](auto& intake) { return read(input, intake); });
+    auto spec = scripted_source(named(input.action, input.name), input.kind != InputKind::checkpointed,
+                                [this, &input](auto& intake) { return read(input, intake); });
     spec.settings = chance(50) ? "one" : "another";
     if (input.kind == InputKind::with_ids) spec.id_field = "n";
     (input.action == "orders" ? flows.front() : flows.back()).sources.push_back(std::move(spec));
@@ -82,7 +93,8 @@ void World::restart() {
     pipeline_.reset();
     calls_.clear();
     crashed_ = disk_full_ = false;
-    pipeline_ = pipeline::Pipeline::open({journal_, scheduler_, runtime::LogSink::none(), metrics, {.concurrency = 3}}).value();
+    pipeline_ =
+        pipeline::Pipeline::open({journal_, scheduler_, runtime::LogSink::none(), metrics, {.concurrency = 3}}).value();
   } while (!pipeline_->configure(specs()));
   pipeline_->start_sources();
 }
@@ -165,19 +177,23 @@ void World::observe(const core::Transaction& transaction) {
   for (const auto& row : transaction.batches)
     for (std::size_t i = 0; transaction.released.empty() && i < row.batch->size(); ++i) {
       const auto entry = (*row.batch)[i];
-      const int message = number_of(entry.is_payload ? wire::content_of(pipeline::payload_of(entry)).value() : wire::copy_of(entry.record));
+      const int message = number_of(entry.is_payload ? wire::content_of(pipeline::payload_of(entry)).value()
+                                                     : wire::copy_of(entry.record));
       const auto& input = *origins_[message];
       check(durable_.insert(message).second, "4: a message is in the journal twice", message);
-      check(message == input.messages.front() || durable_.contains(message - 1), "2: a message has overtaken another of its source", message);
+      check(message == input.messages.front() || durable_.contains(message - 1),
+            "2: a message has overtaken another of its source", message);
       ids_[message] = entry.id();
       for (auto& output : outputs_)
         if (output.configured && output.action == input.action) output.addressed.push_back(message);
     }
   for (const auto& row : transaction.sources)
-    if (!row.checkpoint.empty()) check(durable_.contains(std::stoi(row.checkpoint)), "1: a checkpoint is ahead of its records");
+    if (!row.checkpoint.empty())
+      check(durable_.contains(std::stoi(row.checkpoint)), "1: a checkpoint is ahead of its records");
   for (const auto& change : transaction.changes) {
     const auto& c = change.added;
-    check(c.accepted == c.delivered + c.filtered + c.expired + c.discarded + c.dead + c.delayed + c.pending, "4: a transaction does not add up");
+    check(c.accepted == c.delivered + c.filtered + c.expired + c.discarded + c.dead + c.delayed + c.pending,
+          "4: a transaction does not add up");
   }
 }
 
@@ -186,12 +202,16 @@ void World::observe(const core::Transaction& transaction) {
 Result<void> World::read(Input& input, core::Intake& intake) {
   const bool checkpointed = input.kind == InputKind::checkpointed;
   const auto checkpoint = intake.checkpoint();
-  const std::size_t first = !checkpointed ? input.acknowledged : checkpoint.empty() ? 0 : std::stoi(checkpoint) + 1 - input.messages.front();
+  const std::size_t first =
+      !checkpointed        ? input.acknowledged
+      : checkpoint.empty() ? 0
+                           : std::stoi(checkpoint) + 1 - input.messages.front();
   intake.report_connected();
   for (auto next = first; next < input.messages.size();) {
     std::string headers;
     const int message = input.messages[next];
-    intake.add(wire::view_of(messages_[message], headers), input.kind == InputKind::with_ids ? core::Origin{} : core::Origin{"partition", next});
+    intake.add(wire::view_of(messages_[message], headers),
+               input.kind == InputKind::with_ids ? core::Origin{} : core::Origin{"partition", next});
     if (crashed_ || fault(10)) return core::unavailable("the connection was lost");
     if (++next < input.messages.size() && chance(50)) continue;
     intake.push(checkpointed ? std::to_string(message) : "");
@@ -204,7 +224,9 @@ Result<void> World::read(Input& input, core::Intake& intake) {
 }
 
 void World::call(Input& input) {
-  if (input.kind != InputKind::caller || input.acknowledged == input.messages.size() || std::exchange(input.calling, true)) return;
+  if (input.kind != InputKind::caller || input.acknowledged == input.messages.size() ||
+      std::exchange(input.calling, true))
+    return;
   const int message = input.messages[input.acknowledged];
   core::Request request{.id = core::MessageId::parse("key-" + std::to_string(message)).value(),
                         .action = input.action,
@@ -238,7 +260,8 @@ Result<void> World::store(Output& output, const core::Delivery& delivery) {
       record.reject(core::invalid_argument("too large"));
       continue;
     }
-    if (record.by_id ? output.ids.emplace(record.id).second : record.offset >= next_offset) output.received.push_back(message);
+    if (record.by_id ? output.ids.emplace(record.id).second : record.offset >= next_offset)
+      output.received.push_back(message);
     next_offset = std::max(next_offset, record.offset + 1);
     record.stored = !answer_is_lost;
     if (record.stored && fault(10)) return core::ok();
@@ -269,20 +292,22 @@ void World::check_output(const Output& output) {
     else expected.push_back(message);
   }
   const auto& received = output.received;
-  check(std::set(received.begin(), received.end()) == std::set(expected.begin(), expected.end()), "3, 4: a destination lacks messages, or has others");
+  check(std::set(received.begin(), received.end()) == std::set(expected.begin(), expected.end()),
+        "3, 4: a destination lacks messages, or has others");
   if (output.ordered) check(received.size() == expected.size(), "4: a message is stored twice");
   if (output.ordered && rejecting_) check(received == expected, "2: the order differs from the journal's");
   std::map<std::string, std::ptrdiff_t> latest;
   for (const int message : received) {
     const auto& key = messages_[message].key;
     const auto place = std::find(expected.begin(), expected.end(), message) - expected.begin();
-    check(!rejecting_ || key.empty() || std::exchange(latest[key], place) <= place, "2: a key has gone back to an older message", message);
+    check(!rejecting_ || key.empty() || std::exchange(latest[key], place) <= place,
+          "2: a key has gone back to an older message", message);
   }
   for (const auto stored = journal_.load(); const auto& cursor : stored.value().cursors) {
     if (cursor.identity.name != output.name) continue;
     const auto& c = cursor.counts;
-    check(c.accepted == std::ssize(output.addressed) && c.delivered == std::ssize(expected) && c.filtered == filtered && c.dead == dead && c.pending == 0 &&
-              c.pending_bytes == 0,
+    check(c.accepted == std::ssize(output.addressed) && c.delivered == std::ssize(expected) && c.filtered == filtered &&
+              c.dead == dead && c.pending == 0 && c.pending_bytes == 0,
           "4: the counts differ from what happened");
   }
 }
@@ -299,7 +324,8 @@ void World::check_replay_and_trim() {
   const auto& table = outputs_.front();
   const int message = table.addressed[below(table.addressed.size())];
   const auto receipts = pipeline_->find_receipts(core::MessageId::parse(ids_[message]).value()).value();
-  check(!receipts.empty() && receipts.front().state == core::Receipt::State::stored, "a delivered message has no receipt", message);
+  check(!receipts.empty() && receipts.front().state == core::Receipt::State::stored,
+        "a delivered message has no receipt", message);
 }
 
 }  // namespace flexi::simulation

@@ -11,8 +11,8 @@
 
 namespace flexi::simulation {
 
-/// One seeded schedule of the real pipeline among faulty sources, callers, destinations and a faulty disk. It checks invariants 1 to 5 of
-/// src/pipeline/README.md.
+/// One seeded schedule of the real pipeline among faulty sources, callers, destinations and a faulty disk. It checks
+/// invariants 1 to 5 of src/pipeline/README.md.
 class World {
  public:
   struct Options {

@@ -9,7 +9,14 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOOL = ("tools/check-style", "tools/check_cache.py", "tests/support/pypi.py", ".clang-format", ".clang-tidy", ".ruff.toml")
+TOOL = (
+    "tools/check-style",
+    "tools/check_cache.py",
+    "tests/support/pypi.py",
+    ".clang-format",
+    ".clang-tidy",
+    ".ruff.toml",
+)
 FAULTS = {
     "src/core/{}.cpp": "int  twice(int x) {\n      return x+x; }\n",
     "src/core/{}_swap.cpp": "#include <string>\nstd::size_t f(std::string a) { std::string b = std::move(a); return a.size() + b.size(); }\n",

@@ -18,15 +18,50 @@ class Authority:
     def __init__(self, folder: pathlib.Path, name: str = "ca") -> None:
         self.folder, self.name = folder, name
         folder.mkdir(parents=True, exist_ok=True)
-        openssl(folder, "req", "-x509", *KEY, "-days", "2", "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.pem")
+        openssl(
+            folder,
+            "req",
+            "-x509",
+            *KEY,
+            "-days",
+            "2",
+            "-subj",
+            f"/CN={name}",
+            "-keyout",
+            f"{name}.key",
+            "-out",
+            f"{name}.pem",
+        )
 
     def file(self, name: str) -> pathlib.Path:
         return self.folder / name
 
     def sign(self, name: str, names: str, days: int = 2) -> "dict[str, pathlib.Path]":
         """@param names of the certificate, e.g. "DNS:localhost,IP:127.0.0.1"; with negative days it has expired"""
-        openssl(self.folder, "req", *KEY, "-subj", f"/CN={name}", "-addext", f"subjectAltName={names}", "-keyout", f"{name}.key", "-out", f"{name}.csr")
-        signing = ("-CA", f"{self.name}.pem", "-CAkey", f"{self.name}.key", "-CAcreateserial", "-days", str(days), "-copy_extensions", "copy")
+        openssl(
+            self.folder,
+            "req",
+            *KEY,
+            "-subj",
+            f"/CN={name}",
+            "-addext",
+            f"subjectAltName={names}",
+            "-keyout",
+            f"{name}.key",
+            "-out",
+            f"{name}.csr",
+        )
+        signing = (
+            "-CA",
+            f"{self.name}.pem",
+            "-CAkey",
+            f"{self.name}.key",
+            "-CAcreateserial",
+            "-days",
+            str(days),
+            "-copy_extensions",
+            "copy",
+        )
         openssl(self.folder, "x509", "-req", "-in", f"{name}.csr", *signing, "-out", f"{name}.pem")
         return {"certificate": self.file(f"{name}.pem"), "key": self.file(f"{name}.key")}
 

@@ -33,7 +33,16 @@ def install(package, version):
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / "installed").exists():
             shutil.rmtree(folder / "prefix", ignore_errors=True)
-            command = ["micromamba", "create", "--yes", "--prefix", folder / "prefix", "--channel", "conda-forge", f"{package}={version}"]
+            command = [
+                "micromamba",
+                "create",
+                "--yes",
+                "--prefix",
+                folder / "prefix",
+                "--channel",
+                "conda-forge",
+                f"{package}={version}",
+            ]
             subprocess.run(command, capture_output=True, timeout=INSTALL_SECONDS, check=True)
             (folder / "installed").touch()
     return folder / "prefix"
@@ -41,11 +50,14 @@ def install(package, version):
 
 @functools.cache
 def prefix(package):
-    """Where the selected version is installed, or None for the system's server. Only the default row may fall back to that."""
+    """Where the selected version is installed, or None for the system's server. Only the default row may fall back to
+    that."""
     version = VERSIONS[SELECTED].get(package)
     try:
         return install(package, version) if version else None
     except (OSError, subprocess.SubprocessError) as error:
         if SELECTED == "default":
             return None
-        raise RuntimeError(f"FLEXI_TEST_VERSIONS={SELECTED} needs {package} {version}, and micromamba could not install it: {error}") from error
+        raise RuntimeError(
+            f"FLEXI_TEST_VERSIONS={SELECTED} needs {package} {version}, and micromamba could not install it: {error}"
+        ) from error

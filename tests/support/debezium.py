@@ -10,17 +10,29 @@ import postgresql
 
 VERSION = "3.7.1.Final"
 ARTIFACTS = [f"io.debezium:debezium-{name}:{VERSION}" for name in ("api", "embedded", "connector-postgres")]
-JAVA = ["java", "-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
+JAVA = [
+    "java",
+    "-Xmx400m",
+    "-XX:TieredStopAtLevel=1",
+    "-XX:+UseSerialGC",
+    "-Dfile.encoding=UTF-8",
+    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+]
 
 
 class Debezium:
     def __init__(self) -> None:
-        classes = maven.classpath(f"debezium-{VERSION}", *ARTIFACTS, "org.mongodb:bson:5.15.0", "org.slf4j:slf4j-simple:1.7.36")
+        classes = maven.classpath(
+            f"debezium-{VERSION}", *ARTIFACTS, "org.mongodb:bson:5.15.0", "org.slf4j:slf4j-simple:1.7.36"
+        )
         program = pathlib.Path(__file__).with_name("Debezium.java")
-        self.process = subprocess.Popen([*JAVA, "-cp", classes, program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen(
+            [*JAVA, "-cp", classes, program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+        )
 
     def ask(self, command: str, argument: str) -> str:
-        """convert: through JsonConverter and back; unwrap: also through ExtractNewRecordState; legacy: a document as the MongoDB connector writes it."""
+        """convert: through JsonConverter and back; unwrap: also through ExtractNewRecordState; legacy: a document as
+        the MongoDB connector writes it."""
         assert self.process.stdin and self.process.stdout
         print(json.dumps([command, argument]), file=self.process.stdin, flush=True)
         answer = self.process.stdout.readline()
@@ -28,7 +40,8 @@ class Debezium:
         return answer.strip()
 
     def capture(self, port: int, database: str, output: pathlib.Path, settings: dict[str, str]) -> None:
-        """Starts a connector on the publication `everything`. It appends a line [KEY, VALUE] to the output for each record."""
+        """Starts a connector on the publication `everything`. It appends a line [KEY, VALUE] to the output for each
+        record."""
         properties = {
             "name": output.stem,
             "output": str(output),

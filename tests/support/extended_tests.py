@@ -1,18 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Further cases and long-running scenarios of what `make test` covers. They count as slow, but unlike other slow tests they run under the sanitizers."""
+"""Further cases and long-running scenarios of what `make test` covers. They count as slow, but unlike other slow tests
+they run under the sanitizers."""
 
 import re
 
-# For each file, regular expressions for the start of a test's name, after `test_`. `(?!…)` names the cases that stay in `make test`.
+# For each file, regular expressions for the start of a test's name, after `test_`. `(?!…)` names the cases that stay in
+# `make test`.
 EXTENDED = {
     "chaos/test_delivery_kills.py": [r"an_uncommitted_delivery_is_not_repeated\[(?!third-batch-synced).*rabbitmq"],
-    "chaos/test_power_cuts.py": [r"a_copy_loses_power_at_each_sync\[out.(json|jsonl.gz|csv)-clean", r"a_copy_loses_power_at_each_sync\[.*parquet"],
+    "chaos/test_power_cuts.py": [
+        r"a_copy_loses_power_at_each_sync\[out.(json|jsonl.gz|csv)-clean",
+        r"a_copy_loses_power_at_each_sync\[.*parquet",
+    ],
     "cluster/test_address_changes.py": ["(?!old_settings|a_respelled_host)"],
     "cluster/test_restores.py": [r"(?!nothing_later_is_lost\[running)"],
     "cluster/test_mysql_fencing.py": ["an_owner_that_freezes"],
     "deploy/test_install.py": ["the_archive_runs_in_a_root_without_libraries"],
     "deploy/test_monitoring.py": ["a_real_prometheus_reads"],
-    "endpoints/test_avro_files.py": [r"generated_records\w+\[null", r"a_damaged_file\w+\[(bomb|nulls)", "a_table_keeps"],
+    "endpoints/test_avro_files.py": [
+        r"generated_records\w+\[null",
+        r"a_damaged_file\w+\[(bomb|nulls)",
+        "a_table_keeps",
+    ],
     "endpoints/test_conformance.py": [
         r"\w+\[s3-(rabbitmq|embedded)",
         r"a_message_comes_through_whole\[(?!kafka|file)\w+-rabbitmq",
@@ -23,15 +32,31 @@ EXTENDED = {
         r"(a_copy_peeks_limits_drains_and_restarts|split_and_routed|a_source_made_anew\w+)\[(?!file|kafka|postgres|sqlite)",
     ],
     "endpoints/test_connecting.py": [r"a_certificate_error\w+\[(?!authority)"],
-    "endpoints/test_copy_mistakes.py": [r"only_a_source\w+\[(kafka|mqtt)", "mistakes_in_(kafka|mongodb|mysql)", "a_stream_that_is_read"],
-    "endpoints/test_database_mirrors.py": [r"a_table_that_another_flow\w+\[(?!mirror)", r"a_change_that_the_mirror_refuses\w+\[n int"],
+    "endpoints/test_copy_mistakes.py": [
+        r"only_a_source\w+\[(kafka|mqtt)",
+        "mistakes_in_(kafka|mongodb|mysql)",
+        "a_stream_that_is_read",
+    ],
+    "endpoints/test_database_mirrors.py": [
+        r"a_table_that_another_flow\w+\[(?!mirror)",
+        r"a_change_that_the_mirror_refuses\w+\[n int",
+    ],
     "endpoints/test_debezium.py": ["documents_pass_through_a_file"],
     "endpoints/test_failing_records.py": ["batches_shrink", "a_document_that"],
     "endpoints/test_many_flows.py": ["a_frozen_server"],
-    "endpoints/test_http_source.py": [r"a_poll_brings_only_what_is_new\[(?!first-link|last-(cursor|page))", "a_page_larger"],
+    "endpoints/test_http_source.py": [
+        r"a_poll_brings_only_what_is_new\[(?!first-link|last-(cursor|page))",
+        "a_page_larger",
+    ],
     "endpoints/test_kafka_avro.py": ["a_source_waits", r"a_destination_waits\w+\[(?!404)", "each_topic_of"],
-    "endpoints/test_log_sources.py": [r"the_opentelemetry_sdk_reaches_the_log\[(grpc-gzip|http--)", "otlp_refuses_masses"],
-    "endpoints/test_mirror.py": [r"source_and_mirror_end_equal\[(mongodb-postgres|postgres-mongodb)", r"source_and_mirror_end_equal\[mongodb-mongodb"],
+    "endpoints/test_log_sources.py": [
+        r"the_opentelemetry_sdk_reaches_the_log\[(grpc-gzip|http--)",
+        "otlp_refuses_masses",
+    ],
+    "endpoints/test_mirror.py": [
+        r"source_and_mirror_end_equal\[(mongodb-postgres|postgres-mongodb)",
+        r"source_and_mirror_end_equal\[mongodb-mongodb",
+    ],
     "endpoints/test_mongodb_mirrors.py": ["sqlite_is_mirrored", "other_destinations_get"],
     "endpoints/test_parquet.py": [r"generated\w+\[(?!0)"],
     "endpoints/test_mysql.py": [
@@ -39,7 +64,10 @@ EXTENDED = {
         r"a_time_cursor\w+\[query",
         r"a_single_read_resumes\[(?!varchar)",
     ],
-    "endpoints/test_postgres_changes.py": ["a_large_transaction_passes_in_bounded_memory", "back_pressure_keeps_the_connection"],
+    "endpoints/test_postgres_changes.py": [
+        "a_large_transaction_passes_in_bounded_memory",
+        "back_pressure_keeps_the_connection",
+    ],
     "endpoints/test_postgres_migrations.py": [
         r"a_table_is_altered_during_the_snapshot_of_another\[(?!using|truncate|detach)",
         r"a_table_that_loses_its_identity_leaves_the_publication\[(?!key)",
@@ -70,7 +98,10 @@ EXTENDED = {
     "system/test_mongodb.py": [r"mongodb_is_restarted_under_load\[stop"],
     "system/test_postgresql_servers.py": [r"a_standby_alone_serves_log_ins\[(?!more0)"],
     "system/test_services.py": ["they_start_in_any_order", "make_run_services_starts"],
-    "system/test_smtp.py": [r"kill_9_under_load_sends_nothing_again_that_was_noted\[a service", "a_server_that_stops_for_seconds"],
+    "system/test_smtp.py": [
+        r"kill_9_under_load_sends_nothing_again_that_was_noted\[a service",
+        "a_server_that_stops_for_seconds",
+    ],
     "system/test_smtp_relays.py": [r"through_rabbitmq_and_services\w+\[g?rpc"],
     "system/test_transfer.py": ["an_import_that_was_killed"],
 }

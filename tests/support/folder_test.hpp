@@ -15,7 +15,9 @@ namespace flexi::tests {
 class FolderTest : public ::testing::Test {
  protected:
   FolderTest() : folder_(::testing::TempDir() + "flexi-test-XXXXXX") {
-    if (!::mkdtemp(folder_.data())) throw std::filesystem::filesystem_error("no temporary folder", folder_, std::error_code(errno, std::generic_category()));
+    if (!::mkdtemp(folder_.data()))
+      throw std::filesystem::filesystem_error("no temporary folder", folder_,
+                                              std::error_code(errno, std::generic_category()));
   }
   ~FolderTest() override { std::filesystem::remove_all(folder_); }
 

@@ -29,7 +29,12 @@ def version_of(program: str) -> tuple[int, ...]:
 def go() -> str | None:
     """The newest one: Debian's is too old for some of what the tests build."""
     on_path = [str(pathlib.Path(folder) / "go") for folder in os.get_exec_path()]
-    found = {os.path.realpath(program) for pattern in (*on_path, *PLACES) for program in glob.glob(pattern) if os.access(program, os.X_OK)}
+    found = {
+        os.path.realpath(program)
+        for pattern in (*on_path, *PLACES)
+        for program in glob.glob(pattern)
+        if os.access(program, os.X_OK)
+    }
     return max(found, key=version_of, default=None)
 
 
@@ -44,8 +49,14 @@ def program(name: str) -> tuple[pathlib.Path | None, str | None]:
     if not compiler:
         return None, "not run: no go (apt install golang-go)"
     sources = sorted((SOURCES / name).glob("*.go"))
-    digest = hashlib.sha256(b"".join(source.read_bytes() for source in sources) + str(version_of(compiler)).encode()).hexdigest()[:16]
-    folder = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests" / f"{name}-{digest}"
+    digest = hashlib.sha256(
+        b"".join(source.read_bytes() for source in sources) + str(version_of(compiler)).encode()
+    ).hexdigest()[:16]
+    folder = (
+        pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"))
+        / "flexiconnect-tests"
+        / f"{name}-{digest}"
+    )
     folder.mkdir(parents=True, exist_ok=True)
     binary = folder / name
     with (folder / "lock").open("w") as lock:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""HTTP clients for tests. httpx reads all certificate authorities anew for each client, 50 ms of work; here they are read once."""
+"""HTTP clients for tests. httpx reads all certificate authorities anew for each client, 50 ms of work; here they are
+read once."""
 
 import socket
 
@@ -9,7 +10,8 @@ AUTHORITIES = httpx.create_ssl_context()
 
 
 def connect_without_delay(*arguments, connect=socket.create_connection, **options):
-    """httpx writes a request's head and body apart, and has no option for TCP_NODELAY. Each POST would wait 40 ms for a delayed ACK."""
+    """httpx writes a request's head and body apart, and has no option for TCP_NODELAY. Each POST would wait 40 ms for a
+    delayed ACK."""
     connection = connect(*arguments, **options)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return connection

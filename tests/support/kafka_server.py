@@ -52,7 +52,9 @@ def why_not() -> str:
 
 def classpath() -> str:
     """Where Maven keeps the server's classes; the first time it fetches them."""
-    return maven.classpath(f"kafka-{VERSION}", f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36")
+    return maven.classpath(
+        f"kafka-{VERSION}", f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36"
+    )
 
 
 def die_with_the_test() -> None:
@@ -60,7 +62,8 @@ def die_with_the_test() -> None:
 
 
 class Server:
-    """`port` is open to everybody; `secure_port` of "localhost" is over TLS, signed by `authority`, and wants USER with PASSWORD."""
+    """`port` is open to everybody; `secure_port` of "localhost" is over TLS, signed by `authority`, and wants USER with
+    PASSWORD."""
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder
@@ -84,7 +87,9 @@ class Server:
         self.settings.write_text(CONFIGURATION.format(**values))
         cluster = urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")  # may begin with a hyphen
         login = ["--add-scram", f"SCRAM-SHA-512=[name={USER},password={PASSWORD}]"]
-        self.run("kafka.tools.StorageTool", "format", f"--cluster-id={cluster}", "--config", str(self.settings), *login).wait()
+        self.run(
+            "kafka.tools.StorageTool", "format", f"--cluster-id={cluster}", "--config", str(self.settings), *login
+        ).wait()
 
     def run(self, main: str, *words: str) -> "subprocess.Popen[bytes]":
         with (self.folder / "kafka.log").open("ab") as log:
@@ -99,7 +104,9 @@ class Server:
                 main,
                 *words,
             ]
-            return subprocess.Popen(command, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_the_test)
+            return subprocess.Popen(
+                command, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_the_test
+            )
 
     def start(self) -> None:
         self.process = self.run("kafka.Kafka", str(self.settings))

@@ -20,9 +20,18 @@ def classpath(name: str, *artifacts: str) -> str:
     cached, folder = BUILD / f"{name}.classpath", BUILD / f"{name}.pom"
     if not cached.exists():
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / "pom.xml").write_text(POM.format("".join(DEPENDENCY.format(*artifact.split(":")) for artifact in artifacts)))
+        (folder / "pom.xml").write_text(
+            POM.format("".join(DEPENDENCY.format(*artifact.split(":")) for artifact in artifacts))
+        )
         goal = ["dependency:build-classpath", f"-Dmdep.outputFile={cached}.new"]
-        options = os.environ.get("MAVEN_OPTS", "") + " -Djansi.noreset=true"  # or it prints escape codes, even in batch mode
-        subprocess.run(["mvn", "--batch-mode", "--quiet", *goal], cwd=folder, env=os.environ | {"MAVEN_OPTS": options}, check=True, stdin=subprocess.DEVNULL)
+        # Or it prints escape codes, even in batch mode.
+        options = os.environ.get("MAVEN_OPTS", "") + " -Djansi.noreset=true"
+        subprocess.run(
+            ["mvn", "--batch-mode", "--quiet", *goal],
+            cwd=folder,
+            env=os.environ | {"MAVEN_OPTS": options},
+            check=True,
+            stdin=subprocess.DEVNULL,
+        )
         pathlib.Path(f"{cached}.new").rename(cached)
     return cached.read_text().strip()

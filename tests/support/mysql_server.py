@@ -38,7 +38,13 @@ class Server:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-mysql-"))
         self.authority = Authority(self.folder / "tls")
         self.signed = self.authority.sign("server", "DNS:localhost,IP:127.0.0.1")
-        storage = ["--no-defaults", f"--datadir={self.folder}/data", f"--tmpdir={self.folder}", "--skip-name-resolve", "--innodb-use-native-aio=0"]
+        storage = [
+            "--no-defaults",
+            f"--datadir={self.folder}/data",
+            f"--tmpdir={self.folder}",
+            "--skip-name-resolve",
+            "--innodb-use-native-aio=0",
+        ]
         if IS_MARIADB:
             storage += ["--innodb-log-file-size=16M"]
             install = ["mariadb-install-db", *storage, "--auth-root-authentication-method=normal", "--skip-test-db"]
@@ -60,11 +66,30 @@ class Server:
 
     def start(self):
         network = ["--bind-address=127.0.0.1", f"--port={self.port}", f"--socket={self.folder}/socket"]
-        tls = [f"--ssl-ca={self.authority.file('ca.pem')}", f"--ssl-cert={self.signed['certificate']}", f"--ssl-key={self.signed['key']}"]
+        tls = [
+            f"--ssl-ca={self.authority.file('ca.pem')}",
+            f"--ssl-cert={self.signed['certificate']}",
+            f"--ssl-key={self.signed['key']}",
+        ]
         binlog = ["--log-bin=binlog", "--server-id=1", "--binlog-row-metadata=FULL"]
-        defaults = ["--sql-mode=", "--character-set-server=latin1", "--collation-server=latin1_swedish_ci", "--default-time-zone=+02:00"]
+        defaults = [
+            "--sql-mode=",
+            "--character-set-server=latin1",
+            "--collation-server=latin1_swedish_ci",
+            "--default-time-zone=+02:00",
+        ]
         with (self.folder / "log").open("ab") as log:
-            command = ["setpriv", "--pdeathsig", "KILL", *self.command, *network, *tls, *binlog, *defaults, *self.options]
+            command = [
+                "setpriv",
+                "--pdeathsig",
+                "KILL",
+                *self.command,
+                *network,
+                *tls,
+                *binlog,
+                *defaults,
+                *self.options,
+            ]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         eventually(self.answers, "the server answers", 180)
 
@@ -82,7 +107,14 @@ class Server:
     def connect(self, database, **more):
         """As root, with autocommit."""
         flags = pymysql.constants.CLIENT.MULTI_STATEMENTS
-        return pymysql.connect(unix_socket=f"{self.folder}/socket", user="root", database=database, autocommit=True, client_flag=flags, **more)
+        return pymysql.connect(
+            unix_socket=f"{self.folder}/socket",
+            user="root",
+            database=database,
+            autocommit=True,
+            client_flag=flags,
+            **more,
+        )
 
     def run(self, database, sql, *values):
         """Returns the rows of the last statement."""

@@ -31,7 +31,8 @@ class NatsServer {
     std::string name = std::filesystem::temp_directory_path() / "flexi-nats-XXXXXX";
     folder_ = ::mkdtemp(name.data());
     const auto settings = folder_ + "/nats.conf";
-    std::ofstream(settings) << "listen: 127.0.0.1:-1\nmax_payload: 8MB\nports_file_dir: \"" << folder_ << "\"\njetstream: {store_dir: \"" << folder_ << "\"}\n";
+    std::ofstream(settings) << "listen: 127.0.0.1:-1\nmax_payload: 8MB\nports_file_dir: \"" << folder_
+                            << "\"\njetstream: {store_dir: \"" << folder_ << "\"}\n";
     child_ = ::fork();
     if (child_ == 0) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -49,7 +49,12 @@ default_pool_size = {self.connections}
                 os.chown(path, postgres.servant().pw_uid, postgres.servant().pw_gid)
         with (self.folder / "log").open("wb") as out:
             self.process = subprocess.Popen(
-                [PROGRAM, self.folder / "ini"], stdin=subprocess.DEVNULL, stdout=out, stderr=out, cwd=self.folder, preexec_fn=self.prepare
+                [PROGRAM, self.folder / "ini"],
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                cwd=self.folder,
+                preexec_fn=self.prepare,
             )
         eventually(self.answers, "PgBouncer answers", 20)
         return self

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A Postfix of a test's own as a strict relay: it judges who speaks to it, and hands what it takes to a server of the test's, whose verdict is its own."""
+"""A Postfix of a test's own as a strict relay: it judges who speaks to it, and hands what it takes to a server of the
+test's, whose verdict is its own."""
 
 import ctypes
 import os
@@ -61,7 +62,8 @@ def why_not() -> str | None:
 
 
 class Postfix:
-    """`with Postfix(destination.port, certificate, key) as relay: relay.port`, `relay.tls_port` (TLS from the start). It ends with the process that started it."""
+    """`with Postfix(destination.port, certificate, key) as relay: relay.port`, `relay.tls_port` (TLS from the start).
+    It ends with the process that started it."""
 
     def __init__(self, destination: int, certificate: pathlib.Path, key: pathlib.Path, idle: int = 30) -> None:
         """`idle`: seconds after which it closes a connection."""
@@ -87,7 +89,11 @@ class Postfix:
         (self.folder / "master.cf").write_text(SERVICES.format(port=self.port, tls_port=self.tls_port))
         with (self.folder / "out").open("wb") as out:
             self.process = subprocess.Popen(
-                [MASTER, "-s", "-c", self.folder], stdin=subprocess.DEVNULL, stdout=out, stderr=out, preexec_fn=self.end_with_parent
+                [MASTER, "-s", "-c", self.folder],
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                preexec_fn=self.end_with_parent,
             )
         eventually(self.runs, "Postfix runs", 30)
         return self
@@ -106,4 +112,6 @@ class Postfix:
         return "daemon started" in self.log()
 
     def log(self) -> str:
-        return "".join((self.folder / name).read_text(errors="replace") for name in ("out", "log") if (self.folder / name).exists())
+        return "".join(
+            (self.folder / name).read_text(errors="replace") for name in ("out", "log") if (self.folder / name).exists()
+        )

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""S3 servers with the bucket "lake": SeaweedFS, and a mock that checks every signature with botocore, and every payload hash."""
+"""S3 servers with the bucket "lake": SeaweedFS, and a mock that checks every signature with botocore, and every payload
+hash."""
 
 import base64
 import contextlib
@@ -81,7 +82,9 @@ class Request(http.server.BaseHTTPRequestHandler):
     def refusal(self):
         from botocore import auth, awsrequest, credentials
 
-        pattern = r"AWS4-HMAC-SHA256 Credential=(\w+)/\d{8}/([\w-]+)/s3/aws4_request, SignedHeaders=(\S+), Signature=(\w+)"
+        pattern = (
+            r"AWS4-HMAC-SHA256 Credential=(\w+)/\d{8}/([\w-]+)/s3/aws4_request, SignedHeaders=(\S+), Signature=(\w+)"
+        )
         if not (found := re.fullmatch(pattern, self.headers.get("authorization", ""))):
             return error(403, "AccessDenied")
         key_id, region, names, signature = found.groups()
@@ -91,7 +94,11 @@ class Request(http.server.BaseHTTPRequestHandler):
             return error(400, "AuthorizationHeaderMalformed", x_amz_bucket_region=self.mock.region)
         if self.headers.get("x-amz-security-token") != self.mock.token:
             return error(400, "ExpiredToken")
-        signed = {name: value for name, value in self.headers.items() if name.lower() in ("host", *names.split(";")) or name.startswith("x-amz-")}
+        signed = {
+            name: value
+            for name, value in self.headers.items()
+            if name.lower() in ("host", *names.split(";")) or name.startswith("x-amz-")
+        }
         path = urllib.parse.quote(urllib.parse.unquote(self.path.partition("?")[0]))
         request = awsrequest.AWSRequest(self.command, self.mock.endpoint + path, headers=signed, params=self.query)
         request.context["timestamp"] = self.headers["x-amz-date"]
@@ -106,8 +113,16 @@ class Request(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             if self.headers.get("if-none-match") != "*":
                 return error(400, "UnconditionalWrite")
-            new = Stored(self.body, time.time(), {name: value for name, value in self.headers.items() if name.startswith("x-amz-meta-")})
-            return (200, b"", {"etag": new.etag}) if self.mock.objects.setdefault(self.key, new) is new else error(412, "PreconditionFailed")
+            new = Stored(
+                self.body,
+                time.time(),
+                {name: value for name, value in self.headers.items() if name.startswith("x-amz-meta-")},
+            )
+            return (
+                (200, b"", {"etag": new.etag})
+                if self.mock.objects.setdefault(self.key, new) is new
+                else error(412, "PreconditionFailed")
+            )
         if not self.key:
             return 200, self.listing().encode(), {}
         if not (stored := self.mock.objects.get(self.key)):
@@ -116,18 +131,33 @@ class Request(http.server.BaseHTTPRequestHandler):
         if self.headers.get("if-match", stored.etag) != stored.etag:
             return error(412, "PreconditionFailed")
         if self.headers.get("range") == "bytes=0-0":
-            return (206, stored.body[:1], headers | {"content-range": f"bytes 0-0/{len(stored.body)}"}) if stored.body else error(416, "InvalidRange")
+            return (
+                (206, stored.body[:1], headers | {"content-range": f"bytes 0-0/{len(stored.body)}"})
+                if stored.body
+                else error(416, "InvalidRange")
+            )
         return 200, stored.body, headers
 
     def listing(self):
-        objects, prefix, after = self.mock.objects.copy(), self.query.get("prefix", ""), base64.b64decode(self.query.get("continuation-token", "")).decode()
-        keys = sorted(key for key in objects if key.startswith(prefix) and key > after and self.query.get("delimiter", "\0") not in key[len(prefix) :])
+        objects, prefix, after = (
+            self.mock.objects.copy(),
+            self.query.get("prefix", ""),
+            base64.b64decode(self.query.get("continuation-token", "")).decode(),
+        )
+        keys = sorted(
+            key
+            for key in objects
+            if key.startswith(prefix) and key > after and self.query.get("delimiter", "\0") not in key[len(prefix) :]
+        )
         page = keys[: self.mock.page_size]
         text = f"<EncodingType>url</EncodingType><IsTruncated>{str(page != keys).lower()}</IsTruncated>"
         if page != keys:
             text += f"<NextContinuationToken>{base64.b64encode(page[-1].encode()).decode()}</NextContinuationToken>"
         for key in page:
-            modified, etag = time.strftime("%FT%T.000Z", time.gmtime(objects[key].modified)), objects[key].etag.replace('"', "&quot;")
+            modified, etag = (
+                time.strftime("%FT%T.000Z", time.gmtime(objects[key].modified)),
+                objects[key].etag.replace('"', "&quot;"),
+            )
             text += f"<Contents><Key>{urllib.parse.quote_plus(key, '/')}</Key><LastModified>{modified}</LastModified>"
             text += f"<ETag>{etag}</ETag><Size>{len(objects[key].body)}</Size></Contents>"
         return f'<ListBucketResult xmlns="urn:s3">{text}</ListBucketResult>'
@@ -188,17 +218,33 @@ class SeaweedFs(S3Server):
         (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
         flags = {"dir": folder, "master.telemetry": "false", "master.volumeSizeLimitMB": 256, "volume.max": 100}
         flags |= dict.fromkeys(("ip", "ip.bind", "s3.ip.bind"), "127.0.0.1")
-        flags |= {f"{part}.port{kind}": self.ports.take() for part in ("master", "volume", "filer") for kind in ("", ".grpc")}
-        flags |= {"s3": "true", "s3.port": self.port, "s3.port.grpc": self.ports.take(), "s3.port.iceberg": 0, "s3.config": folder / "s3.json"}
+        flags |= {
+            f"{part}.port{kind}": self.ports.take() for part in ("master", "volume", "filer") for kind in ("", ".grpc")
+        }
+        flags |= {
+            "s3": "true",
+            "s3.port": self.port,
+            "s3.port.grpc": self.ports.take(),
+            "s3.port.iceberg": 0,
+            "s3.config": folder / "s3.json",
+        }
         flags |= dict(zip(("s3.cert.file", "s3.key.file"), tls.values(), strict=True)) if tls else {}
-        self.command = [conda_forge.install("seaweedfs", SEAWEEDFS_VERSION) / "bin/weed", "server", *(f"-{name}={value}" for name, value in flags.items())]
+        self.command = [
+            conda_forge.install("seaweedfs", SEAWEEDFS_VERSION) / "bin/weed",
+            "server",
+            *(f"-{name}={value}" for name, value in flags.items()),
+        ]
         settings = config.Config(s3={"addressing_style": "path"}, retries={"max_attempts": 0}, proxies={})
         login = {"aws_access_key_id": KEY_ID, "aws_secret_access_key": SECRET}
-        self.client = session.Session().create_client("s3", "us-east-1", endpoint_url=self.endpoint, verify=False, config=settings, **login)
+        self.client = session.Session().create_client(
+            "s3", "us-east-1", endpoint_url=self.endpoint, verify=False, config=settings, **login
+        )
 
     def start(self):
         with (self.folder / "server.log").open("ab") as log:
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *self.command], stdout=log, stderr=log, cwd=self.folder)
+            self.process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", *self.command], stdout=log, stderr=log, cwd=self.folder
+            )
         eventually(self.is_ready, "SeaweedFS stores objects", seconds=120, interval=0.3)
 
     def is_ready(self):

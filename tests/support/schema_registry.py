@@ -31,7 +31,9 @@ class Registry:
 
     def register(self, subject, schema, **more):
         """The prefix of its messages."""
-        return b"\0" + self.ask("POST", f"/subjects/{subject}/versions", {"schema": json.dumps(schema), **more})["id"].to_bytes(4, "big")
+        return b"\0" + self.ask("POST", f"/subjects/{subject}/versions", {"schema": json.dumps(schema), **more})[
+            "id"
+        ].to_bytes(4, "big")
 
     def schema_of(self, message):
         assert message[0] == 0
@@ -93,7 +95,11 @@ class Mock(Registry):
     def answer(self, request, body):
         match request:
             case ["GET", "api", "schemas", "ids", number]:
-                return (200, self.schemas[int(number) - 1000]) if 0 <= int(number) - 1000 < len(self.schemas) else (404, {"error_code": 40403})
+                return (
+                    (200, self.schemas[int(number) - 1000])
+                    if 0 <= int(number) - 1000 < len(self.schemas)
+                    else (404, {"error_code": 40403})
+                )
             case ["PUT", "api", "config", subject]:
                 self.rules[subject] = body["compatibility"]
                 return 200, body
@@ -118,12 +124,21 @@ class Apicurio(Registry):
         home, self.ports = maven.BUILD / f"apicurio-{APICURIO}", Ports()
         if not home.exists():
             artifact = f"-Dartifact=io.apicurio:apicurio-registry-app:{APICURIO}:tar.gz:all"
-            subprocess.run(["mvn", "--batch-mode", "--quiet", "dependency:copy", artifact, f"-DoutputDirectory={folder}"], cwd=folder, check=True)
+            subprocess.run(
+                ["mvn", "--batch-mode", "--quiet", "dependency:copy", artifact, f"-DoutputDirectory={folder}"],
+                cwd=folder,
+                check=True,
+            )
             with tarfile.open(next(folder.glob("*.tar.gz"))) as archive:
                 archive.extractall(home.with_suffix(".new"))
             home.with_suffix(".new").rename(home)
         port = self.ports.take()
-        disabled = ("registry.enable.sentry", "registry.auth.enabled", "quarkus.oidc.tenant-enabled", "quarkus.jaeger.enabled")
+        disabled = (
+            "registry.enable.sentry",
+            "registry.auth.enabled",
+            "quarkus.oidc.tenant-enabled",
+            "quarkus.jaeger.enabled",
+        )
         options = [
             "-Xmx400m",
             "-XX:TieredStopAtLevel=1",
@@ -134,7 +149,9 @@ class Apicurio(Registry):
         log = folder / "apicurio.log"
         with log.open("w") as output:
             command = ["java", *options, "-jar", next(home.rglob("*-runner.jar"))]
-            self.process = subprocess.Popen(command, cwd=folder, stdout=output, stderr=output, preexec_fn=die_with_the_test)
+            self.process = subprocess.Popen(
+                command, cwd=folder, stdout=output, stderr=output, preexec_fn=die_with_the_test
+            )
         eventually(lambda: "Listening on" in log.read_text(), "Apicurio has started", seconds=300)
         self.url = f"http://127.0.0.1:{port}/apis/ccompat/v6"
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One node of OpenSearch on loopback, from its Maven artifacts; with FLEXI_TEST_SEARCH=elasticsearch, of that. It has no login or TLS."""
+"""One node of OpenSearch on loopback, from its Maven artifacts; with FLEXI_TEST_SEARCH=elasticsearch, of that. It has
+no login or TLS."""
 
 import contextlib
 import decimal
@@ -31,10 +32,29 @@ class Server:
 
     def start(self) -> None:
         program = self.folder / "SearchNode.java"
-        program.write_text(pathlib.Path(__file__).with_name(program.name).read_text().replace("org.opensearch", f"org.{PRODUCT}"))
-        settings = [f"path.home={self.folder}", "network.host=127.0.0.1", f"http.port={self.port}", "transport.port=0", "discovery.type=single-node"]
-        settings += ["cluster.routing.allocation.disk.threshold_enabled=false", "http.max_content_length=8mb", "action.auto_create_index=-manual*,+*"]
-        command = ["java", *self.java_options, "-cp", maven.classpath(f"{PRODUCT}-{VERSION}", *ARTIFACTS), str(program), *settings]
+        program.write_text(
+            pathlib.Path(__file__).with_name(program.name).read_text().replace("org.opensearch", f"org.{PRODUCT}")
+        )
+        settings = [
+            f"path.home={self.folder}",
+            "network.host=127.0.0.1",
+            f"http.port={self.port}",
+            "transport.port=0",
+            "discovery.type=single-node",
+        ]
+        settings += [
+            "cluster.routing.allocation.disk.threshold_enabled=false",
+            "http.max_content_length=8mb",
+            "action.auto_create_index=-manual*,+*",
+        ]
+        command = [
+            "java",
+            *self.java_options,
+            "-cp",
+            maven.classpath(f"{PRODUCT}-{VERSION}", *ARTIFACTS),
+            str(program),
+            *settings,
+        ]
         with (self.folder / "server.log").open("ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
         assert self.process.stdout
@@ -61,10 +81,16 @@ class Server:
         return json.loads(answer, parse_float=decimal.Decimal)
 
     def create(self, index: str, **mappings: Any) -> None:
-        self.call("PUT", index, {"settings": {"number_of_replicas": 0, "max_result_window": 100_000}, "mappings": mappings})
+        self.call(
+            "PUT", index, {"settings": {"number_of_replicas": 0, "max_result_window": 100_000}, "mappings": mappings}
+        )
 
     def documents(self, index: str) -> dict[str, Any]:
         """By id, in the order in which they were written."""
         self.call("POST", f"{index}/_refresh")
-        found = self.call("POST", f"{index}/_search", {"size": self.call("GET", f"{index}/_count")["count"], "seq_no_primary_term": True})
+        found = self.call(
+            "POST",
+            f"{index}/_search",
+            {"size": self.call("GET", f"{index}/_count")["count"], "seq_no_primary_term": True},
+        )
         return {hit["_id"]: hit["_source"] for hit in sorted(found["hits"]["hits"], key=lambda hit: hit["_seq_no"])}

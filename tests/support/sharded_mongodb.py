@@ -16,7 +16,18 @@ class ShardedCluster:
     def spawn(self, name, program, *options):
         port = self.ports.take()
         with (self.folder / f"{name}.log").open("ab") as log:
-            command = ["setpriv", "--pdeathsig", "KILL", program, "--bind_ip", "127.0.0.1", "--port", str(port), "--nounixsocket", *options]
+            command = [
+                "setpriv",
+                "--pdeathsig",
+                "KILL",
+                program,
+                "--bind_ip",
+                "127.0.0.1",
+                "--port",
+                str(port),
+                "--nounixsocket",
+                *options,
+            ]
             self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
         return f"127.0.0.1:{port}"
 
@@ -24,11 +35,25 @@ class ShardedCluster:
         hosts = {}
         for name, role in (("settings", "--configsvr"), ("a", "--shardsvr"), ("b", "--shardsvr")):
             (self.folder / name).mkdir()
-            hosts[name] = self.spawn(name, mongodb.mongod(), role, "--replSet", name, "--dbpath", self.folder / name, "--wiredTigerCacheSizeGB", "0.25")
+            hosts[name] = self.spawn(
+                name,
+                mongodb.mongod(),
+                role,
+                "--replSet",
+                name,
+                "--dbpath",
+                self.folder / name,
+                "--wiredTigerCacheSizeGB",
+                "0.25",
+            )
         for name, host in hosts.items():
-            with contextlib.closing(mongodb.client(f"mongodb://{host}/?directConnection=true", serverSelectionTimeoutMS=120_000)) as member:
+            with contextlib.closing(
+                mongodb.client(f"mongodb://{host}/?directConnection=true", serverSelectionTimeoutMS=120_000)
+            ) as member:
                 member.admin.command("replSetInitiate", {"_id": name, "members": [{"_id": 0, "host": host}]})
-        router = self.spawn("router", pathlib.Path(mongodb.mongod()).with_name("mongos"), "--configdb", f"settings/{hosts['settings']}")
+        router = self.spawn(
+            "router", pathlib.Path(mongodb.mongod()).with_name("mongos"), "--configdb", f"settings/{hosts['settings']}"
+        )
         self.url = f"mongodb://{router}/"
         self.client = mongodb.client(self.url, serverSelectionTimeoutMS=120_000)
         for name in "ab":

@@ -19,7 +19,12 @@ import time
 def signature(secret, identifier, timestamp, body):
     """As Standard Webhooks have it."""
     key = base64.b64decode(secret.removeprefix("whsec_"))
-    return "v1," + base64.b64encode(hmac.new(key, f"{identifier}.{timestamp}.".encode() + body, hashlib.sha256).digest()).decode()
+    return (
+        "v1,"
+        + base64.b64encode(
+            hmac.new(key, f"{identifier}.{timestamp}.".encode() + body, hashlib.sha256).digest()
+        ).decode()
+    )
 
 
 class Receiver(http.server.ThreadingHTTPServer):
@@ -51,7 +56,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         signatures = self.headers.get("webhook-signature", "").split()
         believed = not self.server.secret or signature(self.server.secret, identifier, timestamp, body) in signatures
         if believed and abs(time.time() - int(timestamp)) < 300:
-            self.server.take({"id": identifier, "path": self.path, "body": base64.b64encode(body).decode(), "headers": dict(self.headers)})
+            self.server.take(
+                {
+                    "id": identifier,
+                    "path": self.path,
+                    "body": base64.b64encode(body).decode(),
+                    "headers": dict(self.headers),
+                }
+            )
             self.answer(200, b"thank you")
         else:
             self.answer(401, b"who are you?")

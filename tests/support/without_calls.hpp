@@ -32,7 +32,8 @@ inline FailingCalls no_hard_links_nor_flags() {
   return calls;
 }
 
-/// Runs `work` in a child process for which these calls fail, as on a file system without them. @return what it returned
+/// Runs `work` in a child process for which these calls fail, as on a file system without them. @return what it
+/// returned
 template <class Work>
 bool run_without(const FailingCalls& calls, Work work) {
   const pid_t child = ::fork();
@@ -44,7 +45,8 @@ bool run_without(const FailingCalls& calls, Work work) {
     }
     filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
     sock_fprog program{.len = static_cast<unsigned short>(filter.size()), .filter = filter.data()};
-    const bool filtered = ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+    const bool filtered =
+        ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
     ::_exit(filtered && work() ? 0 : 1);
   }
   int status = 1;

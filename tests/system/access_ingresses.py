@@ -28,7 +28,9 @@ def connect(endpoint):
 
 
 def json_rpc_call(action, payload, token):
-    return json.dumps({"jsonrpc": "2.0", "id": 1, "method": action, "params": payload, "meta": {"token": token} if token else {}})
+    return json.dumps(
+        {"jsonrpc": "2.0", "id": 1, "method": action, "params": payload, "meta": {"token": token} if token else {}}
+    )
 
 
 def json_rpc_kind(text):
@@ -51,35 +53,53 @@ class HttpActions(HttpHandle):
     numbers = itertools.count()
 
     def call(self, action, payload, token):
-        claims = {"X-Flexi-Id": f"claimed-{next(self.numbers)}", "X-Flexi-Process-Key": "0" * 32, "X-Flexi-Caller": "admin", "X-Flexi-Hops": "hook@1"}
+        claims = {
+            "X-Flexi-Id": f"claimed-{next(self.numbers)}",
+            "X-Flexi-Process-Key": "0" * 32,
+            "X-Flexi-Caller": "admin",
+            "X-Flexi-Hops": "hook@1",
+        }
         return kind_of(self.client.post(f"/actions/{action}", json=payload, headers=bearer(token) | claims))
 
 
 class GrpcHandle(Grpc):
     def request(self, action, payload):
         m = self.messages
-        typed = {"log": ("log", m.LogEntry), "mail": ("mail", m.Email), "auth": ("credentials", m.Credentials)}.get(action)
-        return m.HandleRequest(action=action, **({typed[0]: typed[1](**payload)} if typed else {"json": json.dumps(payload)}))
+        typed = {"log": ("log", m.LogEntry), "mail": ("mail", m.Email), "auth": ("credentials", m.Credentials)}.get(
+            action
+        )
+        return m.HandleRequest(
+            action=action, **({typed[0]: typed[1](**payload)} if typed else {"json": json.dumps(payload)})
+        )
 
     def send(self, action, payload, **options):
         self.broker.Handle(self.request(action, payload), **options)
 
     def call(self, action, payload, token):
         try:
-            return self.send(action, payload, timeout=SECONDS, metadata=[("authorization", f"Bearer {token}")] if token else []) or "ok"
+            return (
+                self.send(
+                    action, payload, timeout=SECONDS, metadata=[("authorization", f"Bearer {token}")] if token else []
+                )
+                or "ok"
+            )
         except self.grpc.RpcError as error:
             return GRPC_KINDS[error.code().name]
 
 
 class GrpcStream(GrpcHandle):
     def send(self, action, payload, **options):
-        (answer,) = self.broker.HandleStream(iter([self.messages.NumberedRequest(sequence=1, request=self.request(action, payload))]), **options)
+        (answer,) = self.broker.HandleStream(
+            iter([self.messages.NumberedRequest(sequence=1, request=self.request(action, payload))]), **options
+        )
         return GRPC_KINDS.get(next(code.name for code in self.grpc.StatusCode if code.value[0] == answer.error.code))
 
 
 class GrpcActions(GrpcHandle):
     def send(self, action, payload, **options):
-        generated_grpc()[1].ActionsStub(self.channel).Call(self.messages.CallRequest(action=action, json=json.dumps(payload)), **options)
+        generated_grpc()[1].ActionsStub(self.channel).Call(
+            self.messages.CallRequest(action=action, json=json.dumps(payload)), **options
+        )
 
 
 class CapnProto(Rpc):
@@ -88,7 +108,11 @@ class CapnProto(Rpc):
         self.fields = fields
 
     def call(self, action, payload, token):
-        print(json.dumps({"action": action, "payload": payload, "token": token} | self.fields), file=self.process.stdin, flush=True)
+        print(
+            json.dumps({"action": action, "payload": payload, "token": token} | self.fields),
+            file=self.process.stdin,
+            flush=True,
+        )
         answer = json.loads(self.process.stdout.readline())
         return "ok" if answer["ok"] else re.sub("[A-Z]", lambda letter: "_" + letter[0].lower(), answer["kind"])
 
@@ -113,7 +137,9 @@ class GoRpc:
 
 class WebSocket:
     def __init__(self, endpoint):
-        self.connection = websocket.create_connection(endpoint, timeout=SECONDS, suppress_origin=True, http_no_proxy=["127.0.0.1"])
+        self.connection = websocket.create_connection(
+            endpoint, timeout=SECONDS, suppress_origin=True, http_no_proxy=["127.0.0.1"]
+        )
         self.close = self.connection.close
 
     def call(self, action, payload, token):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shared by the tests of actions with sources and destinations: a server configured by a file, and webhook receivers."""
+"""Shared by the tests of actions with sources and destinations: a server configured by a file, and webhook
+receivers."""
 
 import datetime
 import hashlib
@@ -12,7 +13,12 @@ from program import Instance, run_cli
 from scripted_service import Service
 from waiting import eventually
 
-FAST_RETRIES = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1", "FLEXI_BROKER_CIRCUIT_FAILURES": "0", "FLEXI_HTTP_CLIENT_FAILURES": "0"}
+FAST_RETRIES = {
+    "FLEXI_QUEUE_RETRY_DELAY": "20ms",
+    "FLEXI_QUEUE_RETRY_FACTOR": "1",
+    "FLEXI_BROKER_CIRCUIT_FAILURES": "0",
+    "FLEXI_HTTP_CLIENT_FAILURES": "0",
+}
 UNAVAILABLE = (503, b"", {})
 REJECTED = (400, b'{"message":"no such customer"}', {})
 WAIT_SECONDS = 20
@@ -35,7 +41,9 @@ def keyed(key, number):
 
 
 def copy(folder, *addresses, stdin=""):
-    return run_cli("copy", *addresses, "--data-dir", "data", cwd=folder, stdin=stdin, settings=FAST_RETRIES, timeout=WAIT_SECONDS)
+    return run_cli(
+        "copy", *addresses, "--data-dir", "data", cwd=folder, stdin=stdin, settings=FAST_RETRIES, timeout=WAIT_SECONDS
+    )
 
 
 def numbered(first, end):

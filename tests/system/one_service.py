@@ -12,21 +12,33 @@ from waiting import eventually
 
 
 @contextlib.contextmanager
-def part(folder: pathlib.Path, role: str, **settings: object) -> Iterator[tuple[subprocess.Popen[bytes], dict[str, str]]]:
+def part(
+    folder: pathlib.Path, role: str, **settings: object
+) -> Iterator[tuple[subprocess.Popen[bytes], dict[str, str]]]:
     """Gives the process, and where it listens, by transport. Without a role it has all services."""
     folder.mkdir()
     listen = {f"FLEXI_{transport}_LISTEN": "127.0.0.1:0" for transport in ("HTTP", "GRPC", "RPC")}
     environment = clean_environment(
-        listen | {"FLEXI_DATA_DIR": folder / "data", "FLEXI_STORAGE": "embedded", "FLEXI_LOG_FORMAT": "json"} | CHEAP_HASHES | settings
+        listen
+        | {"FLEXI_DATA_DIR": folder / "data", "FLEXI_STORAGE": "embedded", "FLEXI_LOG_FORMAT": "json"}
+        | CHEAP_HASHES
+        | settings
     )
     log = folder / "log.jsonl"
     with log.open("wb") as stderr:
         process = subprocess.Popen(
-            [str(BINARY), *filter(None, [role])], stdout=subprocess.DEVNULL, stderr=stderr, stdin=subprocess.DEVNULL, cwd=folder, env=environment
+            [str(BINARY), *filter(None, [role])],
+            stdout=subprocess.DEVNULL,
+            stderr=stderr,
+            stdin=subprocess.DEVNULL,
+            cwd=folder,
+            env=environment,
         )
     try:
         ready = eventually(
-            lambda: next((line for line in map(json.loads, log.read_text().splitlines()) if line["event"] == "ready"), None),
+            lambda: next(
+                (line for line in map(json.loads, log.read_text().splitlines()) if line["event"] == "ready"), None
+            ),
             f"the {role or 'program'} is ready",
         )
         yield process, {end.split(":")[0]: end for end in [ready["url"], *ready.get("also", "").split()]}

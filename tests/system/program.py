@@ -18,13 +18,18 @@ BINARY = pathlib.Path(os.environ.get("FLEXI_BINARY", ROOT / "build/quick/flexico
 READY = " is ready at "
 START_SECONDS = 20
 STOP_SECONDS = 10
-CHEAP_HASHES = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}  # a login else takes a quarter of a second of work; tests of the hash itself say what they want
+# A login else takes a quarter of a second of work; tests of the hash itself say what they want.
+CHEAP_HASHES = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}
 EXAMPLE_USER = {"email": "admin@example.com", "password": "verysecret"}
 
 
 def clean_environment(settings):
     """Nothing of the developer's own settings reaches the binary: an unknown FLEXI_ variable is an error to it."""
-    keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR", "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
+    keep = {
+        name: os.environ[name]
+        for name in ("PATH", "HOME", "LANG", "TMPDIR", "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS")
+        if name in os.environ
+    }
     return keep | containers.for_commands() | {name: str(value) for name, value in settings.items()}
 
 
@@ -130,5 +135,11 @@ class Instance:
 def run_cli(*arguments, stdin="", settings=None, timeout=60, cwd=None):
     """The binary as a command; stdout and stderr are text."""
     return subprocess.run(
-        [str(BINARY), *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=timeout, cwd=cwd, env=clean_environment(settings or {})
+        [str(BINARY), *map(str, arguments)],
+        input=stdin,
+        capture_output=True,
+        text=True,
+        timeout=timeout,
+        cwd=cwd,
+        env=clean_environment(settings or {}),
     )

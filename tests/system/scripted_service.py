@@ -14,7 +14,8 @@ class Service:
 
     def __init__(self, address="127.0.0.1", port=0, name="service"):
         self.requests, self.connections = [], []
-        self.script = collections.deque()  # answers to come: (status, body, headers), "cut", "silence" or "late"; then 200 {"n": count}
+        # Answers to come: (status, body, headers), "cut", "silence" or "late"; then 200 {"n": count}.
+        self.script = collections.deque()
         self.always = None
         self.release = threading.Event()
         outer = self
@@ -30,9 +31,18 @@ class Service:
             def do_POST(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 outer.requests.append(
-                    {"method": self.command, "path": self.path, "headers": {key.lower(): value for key, value in self.headers.items()}, "body": body}
+                    {
+                        "method": self.command,
+                        "path": self.path,
+                        "headers": {key.lower(): value for key, value in self.headers.items()},
+                        "body": body,
+                    }
                 )
-                answer = outer.script.popleft() if outer.script else outer.always or (200, json.dumps({"n": len(outer.requests), "by": name}).encode(), {})
+                answer = (
+                    outer.script.popleft()
+                    if outer.script
+                    else outer.always or (200, json.dumps({"n": len(outer.requests), "by": name}).encode(), {})
+                )
                 if callable(answer):
                     answer = answer(body)
                 if answer in ("silence", "late"):

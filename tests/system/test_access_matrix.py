@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every operation that the program lists, by every ingress, from every kind of caller. The expected outcome is computed here, from the manual's rules."""
+"""Every operation that the program lists, by every ingress, from every kind of caller. The expected outcome is computed
+here, from the manual's rules."""
 
 import contextlib
 import itertools
@@ -19,7 +20,11 @@ from services import Destinations, Services
 TOKEN = "token-of-the-administrator"
 USER = {"email": "ada@example.com", "password": "correct horse battery"}
 ADMINISTRATOR = USER | {"email": "root@example.com"}
-PAYLOADS = {"auth": USER, "log": {"name": "matrix", "data": "x"}, "mail": {"from": "a@example.com", "to": "b@example.com", "subject": "s", "message": "m"}}
+PAYLOADS = {
+    "auth": USER,
+    "log": {"name": "matrix", "data": "x"},
+    "mail": {"from": "a@example.com", "to": "b@example.com", "subject": "s", "message": "m"},
+}
 INVALID = {"no_such_field": "1"}  # administration that passes the access check then changes nothing
 CUSTOM = {
     "plain": {},
@@ -32,7 +37,13 @@ CUSTOM = {
     "closed": {"callers": ["nobody"]},
 }
 PROBES = {"GET /ping", "GET /healthz", "GET /readyz"}
-BY_ACTION = {"POST /handle", "POST /actions/{action}", "POST /hooks/{action}", "GET /hooks/{action}", "POST /hooks/signed"}
+BY_ACTION = {
+    "POST /handle",
+    "POST /actions/{action}",
+    "POST /hooks/{action}",
+    "GET /hooks/{action}",
+    "POST /hooks/signed",
+}
 REFUSED = {"unauthenticated", "permission_denied"}
 
 ADMINISTRATORS, KEYS = {"admin token", "admin login"}, {"shop", "billing"}
@@ -84,15 +95,24 @@ class Deployment:
         self.nats = self.start_nats(stack, folder) + "/flexi"
         (folder / "token").write_text(TOKEN)
         secret = {"hook_secret_file": str(folder / "token")}
-        tables = [action(name, url=self.service.url, **fields, **(secret if "hook" in fields else {})) for name, fields in CUSTOM.items()]
+        tables = [
+            action(name, url=self.service.url, **fields, **(secret if "hook" in fields else {}))
+            for name, fields in CUSTOM.items()
+        ]
         (folder / "settings.toml").write_text("".join(tables))
-        settings = {"FLEXI_CONFIG": folder / "settings.toml", "FLEXI_ADMIN_TOKEN_FILE": folder / "token", "FLEXI_PRODUCTION": json.dumps(production)}
+        settings = {
+            "FLEXI_CONFIG": folder / "settings.toml",
+            "FLEXI_ADMIN_TOKEN_FILE": folder / "token",
+            "FLEXI_PRODUCTION": json.dumps(production),
+        }
         self.rows = json.loads(run_cli("access", "--routes", "--json", settings=settings).stdout)
         self.actions = sorted({row["action"] or "hit" for row in self.rows})
 
         settings["FLEXI_AUTHENTICATION_ADMINISTRATORS"] = ADMINISTRATOR["email"]
         self.system = (
-            Services(Instance, folder, self.places, settings) if separate else Instance(folder, settings=settings | {"AMQP_URI": self.places.amqp_url})
+            Services(Instance, folder, self.places, settings)
+            if separate
+            else Instance(folder, settings=settings | {"AMQP_URI": self.places.amqp_url})
         )
         self.broker = self.system.at("/handle")
         self.broker.settings |= {"FLEXI_NATS_LISTEN": self.nats}
@@ -106,9 +126,15 @@ class Deployment:
 
     @staticmethod
     def start_nats(stack, folder):
-        server = stack.enter_context(subprocess.Popen(["nats-server", "-a", "127.0.0.1", "-p", "-1", "--ports_file_dir", folder], stderr=subprocess.DEVNULL))
+        server = stack.enter_context(
+            subprocess.Popen(
+                ["nats-server", "-a", "127.0.0.1", "-p", "-1", "--ports_file_dir", folder], stderr=subprocess.DEVNULL
+            )
+        )
         stack.callback(server.terminate)
-        return json.loads(eventually(lambda: "".join(file.read_text() for file in folder.glob("*.ports")), "NATS listens"))["nats"][0]
+        return json.loads(
+            eventually(lambda: "".join(file.read_text() for file in folder.glob("*.ports")), "NATS listens")
+        )["nats"][0]
 
     def add_callers(self):
         tokens = {"anonymous": "", "wrong token": "wrong", "admin token": TOKEN}
@@ -118,7 +144,9 @@ class Deployment:
         tokens["forged login"] = tokens["admin login"].rpartition(".")[0] + "." + tokens["user"].rpartition(".")[2]
         for name in (*KEYS, "reader", "revoked"):
             actions = ["receipts.get"] if name == "reader" else ["log", "mail", *CUSTOM]
-            tokens[name] = envelope(self.admin.post("/keys", json={"name": name, "actions": actions}), 200)["data"]["key"]
+            tokens[name] = envelope(self.admin.post("/keys", json={"name": name, "actions": actions}), 200)["data"][
+                "key"
+            ]
         envelope(self.admin.delete("/keys/revoked"), 200)
         assert set(tokens) == EVERYONE
         return tokens
@@ -143,13 +171,21 @@ class Deployment:
         assert len(self.service.requests) - calls_before == expected_calls
 
 
-FURTHER_DEPLOYMENTS = [pytest.param(name, marks=pytest.mark.slow) for name in ("one-default", "separate-production", "separate-default")]
+FURTHER_DEPLOYMENTS = [
+    pytest.param(name, marks=pytest.mark.slow) for name in ("one-default", "separate-production", "separate-default")
+]
 
 
 @pytest.fixture(scope="module", params=["one-production", *FURTHER_DEPLOYMENTS])
 def deployment(request, tmp_path_factory):
     with contextlib.ExitStack() as stack:
-        yield Deployment(request, stack, tmp_path_factory.mktemp("access"), "separate" in request.param, "production" in request.param)
+        yield Deployment(
+            request,
+            stack,
+            tmp_path_factory.mktemp("access"),
+            "separate" in request.param,
+            "production" in request.param,
+        )
 
 
 BROKER_INGRESSES = {
@@ -174,7 +210,10 @@ SERVICE_INGRESSES = {
 
 def test_every_route_has_a_rule_and_every_listener_a_caller(deployment):
     assert [row for row in deployment.rows if not row["callers"]] == []
-    assert {row["route"] for row in deployment.rows if not row["action"]} <= PROBES | BY_ACTION | {"POST /", "GET /metrics"}
+    assert {row["route"] for row in deployment.rows if not row["action"]} <= PROBES | BY_ACTION | {
+        "POST /",
+        "GET /metrics",
+    }
     assert set(deployment.endpoints(deployment.broker)) <= set(BROKER_INGRESSES)
 
 
@@ -190,7 +229,9 @@ def test_actions_at_the_services(deployment, ingress):
     for path, prefixes in (("/authenticate", ("auth", "users.", "keys.", "me.")), ("/log", "log"), ("/send", "mail")):
         process = deployment.system.at(path)
         with contextlib.closing(SERVICE_INGRESSES[ingress](process, deployment.endpoints(process))) as caller:
-            deployment.check(caller.call, [name for name in deployment.actions if name.startswith(prefixes)], "local", process)
+            deployment.check(
+                caller.call, [name for name in deployment.actions if name.startswith(prefixes)], "local", process
+            )
 
 
 @pytest.mark.parametrize("place", ["local", "remote"])
@@ -203,7 +244,11 @@ def test_http_routes(deployment, place):
         with process.client(headers=PROXY if place == "remote" else {}) as client:
 
             def call(_, payload, token, client=client, method=method, path=path):
-                return kind_of(client.request(method, path, headers=bearer(token), **{"params" if method == "GET" else "json": payload}))
+                return kind_of(
+                    client.request(
+                        method, path, headers=bearer(token), **{"params" if method == "GET" else "json": payload}
+                    )
+                )
 
             deployment.check(call, [row["action"] or row["route"]], place, process)
 
@@ -211,7 +256,9 @@ def test_http_routes(deployment, place):
 def test_a_log_of_the_go_system_has_no_credential(deployment):
     for process in (deployment.broker, deployment.system.at("/log")):
         with contextlib.closing(ingresses.GoRpc(deployment.endpoints(process)["rpc"])) as caller:
-            assert caller.invoke("RPCServer.LogInfo", Name="go", Data="x") == ("permission_denied" if deployment.production else "ok")
+            assert caller.invoke("RPCServer.LogInfo", Name="go", Data="x") == (
+                "permission_denied" if deployment.production else "ok"
+            )
 
 
 @pytest.mark.parametrize("via", ["http", "grpc", "rpc", "amqp"])
@@ -220,5 +267,12 @@ def test_the_services_own_calls_work(deployment, via):
     with deployment.broker.client(headers=PROXY) as client:
         for name, payload in PAYLOADS.items():
             token = "" if name == "auth" else deployment.tokens["shop"]
-            envelope(client.post("/handle", json={"action": name, name: payload, "via": via, "ack": "stored"}, headers=bearer(token)), 202)
-    eventually(lambda: len(all_logs(deployment.admin, name="authentication")) == entries + 1, "the login has its log entry")
+            envelope(
+                client.post(
+                    "/handle", json={"action": name, name: payload, "via": via, "ack": "stored"}, headers=bearer(token)
+                ),
+                202,
+            )
+    eventually(
+        lambda: len(all_logs(deployment.admin, name="authentication")) == entries + 1, "the login has its log entry"
+    )

@@ -40,7 +40,9 @@ def texts(service):
 def test_a_new_kind_of_dead_letter_is_told_once(make_instance, told):
     refusing = Service()
     refusing.always = (400, b'{"message":"no such customer"}', {})
-    instance = make_instance(settings=QUICK | {"FLEXI_ALERTS_TO": told.url, "FLEXI_ACTIONS_DO_URL": refusing.url}).start()
+    instance = make_instance(
+        settings=QUICK | {"FLEXI_ALERTS_TO": told.url, "FLEXI_ACTIONS_DO_URL": refusing.url}
+    ).start()
     with instance.client() as client:
         for number in range(5):
             client.post("/handle", json={"action": "do", "ack": "accepted", "via": "amqp", "do": number})
@@ -61,7 +63,10 @@ def test_a_dead_letter_and_an_outage_raise_alerts_in_any_deployment(make_instanc
     instance = make_instance(settings=QUICK | actions | {"FLEXI_ALERTS_TO": told.url}).start()
     with instance.client() as client:
         for name in ("do", "wait"):
-            assert client.post("/handle", json={"action": name, "ack": "accepted", "via": "amqp", name: 1}).status_code == 202
+            assert (
+                client.post("/handle", json={"action": name, "ack": "accepted", "via": "amqp", name: 1}).status_code
+                == 202
+            )
         eventually(lambda: any("no such customer" in text for text in texts(told)), "the dead letter is reported")
         eventually(lambda: f"{down} can't be reached" in texts(told), "the outage is reported")
     refusing.close()
@@ -72,7 +77,9 @@ def test_what_lasts_is_told_when_it_begins_and_when_it_is_over(make_instance, to
     """And again and again to who is away himself."""
     port = reserved_port()
     told.script.append((503, b"", {}))
-    instance = make_instance(settings=QUICK | {"FLEXI_ALERTS_TO": told.url, "FLEXI_ACTIONS_DO_TO": f"http://127.0.0.1:{port}/"}).start()
+    instance = make_instance(
+        settings=QUICK | {"FLEXI_ALERTS_TO": told.url, "FLEXI_ACTIONS_DO_TO": f"http://127.0.0.1:{port}/"}
+    ).start()
     with instance.client() as client:
         client.post("/handle", json={"action": "do", "do": {}})
         eventually(lambda: len(told.requests) == 2, "the first try was refused, and it comes again", seconds=30)
@@ -85,7 +92,11 @@ def test_what_lasts_is_told_when_it_begins_and_when_it_is_over(make_instance, to
 @ONE_SENDER
 def test_everybody_can_be_tried(make_instance, told, make_smtp):
     inbox = make_smtp()
-    settings = {"FLEXI_ALERTS_TO": f"{told.url},mailto:ops@example.com,http://127.0.0.1:1/secret-path", "MAIL_HOST": "127.0.0.1", "MAIL_PORT": str(inbox.port)}
+    settings = {
+        "FLEXI_ALERTS_TO": f"{told.url},mailto:ops@example.com,http://127.0.0.1:1/secret-path",
+        "MAIL_HOST": "127.0.0.1",
+        "MAIL_PORT": str(inbox.port),
+    }
     instance = make_instance(settings=QUICK | settings).start()
     tried = run_cli("alerts", "try", "--url", instance.url)
     assert tried.returncode == 1, "one of them was not reached"
@@ -103,7 +114,9 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
     told.always = (400, b'{"message":"never"}', {})
     out = tmp_path / "alerts.jsonl"
     copy = subprocess.Popen(
-        [BINARY, "copy", f"events://127.0.0.1:{instance.port}", f"file://{out}", "--data-dir", tmp_path / "copies"], env=clean_environment({}), cwd=tmp_path
+        [BINARY, "copy", f"events://127.0.0.1:{instance.port}", f"file://{out}", "--data-dir", tmp_path / "copies"],
+        env=clean_environment({}),
+        cwd=tmp_path,
     )
     try:
         with instance.client() as client:
@@ -120,5 +133,9 @@ def test_alerts_are_a_source(make_instance, told, tmp_path):
         copy.wait(20)
     alerts = [json.loads(line)["text"] for line in out.read_text().splitlines()]
     if ON_SERVICES:  # they also report the servers and services that they have not reached yet
-        alerts = [text for text in alerts if not re.search(r"\b(rabbitmq|postgresql|mongodb): |(http|grpc|rpc)://127\.0\.0\.1:", text)]
+        alerts = [
+            text
+            for text in alerts
+            if not re.search(r"\b(rabbitmq|postgresql|mongodb): |(http|grpc|rpc)://127\.0\.0\.1:", text)
+        ]
     assert alerts[0].startswith("a message of do failed permanently")

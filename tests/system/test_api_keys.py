@@ -35,7 +35,12 @@ def ready(instance):
 
 @pytest.fixture(params=["sqlite", "postgresql"])
 def server(request, make_instance):
-    return ready(make_instance(settings=CLOSED | ({"DSN": request.getfixturevalue("pg_database").dsn} if request.param == "postgresql" else {})))
+    return ready(
+        make_instance(
+            settings=CLOSED
+            | ({"DSN": request.getfixturevalue("pg_database").dsn} if request.param == "postgresql" else {})
+        )
+    )
 
 
 @pytest.mark.parametrize("by_url", [False, True])
@@ -59,7 +64,10 @@ def test_invalid_keys_are_not_created(own):
     actions = [{"actions": each} for each in ([], "log", ["*"], ["a,b"], [""], ["keys.create"], ["me.get"], None)]
     with own.client() as client:
         for change in [*names, *actions, {"key": "fxk_mine"}]:
-            assert next(iter(change)) in envelope(client.post("/keys", json={"name": "shop", "actions": ["log"]} | change), 400)["message"]
+            assert (
+                next(iter(change))
+                in envelope(client.post("/keys", json={"name": "shop", "actions": ["log"]} | change), 400)["message"]
+            )
         assert client.get("/keys").json()["data"] == []
 
 
@@ -91,7 +99,10 @@ def test_an_upgrade_needs_no_create_privilege(make_instance, pg_database):
 def test_commands_warn_if_the_server_uses_another_database(make_instance, pg_database):
     server = make_instance(settings={"DSN": pg_database.dsn}).start()
     del server.settings["DSN"]
-    assert "has no effect" in keys(server, "add", "shop", "--actions", "log").stderr and "has no effect" in server.users("list").stderr
+    assert (
+        "has no effect" in keys(server, "add", "shop", "--actions", "log").stderr
+        and "has no effect" in server.users("list").stderr
+    )
     server.terminate()
     assert keys(server.start(), "list").stderr == ""
 
@@ -101,7 +112,9 @@ def test_commands_warn_if_the_server_uses_another_database(make_instance, pg_dat
 def test_a_tail_ends_with_its_credential(own, revoked):
     with own.client() as client:
         key = client.post("/keys", json={"name": "reader", "actions": ["logs.tail"]}).json()["data"]["key"]
-        headers = bearer(key if "keys" in revoked else client.post("/authenticate", json=EXAMPLE_USER).headers["x-flexi-token"])
+        headers = bearer(
+            key if "keys" in revoked else client.post("/authenticate", json=EXAMPLE_USER).headers["x-flexi-token"]
+        )
         with client.stream("GET", "/logs/tail", headers=headers) as tail:
             entries = (line for line in tail.iter_lines() if "confidential" in line)
 

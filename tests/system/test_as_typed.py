@@ -35,7 +35,9 @@ def test_a_value_without_quotes_is_shown_with_them(tmp_path: Path) -> None:
     (tmp_path / "flexiconnect.toml").write_text("[http]\nlisten = 127.0.0.1:9000\n")
     checked = run_cli("check-config", cwd=tmp_path)
     assert checked.returncode == 1
-    assert "flexiconnect.toml: line 2, column " in checked.stderr and 'write listen = "127.0.0.1:9000"' in checked.stderr
+    assert (
+        "flexiconnect.toml: line 2, column " in checked.stderr and 'write listen = "127.0.0.1:9000"' in checked.stderr
+    )
 
 
 @embedded_only("one process, which wants its token on loopback, too")
@@ -100,7 +102,9 @@ def test_tail_takes_the_readers_clock(shared: Any, http: httpx.Client, unique: s
     minute = all_logs(http, name=unique)[0]["created_at"][:16].replace("T", " ")
 
     def shown(since: str, zone: str) -> str:
-        return run_cli("tail", "--no-follow", "--name", unique, "--since", since, "--url", shared.url, settings={"TZ": zone}).stdout
+        return run_cli(
+            "tail", "--no-follow", "--name", unique, "--since", since, "--url", shared.url, settings={"TZ": zone}
+        ).stdout
 
     assert unique in shown(minute, "UTC")
     assert unique in shown(minute, "TST-2"), "two hours before that"
@@ -128,13 +132,17 @@ def write_users(file: Path, hashes: dict[str, Any]) -> None:
 
 def test_a_long_hash_goes_into_a_wide_column_only(pg_database: Any, tmp_path: Path) -> None:
     file = tmp_path / "users.jsonl"
-    long = "pbkdf2_sha256$1000$salt$" + b64encode(hashlib.pbkdf2_hmac("sha256", b"correct horse", b"salt", 1000)).decode()
+    long = (
+        "pbkdf2_sha256$1000$salt$" + b64encode(hashlib.pbkdf2_hmac("sha256", b"correct horse", b"salt", 1000)).decode()
+    )
     write_users(file, {"long@example.com": long, "short@example.com": "bcrypt$$2b$04$" + "a" * 53})
     narrow = run_cli("import", file, "--to", pg_database.dsn)
     assert narrow.returncode == 1 and "imported 1 users" in narrow.stdout, narrow
     assert "user 100 (long@example.com)" in narrow.stderr and "widen_password.sql" in narrow.stderr
     pg_database.run((ROOT / "schemas/postgres/optional/widen_password.sql").read_text())
-    wide = run_cli("import", file, "--to", pg_database.dsn, settings={"FLEXI_AUTHENTICATION_WIDE_PASSWORD_COLUMN": "true"})
+    wide = run_cli(
+        "import", file, "--to", pg_database.dsn, settings={"FLEXI_AUTHENTICATION_WIDE_PASSWORD_COLUMN": "true"}
+    )
     assert wide.returncode == 0 and "imported 1 users" in wide.stdout and "there already: 1 users" in wide.stdout, wide
     stored = [password for (password,) in pg_database.run("SELECT password FROM users ORDER BY id")]
     assert stored[0].startswith("$pbkdf2-sha256$i=1000$") and stored[1].startswith("$2b$04$")
@@ -157,7 +165,10 @@ def test_accounts_of_other_programs_log_in_and_get_a_hash_of_ours(own: Any, tmp_
     })  # fmt: skip
     imported = run_cli("import", file, "--data-dir", own.data_dir)
     assert imported.returncode == 0 and "imported 3 users" in imported.stdout, imported
-    assert "user 102 (old@example.com): a hash that begins with $6$" in imported.stderr and "1 users can't log in" in imported.stderr
+    assert (
+        "user 102 (old@example.com): a hash that begins with $6$" in imported.stderr
+        and "1 users can't log in" in imported.stderr
+    )
     with own.client() as client:
         for email in ("django@example.com", "keycloak@example.com"):
             assert stored_hash(own, email).startswith("$pbkdf2-sha256$")

@@ -53,7 +53,9 @@ def test_a_waiting_mail_is_parked_and_replayed(saved, make_instance, tmp_path, u
 def test_a_waiting_mail_goes_out_where_it_is_kept(saved, make_instance, tmp_path, unique, arguments, says):
     restored = run_cli("restore", saved, *arguments, "--data-dir", tmp_path / "new")
     ok(restored)
-    assert ("1 message waits in the backup's queue (1 mail)" in restored.stderr) == says and ("--queued park" in restored.stderr) == says
+    assert ("1 message waits in the backup's queue (1 mail)" in restored.stderr) == says and (
+        "--queued park" in restored.stderr
+    ) == says
     with make_instance(data_dir=tmp_path / "new").start().client() as client:
         eventually(lambda: subjects(client) == [unique], "it goes out")
 
@@ -65,7 +67,9 @@ def test_a_person_is_asked(saved, tmp_path, answer, parked):
     terminal.answer(b"[keep/park] ", answer)
     assert terminal.end()[0] == 0
     with contextlib.closing(sqlite3.connect(tmp_path / "new/flexiconnect.db")) as database:
-        assert database.execute("SELECT (SELECT count(*) FROM queue_messages), (SELECT count(*) FROM queue_dead)").fetchone() == ((0, 1) if parked else (1, 0))
+        assert database.execute(
+            "SELECT (SELECT count(*) FROM queue_messages), (SELECT count(*) FROM queue_dead)"
+        ).fetchone() == ((0, 1) if parked else (1, 0))
 
 
 def test_what_the_first_format_had_queued_is_parked(make_instance, tmp_path):
@@ -82,7 +86,10 @@ def test_what_the_first_format_had_queued_is_parked(make_instance, tmp_path):
 
 def test_a_backup_says_what_is_elsewhere(own, tmp_path):
     """Nobody is asked at these addresses."""
-    elsewhere = {"DSN": "host=127.0.0.1 port=1 user=me password=s3cret dbname=users", "MONGO_URI": "mongodb://me:s3cret@127.0.0.1:1"}
+    elsewhere = {
+        "DSN": "host=127.0.0.1 port=1 user=me password=s3cret dbname=users",
+        "MONGO_URI": "mongodb://me:s3cret@127.0.0.1:1",
+    }
     both = run_cli("backup", tmp_path / "both.db", "--data-dir", own.data_dir, settings=elsewhere)
     assert ok(both) == f"saved to {tmp_path / 'both.db'}\n"
     for words in (
@@ -96,7 +103,9 @@ def test_a_backup_says_what_is_elsewhere(own, tmp_path):
     ):
         assert words in both.stderr, both.stderr
     assert "s3cret" not in both.stderr
-    one = run_cli("backup", tmp_path / "one.db", "--data-dir", own.data_dir, settings={"MONGO_URI": elsewhere["MONGO_URI"]})
+    one = run_cli(
+        "backup", tmp_path / "one.db", "--data-dir", own.data_dir, settings={"MONGO_URI": elsewhere["MONGO_URI"]}
+    )
     assert ok(one) and "included: users, " in one.stderr and "not included: users" not in one.stderr
     none = run_cli("backup", tmp_path / "none.db", "--data-dir", tmp_path / "nothing", settings=elsewhere)
     assert none.returncode == 1 and "pg_dump" in none.stderr and "mongodump" in none.stderr

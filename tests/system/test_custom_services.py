@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What an application needs from the broker: whole answers, repeats, the verified caller, and a backlog that outlasts an outage."""
+"""What an application needs from the broker: whole answers, repeats, the verified caller, and a backlog that outlasts
+an outage."""
 
 import concurrent.futures
 import contextlib
@@ -48,7 +49,11 @@ def service():
 
 @pytest.fixture(scope="module")
 def nats_url():
-    program = shutil.which("nats-server") or shutil.which("/usr/sbin/nats-server") or pytest.skip("not run: nats-server is missing")
+    program = (
+        shutil.which("nats-server")
+        or shutil.which("/usr/sbin/nats-server")
+        or pytest.skip("not run: nats-server is missing")
+    )
     port = reserved_port()
     with subprocess.Popen([program, "-a", "127.0.0.1", "-p", str(port)], stderr=subprocess.PIPE, text=True) as server:
         assert any("Server is ready" in line for line in server.stderr)
@@ -60,17 +65,28 @@ def nats_url():
 def start(make_instance, service, nats_url, request, tmp_path):
     def started(layout="embedded", **more):
         amqp_url = None if layout == "embedded" else request.getfixturevalue("vhost").url
-        settings = {name: value for name, value in (SETTINGS | {"FLEXI_ACTIONS_DO_URL": service.url, "FLEXI_AMQP_URL": amqp_url} | more).items() if value}
+        settings = {
+            name: value
+            for name, value in (
+                SETTINGS | {"FLEXI_ACTIONS_DO_URL": service.url, "FLEXI_AMQP_URL": amqp_url} | more
+            ).items()
+            if value
+        }
         if layout == "separate":
             (tmp_path / "key").write_text("k" * 32)
             for role, own in {
                 "logger": {"FLEXI_STORAGE": "embedded"},
-                "authentication": {"FLEXI_STORAGE": "embedded", "FLEXI_AUTHENTICATION_TOKEN_KEY_FILE": tmp_path / "key"},
+                "authentication": {
+                    "FLEXI_STORAGE": "embedded",
+                    "FLEXI_AUTHENTICATION_TOKEN_KEY_FILE": tmp_path / "key",
+                },
             }.items():
                 settings[f"FLEXI_PEERS_{role.upper()}"] = make_instance(role=role, settings=own).start().url
             ready(make_instance(role="listener", settings=settings).start())
         settings = settings | {"FLEXI_WS_LISTEN": "127.0.0.1:0", "FLEXI_NATS_LISTEN": f"{nats_url}/flexi"}
-        instance = ready(make_instance(settings=settings, **({"role": "broker"} if layout == "separate" else {})).start())
+        instance = ready(
+            make_instance(settings=settings, **({"role": "broker"} if layout == "separate" else {})).start()
+        )
         client = clients.enter_context(instance.client())
         return client, Ingresses(client, amqp_url)
 
@@ -82,7 +98,9 @@ def log_in(client, email="ada+shop@example.com"):
     credentials = {"email": email, "password": "analytical-engine"}
     name = f"user:{envelope(client.post('/users', json=credentials), 200)['data']['id']}"
     token = ask(client, credentials, "auth", {"X-Flexi-Timeout-Ms": "30000"}).headers["x-flexi-token"]
-    return types.SimpleNamespace(name=name, caller=(name, email), token=token, headers={"Authorization": f"Bearer {token}"} | FORGED)
+    return types.SimpleNamespace(
+        name=name, caller=(name, email), token=token, headers={"Authorization": f"Bearer {token}"} | FORGED
+    )
 
 
 def caller_in(headers):
@@ -122,7 +140,9 @@ def test_the_whole_answer_arrives(start, service, layout):
     assert ingresses.http("amqp").rest == large
     assert ingresses.grpc("auto").rest["truncated"]
     envelope(client.post(f"/dlq/{letter['id']}/replay"), 200)
-    eventually(lambda: dead_letter(client)["answer"].get("bytes") == len(service.always[1]), "the new answer, truncated")
+    eventually(
+        lambda: dead_letter(client)["answer"].get("bytes") == len(service.always[1]), "the new answer, truncated"
+    )
 
 
 @pytest.mark.parametrize("layout", ["embedded", "rabbitmq"])
@@ -132,7 +152,12 @@ def test_shapes_of_answers(start, service, layout):
     nested = {"error": True, "message": ["sku is missing"]}
     for status, body, expected_status, expected in [
         (200, whole | {"error": False}, 202, whole),
-        (200, {"error": False, "message": {"a": 1}}, 202, {"message": "done", "data": {"error": False, "message": {"a": 1}}}),
+        (
+            200,
+            {"error": False, "message": {"a": 1}},
+            202,
+            {"message": "done", "data": {"error": False, "message": {"a": 1}}},
+        ),
         (200, whole | {"error": True}, 500, whole),
         (409, whole | {"error": True}, 409, whole),
         (422, {"message": "m"}, 400, {"message": "m"}),
@@ -144,7 +169,10 @@ def test_shapes_of_answers(start, service, layout):
         service.always = (status, body if isinstance(body, bytes) else json.dumps(body).encode(), {})
         for via in VIAS:
             response = ask(client, {}, via=via)
-            assert (response.status_code, response.json()) == (expected_status, {"error": expected_status != 202} | expected), via
+            assert (response.status_code, response.json()) == (
+                expected_status,
+                {"error": expected_status != 202} | expected,
+            ), via
     service.always = (200, f'{{"error":false,"exact":{EXACT}}}'.encode(), {})
     assert all(EXACT in ask(client, {}, via=via).text for via in VIAS)
 
@@ -326,7 +354,11 @@ def test_the_backlog_waits_behind_a_failing_proxy(start, service, layout, failur
         client, _ = start(layout, FLEXI_ACTIONS_DO_URL=f"http://127.0.0.1:{proxy.port}/", FLEXI_ALERTS_TO=alerts.url)
 
         def outage_alerts():
-            return [alert["over"] for alert in (json.loads(request["body"]) for request in alerts.requests) if alert["cause"] == "outage: do"]
+            return [
+                alert["over"]
+                for alert in (json.loads(request["body"]) for request in alerts.requests)
+                if alert["cause"] == "outage: do"
+            ]
 
         service.always = {"502": BAD_GATEWAY, "close": "cut"}.get(failure)
         if failure == "reset":
@@ -357,7 +389,11 @@ def test_the_backlog_of_a_grpc_service_waits(start, layout, setting):
 @pytest.mark.parametrize(("layout", "default"), [("embedded", 10), ("rabbitmq", 8)])
 def test_other_answers_and_explicit_attempts_count(start, service, layout, default):
     client, _ = start(layout, FLEXI_ACTIONS_FEW_URL=service.url, FLEXI_ACTIONS_FEW_RETRY_ATTEMPTS="3")
-    for action, answer, attempts in [("few", BAD_GATEWAY, 3), ("do", (500, b"", {}), default), ("do", (504, b"", {}), default)]:
+    for action, answer, attempts in [
+        ("few", BAD_GATEWAY, 3),
+        ("do", (500, b"", {}), default),
+        ("do", (504, b"", {}), default),
+    ]:
         service.always = answer
         sent = ask(client, {}, action, ack="accepted").headers["x-flexi-id"]
         assert dead_letter(client)["attempts"] == service.ids().count(sent) == attempts

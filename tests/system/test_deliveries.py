@@ -12,7 +12,12 @@ from conftest import ON_SERVICES, embedded_only, eventually, run_cli
 from flow_support import suggested_command
 from scripted_service import Service
 
-QUICK = {"FLEXI_QUEUE_RETRY_DELAY": "20ms", "FLEXI_QUEUE_RETRY_FACTOR": "1", "FLEXI_BROKER_CIRCUIT_FAILURES": "0", "FLEXI_HTTP_CLIENT_FAILURES": "0"}
+QUICK = {
+    "FLEXI_QUEUE_RETRY_DELAY": "20ms",
+    "FLEXI_QUEUE_RETRY_FACTOR": "1",
+    "FLEXI_BROKER_CIRCUIT_FAILURES": "0",
+    "FLEXI_HTTP_CLIENT_FAILURES": "0",
+}
 
 needs_journal = embedded_only("RabbitMQ keeps neither receipts nor the keys of delivered messages")
 needs_one_process = embedded_only("the broker and the listener each have their own settings and destination states")
@@ -36,13 +41,16 @@ def receipt_of(client, answer):
 
 @needs_journal
 def test_each_destination_gets_each_message_for_itself(make_instance, services, tmp_path):
-    """One that refuses keeps its dead letter, one that is down is tried until it is back, and neither holds up the others."""
+    """One that refuses keeps its dead letter, one that is down is tried until it is back, and neither holds up the
+    others."""
     up, refusing = services
     down = Service()
     port = down.port
     down.close()
     refusing.always = (400, b'{"message":"never"}', {})
-    to = ",".join([up.url, refusing.url.replace("?x=1", "/2"), f"http://127.0.0.1:{port}/late", f"file://{tmp_path}/orders.jsonl"])
+    to = ",".join(
+        [up.url, refusing.url.replace("?x=1", "/2"), f"http://127.0.0.1:{port}/late", f"file://{tmp_path}/orders.jsonl"]
+    )
     instance = make_instance(settings=QUICK | {"FLEXI_ACTIONS_ORDERS_TO": to}).start()
     with instance.client() as client:
         answer = deliver(client, n=1)
@@ -75,7 +83,9 @@ def test_each_destination_gets_each_message_for_itself(make_instance, services, 
 
 @needs_journal
 def test_the_same_key_again_is_the_same_message_everywhere(make_instance, services):
-    instance = make_instance(settings=QUICK | {"FLEXI_ACTIONS_ORDERS_TO": ",".join(service.url for service in services)}).start()
+    instance = make_instance(
+        settings=QUICK | {"FLEXI_ACTIONS_ORDERS_TO": ",".join(service.url for service in services)}
+    ).start()
     with instance.client() as client:
         for _ in range(3):
             assert deliver(client, {"Idempotency-Key": "order-7"}, n=1).status_code == 202
@@ -95,8 +105,16 @@ def test_one_destination_may_be_waited_for(make_instance, services):
 
 def test_an_action_has_attempts_of_its_own(make_instance, services):
     services[0].always = (500, b"", {})
-    settings = {"FLEXI_ACTIONS_ORDERS_TO": services[0].url, "FLEXI_ACTIONS_ORDERS_RETRY_ATTEMPTS": "3", "FLEXI_ACTIONS_ORDERS_RETRY_FIRST": "10ms"}
-    with make_instance(settings=settings | {"FLEXI_QUEUE_RETRY_DELAY": "1h", "FLEXI_QUEUE_MAX_RETRY_DELAY": "2h"}).start().client() as client:
+    settings = {
+        "FLEXI_ACTIONS_ORDERS_TO": services[0].url,
+        "FLEXI_ACTIONS_ORDERS_RETRY_ATTEMPTS": "3",
+        "FLEXI_ACTIONS_ORDERS_RETRY_FIRST": "10ms",
+    }
+    with (
+        make_instance(settings=settings | {"FLEXI_QUEUE_RETRY_DELAY": "1h", "FLEXI_QUEUE_MAX_RETRY_DELAY": "2h"})
+        .start()
+        .client() as client
+    ):
         answer = deliver(client, n=1)
         eventually(lambda: receipt_of(client, answer)["state"] == "dead_lettered", "after three")
         assert receipt_of(client, answer)["attempts"] == 3
@@ -106,7 +124,10 @@ def test_an_action_has_attempts_of_its_own(make_instance, services):
 @needs_journal
 def test_sources_bring_messages_of_an_action(make_instance, services, tmp_path):
     (tmp_path / "in.jsonl").write_text('{"n":1}\n{"n":2}\n')
-    settings = {"FLEXI_ACTIONS_ORDERS_TO": services[0].url, "FLEXI_ACTIONS_ORDERS_FROM": f"file://{tmp_path}/in.jsonl?follow=yes"}
+    settings = {
+        "FLEXI_ACTIONS_ORDERS_TO": services[0].url,
+        "FLEXI_ACTIONS_ORDERS_FROM": f"file://{tmp_path}/in.jsonl?follow=yes",
+    }
     instance = make_instance(settings=QUICK | settings).start()
     eventually(lambda: len(services[0].requests) == 2, "both lines")
     instance.terminate()
@@ -114,7 +135,9 @@ def test_sources_bring_messages_of_an_action(make_instance, services, tmp_path):
         file.write('{"n":3}\n')
     instance.start()
     eventually(lambda: len(services[0].requests) == 3, "and the third, once")
-    assert sorted(json.loads(request["body"])["n"] for request in services[0].requests) == [1, 2, 3], "the web keeps no order"
+    assert sorted(json.loads(request["body"])["n"] for request in services[0].requests) == [1, 2, 3], (
+        "the web keeps no order"
+    )
     with instance.client() as client:
         hops = client.get(f"/receipts/{services[0].ids()[-1]}").json()["data"]["hops"]
         assert hops[0]["at"] == f"from:file://{tmp_path}/in.jsonl"
@@ -133,7 +156,9 @@ def test_each_message_of_a_large_batch_has_its_receipt(make_instance, tmp_path):
         assert receipt["state"] == "stored"
         assert [each["destination"] for each in receipt["destinations"]] == [f"file://{out}"]
         assert f"from:file://{orders}" in json.dumps(receipt)
-        ledger = eventually(lambda: (found := client.get("/ledger").json()["data"])["stored"] == count and found, "all are counted")
+        ledger = eventually(
+            lambda: (found := client.get("/ledger").json()["data"])["stored"] == count and found, "all are counted"
+        )
         assert (ledger["adds_up"], ledger["accepted"]) == (True, count)
 
 
@@ -183,12 +208,19 @@ def test_a_message_for_later_waits_also_through_a_restart(make_instance, service
     ("action", "fields", "header", "said"),
     [
         ("auth", {"email": "a@example.com", "password": "x"}, None, "auth can't be delayed: it never waits in a queue"),
-        ("log", {"name": "a", "data": "b"}, "tomorrow", "X-Flexi-Deliver-At must be an RFC 3339 time such as 2026-11-24T09:30:00Z"),
+        (
+            "log",
+            {"name": "a", "data": "b"},
+            "tomorrow",
+            "X-Flexi-Deliver-At must be an RFC 3339 time such as 2026-11-24T09:30:00Z",
+        ),
         ("log", {"name": "a", "data": "b"}, "2999-01-01T00:00:00Z", "X-Flexi-Deliver-At must be within a year"),
     ],
 )
 def test_what_cant_be_delayed_says_why(http, action, fields, header, said):
-    answer = http.post("/handle", json={"action": action, action: fields}, headers={"X-Flexi-Deliver-At": header or at(60)})
+    answer = http.post(
+        "/handle", json={"action": action, action: fields}, headers={"X-Flexi-Deliver-At": header or at(60)}
+    )
     assert (answer.status_code, answer.json()["message"]) == (400, said)
 
 
@@ -219,9 +251,14 @@ def test_messages_are_left_out_and_shaped(make_instance, services, tmp_path):
     with instance.client() as client:
         small = deliver(client, id=1, total=5)
         large = client.post(
-            "/handle", content='{"action":"orders","orders":{"id":12345678901234567890123,"total":500}}', headers={"Content-Type": "application/json"}
+            "/handle",
+            content='{"action":"orders","orders":{"id":12345678901234567890123,"total":500}}',
+            headers={"Content-Type": "application/json"},
         )
-        eventually(lambda: receipt_of(client, large)["state"] == "stored" and receipt_of(client, small)["state"] == "filtered", "both are done")
+        eventually(
+            lambda: receipt_of(client, large)["state"] == "stored" and receipt_of(client, small)["state"] == "filtered",
+            "both are done",
+        )
         assert 'flexi_filtered_total{action="orders"} 1' in client.get("/metrics").text
         text = client.post("/handle", json={"action": "orders", "orders": "no object"})
         eventually(lambda: receipt_of(client, text)["state"] == "filtered", "what is no object has no total")
@@ -268,7 +305,10 @@ def test_actions_change_without_a_restart(make_instance, services, tmp_path):
         assert "backlog of 1 is parked" in note
         assert changed["data"] == {"added": ["others"], "changed": ["orders"], "removed": [], "needs_restart": []}
         assert client.post("/handle", json={"action": "others", "others": {}}).status_code == 202
-        eventually(lambda: any(json.loads(request["body"]) == {"n": 3} for request in services[1].requests), "the new source is read")
+        eventually(
+            lambda: any(json.loads(request["body"]) == {"n": 3} for request in services[1].requests),
+            "the new source is read",
+        )
         services[0].always = None
         services[0].release.set()
         assert run_cli(*suggested_command(note, "discard"), "--url", instance.url).returncode == 0
@@ -281,7 +321,11 @@ def test_actions_change_without_a_restart(make_instance, services, tmp_path):
         assert deliver(client, n=4).status_code == 202
 
         file.write_text("[http]\nmax_connections = 17\n")
-        assert run_cli("reload", "--url", instance.url).stdout.splitlines() == ["removed  orders", "removed  others", "needs_restart  http.max_connections"]
+        assert run_cli("reload", "--url", instance.url).stdout.splitlines() == [
+            "removed  orders",
+            "removed  others",
+            "needs_restart  http.max_connections",
+        ]
         assert deliver(client, n=5).status_code == 400
         assert client.post("/handle", json={"action": "log", "log": {"name": "a", "data": "b"}}).status_code == 202
 

@@ -17,7 +17,8 @@ def test_a_port_in_use_names_its_flag(transport, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("host", "encryption", "warned"), [("smtp.example.com:587", "none", True), ("smtp.example.com:587", "tls", False), ("localhost", "none", False)]
+    ("host", "encryption", "warned"),
+    [("smtp.example.com:587", "none", True), ("smtp.example.com:587", "tls", False), ("localhost", "none", False)],
 )
 def test_an_unencrypted_smtp_login_is_warned_of(host, encryption, warned, tmp_path):
     settings = {"MAIL_HOST": host, "MAIL_ENCRYPTION": encryption, "MAIL_USERNAME": "shop", "MAIL_PASSWORD": "secret"}

@@ -48,7 +48,11 @@ def test_parked_backlogs_and_waiting_sources_are_shown(undecided):
     ],
 )
 def test_changes_are_for_administrators_and_answer_as_documented(undecided, path, body):
-    for status, fields, headers in ((403, body, {"Forwarded": "for=unknown"}), (400, body | {"all": True}, {}), (200, body, {})):
+    for status, fields, headers in (
+        (403, body, {"Forwarded": "for=unknown"}),
+        (400, body | {"all": True}, {}),
+        (200, body, {}),
+    ):
         answer = undecided.http.post(path, json=fields, headers=headers)
         assert answer.status_code == status, answer.text
         check(answer, "post", path)
@@ -64,7 +68,9 @@ def test_resuming_needs_exactly_one_choice(undecided):
 @pytest.mark.parametrize("verb", ["discard", "replay"])
 def test_a_sweep_is_limited_to_the_given_action(serve, make_webhook, verb):  # noqa: F811
     webhook = make_webhook(REJECTED)
-    server = serve(action(to=[webhook.address]) + action("orders2", to=[webhook.address]) + action("calls", url=[webhook.address]))
+    server = serve(
+        action(to=[webhook.address]) + action("orders2", to=[webhook.address]) + action("calls", url=[webhook.address])
+    )
     ids = [server.send({}, name, via="amqp", ack="accepted") for name in ("orders", "orders2", "calls")]
     server.expect_dead_letters(3)
     webhook.always = None

@@ -4,7 +4,21 @@
 import subprocess
 
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, copy, expect_lines, in_seconds, lines, make_webhook, numbered, received, serve, suggested_command, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    copy,
+    expect_lines,
+    in_seconds,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    suggested_command,
+    until,
+)  # noqa: F401
 from program import BINARY, clean_environment, run_cli
 
 UNREACHABLE = "file:missing/out"
@@ -35,8 +49,14 @@ def test_a_backlog_follows_a_named_destination_to_another_port(serve, make_webho
 
 RENAMES = {
     "action": (UNREACHABLE, action("sales", to=[UNREACHABLE], renamed_from="orders")),
-    "name": ({"name": "old", "url": "file:elsewhere/out"}, action(to=[{"name": "new", "url": UNREACHABLE, "renamed_from": "old"}])),
-    "address": ("file:elsewhere/out", action(to=[{"name": "new", "url": UNREACHABLE, "renamed_from": "file:elsewhere/out"}])),
+    "name": (
+        {"name": "old", "url": "file:elsewhere/out"},
+        action(to=[{"name": "new", "url": UNREACHABLE, "renamed_from": "old"}]),
+    ),
+    "address": (
+        "file:elsewhere/out",
+        action(to=[{"name": "new", "url": UNREACHABLE, "renamed_from": "file:elsewhere/out"}]),
+    ),
     "first-name": (UNREACHABLE, action(to=[{"name": "new", "url": UNREACHABLE}])),
     "spelling": (UNREACHABLE, action(to=["file:./missing/out"])),
 }
@@ -85,7 +105,10 @@ def test_a_request_in_flight_during_a_reload_completes_once(serve, make_webhook,
     server = serve(action(to=[{"name": "erp", "url": old.url}]))
     server.send({})
     until(lambda: old.requests, "the request is in flight")
-    entry = {"name": "other" if destination == "removed" else "erp", "url": old.url if destination == "kept" else new.url}
+    entry = {
+        "name": "other" if destination == "removed" else "erp",
+        "url": old.url if destination == "kept" else new.url,
+    }
     server.reload(action(to=[entry, "file:out"]))
     old.release.set()
     server.expect_ledger(accepted=1, stored=1)
@@ -152,7 +175,10 @@ def test_a_wrong_label_changes_nothing(serve):
     server = with_backlog(serve(action(to=[UNREACHABLE])))
     assert run_cli("backlog", "discard", LABEL, "--url", server.url).returncode == 1, "it is not parked"
     server.reload(action(to=["file:out"]))
-    for arguments, valid in ((("discard", "orders@typo"), LABEL), (("reassign", LABEL, "orders@typo"), "orders@file:out")):
+    for arguments, valid in (
+        (("discard", "orders@typo"), LABEL),
+        (("reassign", LABEL, "orders@typo"), "orders@file:out"),
+    ):
         refused = run_cli("backlog", *arguments, "--url", server.url)
         assert (refused.returncode, valid in refused.stderr) == (1, True), refused.stderr
     assert parked(server) == [5]
@@ -167,7 +193,11 @@ def test_webhooks_that_differ_in_their_query_are_different_destinations(serve, m
     server.send({"n": 1}, key="both")
     webhook.always = None
     server.expect_ledger(accepted=3, stored=3)
-    assert {(request["path"][-1], request["body"]) for request in webhook.requests} == {("a", b'{"n": 0}'), ("a", b'{"n": 1}'), ("b", b'{"n": 1}')}
+    assert {(request["path"][-1], request["body"]) for request in webhook.requests} == {
+        ("a", b'{"n": 0}'),
+        ("a", b'{"n": 1}'),
+        ("b", b'{"n": 1}'),
+    }
     assert len({row["destination"] for row in server.get("/receipts/both")["destinations"]}) == 2
 
 
@@ -198,4 +228,7 @@ def test_copies_that_differ_in_their_query_share_no_state(make_webhook, tmp_path
     webhook.requests.clear()
     assert copy(tmp_path, "-", f"{webhook.address}?tenant=b", stdin='"for b"\n').returncode == 0
     assert copy(tmp_path, "-", f"{webhook.address}?tenant=a").returncode == 0
-    assert [(request["path"][-1], request["body"]) for request in webhook.requests] == [("b", b'"for b"'), ("a", b'"for a"')]
+    assert [(request["path"][-1], request["body"]) for request in webhook.requests] == [
+        ("b", b'"for b"'),
+        ("a", b'"for a"'),
+    ]

@@ -90,11 +90,15 @@ def test_restore_says_what_each_source_will_do(serve, tmp_path):  # noqa: F811
             **{f"{scheme}://{host}/orders": tracked for scheme in ("kafka", "nats", "redis", "mqtt")},
             **{f"{scheme}://127.0.0.1:0": "has no position" for scheme in ("syslog", "otlp")},
         }
-        server = serve(action(sources=[{"name": f"s{number}", "url": url} for number, url in enumerate(expected)], to=["file:out"]))
+        server = serve(
+            action(sources=[{"name": f"s{number}", "url": url} for number, url in enumerate(expected)], to=["file:out"])
+        )
         assert run_cli("backup", tmp_path / "saved.db", "--data-dir", server.data_dir).returncode == 0
         server.kill()
     report = run_cli("restore", tmp_path / "saved.db", "--queued", "keep", "--data-dir", tmp_path / "new").stderr
-    assert [url for number, (url, text) in enumerate(expected.items()) if f"source orders@s{number}: {text}" not in report] == [], report
+    assert [
+        url for number, (url, text) in enumerate(expected.items()) if f"source orders@s{number}: {text}" not in report
+    ] == [], report
 
 
 def test_a_backup_that_is_copied_into_place_begins_a_new_epoch(saved, tmp_path):

@@ -15,7 +15,10 @@ def test_a_webhook_receives_the_bytes_of_an_envelope(serve, make_webhook, metada
     webhook = make_webhook(REJECTED if path == "replayed" else None)
     server = serve(action(to=[webhook.url]))
     for body in BODIES:
-        server.send({"$message": metadata | {"base64": base64.b64encode(body).decode()}}, at=in_seconds(0.2) if path == "delayed" else None)
+        server.send(
+            {"$message": metadata | {"base64": base64.b64encode(body).decode()}},
+            at=in_seconds(0.2) if path == "delayed" else None,
+        )
     if path == "replayed":
         server.expect_dead_letters(len(BODIES))
         webhook.always = None
@@ -30,7 +33,9 @@ def test_the_body_of_a_hook_is_passed_on_unchanged(serve, make_webhook, content_
     webhook = make_webhook()
     server = serve(action(to=[webhook.url], hook="open"))
     for body in BODIES:
-        assert server.http.post("/hooks/orders", content=body, headers={"Content-Type": content_type}).status_code == 200
+        assert (
+            server.http.post("/hooks/orders", content=body, headers={"Content-Type": content_type}).status_code == 200
+        )
     server.expect_ledger(stored=len(BODIES))
     assert sorted(request["body"] for request in webhook.requests) == sorted(BODIES)
 

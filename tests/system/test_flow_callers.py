@@ -6,7 +6,19 @@ import json
 import time
 
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, expect_lines, in_seconds, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    expect_lines,
+    in_seconds,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 
 FAILED = (500, b"", {})
 
@@ -34,7 +46,9 @@ def test_ack_stored_reports_a_rejection_and_frees_the_key(serve, make_webhook):
 def test_a_message_whose_caller_was_told_of_a_failure_is_not_delivered_later(serve, make_webhook):
     webhook = make_webhook(UNAVAILABLE)
     server = serve(action(to=[webhook.url]))
-    answer = server.http.post("/handle", json={"action": "orders", "orders": {}, "ack": "stored"}, headers={"X-Flexi-Timeout-Ms": "500"})
+    answer = server.http.post(
+        "/handle", json={"action": "orders", "orders": {}, "ack": "stored"}, headers={"X-Flexi-Timeout-Ms": "500"}
+    )
     assert answer.status_code in (503, 504)
     server.expect_ledger(in_flight=0)
     server.terminate()
@@ -45,7 +59,10 @@ def test_a_message_whose_caller_was_told_of_a_failure_is_not_delivered_later(ser
     assert received(webhook) == numbered(0, 1)
 
 
-@pytest.mark.parametrize(("answer", "state", "repeat"), [(None, "stored", 202), (UNAVAILABLE, "queued", 202), (REJECTED, "dead_lettered", 409)])
+@pytest.mark.parametrize(
+    ("answer", "state", "repeat"),
+    [(None, "stored", 202), (UNAVAILABLE, "queued", 202), (REJECTED, "dead_lettered", 409)],
+)
 def test_a_reused_key_is_recognised_after_a_crash(serve, make_webhook, answer, state, repeat):
     server = serve(action(to=[make_webhook(answer).url]))
     server.expect_receipt(server.send({"n": 0}, key="one"), state)
@@ -71,7 +88,9 @@ def test_a_key_is_forgotten_after_keep_ids(serve, make_webhook):
     assert time.monotonic() - began >= 1
 
 
-@pytest.mark.parametrize("limit", [{"FLEXI_QUEUE_MAX_MESSAGES": 3}, {"FLEXI_QUEUE_MAX_BYTES": "1MiB"}], ids=["messages", "bytes"])
+@pytest.mark.parametrize(
+    "limit", [{"FLEXI_QUEUE_MAX_MESSAGES": 3}, {"FLEXI_QUEUE_MAX_BYTES": "1MiB"}], ids=["messages", "bytes"]
+)
 def test_a_full_action_answers_429_until_it_has_drained(serve, tmp_path, limit):
     server, payload = serve(action(to=["file:missing/out"]), **limit), {"text": "x" * 300_000}
     assert [server.post(payload).status_code for _ in range(4)] == [202, 202, 202, 429]
@@ -121,7 +140,10 @@ def test_a_message_that_is_in_flight_at_every_crash_is_set_aside(serve, make_web
     server = serve(action(to=[webhook.url]), FLEXI_QUEUE_DELIVERY_LIMIT=2)
     message = server.send({})
     for crash in range(4):
-        until(lambda crash=crash: len(webhook.requests) > crash or server.get("/dlq"), "the message is in flight or set aside")
+        until(
+            lambda crash=crash: len(webhook.requests) > crash or server.get("/dlq"),
+            "the message is in flight or set aside",
+        )
         server.crash_and_restart()
     server.expect_receipt(message, "dead_lettered")
     webhook.always = None

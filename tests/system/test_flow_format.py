@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A stored journal stays readable: data/journal.db.xz holds waiting, delayed and dead messages and the checkpoint of a source.
+"""A stored journal stays readable: data/journal.db.xz holds waiting, delayed and dead messages and the checkpoint of a
+source.
 
-data/journal_2.db.xz holds a pause and a failed attempt. FLEXI_RECORD_JOURNAL=1 records it. Once a format is released, add a sample for the next one and keep this one."""
+data/journal_2.db.xz holds a pause and a failed attempt. FLEXI_RECORD_JOURNAL=1 records it. Once a format is released,
+add a sample for the next one and keep this one."""
 
 import contextlib
 import lzma

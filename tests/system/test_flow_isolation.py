@@ -4,7 +4,18 @@
 import fcntl
 
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 
 OTHERS = action("others", to=["file:others"])
 
@@ -40,10 +51,20 @@ def test_a_full_action_leaves_room_for_the_others(serve, make_webhook, answer):
 
 def test_a_full_action_pauses_its_source_and_alerts(serve, make_webhook, tmp_path):
     operator = make_webhook()
-    alerts = {"FLEXI_ALERTS_TO": operator.url, "FLEXI_ALERTS_AFTER": 0, "FLEXI_ALERTS_INTERVAL": "50ms", "FLEXI_ALERTS_DISK_PERCENT": 100}
+    alerts = {
+        "FLEXI_ALERTS_TO": operator.url,
+        "FLEXI_ALERTS_AFTER": 0,
+        "FLEXI_ALERTS_INTERVAL": "50ms",
+        "FLEXI_ALERTS_DISK_PERCENT": 100,
+    }
     append(tmp_path / "in", numbered(0, 40_000))
-    server = serve(action(sources=["file:in"], to=["file:missing/out"]) + OTHERS, FLEXI_QUEUE_MAX_MESSAGES=1000, **alerts)
-    until(lambda: any("orders" in text and "paused" in text for text in received(operator)), "an alert names the paused action")
+    server = serve(
+        action(sources=["file:in"], to=["file:missing/out"]) + OTHERS, FLEXI_QUEUE_MAX_MESSAGES=1000, **alerts
+    )
+    until(
+        lambda: any("orders" in text and "paused" in text for text in received(operator)),
+        "an alert names the paused action",
+    )
     assert server.post({}).status_code == 429
     expect_others_to_work(server)
     assert server.get("/ledger")["in_flight"] <= 1000 + 16_384, "the quota is exceeded by at most one batch"
@@ -61,5 +82,7 @@ def test_a_blocked_connector_delays_no_other_destination(serve, tmp_path):
         until((tmp_path / "blocked").exists, "the first attempt has begun")
         server.send({"n": 1})
         expect_lines(tmp_path / "out", numbered(0, 2))
-        assert not any("last_error" in row for row in server.get("/backlogs")), "the other destination waited until the attempt had failed"
+        assert not any("last_error" in row for row in server.get("/backlogs")), (
+            "the other destination waited until the attempt had failed"
+        )
     server.expect_receipt(first, "stored")

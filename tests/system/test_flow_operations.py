@@ -5,7 +5,19 @@ import json
 import subprocess
 
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, in_seconds, lines, make_webhook, numbered, serve, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    in_seconds,
+    lines,
+    make_webhook,
+    numbered,
+    serve,
+    until,
+)  # noqa: F401
 from program import BINARY, clean_environment, run_cli
 from test_openapi import check
 
@@ -41,16 +53,26 @@ def replay(server, *arguments):
 def test_the_overview_has_backlog_lag_and_errors(serve, make_webhook, tmp_path):
     append(tmp_path / "in", numbered(0, 10))
     server = serve(action(sources=[SHOP], to=[ARCHIVE, {"name": "erp", "url": make_webhook(UNAVAILABLE).url}]))
-    server.expect(lambda: server.get("/flows")[0]["destinations"][1], {"label": "orders@erp", "state": "failing", "pending": 10})
-    server.expect(lambda: server.get("/flows")[0]["sources"][0], {"state": "read", "lag": 0, "position": "after line 10, byte 90"})
-    until(lambda: sum(minute["delivered"] for minute in server.get("/flows/history", action="orders")) == 10, "the history has the deliveries")
+    server.expect(
+        lambda: server.get("/flows")[0]["destinations"][1], {"label": "orders@erp", "state": "failing", "pending": 10}
+    )
+    server.expect(
+        lambda: server.get("/flows")[0]["sources"][0], {"state": "read", "lag": 0, "position": "after line 10, byte 90"}
+    )
+    until(
+        lambda: sum(minute["delivered"] for minute in server.get("/flows/history", action="orders")) == 10,
+        "the history has the deliveries",
+    )
     for path in ("/flows", "/flows/history", "/system"):
         check(server.http.get(path), "get", path)
     row = next(line for line in server.cli("top").splitlines() if "orders@erp" in line)
     assert row.split()[2:5] == ["failing", "0", "10"]
     assert "503" in row
     assert json.loads(server.cli("flows", "list", "--json"))[0]["action"] == "orders"
-    wanted = {f'flexi_destination_{name}{{action="orders",destination="erp"}} {value}' for name, value in (("backlog_messages", 10), ("failing", 1))}
+    wanted = {
+        f'flexi_destination_{name}{{action="orders",destination="erp"}} {value}'
+        for name, value in (("backlog_messages", 10), ("failing", 1))
+    }
     until(lambda: wanted <= set(server.http.get("/metrics").text.splitlines()), "the metrics say the same")
 
 
@@ -60,11 +82,19 @@ def test_search_by_text_key_field_time_and_page(server):
     server.send({"$message": {"key": "customer 7", "json": order}})
     server.send({"order": {"id": 170}})
     assert search(server, limit=7)[2:] == numbered(0, 100)[::-1]
-    for query in ({"q": "jürgen"}, {"q": "OFF 50%"}, {"key": "customer 7"}, {"field": "order.id=17"}, {"field": "$.name=Jürgen MÜLLER"}):
+    for query in (
+        {"q": "jürgen"},
+        {"q": "OFF 50%"},
+        {"key": "customer 7"},
+        {"field": "order.id=17"},
+        {"field": "$.name=Jürgen MÜLLER"},
+    ):
         assert [json.loads(each) for each in search(server, **query)] == [order], query
     assert search(server, key="customer") == search(server, q="nobody") == []
     assert (len(search(server, since=before)), len(search(server, until=before))) == (2, 100)
-    assert [each["payload"] for each in json.loads(server.cli("messages", "search", "--field", "n=42", "--json"))] == ['{"n": 42}']
+    assert [each["payload"] for each in json.loads(server.cli("messages", "search", "--field", "n=42", "--json"))] == [
+        '{"n": 42}'
+    ]
 
 
 def test_search_by_state(serve, make_webhook):
@@ -82,7 +112,15 @@ def test_search_by_state(serve, make_webhook):
 
 
 @pytest.mark.parametrize(
-    "query", [{"state": "lost"}, {"field": "n"}, {"field": "l[1]=2"}, {"since": "soon"}, {"action": "ordres"}, {"destination": "orders@nowhere"}]
+    "query",
+    [
+        {"state": "lost"},
+        {"field": "n"},
+        {"field": "l[1]=2"},
+        {"since": "soon"},
+        {"action": "ordres"},
+        {"destination": "orders@nowhere"},
+    ],
 )
 def test_a_wrong_search_is_an_error(server, query):
     answer = server.http.get("/flows/messages", params=query)
@@ -92,7 +130,9 @@ def test_a_wrong_search_is_an_error(server, query):
 
 def test_tail_prints_new_matching_messages(server, tmp_path):
     command = [BINARY, "messages", "tail", "wanted", "--json", "--url", server.url]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=clean_environment({})) as tail:
+    with subprocess.Popen(
+        command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=clean_environment({})
+    ) as tail:
         try:
             assert tail.stderr.readline() == "waiting for messages\n"
             append(tmp_path / "in", ["wanted 1", "other", "wanted 2"])
@@ -109,11 +149,17 @@ def test_one_message_has_its_origin_headers_and_exact_bytes(server):
     binary = server.send({"$message": {"headers": {"trace": "17"}, "base64": "G1sySv8="}})
     answer = server.http.get(f"/flows/messages/{binary}")
     check(answer, "get", "/flows/messages/{id}")
-    assert {"origin": "caller", "payload_base64": "G1sySv8=", "headers": [{"name": "trace", "value": "17"}]}.items() <= answer.json()["data"].items()
+    assert {
+        "origin": "caller",
+        "payload_base64": "G1sySv8=",
+        "headers": [{"name": "trace", "value": "17"}],
+    }.items() <= answer.json()["data"].items()
     assert "\x1b" not in server.cli("messages", "show", binary) + server.cli("messages", "search")
 
 
-@pytest.mark.parametrize(("label", "table"), [("orders@shop", "sources"), ("orders@archive", "destinations"), ("orders", "destinations")])
+@pytest.mark.parametrize(
+    ("label", "table"), [("orders@shop", "sources"), ("orders@archive", "destinations"), ("orders", "destinations")]
+)
 def test_a_pause_survives_a_crash(server, tmp_path, label, table):
     check(server.http.post("/flows/pause", json={"label": label}), "post", "/flows/pause")
     append(tmp_path / "in", numbered(100, 110))
@@ -163,8 +209,16 @@ def test_replay_counts_first_and_reaches_only_the_new_destination(server, tmp_pa
     check(counted, "post", "/flows/replay")
     assert {"messages": 100, "ids": "kept", "replayed": False}.items() <= counted.json()["data"].items()
     refused = run_cli("messages", "replay", "--to", "orders@new", "--url", server.url)
-    assert (refused.returncode != 0, "100 messages match" in refused.stderr, lines(tmp_path / "new")) == (True, True, [])
-    assert replay(server, "--to", "orders@new", "--since", "1h", "--yes") == {"matching": 100, "replayed": 100, "ids": "kept"}
+    assert (refused.returncode != 0, "100 messages match" in refused.stderr, lines(tmp_path / "new")) == (
+        True,
+        True,
+        [],
+    )
+    assert replay(server, "--to", "orders@new", "--since", "1h", "--yes") == {
+        "matching": 100,
+        "replayed": 100,
+        "ids": "kept",
+    }
     expect_lines(tmp_path / "new", numbered(0, 100))
     assert replay(server, "--to", "orders@new", "--dry-run")["matching"] == 100, "copies are not replayed again"
     server.expect_ledger(accepted=200, stored=200)
@@ -186,8 +240,14 @@ def test_replay_keeps_or_renews_ids(serve, make_webhook):
 
 def test_dead_letters_are_handled_by_group(serve, make_webhook):
     webhook = make_webhook()
-    webhook.script.extend([(400, b'{"message":"no customer %d"}' % number, {}) for number in range(30)] + [(422, b'{"message":"too old"}', {})] * 2)
-    server = serve(action(to=[{"name": "erp", "url": webhook.url, "ordered": True}]) + action("refunds", to=[make_webhook(REJECTED).url]))
+    webhook.script.extend(
+        [(400, b'{"message":"no customer %d"}' % number, {}) for number in range(30)]
+        + [(422, b'{"message":"too old"}', {})] * 2
+    )
+    server = serve(
+        action(to=[{"name": "erp", "url": webhook.url, "ordered": True}])
+        + action("refunds", to=[make_webhook(REJECTED).url])
+    )
     for number in range(32):
         server.send(number)
     server.send(0, "refunds")
@@ -209,14 +269,20 @@ def test_only_administrators_see_and_control_flows(serve, tmp_path):
         assert server.http.get(path, headers=remote).status_code == 401, path
     for path in ("/flows/pause", "/flows/resume", "/flows/retry", "/flows/replay", "/sources/reset"):
         assert server.http.post(path, json={"label": "orders"}, headers=remote).status_code == 401, path
-    assert server.http.post("/handle", json={"action": "flows.pause", "flows.pause": {"label": "orders"}}, headers=remote).status_code in (400, 401)
+    assert server.http.post(
+        "/handle", json={"action": "flows.pause", "flows.pause": {"label": "orders"}}, headers=remote
+    ).status_code in (400, 401)
     assert server.rows("destinations", "paused") == []
 
 
 def test_what_needs_the_journal_is_refused_with_rabbitmq(serve, vhost):
     server = serve(action(to=[ARCHIVE]), FLEXI_AMQP_URL=vhost.url)
     assert server.get("/flows")[0]["destinations"][0]["label"] == "orders@archive"
-    for command in (["messages", "search"], ["flows", "pause", "orders"], ["messages", "replay", "--to", "orders@archive", "--yes"]):
+    for command in (
+        ["messages", "search"],
+        ["flows", "pause", "orders"],
+        ["messages", "replay", "--to", "orders@archive", "--yes"],
+    ):
         refused = run_cli(*command, "--url", server.url)
         assert refused.returncode != 0
         assert "RabbitMQ holds the messages" in refused.stderr

@@ -5,7 +5,19 @@ import json
 import time
 
 import pytest
-from flow_support import UNAVAILABLE, action, append, expect_lines, keyed, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    keyed,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 from waiting import OUTAGE_SECONDS
 
 SOURCE = ["file:in?follow=yes"]
@@ -15,7 +27,11 @@ SOURCE = ["file:in?follow=yes"]
 @pytest.mark.parametrize("interruption", ["restart", "crash_and_restart"])
 def test_a_file_receives_its_backlog_in_order(serve, tmp_path, interruption):
     append(tmp_path / "in", [])
-    server = serve(action(sources=SOURCE, to=["file:missing/out", "file:healthy"]), FLEXI_QUEUE_RETRY_FACTOR=2, FLEXI_QUEUE_MAX_RETRY_DELAY="1s")
+    server = serve(
+        action(sources=SOURCE, to=["file:missing/out", "file:healthy"]),
+        FLEXI_QUEUE_RETRY_FACTOR=2,
+        FLEXI_QUEUE_MAX_RETRY_DELAY="1s",
+    )
     for step in range(40):
         append(tmp_path / "in", numbered(10 * step, 10 * step + 10))
         time.sleep(OUTAGE_SECONDS / 30)
@@ -29,10 +45,15 @@ def test_a_file_receives_its_backlog_in_order(serve, tmp_path, interruption):
 
 
 def test_reloads_under_load_lose_and_repeat_nothing(serve, tmp_path):
-    """Each reload reopens the source and the destination. The destination has no file journal that could hide a repeat."""
+    """Each reload reopens the source and the destination. The destination has no file journal that could hide a
+    repeat."""
 
     def configuration(step):
-        return action(sources=[SOURCE[0] + "&format=lines" * (step % 2)], to=[f"file:out?once=no&max_bytes={100 + step}MB"], retention="0")
+        return action(
+            sources=[SOURCE[0] + "&format=lines" * (step % 2)],
+            to=[f"file:out?once=no&max_bytes={100 + step}MB"],
+            retention="0",
+        )
 
     append(tmp_path / "in", [])
     server = serve(configuration(0))
@@ -59,7 +80,11 @@ def test_a_webhook_receives_each_key_in_order(serve, make_webhook, tmp_path, fai
     append(tmp_path / "in", [keyed(str(number % 5), number) for number in range(100)])
     serve(action(sources=SOURCE, to=[webhook.url]), FLEXI_QUEUE_MAX_ATTEMPTS=100).expect_ledger(stored=100)
     for key in range(5):
-        attempts = [json.loads(request["body"])["n"] for request in webhook.requests if request["headers"]["x-flexi-key"] == str(key)]
+        attempts = [
+            json.loads(request["body"])["n"]
+            for request in webhook.requests
+            if request["headers"]["x-flexi-key"] == str(key)
+        ]
         assert attempts == sorted(attempts)
         assert set(attempts) == set(range(key, 100, 5))
 

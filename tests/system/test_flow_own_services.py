@@ -10,7 +10,9 @@ from postgresql import PASSWORD
 TRACE = "0af7651916cd43dd8448eb211c80319c"
 TIME = "2026-04-03T15:30:00.500000Z"
 LINES = {
-    '{"time":1775230200500,"level":50,"msg":"pino","req":{"id":7,"tags":["a"]},"price":19.90,"traceId":"' + TRACE + '"}': {
+    '{"time":1775230200500,"level":50,"msg":"pino","req":{"id":7,"tags":["a"]},"price":19.90,"traceId":"'
+    + TRACE
+    + '"}': {
         "name": "orders",
         "data": "pino",
         "severity": "error",
@@ -25,10 +27,18 @@ LINES = {
         "created_at": TIME,
         "fields": {"user": "ada", "empty": ""},
     },
-    "2026-04-03T15:30:00.5+00:00 web-1 sshd[12]: Accepted": {"name": "sshd", "data": "Accepted", "created_at": TIME, "fields": {"host": "web-1", "pid": "12"}},
+    "2026-04-03T15:30:00.5+00:00 web-1 sshd[12]: Accepted": {
+        "name": "sshd",
+        "data": "Accepted",
+        "created_at": TIME,
+        "fields": {"host": "web-1", "pid": "12"},
+    },
     '{"name":"event","data":"as ever"}': {"name": "event", "data": "as ever"},
     '{"time":"soon","n":1}': {"data": '{"time":"soon","n":1}', "fields": {"time": "soon", "n": 1}},
-    "2026-04-03T15:30:00Z INFO server: x=1 is wrong": {"name": "orders", "data": "2026-04-03T15:30:00Z INFO server: x=1 is wrong"},
+    "2026-04-03T15:30:00Z INFO server: x=1 is wrong": {
+        "name": "orders",
+        "data": "2026-04-03T15:30:00Z INFO server: x=1 is wrong",
+    },
     '{"message":"ecs","log":{"level":"WARN"},"service":{"name":"api"},"trace":{"id":"' + TRACE + '"}}': {
         "name": "api",
         "data": "ecs",
@@ -36,11 +46,19 @@ LINES = {
         "trace_id": TRACE,
         "fields": {"log.level": "WARN", "service.name": "api", "trace.id": TRACE},
     },
-    '{"level":"INFO","fields":{"message":"tracing","n":1}}': {"data": "tracing", "severity": "info", "fields": {"message": "tracing", "n": 1}},
+    '{"level":"INFO","fields":{"message":"tracing","n":1}}': {
+        "data": "tracing",
+        "severity": "info",
+        "fields": {"message": "tracing", "n": 1},
+    },
     r'msg="caf\u00e9 \ud83d\ude00" path="C:\users"': {"data": "café 😀", "fields": {"path": "C:\\users"}},
     **{
         line: {"name": "orders", "data": line}
-        for line in ["2026-04-03T15:30:00Z Connection refused: retry", "2026-04-03T15:30:00+00:00 disk full: /var", "Apr  3 15:30:00 Login failed: ada"]
+        for line in [
+            "2026-04-03T15:30:00Z Connection refused: retry",
+            "2026-04-03T15:30:00+00:00 disk full: /var",
+            "Apr  3 15:30:00 Login failed: ada",
+        ]
     },
     "2026-04-03T15:30:00.5+00:00 debian kernel: oom": {"name": "kernel", "data": "oom", "fields": {"host": "debian"}},
     "tag=a tag=b": {"data": "tag=a tag=b", "fields": {"tag": "a", "tag#2": "b"}},
@@ -66,9 +84,20 @@ def test_lines_become_entries_that_can_be_filtered_by_field(serve, store, tmp_pa
     until(lambda: count(server) == len(LINES) + 1, "all are stored")
     entries = {entry["data"]: entry for entry in server.get("/logs")}
     for wanted in [*LINES.values(), {"data": "caf\\xe9 a\\x00b"}]:
-        assert {key: entries[wanted["data"]].get(key) for key in ("fields", "severity", *wanted)} == {"fields": None, "severity": None} | wanted
+        assert {key: entries[wanted["data"]].get(key) for key in ("fields", "severity", *wanted)} == {
+            "fields": None,
+            "severity": None,
+        } | wanted
     assert '"price":19.90' in server.http.get("/logs").text
-    found = {"user=ada": ['say "hi"'], "req.id=7,price=19.90": ["pino"], "pid=12": ["Accepted"], "pid=1": [], "id=7": [], "user=ada,pid=12": [], "user=.*": []}
+    found = {
+        "user=ada": ['say "hi"'],
+        "req.id=7,price=19.90": ["pino"],
+        "pid=12": ["Accepted"],
+        "pid=1": [],
+        "id=7": [],
+        "user=ada,pid=12": [],
+        "user=.*": [],
+    }
     for field, wanted in found.items():
         assert [entry["data"] for entry in server.get("/logs", field=field)] == wanted, field
         assert server.get("/logs/count", field=field)["count"] == len(wanted)
@@ -82,10 +111,14 @@ def test_callers_send_fields_and_a_tail_filters_by_them(serve):
     server = serve()
     with server.http.stream("GET", "/logs/tail", params={"field": "user.id=2"}) as stream:
         for number, via in enumerate(["inproc", "http", "grpc", "rpc", "amqp"] * 2):
-            server.send({"name": "a", "data": via, "fields": {"user": {"id": 1 + number // 5}}}, "log", via=via, ack="stored")
+            server.send(
+                {"name": "a", "data": via, "fields": {"user": {"id": 1 + number // 5}}}, "log", via=via, ack="stored"
+            )
         events = (json.loads(line[5:]) for line in stream.iter_lines() if line.startswith("data:"))
         assert [next(events)["fields"] for _ in range(5)] == [{"user.id": 2}] * 5
-    assert server.get(f"/logs/{server.send({'name': 'a', 'data': 'b', 'fields': [1]}, 'log', ack='stored')}")["fields"] == {"value": "[1]"}
+    assert server.get(f"/logs/{server.send({'name': 'a', 'data': 'b', 'fields': [1]}, 'log', ack='stored')}")[
+        "fields"
+    ] == {"value": "[1]"}
 
 
 def test_each_line_is_stored_once_and_in_order_despite_kills(serve, store, tmp_path):
@@ -94,7 +127,10 @@ def test_each_line_is_stored_once_and_in_order_despite_kills(serve, store, tmp_p
         append(tmp_path / "in", numbered(end - 1500, end))
         until(lambda end=end: count(server) > end - 1500, "it has begun")
         server.crash_and_restart()
-    until(lambda: server.get("/flows")[0]["destinations"][0]["pending"] == 0 and count(server, name="counted") == 3000, "all are stored")
+    until(
+        lambda: server.get("/flows")[0]["destinations"][0]["pending"] == 0 and count(server, name="counted") == 3000,
+        "all are stored",
+    )
     assert [entry["data"] for entry in server.get("/logs", limit=500)] == numbered(2500, 3000)[::-1]
     server.expect_ledger(in_flight=0, dead_lettered=0)
 
@@ -130,17 +166,33 @@ def test_a_new_row_sends_a_mail(serve, pg_database, request, tmp_path, buffer):
     for extension in ("html", "txt"):
         (tmp_path / f"templates/welcome.{extension}").write_text("Hello {{name}}")
     pg_database.server.run(pg_database.name, "CREATE TABLE customers (id serial PRIMARY KEY, email text, name text)")
-    rows = [("ada@example.com", "<b>Ada</b> {email}\r\nBcc: x@example.com"), ("a@example.com, b@example.com", "two"), ("grace@example.com", "Grace")]
+    rows = [
+        ("ada@example.com", "<b>Ada</b> {email}\r\nBcc: x@example.com"),
+        ("a@example.com, b@example.com", "two"),
+        ("grace@example.com", "Grace"),
+    ]
     pg_database.server.run(pg_database.name, "INSERT INTO customers (email, name) VALUES %s, %s, %s", *rows)
     table = f"postgres://postgres:{PASSWORD}@127.0.0.1:{pg_database.server.port}/{pg_database.name}/customers"
-    to = ["mail:?to={email}&subject=Welcome, {name}&template=welcome", "mail:?to=sales@example.com&subject=Customer {id}", "log:"]
+    to = [
+        "mail:?to={email}&subject=Welcome, {name}&template=welcome",
+        "mail:?to=sales@example.com&subject=Customer {id}",
+        "log:",
+    ]
     queue = {"FLEXI_AMQP_URL": request.getfixturevalue("vhost").url} if buffer == "rabbitmq" else {}
     server = serve(action(sources=[table], to=to), FLEXI_MAIL_TEMPLATES_DIR=tmp_path / "templates", **queue)
     until(lambda: len(server.get("/mails")) == 5 and count(server, name="orders") == 3, "the mails are sent")
     assert "one plain address" in server.expect_dead_letters(1)[0]["reason"]
     mails = {mail["subject"]: server.get(f"/mails/{mail['id']}") for mail in server.get("/mails")}
-    assert mails.keys() == {"Welcome, <b>Ada</b> {email}  Bcc: x@example.com", "Welcome, Grace", "Customer 1", "Customer 2", "Customer 3"}
-    assert "Hello Grace" in json.dumps(mails["Welcome, Grace"]) and "grace@example.com" in json.dumps(mails["Welcome, Grace"]["to"])
+    assert mails.keys() == {
+        "Welcome, <b>Ada</b> {email}  Bcc: x@example.com",
+        "Welcome, Grace",
+        "Customer 1",
+        "Customer 2",
+        "Customer 3",
+    }
+    assert "Hello Grace" in json.dumps(mails["Welcome, Grace"]) and "grace@example.com" in json.dumps(
+        mails["Welcome, Grace"]["to"]
+    )
     assert str(server.log()).count("each causes a mail") == 1
 
 

@@ -5,7 +5,19 @@ import datetime
 import os
 
 import pytest
-from flow_support import action, append, copy, digest, expect_lines, in_seconds, lines, make_webhook, numbered, serve, until  # noqa: F401
+from flow_support import (
+    action,
+    append,
+    copy,
+    digest,
+    expect_lines,
+    in_seconds,
+    lines,
+    make_webhook,
+    numbered,
+    serve,
+    until,
+)  # noqa: F401
 
 NO_KEPT_IDS = {"FLEXI_QUEUE_KEEP_IDS": 0, "FLEXI_QUEUE_MAX_KEPT_IDS": 0}
 
@@ -19,7 +31,10 @@ def test_the_receipt_and_the_ledger_follow_a_message(serve, tmp_path):
     message = server.send({})
     server.expect_ledger(accepted=2, stored=1, in_flight=1)
     server.crash_and_restart()
-    assert sorted(row["state"] for row in server.expect_receipt(message, "queued")["destinations"]) == ["queued", "stored"]
+    assert sorted(row["state"] for row in server.expect_receipt(message, "queued")["destinations"]) == [
+        "queued",
+        "stored",
+    ]
     (tmp_path / "missing").mkdir()
     server.expect_receipt(message, "stored")
     server.expect_ledger(accepted=2, stored=2, in_flight=0)
@@ -27,11 +42,15 @@ def test_the_receipt_and_the_ledger_follow_a_message(serve, tmp_path):
 
 def test_a_filtered_message_has_its_own_state(serve, make_webhook, tmp_path):
     append(tmp_path / "in", numbered(0, 10))
-    server = serve(action(sources=["file:in?id=n"], to=["file:out", make_webhook().url], when="payload ->> '$.n' % 2 = 1"))
+    server = serve(
+        action(sources=["file:in?id=n"], to=["file:out", make_webhook().url], when="payload ->> '$.n' % 2 = 1")
+    )
     server.expect_ledger(accepted=20, stored=20, filtered=10)
     server.crash_and_restart()
     for number, state in ((4, "filtered"), (5, "stored")):
-        assert [row["state"] for row in server.expect_receipt(digest("orders", str(number)), state)["destinations"]] == [state, state]
+        assert [
+            row["state"] for row in server.expect_receipt(digest("orders", str(number)), state)["destinations"]
+        ] == [state, state]
     assert "filtered" in server.cli("receipt", digest("orders", "4"))
     assert lines(tmp_path / "out") == numbered(0, 10)[1::2]
 
@@ -52,7 +71,9 @@ def test_a_receipt_has_the_time_of_the_delivery(serve, tmp_path, cause):
 
 def test_a_receipt_names_the_source_and_the_time_of_its_hop(serve, tmp_path):
     append(tmp_path / "in", numbered(0, 1))
-    [hop] = serve(action(sources=["file:in?id=n"], to=["file:out"])).expect_receipt(digest("orders", "0"), "stored")["hops"]
+    [hop] = serve(action(sources=["file:in?id=n"], to=["file:out"])).expect_receipt(digest("orders", "0"), "stored")[
+        "hops"
+    ]
     assert hop["at"] == "from:file:in"
     assert in_seconds(-60) < time_of(hop, "time") <= in_seconds(0)
 
@@ -60,7 +81,9 @@ def test_a_receipt_names_the_source_and_the_time_of_its_hop(serve, tmp_path):
 def test_receipts_are_not_limited_by_the_number_of_kept_ids(serve, make_webhook, tmp_path):
     webhook = make_webhook()
     append(tmp_path / "in", numbered(0, 20))
-    server = serve(action(sources=["file:in"], to=[webhook.url]) + action("brief", to=["file:brief"], retention="0"), **NO_KEPT_IDS)
+    server = serve(
+        action(sources=["file:in"], to=[webhook.url]) + action("brief", to=["file:brief"], retention="0"), **NO_KEPT_IDS
+    )
     server.send({}, key="caller")
     server.expect_ledger(stored=21)
     server.expect_receipt(server.send({}, "brief"), "unknown")  # trimming has run
@@ -70,7 +93,11 @@ def test_receipts_are_not_limited_by_the_number_of_kept_ids(serve, make_webhook,
 
 @pytest.mark.parametrize("retention", ["0", "1s"])
 def test_retention_removes_delivered_records_only(serve, tmp_path, retention):
-    server = serve(action(to=["file:out", "file:missing/out"], retention=retention) + action("done", to=["file:done"], retention=retention), **NO_KEPT_IDS)
+    server = serve(
+        action(to=["file:out", "file:missing/out"], retention=retention)
+        + action("done", to=["file:done"], retention=retention),
+        **NO_KEPT_IDS,
+    )
     waiting = server.send({"n": 0})
     server.expect_receipt(server.send({}, "done"), "unknown")
     server.restart()

@@ -16,8 +16,14 @@ def run_with(folder, text, command, **settings):
 
 
 def test_printed_settings_can_be_read_again(tmp_path):
-    to = [ERP | {"renamed_from": "old"}, "http://127.0.0.1:1/in?tenant=a", {"url": "http://127.0.0.1:1/in?tenant=b", "renamed_from": "file:b"}]
-    printed = run_with(tmp_path, action(to=to, renamed_from="sales", retention=0, retention_max_bytes="2MiB"), "print-config").stdout
+    to = [
+        ERP | {"renamed_from": "old"},
+        "http://127.0.0.1:1/in?tenant=a",
+        {"url": "http://127.0.0.1:1/in?tenant=b", "renamed_from": "file:b"},
+    ]
+    printed = run_with(
+        tmp_path, action(to=to, renamed_from="sales", retention=0, retention_max_bytes="2MiB"), "print-config"
+    ).stdout
     orders = tomllib.loads(printed)["actions"]["orders"]
     assert (orders["to"], orders["renamed_from"], orders["retention_max_bytes"]) == (to, "sales", 2 << 20)
     assert run_with(tmp_path, printed, "print-config").stdout == printed
@@ -42,7 +48,10 @@ def test_the_environment_replaces_named_entries(tmp_path):
         (action(sources=["file:./out"], to=[ERP]), "a source of this action"),
         (action(sources=["file:in", "file:./in"], to=[ERP]), "listed twice"),
         (action(to=[ERP], renamed_from="orders"), "still configured"),
-        (action(to=[ERP], renamed_from="old") + action("sales", to=[ERP], renamed_from="old"), "only one can take over"),
+        (
+            action(to=[ERP], renamed_from="old") + action("sales", to=[ERP], renamed_from="old"),
+            "only one can take over",
+        ),
         (action(to=[ERP], retention=7), "must have a unit"),
     ],
 )
@@ -68,7 +77,9 @@ def test_a_reload_notices_a_changed_name(serve):  # noqa: F811
     ],
 )
 def test_secrets_in_addresses_are_not_printed(tmp_path, address):
-    text = action(sources=["amqp://me:planted@127.0.0.1:1?queue=q"], to=[address]) + action("sales", to=[ERP | {"renamed_from": address}])
+    text = action(sources=["amqp://me:planted@127.0.0.1:1?queue=q"], to=[address]) + action(
+        "sales", to=[ERP | {"renamed_from": address}]
+    )
     printed = run_with(tmp_path, text, "print-config", FLEXI_ALERTS_TO=address)
     assert printed.returncode == 0, printed.stderr
     assert "planted" not in printed.stdout + printed.stderr

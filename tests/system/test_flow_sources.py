@@ -2,7 +2,18 @@
 """A source keeps its position when it is renamed. If a rename is only suspected, the source waits for a decision."""
 
 import pytest
-from flow_support import UNAVAILABLE, action, append, expect_lines, lines, make_webhook, numbered, received, serve, suggested_command  # noqa: F401
+from flow_support import (
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    suggested_command,
+)  # noqa: F401
 from program import run_cli
 
 SOURCE, ALIAS = "file:in?follow=yes", "file:alias?follow=yes"
@@ -26,7 +37,10 @@ def read_three(serve, tmp_path):
 
 RENAMES = {
     "named": ({"name": "shop", "url": SOURCE}, action(sources=[{"name": "shop", "url": ALIAS}], to=OUT)),
-    "name": ({"name": "shop", "url": SOURCE}, action(sources=[{"name": "store", "url": ALIAS, "renamed_from": "shop"}], to=OUT)),
+    "name": (
+        {"name": "shop", "url": SOURCE},
+        action(sources=[{"name": "store", "url": ALIAS, "renamed_from": "shop"}], to=OUT),
+    ),
     "address": (SOURCE, action(sources=[{"name": "shop", "url": ALIAS, "renamed_from": "file:in"}], to=OUT)),
     "action": (SOURCE, action("sales", sources=[SOURCE], to=OUT, renamed_from="orders")),
     "first-name": (SOURCE, action(sources=[{"name": "shop", "url": SOURCE}], to=OUT)),

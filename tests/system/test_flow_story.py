@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """An operator's day, once in a terminal and once in a browser.
 
-A receiver breaks, the alert arrives, the operator finds order 17 and the receiver's answer, corrects the address, the backlog drains, and
-yesterday's messages are replayed to a new destination."""
+A receiver breaks, the alert arrives, the operator finds order 17 and the receiver's answer, corrects the address, the
+backlog drains, and yesterday's messages are replayed to a new destination."""
 
 import datetime
 import json
@@ -33,7 +33,9 @@ class Day:
 
     @staticmethod
     def configuration(receiver, *more):
-        return action(sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=[{"name": "erp", "url": receiver.url}, *more])
+        return action(
+            sources=[{"name": "shop", "url": "file:in?follow=yes"}], to=[{"name": "erp", "url": receiver.url}, *more]
+        )
 
     def correct_the_address(self):
         self.server.configure(self.configuration(self.new, {"name": "warehouse", "url": "file:warehouse"}))
@@ -69,7 +71,10 @@ def test_in_a_browser(day, driver):
     until(lambda: "502" in page.text("flow-list"), "the start view shows the failure")
     page.all("#flow-list th a")[0].send_keys(Keys.ENTER)
     erp = '[data-label="orders@erp"]'
-    until(lambda: all(word in "".join(page.texts(erp)) for word in ("Failing", "backlog 20", "502")), "the flow shows its destination")
+    until(
+        lambda: all(word in "".join(page.texts(erp)) for word in ("Failing", "backlog 20", "502")),
+        "the flow shows its destination",
+    )
     page.check_accessible()
 
     page.all('a[href="#/flows/messages"]')[0].send_keys(Keys.ENTER)
@@ -79,7 +84,10 @@ def test_in_a_browser(day, driver):
     message = page.all("#messages-list li")[0].get_attribute("data-id")
     until(lambda: ANSWER in day.server.cli("messages", "show", message), "it has had an attempt")
     page.all("#messages-list a")[0].send_keys(Keys.ENTER)
-    until(lambda: "HTTP 502" in page.text("message") and ANSWER in page.text("message"), "the receiver's answer is shown as text")
+    until(
+        lambda: "HTTP 502" in page.text("message") and ANSWER in page.text("message"),
+        "the receiver's answer is shown as text",
+    )
     page.check_accessible()
 
     day.correct_the_address()
@@ -87,7 +95,10 @@ def test_in_a_browser(day, driver):
     until(lambda: all(word in "".join(page.texts(erp)) for word in ("OK", "backlog 0")), "the backlog drains")
     page.all('[aria-label="Replay…: orders@warehouse"]')[0].send_keys(Keys.ENTER)
     page.type("replay-until", day.midnight)
-    until(lambda: page.text("replay-count").startswith("10 messages will be sent to orders@warehouse. Ids are kept"), "the count comes first")
+    until(
+        lambda: page.text("replay-count").startswith("10 messages will be sent to orders@warehouse. Ids are kept"),
+        "the count comes first",
+    )
     page.check_accessible()
     page.one("replay-until").send_keys(Keys.ENTER)
     until(lambda: page.text("flows-result") == "10 messages replayed to orders@warehouse.", "they are replayed")

@@ -13,7 +13,12 @@ def count_after_stop(server, text):
 
 @pytest.mark.parametrize(
     ("step", "warnings"),
-    [("header plain = 'a', traceparent = 'b'", 0), ("header note = char(97, 10, 98)", 1), ("header Host = 'a'", 1), ("key char(1)", 1)],
+    [
+        ("header plain = 'a', traceparent = 'b'", 0),
+        ("header note = char(97, 10, 98)", 1),
+        ("header Host = 'a'", 1),
+        ("key char(1)", 1),
+    ],
 )
 def test_a_header_that_a_webhook_does_not_get(make_webhook, tmp_path, step, warnings):
     done = copy(tmp_path, "-", make_webhook().address, "--step", step, stdin="{}\n{}\n")
@@ -22,7 +27,9 @@ def test_a_header_that_a_webhook_does_not_get(make_webhook, tmp_path, step, warn
 
 def test_an_id_that_only_the_destination_remembers(serve, tmp_path):
     append(tmp_path / "in", ['{"k":17,"n":1}'])
-    server = serve(action(sources=["file:in?follow=yes&id=k"], to=[{"name": "out", "url": "file:out"}]), FLEXI_QUEUE_KEEP_IDS="1s")
+    server = serve(
+        action(sources=["file:in?follow=yes&id=k"], to=[{"name": "out", "url": "file:out"}]), FLEXI_QUEUE_KEEP_IDS="1s"
+    )
     server.expect_ledger(stored=1)
     server.cli("messages", "replay", "--to", "orders@out", "--yes")
     server.expect_ledger(stored=2)

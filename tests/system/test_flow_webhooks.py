@@ -27,11 +27,19 @@ def expect_destination(server, **fields):
 
 
 def failures(server, message_id):
-    return [event for event in server.get(f"/flows/messages/{message_id}")["destinations"][0]["timeline"] if event["event"] == "failed"]
+    return [
+        event
+        for event in server.get(f"/flows/messages/{message_id}")["destinations"][0]["timeline"]
+        if event["event"] == "failed"
+    ]
 
 
 def token(value, seconds=3600):
-    return 200, json.dumps({"access_token": value, "token_type": "Bearer", "expires_in": seconds}).encode(), {"Content-Type": "application/json"}
+    return (
+        200,
+        json.dumps({"access_token": value, "token_type": "Bearer", "expires_in": seconds}).encode(),
+        {"Content-Type": "application/json"},
+    )
 
 
 @pytest.mark.parametrize("status", [307, 401, 403, 408, 500, 502, 503])
@@ -169,14 +177,24 @@ def test_a_wrong_option_is_refused(tmp_path, fields, complaint):
 def test_an_oauth_token_is_reused_and_replaced_after_401(serve, make_webhook):
     webhook, tokens = make_webhook(), make_webhook()
     tokens.script.extend([UNAVAILABLE, token("first"), token("second")])
-    server = serve(erp(webhook, oauth={"token_url": tokens.url, "client_id": "me", "client_secret": "s3cret", "scope": "read write"}))
+    server = serve(
+        erp(
+            webhook,
+            oauth={"token_url": tokens.url, "client_id": "me", "client_secret": "s3cret", "scope": "read write"},
+        )
+    )
     for message in [server.send(number) for number in range(5)]:
         server.expect_receipt(message, "stored")
     webhook.script.append((401, b"", {}))
     server.expect_receipt(server.send(5), "stored")
-    assert [request["headers"]["authorization"] for request in webhook.requests] == ["Bearer first"] * 6 + ["Bearer second"]
+    assert [request["headers"]["authorization"] for request in webhook.requests] == ["Bearer first"] * 6 + [
+        "Bearer second"
+    ]
     asked = tokens.requests[-1]
-    assert urllib.parse.parse_qs(asked["body"].decode()) == {"grant_type": ["client_credentials"], "scope": ["read write"]}
+    assert urllib.parse.parse_qs(asked["body"].decode()) == {
+        "grant_type": ["client_credentials"],
+        "scope": ["read write"],
+    }
     assert asked["headers"]["authorization"] == "Basic " + base64.b64encode(b"me:s3cret").decode()
 
 
@@ -184,14 +202,20 @@ def test_each_destination_has_its_own_filter_shape_and_secret(serve, make_webhoo
     large, plain = make_webhook(), make_webhook()
     secret = "whsec_" + base64.b64encode(os.urandom(32)).decode()
     (tmp_path / "secret").write_text(secret)
-    own = {"when": "payload ->> '$.total' > 100", "shape": "json_object('sum', payload ->> '$.total')", "secret_file": "secret"}
+    own = {
+        "when": "payload ->> '$.total' > 100",
+        "shape": "json_object('sum', payload ->> '$.total')",
+        "secret_file": "secret",
+    }
     server = serve(action(to=[{"url": large.url} | own, plain.url]))
     for total in (5, 500):
         server.send({"total": total})
     server.expect_ledger(stored=4, filtered=1)
     assert (received(large), len(plain.requests)) == (['{"sum":500}'], 2)
     headers = large.requests[0]["headers"]
-    assert headers["webhook-signature"] == signature(secret, headers["webhook-id"], headers["webhook-timestamp"], b'{"sum":500}')
+    assert headers["webhook-signature"] == signature(
+        secret, headers["webhook-id"], headers["webhook-timestamp"], b'{"sum":500}'
+    )
     assert "webhook-signature" not in plain.requests[0]["headers"]
 
 
@@ -217,7 +241,12 @@ def test_batches_are_json_lines_and_a_repeated_one_has_the_same_id(serve, make_w
     server = serve(erp(webhook, batch=3))
     send_while_paused(server, [{"n": number} for number in range(7)])
     server.expect_ledger(stored=7)
-    assert [[json.loads(line)["n"] for line in body.splitlines()] for body in received(webhook)] == [[0, 1, 2], [0, 1, 2], [3, 4, 5], [6]]
+    assert [[json.loads(line)["n"] for line in body.splitlines()] for body in received(webhook)] == [
+        [0, 1, 2],
+        [0, 1, 2],
+        [3, 4, 5],
+        [6],
+    ]
     ids = webhook.ids()
     assert (ids[0], len(set(ids))) == (ids[1], 3)
     assert "ndjson" in webhook.requests[0]["headers"]["content-type"]
@@ -259,7 +288,11 @@ def test_a_batch_wraps_what_is_not_plain_json(serve, make_webhook):
     table = {"$message": {"type": "text/csv", "text": "a;b"}}
     send_while_paused(server, [table, {"$message": {"json": lookalike}}, {"$message": {"text": ' {\n"n": 1}\n'}}])
     server.expect_ledger(stored=3)
-    assert [json.loads(line) for line in received(webhook)[0].splitlines()] == [table, {"$message": {"json": lookalike}}, {"n": 1}]
+    assert [json.loads(line) for line in received(webhook)[0].splitlines()] == [
+        table,
+        {"$message": {"json": lookalike}},
+        {"n": 1},
+    ]
 
 
 def test_a_reload_reads_references_again(serve, make_webhook, tmp_path):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Go's net/rpc in both directions, with programs in Go that know nothing of this one (tests/go/rpcpeer), and gRPC to a logger that has the
-contract's service alone."""
+"""Go's net/rpc in both directions, with programs in Go that know nothing of this one (tests/go/rpcpeer), and gRPC to a
+logger that has the contract's service alone."""
 
 import concurrent.futures
 import contextlib
@@ -47,9 +47,15 @@ class GoLogger:
         self.start()
 
     def start(self):
-        self.process = subprocess.Popen([self.program, "serve", self.address, *self.arguments], stdout=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen(
+            [self.program, "serve", self.address, *self.arguments], stdout=subprocess.PIPE, text=True
+        )
         self.address = self.process.stdout.readline().split()[1]
-        threading.Thread(target=lambda lines: [self.entries.put(json.loads(line)) for line in lines], args=(self.process.stdout,), daemon=True).start()
+        threading.Thread(
+            target=lambda lines: [self.entries.put(json.loads(line)) for line in lines],
+            args=(self.process.stdout,),
+            daemon=True,
+        ).start()
 
     def kill(self):
         self.process.kill()
@@ -67,7 +73,9 @@ def go_logger(rpcpeer):
 
 
 def broker_of(make_instance, *peers, **settings):
-    return make_instance(role="broker", settings=NO_RETRY_PAUSE | {"FLEXI_PEERS_LOGGER": ",".join(peers)} | settings).start()
+    return make_instance(
+        role="broker", settings=NO_RETRY_PAUSE | {"FLEXI_PEERS_LOGGER": ",".join(peers)} | settings
+    ).start()
 
 
 def ask(rpcpeer, protocol, address, *calls):
@@ -82,7 +90,14 @@ def ask(rpcpeer, protocol, address, *calls):
 def test_a_program_in_go_finds_its_logger(rpcpeer, logger, unique, protocol):
     entry, long = {"Name": unique, "Data": "Grüße, 李"}, {"Name": unique, "Data": "x" * 900_000}
     answers = ask(
-        rpcpeer, protocol, logger.rpc, ("RPCServer.LogInfo", entry), ("Nope.X", {}), ("RPCServer.X", {}), ("RPCServer.LogInfo", long), ("RPCServer.LogInfo", {})
+        rpcpeer,
+        protocol,
+        logger.rpc,
+        ("RPCServer.LogInfo", entry),
+        ("Nope.X", {}),
+        ("RPCServer.X", {}),
+        ("RPCServer.LogInfo", long),
+        ("RPCServer.LogInfo", {}),
     )
     stored = {"result": f"Processed payload via RPC:{unique}"}
     assert answers[0] == answers[3] == stored
@@ -95,10 +110,18 @@ def test_a_program_in_go_finds_its_logger(rpcpeer, logger, unique, protocol):
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_a_struct_in_go_may_have_a_severity(rpcpeer, logger, unique, protocol):
-    entries = [{"Name": unique, "Data": "one", "Severity": "error"}, {"Name": unique, "Data": "two", "Severity": ""}, {"Name": unique, "Data": "three"}]
+    entries = [
+        {"Name": unique, "Data": "one", "Severity": "error"},
+        {"Name": unique, "Data": "two", "Severity": ""},
+        {"Name": unique, "Data": "three"},
+    ]
     ask(rpcpeer, protocol, logger.rpc, *(("RPCServer.LogInfo", entry) for entry in entries))
     with logger.client() as client:
-        assert {entry["data"]: entry.get("severity") for entry in all_logs(client, name=unique)} == {"one": "error", "two": None, "three": None}
+        assert {entry["data"]: entry.get("severity") for entry in all_logs(client, name=unique)} == {
+            "one": "error",
+            "two": None,
+            "three": None,
+        }
 
 
 def test_a_logger_in_go_may_know_severities(make_instance, rpcpeer, go_logger, unique):
@@ -108,7 +131,9 @@ def test_a_logger_in_go_may_know_severities(make_instance, rpcpeer, go_logger, u
             for severity in ({}, {"severity": "error"}):
                 body = {"action": "log", "via": "rpc", "log": {"name": unique, "data": "event"} | severity}
                 envelope(client.post("/handle", json=body), 202)
-                assert logger.next() == {"Name": unique, "Data": "event"} | (told if severity else dict.fromkeys(told, ""))
+                assert logger.next() == {"Name": unique, "Data": "event"} | (
+                    told if severity else dict.fromkeys(told, "")
+                )
     knowing.kill()
 
 
@@ -153,7 +178,9 @@ def test_other_types_than_expected(rpcpeer, logger):
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_ten_thousand_calls_at_once_keep_their_answers(rpcpeer, logger, protocol):
-    done = subprocess.run([rpcpeer, "many", protocol, logger.rpc, str(MANY)], capture_output=True, text=True, timeout=110)
+    done = subprocess.run(
+        [rpcpeer, "many", protocol, logger.rpc, str(MANY)], capture_output=True, text=True, timeout=110
+    )
     assert done.stdout == f"right {MANY}\n", done.stderr[-2000:]
     with logger.client() as client:
         assert client.get("/logs/count", params={"q": "one of many"}).json()["data"]["count"] == MANY
@@ -184,7 +211,9 @@ def test_what_a_logger_in_go_says_is_told_and_not_repeated(make_instance, go_log
 
 def test_a_killed_logger_in_go_leaves_no_second_entry_and_heals(make_instance, go_logger, unique):
     ours = make_instance(role="logger", settings={"FLEXI_STORAGE": "embedded"}).start()
-    broker = broker_of(make_instance, f"gorpc://{go_logger.address}", ours.url, FLEXI_BROKER_LOG_STORED_ORDER="rpc,http")
+    broker = broker_of(
+        make_instance, f"gorpc://{go_logger.address}", ours.url, FLEXI_BROKER_LOG_STORED_ORDER="rpc,http"
+    )
     with broker.client() as client, ours.client() as logs, concurrent.futures.ThreadPoolExecutor(1) as others:
         late = others.submit(post_log, client, unique, "wait", ack="stored")
         assert go_logger.next()["Data"] == "wait"
@@ -196,7 +225,10 @@ def test_a_killed_logger_in_go_leaves_no_second_entry_and_heals(make_instance, g
         away = post_log(client, unique, "certainly not sent", ack="stored")
         assert envelope(away, 202) and away.headers["x-flexi-way"] == "http;fallback-from=rpc"
         go_logger.start()
-        eventually(lambda: post_log(client, unique, "healed", ack="stored").headers.get("x-flexi-way") == "rpc", "the way is back")
+        eventually(
+            lambda: post_log(client, unique, "healed", ack="stored").headers.get("x-flexi-way") == "rpc",
+            "the way is back",
+        )
         assert go_logger.next()["Data"] == "healed"
 
 
@@ -205,7 +237,9 @@ def raw_calls(port, names):
     with socket.create_connection(("127.0.0.1", port), timeout=100) as connection:
         for name in names:
             body = json.dumps({"action": "log", "via": "rpc", "log": {"name": name, "data": "one of many"}})
-            connection.sendall(f"POST /handle HTTP/1.1\r\nHost: localhost\r\nX-Flexi-Timeout-Ms: 30000\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            connection.sendall(
+                f"POST /handle HTTP/1.1\r\nHost: localhost\r\nX-Flexi-Timeout-Ms: 30000\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+            )
         answers, told = connection.makefile("rb"), []
         for _ in names:
             size = 0
@@ -232,7 +266,9 @@ def test_an_action_of_ones_own_may_be_a_program_in_go(make_instance, rpcpeer):
     service = GoLogger(rpcpeer, "actions")
     instance = make_instance(settings={"FLEXI_ACTIONS_WORDS_URL": f"gorpc://{service.address}"}).start()
     with instance.client() as client:
-        answer = client.post("/handle", json={"action": "words", "words": {"count": "me"}}, headers={"Idempotency-Key": "key-7"})
+        answer = client.post(
+            "/handle", json={"action": "words", "words": {"count": "me"}}, headers={"Idempotency-Key": "key-7"}
+        )
         assert envelope(answer, 202)["message"] == "did words"
         call = service.next()
         assert json.loads(call["Payload"]) == {"count": "me"} and call["Id"].endswith("key-7") and not call["Token"]
@@ -240,7 +276,8 @@ def test_an_action_of_ones_own_may_be_a_program_in_go(make_instance, rpcpeer):
 
 
 class ContractsLogger:
-    """logs.LogService/WriteLog and nothing else, with grpcio; by bytes, so that nothing of our schemas stands in between."""
+    """logs.LogService/WriteLog and nothing else, with grpcio; by bytes, so that nothing of our schemas stands in
+    between."""
 
     def __init__(self, service="logs.LogService"):
         import grpc
@@ -291,7 +328,9 @@ def test_a_logger_with_the_contracts_grpc_alone(make_instance, contracts_logger,
         contracts_logger.fail = "can't write"
         refused = post_log(client, unique, "b", via="grpc")
         assert "can't write" in envelope(refused, 503)["message"] and refused.headers["x-flexi-sent"] == "maybe"
-        assert contracts_logger.seen.get(timeout=20) == log_request(unique, "b") and contracts_logger.seen.empty(), "not repeated"
+        assert contracts_logger.seen.get(timeout=20) == log_request(unique, "b") and contracts_logger.seen.empty(), (
+            "not repeated"
+        )
 
 
 def test_who_has_no_service_for_logs_is_passed_over(make_instance, unique):

@@ -11,12 +11,15 @@ from page_support import driver  # noqa: F401  fixture
 
 pytestmark = pytest.mark.browser
 
-DESIGNS = {file.stem: file.read_text() for file in sorted((pathlib.Path(__file__).parent / "mail_designs").glob("*.html"))}
+DESIGNS = {
+    file.stem: file.read_text() for file in sorted((pathlib.Path(__file__).parent / "mail_designs").glob("*.html"))
+}
 VIEWS = {"a wide screen": (800, "light"), "a phone": (360, "light"), "a phone in dark mode": (360, "dark")}
 HEIGHT = 420  # of each window: the designs are small
 ACROSS = 6
 
-# What no attribute can say: about a <body> that is not written down, under @media and @supports, of what is animated, and ::before.
+# What no attribute can say: about a <body> that is not written down, under @media and @supports, of what is animated,
+# and ::before.
 NEEDS_STYLE = {"fragment", "nested-conditions", "progress", "quote", "wide-first"}
 
 # Each design in a window of its own: what @media asks about is that window's width.
@@ -41,20 +44,27 @@ class Sheet:
 
     def __init__(self, driver, designs, width, scheme):
         self.driver, self.width, self.names = driver, width, list(designs)
-        driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+        driver.execute_cdp_cmd(
+            "Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]}
+        )
         driver.get("data:text/html,<!DOCTYPE html>")
         driver.execute_async_script(SHOW, list(designs.values()), width, HEIGHT, ACROSS)
 
     def picture(self, left, top, width, height):
         clip = {"x": left, "y": top, "width": width, "height": height, "scale": 1}
-        shot = self.driver.execute_cdp_cmd("Page.captureScreenshot", {"clip": clip, "captureBeyondViewport": True, "optimizeForSpeed": True})
+        shot = self.driver.execute_cdp_cmd(
+            "Page.captureScreenshot", {"clip": clip, "captureBeyondViewport": True, "optimizeForSpeed": True}
+        )
         return base64.b64decode(shot["data"])
 
     def whole(self):
         return self.picture(0, 0, ACROSS * self.width, -(-len(self.names) // ACROSS) * HEIGHT)
 
     def each(self):
-        return {name: self.picture(i % ACROSS * self.width, i // ACROSS * HEIGHT, self.width, HEIGHT) for i, name in enumerate(self.names)}
+        return {
+            name: self.picture(i % ACROSS * self.width, i // ACROSS * HEIGHT, self.width, HEIGHT)
+            for i, name in enumerate(self.names)
+        }
 
 
 def different(driver, before, after, width, scheme):
@@ -96,7 +106,10 @@ def test_a_mail_looks_as_its_template(driver, mails):  # noqa: F811
         width, scheme = VIEWS["a wide screen"]
         designs = {name: html for name, html in DESIGNS.items() if name not in NEEDS_STYLE}
         assert different(driver, designs, without_style({name: mails[name] for name in designs}), width, scheme) == []
-        assert Sheet(driver, without_style(DESIGNS), width, scheme).whole() != Sheet(driver, DESIGNS, width, scheme).whole(), "the pictures show styles"
+        assert (
+            Sheet(driver, without_style(DESIGNS), width, scheme).whole()
+            != Sheet(driver, DESIGNS, width, scheme).whole()
+        ), "the pictures show styles"
     finally:
         driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})
         driver.get("about:blank")

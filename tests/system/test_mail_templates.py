@@ -9,7 +9,9 @@ from conftest import embedded_only, envelope, run_cli
 def templates(tmp_path):
     folder = tmp_path / "templates"
     folder.mkdir()
-    (folder / "receipt.html").write_text('<p>{{name}} pays {{price}}</p>{{#note}}<p>{{note}}</p>{{/note}}<a href="{{phone}}">Call us</a>')
+    (folder / "receipt.html").write_text(
+        '<p>{{name}} pays {{price}}</p>{{#note}}<p>{{note}}</p>{{/note}}<a href="{{phone}}">Call us</a>'
+    )
     (folder / "receipt.txt").write_text("{{name}} pays {{price}}")
     return folder
 
@@ -27,8 +29,24 @@ def mail(**data):
 @pytest.mark.parametrize("via", ["inproc", "http", "grpc", "rpc", "amqp"])
 def test_what_may_be_misspelt_is_named_by_every_way(own, via):
     with own.client() as client:
-        right = client.post("/handle", json={"action": "mail", "via": via, "ack": "stored", "mail": mail(name="Ann", price=19.9, phone="tel:+491234")})
-        wrong = client.post("/handle", json={"action": "mail", "via": via, "ack": "stored", "mail": mail(nmae="Ann", price=19.9, phone="tel:+491234")})
+        right = client.post(
+            "/handle",
+            json={
+                "action": "mail",
+                "via": via,
+                "ack": "stored",
+                "mail": mail(name="Ann", price=19.9, phone="tel:+491234"),
+            },
+        )
+        wrong = client.post(
+            "/handle",
+            json={
+                "action": "mail",
+                "via": via,
+                "ack": "stored",
+                "mail": mail(nmae="Ann", price=19.9, phone="tel:+491234"),
+            },
+        )
     for answer in (right, wrong):
         envelope(answer, 202)
         assert answer.headers["x-flexi-way"].startswith(via)
@@ -57,6 +75,8 @@ def test_check_config_lists_the_variables(templates, tmp_path):
 
 @embedded_only("the mailbox")
 def test_the_command_line_tells_it(own):
-    sent = run_cli("send", "mail", "--url", own.url, "to=you@example.com", "subject=s", "message=Hello", "template=receipt")
+    sent = run_cli(
+        "send", "mail", "--url", own.url, "to=you@example.com", "subject=s", "message=Hello", "template=receipt"
+    )
     assert sent.returncode == 0, sent.stderr
     assert "no value for name, phone, price; no variable for message" in sent.stderr

@@ -27,7 +27,10 @@ def prose(page):
 
 
 def anchors(page):
-    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)}
+    return {
+        re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
+        for title in re.findall(r"^#+ (.+)$", prose(page), re.MULTILINE)
+    }
 
 
 def links(page):
@@ -52,14 +55,18 @@ def test_the_index_links_every_page():
 
 
 def test_pages_that_the_program_and_the_deployment_files_name_exist():
-    files = [file for folder in ("src", "deploy", "schemas", "web") for file in (ROOT / folder).rglob("*") if file.is_file()]
+    files = [
+        file for folder in ("src", "deploy", "schemas", "web") for file in (ROOT / folder).rglob("*") if file.is_file()
+    ]
     named = {name.decode() for file in files for name in re.findall(rb"\bdocs/[a-z/-]+\.md", file.read_bytes())}
     assert len(named) > 10
     assert {name for name in named if not (ROOT / name).exists()} == set()
 
 
 def test_each_guarantee_names_a_test_that_exists():
-    cited = re.findall(r"`(\w+/test_\w+\.py)`: ((?:`\w+`(?:, )?)+)", (ROOT / "docs/reference/guarantees.md").read_text())
+    cited = re.findall(
+        r"`(\w+/test_\w+\.py)`: ((?:`\w+`(?:, )?)+)", (ROOT / "docs/reference/guarantees.md").read_text()
+    )
     assert len(cited) > 15
     for file, names in cited:
         for name in re.findall(r"\w+", names):
@@ -80,7 +87,8 @@ def test_the_generated_reference_is_current(tmp_path):
 
 
 class Reader:
-    """Follows a page in a folder of its own. A TOML block is saved as the configuration; that, or a line `flexiconnect`, starts the server."""
+    """Follows a page in a folder of its own. A TOML block is saved as the configuration; that, or a line
+    `flexiconnect`, starts the server."""
 
     def __init__(self, folder):
         self.folder = folder
@@ -89,7 +97,8 @@ class Reader:
 
     def start(self):
         self.server = Instance(self.folder, data_dir=self.folder / "flexiconnect-data", settings=self.variables).start()
-        self.variables["FLEXI_HTTP_LISTEN"] = f"127.0.0.1:{self.server.port}"  # with FLEXI_URL, commands would not read admin_token_file
+        # With FLEXI_URL, commands would not read admin_token_file.
+        self.variables["FLEXI_HTTP_LISTEN"] = f"127.0.0.1:{self.server.port}"
 
     def follow(self, text):
         output = ""
@@ -97,9 +106,16 @@ class Reader:
             if language == "toml":
                 (self.folder / "flexiconnect.toml").write_text(block)
             else:
-                script = block.removesuffix("\nflexiconnect\n").replace("localhost:8080", self.server.url if self.server else "")
+                script = block.removesuffix("\nflexiconnect\n").replace(
+                    "localhost:8080", self.server.url if self.server else ""
+                )
                 done = subprocess.run(
-                    ["bash", "-ec", script], cwd=self.folder, env=clean_environment(self.variables), capture_output=True, text=True, timeout=120
+                    ["bash", "-ec", script],
+                    cwd=self.folder,
+                    env=clean_environment(self.variables),
+                    capture_output=True,
+                    text=True,
+                    timeout=120,
                 )
                 assert done.returncode == 0, block + done.stdout + done.stderr
                 output += done.stdout
@@ -142,7 +158,10 @@ def test_the_readme(reader):
     assert json.JSONDecoder().raw_decode(output)[0]["error"] is False
     assert "orders: 2 rows, equal" in output
     with contextlib.closing(sqlite3.connect(reader.folder / "mirror.db")) as mirror:
-        assert mirror.execute("SELECT id, name, total FROM orders ORDER BY id").fetchall() == [(1, "ADA", 250), (3, "GRACE", 120)]
+        assert mirror.execute("SELECT id, name, total FROM orders ORDER BY id").fetchall() == [
+            (1, "ADA", 250),
+            (3, "GRACE", 120),
+        ]
 
 
 def test_first_requests(reader):
@@ -153,7 +172,9 @@ def test_first_requests(reader):
 
 
 def test_going_to_production(reader):
-    settings, commands = (ROOT / "docs/deployment/production.md").read_text().partition("## API keys")[0].split("```sh", 1)
+    settings, commands = (
+        (ROOT / "docs/deployment/production.md").read_text().partition("## API keys")[0].split("```sh", 1)
+    )
     (reader.folder / "flexiconnect.toml").write_text(FENCED.search(settings)[2])
     output = reader.follow("```sh" + commands)
     assert '"error":false' in output and re.search("mail +any +keys, administrators", output)
@@ -162,13 +183,20 @@ def test_going_to_production(reader):
 def test_a_first_flow(reader):
     assert "Alan" in reader.follow((ROOT / "docs/getting-started/first-flow.md").read_text())
     assert [order["id"] for order in reader.records("orders.jsonl")] == ["16", "17", "18"]
-    eventually(lambda: sorted(order["id"] for order in reader.records("large-orders.jsonl")) == ["17", "18", "19"], "the large orders have arrived")
+    eventually(
+        lambda: sorted(order["id"] for order in reader.records("large-orders.jsonl")) == ["17", "18", "19"],
+        "the large orders have arrived",
+    )
 
 
 def test_the_webhook_relay(reader, receiver):
     assert "refs/heads/main" in reader.cook("webhook-relay", APP_URL=receiver.url)
     eventually(lambda: receiver.requests and reader.records("events.jsonl"), "both destinations have it")
-    assert [json.loads(request["body"]) for request in receiver.requests] == reader.records("events.jsonl") == [{"ref": "refs/heads/main"}]
+    assert (
+        [json.loads(request["body"]) for request in receiver.requests]
+        == reader.records("events.jsonl")
+        == [{"ref": "refs/heads/main"}]
+    )
 
 
 def test_errors_from_log_files(reader, receiver):
@@ -193,13 +221,19 @@ def test_a_database_mirror(reader, own_postgresql, postgresql, pg_database):
     own_postgresql.run("postgres", "ALTER SYSTEM SET wal_level = logical")
     own_postgresql.stop()
     own_postgresql.start()
-    reader.cook("database-mirror", SOURCE_URL=url_of(own_postgresql, "postgres"), MIRROR_URL=url_of(postgresql, pg_database.name))
+    reader.cook(
+        "database-mirror",
+        SOURCE_URL=url_of(own_postgresql, "postgres"),
+        MIRROR_URL=url_of(postgresql, pg_database.name),
+    )
     assert pg_database.run("SELECT id, amount::text FROM payments ORDER BY id") == [(1, "17.90"), (3, "250")]
     assert own_postgresql.run("postgres", "TABLE pg_replication_slots") == []
 
 
 def test_a_table_replica(reader, postgresql, pg_database):
     source = postgresql.add_database()
-    reader.cook("table-replica", SOURCE_URL=url_of(postgresql, source), REPLICA_URL=url_of(postgresql, pg_database.name))
+    reader.cook(
+        "table-replica", SOURCE_URL=url_of(postgresql, source), REPLICA_URL=url_of(postgresql, pg_database.name)
+    )
     postgresql.delete_database(source)
     assert pg_database.run("SELECT id, amount::text FROM invoices ORDER BY id") == [(1, "19.90"), (2, "5"), (3, "250")]

@@ -15,7 +15,10 @@ CONTRACT = {"name": 1, "data": 1, "created_at": 1, "updated_at": 1}
 
 def documents(texts):
     times = (START + datetime.timedelta(seconds=number) for number in range(len(texts)))
-    return [{"_id": bson.ObjectId(), "name": "go", "data": text, "created_at": time, "updated_at": time} for text, time in zip(texts, times, strict=True)]
+    return [
+        {"_id": bson.ObjectId(), "name": "go", "data": text, "created_at": time, "updated_at": time}
+        for text, time in zip(texts, times, strict=True)
+    ]
 
 
 def succeed(*arguments, settings):
@@ -50,10 +53,15 @@ def test_a_document_that_an_earlier_release_imported_is_not_imported_again(log_d
 
 @pytest.fixture
 def indexed(make_instance, log_database):
-    """A client of a logger whose collection has 20,000 common entries after three rare ones, and the database with its profiler on."""
+    """A client of a logger whose collection has 20,000 common entries after three rare ones, and the database with its
+    profiler on."""
     if log_database.server.is_ferretdb:
         pytest.skip("not run: FerretDB has no text index and no profiler")
-    log_database.logs.insert_many(documents(["common error_code=7", "common Hauptstraße Straße", "common needle"] + ["common error text"] * 20_000))
+    log_database.logs.insert_many(
+        documents(
+            ["common error_code=7", "common Hauptstraße Straße", "common needle"] + ["common error text"] * 20_000
+        )
+    )
     log_database.logs.insert_one({"name": "go", "data": "undated", "created_at": "never"})
     instance = ready(make_instance(settings=SETTINGS | log_database.settings).start())
     eventually(lambda: "flexi_text" in log_database.logs.index_information(), "the text index", 60)
@@ -66,13 +74,25 @@ def indexed(make_instance, log_database):
 
 def operations(database):
     fields = {"docsExamined": 1, "planSummary": 1}
-    return list(database["system.profile"].find({"ns": f"{database.name}.logs", "docsExamined": {"$exists": True}}, fields).sort("$natural", 1))
+    return list(
+        database["system.profile"]
+        .find({"ns": f"{database.name}.logs", "docsExamined": {"$exists": True}}, fields)
+        .sort("$natural", 1)
+    )
 
 
-@pytest.mark.parametrize("query, found", [("error_code", "common error_code=7"), ("Straße", "common Hauptstraße Straße"), ("common needle", "common needle")])
+@pytest.mark.parametrize(
+    "query, found",
+    [
+        ("error_code", "common error_code=7"),
+        ("Straße", "common Hauptstraße Straße"),
+        ("common needle", "common needle"),
+    ],
+)
 def test_the_text_index_finds_whole_words_without_a_scan(indexed, query, found):
     client, database = indexed
-    by_words = "w" + envelope(client.get("/logs", params={"limit": 1}), 200)["next"]  # the cursor of a page that the index has answered
+    # The cursor of a page that the index has answered.
+    by_words = "w" + envelope(client.get("/logs", params={"limit": 1}), 200)["next"]
 
     def search():
         page = envelope(client.get("/logs", params={"q": query, "cursor": by_words}), 200)

@@ -39,15 +39,23 @@ def test_status_calls_only_a_service_that_has_answered_healthy(serve, closed_url
 
 
 def test_top_fits_the_terminal_with_trouble_first(serve, closed_url):
-    server = serve("".join(action(f"flow{number}", to=[f"file:{number}"]) for number in range(12)) + action(to=[closed_url]))
+    server = serve(
+        "".join(action(f"flow{number}", to=[f"file:{number}"]) for number in range(12)) + action(to=[closed_url])
+    )
     server.send(1)
     until(lambda: server.rows("destinations", "failing"), "it fails")
     for end, status in ((lambda: top.press("q"), 0), (lambda: top.process.terminate(), -signal.SIGTERM)):
-        with Terminal([BINARY, "top", "--url", server.url, "--interval=600"], rows=10, columns=70, env=clean_environment({})) as top:
+        with Terminal(
+            [BINARY, "top", "--url", server.url, "--interval=600"], rows=10, columns=70, env=clean_environment({})
+        ) as top:
             top.expect("shows all\n")
             rows = top.said().split(CLEAR)[1].split("\n")
             assert len(rows) == 10 and max(map(len, rows)) <= 70
-            assert "flows: 13, in trouble: 1" in rows[0] and re.search("orders@.*failing", rows[2]) and rows[8].startswith("8 more rows")
+            assert (
+                "flows: 13, in trouble: 1" in rows[0]
+                and re.search("orders@.*failing", rows[2])
+                and rows[8].startswith("8 more rows")
+            )
             assert "can't be reached" in rows[3], "the reason is not cut off"
             end()
             assert top.wait() == status and top.echoes()
@@ -60,15 +68,26 @@ def test_commands_send_the_configured_token_only_to_the_configured_server(serve,
     def run(*arguments):
         return run_cli(*arguments, cwd=tmp_path, settings={"FLEXI_HTTP_LISTEN": f"127.0.0.1:{server.port}"}).returncode
 
-    assert (run("status"), run("top", "--url", server.url), run("users", "list", "--url", f"http://localhost:{server.port}/")) == (0, 0, 0)
+    assert (
+        run("status"),
+        run("top", "--url", server.url),
+        run("users", "list", "--url", f"http://localhost:{server.port}/"),
+    ) == (0, 0, 0)
     run("flows", "pause", "orders", "--url", other.address)
     [request] = other.requests
     assert "t" * 32 not in str(request["headers"])
 
 
 def test_from_takes_plain_paths(serve, tmp_path):
-    for name, text in {"a.csv": "n\n1\n", "b.csv": "n;m\n2;2\n", "c.jsonl": "3\n", "d,e.jsonl": "4\n", "named": "5\n"}.items():
+    for name, text in {
+        "a.csv": "n\n1\n",
+        "b.csv": "n;m\n2;2\n",
+        "c.jsonl": "3\n",
+        "d,e.jsonl": "4\n",
+        "named": "5\n",
+    }.items():
         (tmp_path / name).write_text(text)
-    sources = ["a.csv", "b.csv?delimiter=;", "c.jsonl", {"name": "shop", "url": "named"}, "file:d", "e.jsonl"]  # the last two as a variable is split
+    # The last two as a variable is split.
+    sources = ["a.csv", "b.csv?delimiter=;", "c.jsonl", {"name": "shop", "url": "named"}, "file:d", "e.jsonl"]
     serve(action(sources=sources, to=["file:out"])).expect_ledger(stored=5)
     assert sorted((tmp_path / "out").read_text().split()) == ["3", "4", "5", '{"n":"1"}', '{"n":"2","m":"2"}']

@@ -53,7 +53,11 @@ def test_a_reset_revokes_them_even_to_the_same_password(own, client):
     assert not is_valid(client, token)
 
 
-@pytest.mark.parametrize("own", [{"FLEXI_AUTHENTICATION_LOCKOUT_FREE_FAILURES": 2, "FLEXI_AUTHENTICATION_LOCKOUT_FIRST_DELAY": "10m"}], indirect=True)
+@pytest.mark.parametrize(
+    "own",
+    [{"FLEXI_AUTHENTICATION_LOCKOUT_FREE_FAILURES": 2, "FLEXI_AUTHENTICATION_LOCKOUT_FIRST_DELAY": "10m"}],
+    indirect=True,
+)
 def test_guessing_the_current_password_is_delayed(client):
     token = token_of(client)
     assert [change(client, token, current="wrong").status_code for _ in range(4)][::3] == [403, 429]
@@ -68,11 +72,19 @@ def write_user(instance, column, value):
 
 @embedded_only("the embedded store's files")
 def test_renewing_a_hash_revokes_nothing(own):
-    write_user(own, "password", "pbkdf2_sha256$1000$somesalt$" + base64.b64encode(hashlib.pbkdf2_hmac("sha256", NEW.encode(), b"somesalt", 1000)).decode())
+    write_user(
+        own,
+        "password",
+        "pbkdf2_sha256$1000$somesalt$"
+        + base64.b64encode(hashlib.pbkdf2_hmac("sha256", NEW.encode(), b"somesalt", 1000)).decode(),
+    )
     tokens = []
     for algorithm, cost, prefix in (("bcrypt", 4, "$2b$04$"), ("argon2id", 4, "$argon2id$"), ("bcrypt", 5, "$2b$05$")):
         own.terminate()
-        own.settings |= {"FLEXI_AUTHENTICATION_PASSWORDS_ALGORITHM": algorithm, "FLEXI_AUTHENTICATION_PASSWORDS_COST": cost}
+        own.settings |= {
+            "FLEXI_AUTHENTICATION_PASSWORDS_ALGORITHM": algorithm,
+            "FLEXI_AUTHENTICATION_PASSWORDS_COST": cost,
+        }
         with own.start().client() as client:
             tokens.append(token_of(client, password=NEW))
             eventually(lambda prefix=prefix: stored_hash(own).startswith(prefix), "the hash is renewed")
@@ -82,7 +94,9 @@ def test_renewing_a_hash_revokes_nothing(own):
 @embedded_only("the embedded store's files")
 def test_a_token_of_the_previous_release_lasts_until_a_reset(own, client):
     write_user(own, "updated_at", 0)
-    token = jwt.encode({"iss": "flexiconnect", "sub": "1", "email": EXAMPLE_USER["email"], "iat": 1000, "exp": 2**33}, key_of(own))
+    token = jwt.encode(
+        {"iss": "flexiconnect", "sub": "1", "email": EXAMPLE_USER["email"], "iat": 1000, "exp": 2**33}, key_of(own)
+    )
     assert is_valid(client, token)
     envelope(client.post("/users/1/password", json={"password": NEW}), 200)
     assert not is_valid(client, token)

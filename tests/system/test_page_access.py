@@ -14,7 +14,11 @@ pytestmark = pytest.mark.browser
 
 @pytest.fixture
 def server(serve):
-    return serve(PRODUCTION + action(hook="github", hook_secret_file="token", to=ARCHIVE) + action("form", callers=["anyone"], to=["log:"]))
+    return serve(
+        PRODUCTION
+        + action(hook="github", hook_secret_file="token", to=ARCHIVE)
+        + action("form", callers=["anyone"], to=["log:"])
+    )
 
 
 @pytest.fixture

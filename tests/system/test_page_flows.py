@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The page with flows: controls, search and tail, dead-letter groups and the map; and the search aids of the Log and Mail views."""
+"""The page with flows: controls, search and tail, dead-letter groups and the map; and the search aids of the Log and
+Mail views."""
 
 import contextlib
 import json
@@ -44,7 +45,10 @@ def test_pause_resume_and_reset_by_keyboard(serve, visit, tmp_path):
     page.all("dialog input")[0].send_keys(Keys.SPACE)
     press(page, "dialog [type=submit]")
     expect_lines(tmp_path / "out", ["one", "one"])
-    until(lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "2"])[1], "the chart has both")
+    until(
+        lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "2"])[1],
+        "the chart has both",
+    )
 
 
 @pytest.mark.browser
@@ -74,7 +78,9 @@ def test_trouble_is_visible_at_a_glance(serve, make_webhook, visit):
     until(lambda: "HTTP 404" in page.text("message"), "a dead letter links to its attempts")
 
     page.go("#/system")
-    [problem] = until(lambda: [text for text in page.texts("#system-problems li") if "of refunds" in text], "it is a problem")
+    [problem] = until(
+        lambda: [text for text in page.texts("#system-problems li") if "of refunds" in text], "it is a problem"
+    )
     assert "1 dead letter" in problem and "wait" not in problem
     page.resize(390)
     page.go("#/flows/messages?action=orders")
@@ -82,7 +88,9 @@ def test_trouble_is_visible_at_a_glance(serve, make_webhook, visit):
     page.go("#/flows/flow/orders")
     press(page, '[aria-label^="Replay"]')
     until(lambda: down.address in page.text("replay-count"), "the dialog names it")
-    assert page.driver.execute_script("return [...document.querySelectorAll('dialog, .endpoint')].every((each) => each.scrollWidth <= each.clientWidth)")
+    assert page.driver.execute_script(
+        "return [...document.querySelectorAll('dialog, .endpoint')].every((each) => each.scrollWidth <= each.clientWidth)"
+    )
     page.check_widths()
 
 
@@ -92,7 +100,9 @@ def test_a_flow_opens_to_its_details(serve, visit, tmp_path):
     with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as database:
         database.executescript("CREATE TABLE customers (id integer PRIMARY KEY); INSERT INTO customers VALUES (1), (2)")
     mirror = action("shop", sources=["sqlite:a.db?changes=*"], to=["sqlite:b.db?apply=changes&create=yes"])
-    server = serve(mirror + action(hook="github", hook_secret_file="secret", steps=["where true", "select $.n"], to=["file:out"]))
+    server = serve(
+        mirror + action(hook="github", hook_secret_file="secret", steps=["where true", "select $.n"], to=["file:out"])
+    )
     server.http.post("/hooks/orders", json={})
     server.send({"n": 1})
     page = visit(server, "#/flows")
@@ -100,10 +110,16 @@ def test_a_flow_opens_to_its_details(serve, visit, tmp_path):
     until(lambda: page.texts("#flow-steps li") == ["where true", "select $.n"], "the steps are listed")
     until(lambda: "1 refused" in page.texts(".refused")[0], "the refusal is shown")
     assert page.all("#flow-hook code")[0].text == f"{server.url}/hooks/orders"
-    until(lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "1"])[1], "the charts are its own")
+    until(
+        lambda: (page.look(), page.texts("#flow-charts figcaption")[1].split() == ["Delivered", "1"])[1],
+        "the charts are its own",
+    )
     page.check_accessible()
     page.go("#/flows/flow/shop")
-    until(lambda: [row.split()[::2] for row in page.texts("#flow-tables tbody tr")] == [["customers", "2"]], "the tables are listed")
+    until(
+        lambda: [row.split()[::2] for row in page.texts("#flow-tables tbody tr")] == [["customers", "2"]],
+        "the tables are listed",
+    )
     assert not page.one("flow-hook").is_displayed()
     page.check_widths()
     page.go("#/flows/flow/other")
@@ -125,7 +141,9 @@ def test_the_tail_shows_payloads_as_text(serve, visit, tmp_path):
 
 def test_thirty_equal_failures_are_one_row(serve, make_webhook, visit):
     webhook = make_webhook(REJECTED)
-    server = serve(action(to=[{"name": "erp", "url": webhook.url}]) + action("refunds", to=[{"name": "bank", "url": webhook.url}]))
+    server = serve(
+        action(to=[{"name": "erp", "url": webhook.url}]) + action("refunds", to=[{"name": "bank", "url": webhook.url}])
+    )
     for number in range(30):
         server.send(number)
     server.send(0, "refunds")
@@ -146,7 +164,12 @@ def test_thirty_equal_failures_are_one_row(serve, make_webhook, visit):
 
 def test_the_map_has_a_row_for_each_of_thirty_actions(serve, visit):
     names = [f"flow{number:02}" for number in range(30)]
-    server = serve("".join(action(name, sources=[{"name": f"in-{name}", "url": "cron:0 7 24 12 *"}], to=[f"file:{name}"]) for name in names))
+    server = serve(
+        "".join(
+            action(name, sources=[{"name": f"in-{name}", "url": "cron:0 7 24 12 *"}], to=[f"file:{name}"])
+            for name in names
+        )
+    )
     page = visit(server, "#/system")
     rows = until(lambda: page.texts(".flow-row"), "the map is drawn")
     assert [(row.split()[0], row.split()[3]) for row in rows] == [(f"in-{name}", name) for name in names]
@@ -172,7 +195,10 @@ def test_mails_are_searched_marked_as_read_and_deleted(serve, visit):
         server.send({"to": "you@example.com", "subject": subject, "message": "text"}, "mail", ack="stored")
     page = visit(server, "#/mail")
     page.type("mail-search", "invoice")
-    until(lambda: page.texts(".mail-row.unread strong") == ["Invoice 2", "Invoice 1"], "mails beyond the first page are found")
+    until(
+        lambda: page.texts(".mail-row.unread strong") == ["Invoice 2", "Invoice 1"],
+        "mails beyond the first page are found",
+    )
     press(page, ".mail-row")
     until(lambda: page.texts(".mail-row.unread strong") == ["Invoice 1"], "the open one is read")
     page.click("mail-unread")
@@ -218,7 +244,10 @@ def test_steps_are_previewed_while_one_types(serve, visit, tmp_path):
     until(lambda: page.text("preview-error").startswith("Step 2, column 18"), "the error names its place")
     assert (page.texts("#preview-error mark"), page.text("preview-results")) == (["'"], "")
     press(page, "#preview-error button")
-    assert page.driver.execute_script("return document.activeElement.value.slice(document.activeElement.selectionStart)") == "'open"
+    assert (
+        page.driver.execute_script("return document.activeElement.value.slice(document.activeElement.selectionStart)")
+        == "'open"
+    )
 
     press(page, "#preview-paste")
     page.driver.execute_script(HOLD_NEXT_PREVIEW)

@@ -45,7 +45,9 @@ IN_SIGHT = """
 def server(request):
     refuses = Service()
     refuses.always = (422, b'{"error":true,"message":"no tax number"}', {"Content-Type": "application/json"})
-    with system(request, {"FLEXI_ACTIONS_ORDER_URL": refuses.url, "FLEXI_ACTIONS_INVOICE_URL": refuses.url}) as instance:
+    with system(
+        request, {"FLEXI_ACTIONS_ORDER_URL": refuses.url, "FLEXI_ACTIONS_INVOICE_URL": refuses.url}
+    ) as instance:
         yield instance
     refuses.close()
 
@@ -96,7 +98,10 @@ def test_a_refusal_is_drawn_at_who_refused(page, via):
     page.choose("via", via)
     page.choose("ack", "accepted" if via == "amqp" else "")
     page.send()
-    eventually(lambda: page.texts('.way [data-state="refused"] .station') == ["Its service"], "the service refused, directly or in the end")
+    eventually(
+        lambda: page.texts('.way [data-state="refused"] .station') == ["Its service"],
+        "the service refused, directly or in the end",
+    )
 
 
 def test_a_bar_of_a_messages_way_says_its_length(page):
@@ -109,12 +114,16 @@ def test_a_bar_of_a_messages_way_says_its_length(page):
 
 
 def test_a_long_mail_leaves_the_tabs_their_height(page, client):
-    envelope(client.post("/send", json={"to": "you@example.com", "subject": "long", "message": "many words\n" * 500}), 202)
+    envelope(
+        client.post("/send", json={"to": "you@example.com", "subject": "long", "message": "many words\n" * 500}), 202
+    )
     page.go("#/mail")
     eventually(lambda: page.all("#mail-list a"), "the mail shows")[0].click()
     eventually(lambda: page.all("#mail .tabs"), "it opens")
     page.driver.find_element("css selector", '#mail [data-tab="source"]').click()
-    tabs, button = (page.driver.find_element("css selector", f"#mail .tabs{inner}").size["height"] for inner in ("", " button"))
+    tabs, button = (
+        page.driver.find_element("css selector", f"#mail .tabs{inner}").size["height"] for inner in ("", " button")
+    )
     assert tabs >= button
 
 
@@ -168,7 +177,8 @@ def log(client, unique):
 def test_rows_stay_under_the_mouse_while_new_entries_arrive(page, log, unique):
     def top(text):
         return page.driver.execute_script(
-            "return [...document.querySelectorAll('#log-list li')].find((row) => row.textContent.includes(arguments[0]))?.getBoundingClientRect().top", text
+            "return [...document.querySelectorAll('#log-list li')].find((row) => row.textContent.includes(arguments[0]))?.getBoundingClientRect().top",
+            text,
         )
 
     page.go(f"#/log?name={unique}")
@@ -185,7 +195,10 @@ def test_rows_stay_under_the_mouse_while_new_entries_arrive(page, log, unique):
     log("fourth")
     eventually(lambda: page.text("log-news") == "1 new", "the next one waits again")
     ActionChains(page.driver).move_to_element(page.driver.find_element("css selector", "h1")).perform()
-    eventually(lambda: len(page.entries()) == 4 and not page.one("log-news").is_displayed(), "and comes once the mouse has left")
+    eventually(
+        lambda: len(page.entries()) == 4 and not page.one("log-news").is_displayed(),
+        "and comes once the mouse has left",
+    )
 
 
 def test_who_has_scrolled_down_is_told_of_new_entries(page, log, unique):
@@ -195,7 +208,12 @@ def test_who_has_scrolled_down_is_told_of_new_entries(page, log, unique):
     eventually(lambda: page.text("log-state") == "Live" and len(page.entries()) == 30, "the log is there")
     page.driver.execute_script("scrollTo(0, 700)")
     log("another")
-    eventually(lambda: page.text("log-news") == "1 new" and page.driver.execute_script(IN_SIGHT, "#log-news"), "it is said where it is seen")
+    eventually(
+        lambda: page.text("log-news") == "1 new" and page.driver.execute_script(IN_SIGHT, "#log-news"),
+        "it is said where it is seen",
+    )
     page.click("log-news")
     eventually(lambda: "another" in page.entries()[0] and page.all("#log-list .entry")[0].is_displayed(), "it shows")
-    assert page.driver.execute_script("return document.querySelector('#log-list .entry').getBoundingClientRect().top > 0"), "and the page is where it is"
+    assert page.driver.execute_script(
+        "return document.querySelector('#log-list .entry').getBoundingClientRect().top > 0"
+    ), "and the page is where it is"

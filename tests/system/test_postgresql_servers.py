@@ -23,7 +23,9 @@ def servers():
     with postgres.Server() as primary:
         primary.run("postgres", CONTRACT)
         with postgres.Server(standby_of=primary) as standby:
-            eventually(lambda: standby.run("postgres", "SELECT to_regclass('public.users')")[0][0], "the standby follows")
+            eventually(
+                lambda: standby.run("postgres", "SELECT to_regclass('public.users')")[0][0], "the standby follows"
+            )
             yield primary, standby
 
 
@@ -71,7 +73,10 @@ def test_a_connection_to_what_was_the_primary_is_left(servers, make_instance):
         # It stands, with all its connections, and refuses writes with 25006 as a demoted one does.
         old.run("postgres", "ALTER SYSTEM SET default_transaction_read_only = on")
         old.run("postgres", "SELECT pg_reload_conf()")
-        eventually(lambda: write(client, "second").status_code == 200 and name_at(new) == "second", "writes find the new primary")
+        eventually(
+            lambda: write(client, "second").status_code == 200 and name_at(new) == "second",
+            "writes find the new primary",
+        )
         eventually(lambda: "second" in client.get("/users").text, "reads follow")
         eventually(lambda: part(client) == "ok", "ready again")
 
@@ -80,7 +85,10 @@ def with_tables(servers, make_instance):
     """The standby, once it has what a process makes on the primary."""
     primary, standby = servers
     ready(authentication(make_instance, primary.dsn_of("postgres")).start()).terminate()
-    eventually(lambda: standby.run("postgres", "SELECT 1 FROM flexi_migrations WHERE component = 'users'"), "the standby has the tables")
+    eventually(
+        lambda: standby.run("postgres", "SELECT 1 FROM flexi_migrations WHERE component = 'users'"),
+        "the standby has the tables",
+    )
     return standby
 
 
@@ -97,7 +105,9 @@ def test_a_standby_alone_serves_log_ins(servers, make_instance, more):
 
 def test_what_the_dsn_says_of_its_server_wins(servers, make_instance):
     standby = with_tables(servers, make_instance)
-    instance = ready(authentication(make_instance, dsn_of_both(*servers) + " target_session_attrs=standby", **QUICK).start())
+    instance = ready(
+        authentication(make_instance, dsn_of_both(*servers) + " target_session_attrs=standby", **QUICK).start()
+    )
     with instance.client() as client:
         envelope(client.get("/users"), 200)
         assert envelope(write(client, "refused"), 503)["message"] == READ_ONLY
@@ -107,7 +117,9 @@ def test_what_the_dsn_says_of_its_server_wins(servers, make_instance):
 
 def test_a_write_that_its_commit_refuses_is_refused(pg_database, make_instance):
     pg_database.run(CONTRACT)
-    pg_database.run("CREATE TABLE orders (of_user integer REFERENCES users DEFERRABLE INITIALLY DEFERRED); INSERT INTO orders VALUES (1)")
+    pg_database.run(
+        "CREATE TABLE orders (of_user integer REFERENCES users DEFERRABLE INITIALLY DEFERRED); INSERT INTO orders VALUES (1)"
+    )
     with ready(authentication(make_instance, pg_database.dsn).start()).client() as client:
         refused = envelope(client.delete("/users/1"), 400)
         assert refused["message"] == "the change violates a foreign key constraint"
@@ -121,7 +133,10 @@ def test_a_write_that_its_commit_refuses_is_refused(pg_database, make_instance):
 def test_a_pooler_of_transactions_may_stand_between(pg_database, postgresql, make_instance):
     with pgbouncer.Pooler(postgresql) as pooler:
         dsn = pooler.dsn_of(pg_database.name)
-        instances = [authentication(make_instance, dsn, FLEXI_EXAMPLE_USER="yes", FLEXI_POSTGRES_STATEMENT_TIMEOUT="700ms") for _ in range(3)]
+        instances = [
+            authentication(make_instance, dsn, FLEXI_EXAMPLE_USER="yes", FLEXI_POSTGRES_STATEMENT_TIMEOUT="700ms")
+            for _ in range(3)
+        ]
         threads = [threading.Thread(target=instance.start) for instance in instances]
         for thread in threads:
             thread.start()
@@ -155,7 +170,8 @@ def test_a_pooler_of_transactions_may_stand_between(pg_database, postgresql, mak
             worker.join()
         assert not failed, failed[:3]
 
-        # A statement that waits is given up after its time, and that ends with the transaction: whoever has the server's process next has its own.
+        # A statement that waits is given up after its time, and that ends with the transaction: whoever has the
+        # server's process next has its own.
         holder = psycopg2.connect(pg_database.dsn)
         with holder, instances[0].client() as client:
             holder.cursor().execute("LOCK TABLE users IN ACCESS EXCLUSIVE MODE")
@@ -164,7 +180,9 @@ def test_a_pooler_of_transactions_may_stand_between(pg_database, postgresql, mak
         with psycopg2.connect(dsn) as others:
             for _ in range(10):
                 with others.cursor() as cursor:
-                    cursor.execute("SELECT current_setting('statement_timeout'), current_setting('client_connection_check_interval')")
+                    cursor.execute(
+                        "SELECT current_setting('statement_timeout'), current_setting('client_connection_check_interval')"
+                    )
                     assert cursor.fetchall() == [("0", "0")]
                 others.commit()
         others.close()

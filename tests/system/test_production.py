@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the matrix in test_access_matrix.py does not cover: defaults that close an action, the example password, and what operators are told."""
+"""What the matrix in test_access_matrix.py does not cover: defaults that close an action, the example password, and
+what operators are told."""
 
 import hashlib
 import hmac
@@ -67,16 +68,25 @@ def test_a_stranger_cannot_empty_a_mirrors_table(serve, tmp_path, postgresql, pg
     envelope(server.http.post("/handle", json=TRUNCATE, headers=PROXY), 202)
 
 
-@pytest.mark.parametrize("text, status", [("", 202), (ALWAYS, 401), (PRODUCTION, 401), (PRODUCTION + 'example_user = "yes"', 202)])
+@pytest.mark.parametrize(
+    "text, status", [("", 202), (ALWAYS, 401), (PRODUCTION, 401), (PRODUCTION + 'example_user = "yes"', 202)]
+)
 def test_the_example_password_from_elsewhere(serve, text, status):
     server = serve(text)
     for via in ("inproc", "http", "grpc", "amqp"):
         envelope(server.post(EXAMPLE_USER, "auth", via=via), 202)
     assert "was used from another machine" not in server.log()
     for login in (EXAMPLE_USER, EXAMPLE_USER | {"email": "ADMIN@Example.com"}):
-        envelope(server.http.post("/authenticate", json=login, headers=PROXY | {"X-Flexi-Client": "127.0.0.1", "X-Flexi-Id": "a"}), status)
+        envelope(
+            server.http.post(
+                "/authenticate", json=login, headers=PROXY | {"X-Flexi-Client": "127.0.0.1", "X-Flexi-Id": "a"}
+            ),
+            status,
+        )
         envelope(server.http.post("/handle", json={"action": "auth", "auth": login}, headers=PROXY), status)
-    assert server.log().count("was used from another machine" if status == 202 else "the example password is refused") == 1
+    assert (
+        server.log().count("was used from another machine" if status == 202 else "the example password is refused") == 1
+    )
 
     changed = {"password": "correct horse battery"}
     assert server.users("reset-password", "1", stdin=changed["password"]).returncode == 0
@@ -85,15 +95,23 @@ def test_the_example_password_from_elsewhere(serve, text, status):
 
 def deliver(server, secret, body=b'{"n":1}'):
     signature = hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
-    return server.http.post("/hooks/orders", content=body, headers=PROXY | {"X-GitHub-Delivery": "1", "X-Hub-Signature-256": f"sha256={signature}"})
+    return server.http.post(
+        "/hooks/orders",
+        content=body,
+        headers=PROXY | {"X-GitHub-Delivery": "1", "X-Hub-Signature-256": f"sha256={signature}"},
+    )
 
 
 def test_hooks_and_the_page_stay_open_and_flows_keep_their_services(serve, tmp_path):
-    closed = '[broker.log]\ncallers = ["nobody"]\n' + action(hook="github", hook_secret_file="token", callers=["nobody"], to=ARCHIVE)
+    closed = '[broker.log]\ncallers = ["nobody"]\n' + action(
+        hook="github", hook_secret_file="token", callers=["nobody"], to=ARCHIVE
+    )
     server = serve(PRODUCTION + closed + action("form", hook="open", to=["log:"]))
     for path in ("/", "/app/app.js", "/openapi.yaml"):
         assert server.http.get(path, headers=PROXY).status_code == 200
-    assert deliver(server, TOKEN).status_code == server.http.post("/hooks/form", json={"message": "hi"}).status_code == 200
+    assert (
+        deliver(server, TOKEN).status_code == server.http.post("/hooks/form", json={"message": "hi"}).status_code == 200
+    )
     expect_lines(tmp_path / "out.jsonl", ['{"n":1}'])
     until(lambda: server.http.get("/logs", headers=bearer(TOKEN)).json().get("data"), "the flow has logged")
     envelope(server.post({}, "form"), 401)
@@ -106,7 +124,10 @@ def test_refusals_are_counted_logged_and_alerted(serve, make_webhook):
     server = serve(alerts + action(hook="github", hook_secret_file="token", hook_max_body_bytes=1024, to=ARCHIVE))
     assert server.get("/flows")[0]["refused"] == 0
     assert [deliver(server, "wrong").status_code for _ in range(20)] == [401] * 20
-    until(lambda: any("requests for orders were refused" in text and "signature" in text for text in received(receiver)), "an alert is sent")
+    until(
+        lambda: any("requests for orders were refused" in text and "signature" in text for text in received(receiver)),
+        "an alert is sent",
+    )
     envelope(server.http.post("/handle", json={"action": "orders", "orders": 1}, headers=PROXY), 401)
     assert deliver(server, TOKEN, b"x" * 2000).status_code == 413
 
@@ -142,17 +163,29 @@ def test_what_is_open_is_listed(serve, tmp_path):
     listing = "without a credential: log, mail, orders, /hooks/orders (to require keys, set production"
     assert "open to" not in command(tmp_path, actions, "check-config").stdout
     assert listing in command(tmp_path, '[grpc]\nlisten = "0.0.0.0:50001"\n' + actions, "check-config").stdout
-    sources = action("logs", ["syslog://0.0.0.0:5514", "syslog://127.0.0.1:5515", "otlp://0.0.0.0:4318?token=abc"], to=["log:"])
-    assert "credential: syslog://0.0.0.0:5514, /hooks/orders\n" in command(tmp_path, PRODUCTION + actions + sources, "check-config").stdout
+    sources = action(
+        "logs", ["syslog://0.0.0.0:5514", "syslog://127.0.0.1:5515", "otlp://0.0.0.0:4318?token=abc"], to=["log:"]
+    )
+    assert (
+        "credential: syslog://0.0.0.0:5514, /hooks/orders\n"
+        in command(tmp_path, PRODUCTION + actions + sources, "check-config").stdout
+    )
     server = serve(ALWAYS + actions)
     assert listing in server.log()
-    assert server.http.get("/system", headers=bearer(TOKEN)).json()["data"]["access"]["open"] == ["log", "mail", "orders", "/hooks/orders"]
+    assert server.http.get("/system", headers=bearer(TOKEN)).json()["data"]["access"]["open"] == [
+        "log",
+        "mail",
+        "orders",
+        "/hooks/orders",
+    ]
 
 
 def test_local_commands_take_the_token_from_the_settings(serve, tmp_path):
     server = serve(PRODUCTION)
     assert run_cli("status", cwd=tmp_path, settings={"FLEXI_HTTP_LISTEN": f"127.0.0.1:{server.port}"}).returncode == 0
-    assert "401" in run_cli("status", "--url", server.url, cwd=tmp_path).stderr, "another server is not shown this one's token"
+    assert "401" in run_cli("status", "--url", server.url, cwd=tmp_path).stderr, (
+        "another server is not shown this one's token"
+    )
 
 
 @pytest.mark.parametrize(

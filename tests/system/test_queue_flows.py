@@ -1,12 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Order and isolation where a request queue is the buffer: RabbitMQ for actions with `to`, the embedded queue for `url` actions."""
+"""Order and isolation where a request queue is the buffer: RabbitMQ for actions with `to`, the embedded queue for `url`
+actions."""
 
 import json
 import uuid
 
 import pika
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, keyed, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    keyed,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 from gate import Gate
 
 SOURCE = ["file:in.jsonl?follow=yes"]
@@ -103,7 +117,12 @@ def test_lost_connections_during_an_outage_do_not_exhaust_the_delivery_limit(sta
     for _ in range(5):
         before = logged(server, "RabbitMQ is available again")
         gate.cut()
-        until(lambda before=before: logged(server, "RabbitMQ is available again") > before and server.http.get("/readyz").is_success, "it has reconnected")
+        until(
+            lambda before=before: (
+                logged(server, "RabbitMQ is available again") > before and server.http.get("/readyz").is_success
+            ),
+            "it has reconnected",
+        )
     expect_lines(end_outage(server), numbered(0, 500))
     server.expect_dead_letters(0)
 
@@ -166,7 +185,9 @@ def test_a_message_that_an_earlier_release_queued_keeps_its_webhook_id(start, ma
     webhook = make_webhook()
     server = start(action(to=[{"name": "erp", "url": webhook.address}]))
     until(lambda: server.http.get("/readyz").is_success, "its queues are declared")
-    properties = pika.BasicProperties(message_id="order-17", headers={"x-flexi-hops": "broker@1795000000000000", "idempotency-key": "order-17"})
+    properties = pika.BasicProperties(
+        message_id="order-17", headers={"x-flexi-hops": "broker@1795000000000000", "idempotency-key": "order-17"}
+    )
     channel.basic_publish("", "flexi.action.orders@erp", b'{"n":17}', properties)
     until(lambda: webhook.requests, "it has arrived")
     assert webhook.requests[0]["headers"]["webhook-id"] == "order-17"
@@ -204,7 +225,10 @@ def test_the_backlog_of_a_removed_destination_stays_and_can_be_moved(start, gate
     for _ in range(4):
         _, properties, body = channel.basic_get(QUEUE, auto_ack=True)
         channel.basic_publish("", "flexi.action.orders@new", body, properties)
-    until(lambda: [json.loads(line)["n"] for line in lines(tmp_path / "new.jsonl")] == [0, 1, 2, 3], "the new destination has the backlog")
+    until(
+        lambda: [json.loads(line)["n"] for line in lines(tmp_path / "new.jsonl")] == [0, 1, 2, 3],
+        "the new destination has the backlog",
+    )
 
 
 def test_messages_of_a_removed_url_action_wait(serve, make_webhook):
@@ -212,7 +236,10 @@ def test_messages_of_a_removed_url_action_wait(serve, make_webhook):
     server = serve(action(url=service.address), FLEXI_QUEUE_MAX_ATTEMPTS="1")
     message = server.send({"n": 1}, via="amqp", ack="accepted")
     server.reload("")
-    until(lambda: "not configured" in server.get(f"/receipts/{message}").get("reason", ""), "the receipt says why it waits")
+    until(
+        lambda: "not configured" in server.get(f"/receipts/{message}").get("reason", ""),
+        "the receipt says why it waits",
+    )
     service.always = None
     server.reload(action(url=service.address))
     server.expect_receipt(message, "stored")
@@ -226,7 +253,9 @@ def test_a_url_action_reports_filtered_messages(serve, make_webhook):
 @pytest.fixture
 def impatient_rabbitmq(own_rabbitmq):
     """Takes unacknowledged messages back after 5 s."""
-    change = "application:set_env(rabbit, consumer_timeout, {}), application:set_env(rabbit, channel_tick_interval, {})."
+    change = (
+        "application:set_env(rabbit, consumer_timeout, {}), application:set_env(rabbit, channel_tick_interval, {})."
+    )
     own_rabbitmq.eval(change.format(5000, 200))
     yield own_rabbitmq
     own_rabbitmq.eval(change.format(1_800_000, 60_000))

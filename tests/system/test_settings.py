@@ -69,7 +69,11 @@ def test_the_settings_that_most_people_need(tmp_path):
     common = run_cli("print-config", "--common", settings=settings, cwd=tmp_path).stdout
     (tmp_path / "flexiconnect.toml").write_text(common)
     found = tomllib.loads(common)
-    assert found["smtp"]["host"] == "mail.example.com" and found["http"].keys() == {"listen", "allowed_origins", "trusted_proxies"}
+    assert found["smtp"]["host"] == "mail.example.com" and found["http"].keys() == {
+        "listen",
+        "allowed_origins",
+        "trusted_proxies",
+    }
     assert "queue" in found and "lab" not in found, "a group is left out where nobody needs any of it"
     everything = tomllib.loads(run_cli("print-config", cwd=tmp_path).stdout)
     assert everything["smtp"]["host"] == "mail.example.com" and len(everything["http"]) > 10
@@ -87,7 +91,11 @@ def test_an_endpoint_is_wrong_in_the_same_words_before_and_at_the_start(tmp_path
 
 def test_what_only_the_start_can_tell_ends_it_cleanly(tmp_path):
     (tmp_path / "ca.pem").write_text("-----BEGIN CERTIFICATE-----\nnot one\n-----END CERTIFICATE-----\n")
-    settings = {"FLEXI_PEERS_LOGGER": "grpcs://127.0.0.1:1", "FLEXI_GRPC_CLIENT_CA_FILE": "ca.pem", "FLEXI_HTTP_LISTEN": "127.0.0.1:0"}
+    settings = {
+        "FLEXI_PEERS_LOGGER": "grpcs://127.0.0.1:1",
+        "FLEXI_GRPC_CLIENT_CA_FILE": "ca.pem",
+        "FLEXI_HTTP_LISTEN": "127.0.0.1:0",
+    }
     started = run_cli("broker", settings=settings, cwd=tmp_path)
     assert started.returncode == 1 and "ca.pem" in started.stderr, started
 
@@ -116,9 +124,16 @@ def test_a_password_that_lacks_an_escape_is_not_repeated(tmp_path, variable, url
 @embedded_only("it names its own PostgreSQL")
 def test_what_may_be_a_password_is_shown_nowhere(make_instance, closed_port):
     """An @ behind the host may belong to a database's name, and then works."""
-    instance = make_instance(settings={"DSN": f"postgresql://127.0.0.1:{closed_port}/s@cret", "FLEXI_LOG_FORMAT": "json"}).start()
+    instance = make_instance(
+        settings={"DSN": f"postgresql://127.0.0.1:{closed_port}/s@cret", "FLEXI_LOG_FORMAT": "json"}
+    ).start()
     with instance.client() as client:
-        eventually(lambda: any("%40" in json.dumps(event) for event in events(instance)), "the log says what to write", 30, 0.05)
+        eventually(
+            lambda: any("%40" in json.dumps(event) for event in events(instance)),
+            "the log says what to write",
+            30,
+            0.05,
+        )
         assert "%40" in client.get("/system").text
         assert SECRET not in client.get("/system").text + client.get("/readyz").text
     assert SECRET not in instance.log_files[-1].read_text()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The severity of a log entry: sent by each transport, stored, found, followed and moved. An entry without one has no such field anywhere."""
+"""The severity of a log entry: sent by each transport, stored, found, followed and moved. An entry without one has no
+such field anywhere."""
 
 import itertools
 import json
@@ -14,14 +15,18 @@ from program import Instance
 
 
 def add(client: httpx.Client, name: str, data: str, **more: typing.Any) -> None:
-    envelope(client.post("/handle", json={"action": "log", "via": DIRECT, "log": {"name": name, "data": data} | more}), 202)
+    envelope(
+        client.post("/handle", json={"action": "log", "via": DIRECT, "log": {"name": name, "data": data} | more}), 202
+    )
 
 
 def severities(client: httpx.Client, **query: str) -> dict[str, str | None]:
     return {entry["data"]: entry.get("severity") for entry in all_logs(client, **query)}
 
 
-def test_it_comes_by_every_transport_and_goes_on_by_every_other(shared: Instance, http: httpx.Client, unique: str) -> None:
+def test_it_comes_by_every_transport_and_goes_on_by_every_other(
+    shared: Instance, http: httpx.Client, unique: str
+) -> None:
     callers = ways_in.all_ways_in(shared)
     expected: dict[str, str | None] = {}
     for caller in callers:
@@ -29,7 +34,9 @@ def test_it_comes_by_every_transport_and_goes_on_by_every_other(shared: Instance
             with_and_without: list[dict[str, str]] = [{"severity": f"by {via}"}, {}]
             for more in with_and_without:
                 data = f"{caller.name} {via} {len(more)}"
-                answer = caller.call("log", {"name": unique, "data": data} | more, via, "stored", f"{unique}-{len(expected)}")
+                answer = caller.call(
+                    "log", {"name": unique, "data": data} | more, via, "stored", f"{unique}-{len(expected)}"
+                )
                 assert answer.ok, answer
                 expected[data] = more.get("severity")
         caller.close()
@@ -62,7 +69,9 @@ def test_it_is_a_filter(http: httpx.Client, unique: str) -> None:
 
     def found(severity: str, **query: str) -> str:
         listed = "".join(sorted(entry["data"] for entry in all_logs(http, name=unique, severity=severity, **query)))
-        assert envelope(http.get("/logs/count", params={"name": unique, "severity": severity, **query}), 200)["data"] == {"count": len(listed)}
+        assert envelope(http.get("/logs/count", params={"name": unique, "severity": severity, **query}), 200)[
+            "data"
+        ] == {"count": len(listed)}
         return listed
 
     assert found("error") == "v" and found("error,fatal") == found(" fatal , error,") == "vy"
@@ -77,17 +86,25 @@ def test_the_command_line_sends_and_shows_it(shared: Instance, http: httpx.Clien
         assert sent.returncode == 0, sent.stderr
     shown = run_cli("tail", "--no-follow", "--name", unique, "--url", shared.url).stdout.splitlines()
     assert [line.split("  ", 1)[1] for line in shown] == [f"{unique}  severity=error  loud", f"{unique}  quiet"]
-    only = run_cli("tail", "--no-follow", "--name", unique, "--severity", "fatal,error", "--json", "--url", shared.url).stdout.splitlines()
+    only = run_cli(
+        "tail", "--no-follow", "--name", unique, "--severity", "fatal,error", "--json", "--url", shared.url
+    ).stdout.splitlines()
     assert [json.loads(line)["data"] for line in only] == ["loud"]
 
 
 def test_a_tail_follows_one(shared: Instance, http: httpx.Client, unique: str) -> None:
-    with shared.client() as client, client.stream("GET", "/logs/tail", params={"name": unique, "severity": "error,fatal"}) as stream:
+    with (
+        shared.client() as client,
+        client.stream("GET", "/logs/tail", params={"name": unique, "severity": "error,fatal"}) as stream,
+    ):
         for number, severity in enumerate(("info", "fatal", "", "error")):
             add(http, unique, str(number), severity=severity)
         events = (json.loads(line.removeprefix("data:")) for line in stream.iter_lines() if line.startswith("data:"))
         entries = (event for event in events if "id" in event)
-        assert [(entry["data"], entry["severity"]) for entry in itertools.islice(entries, 2)] == [("1", "fatal"), ("3", "error")]
+        assert [(entry["data"], entry["severity"]) for entry in itertools.islice(entries, 2)] == [
+            ("1", "fatal"),
+            ("3", "error"),
+        ]
 
 
 @embedded_only("about two data folders")
@@ -105,4 +122,7 @@ def test_it_moves_with_its_entry(make_instance: typing.Callable[..., Instance], 
         assert severities(client) == {"with": "error", "without": None}
         assert severities(client, severity="error") == {"with": "error"}
     with sqlite3.connect(tmp_path / "new/flexiconnect.db") as database:
-        assert dict(database.execute("SELECT data, extras FROM log_entries")) == {"with": '{"severity":"error"}', "without": None}
+        assert dict(database.execute("SELECT data, extras FROM log_entries")) == {
+            "with": '{"severity":"error"}',
+            "without": None,
+        }

@@ -14,7 +14,11 @@ import pytest
 from conftest import Instance, envelope, eventually, run_cli
 from smtp_support import SmtpServer
 
-QUICK = {"FLEXI_SMTP_DEFERRED_RETRY": "100ms", "FLEXI_QUEUE_RETRY_DELAY": "50ms", "FLEXI_QUEUE_MAX_RETRY_DELAY": "300ms"}
+QUICK = {
+    "FLEXI_SMTP_DEFERRED_RETRY": "100ms",
+    "FLEXI_QUEUE_RETRY_DELAY": "50ms",
+    "FLEXI_QUEUE_MAX_RETRY_DELAY": "300ms",
+}
 WAYS = pytest.mark.parametrize("via", ["inproc", "http", "grpc", "rpc", "amqp"])
 
 
@@ -22,14 +26,23 @@ WAYS = pytest.mark.parametrize("via", ["inproc", "http", "grpc", "rpc", "amqp"])
 def make_sending(make_instance: Callable[..., Instance]) -> Callable[..., Instance]:
     def make(server: SmtpServer, role: str | None = None, **settings: object) -> Instance:
         return make_instance(
-            role=role, settings={"MAIL_HOST": "127.0.0.1", "MAIL_PORT": server.port, "FROM_ADDRESS": "shop@example.com"} | QUICK | settings
+            role=role,
+            settings={"MAIL_HOST": "127.0.0.1", "MAIL_PORT": server.port, "FROM_ADDRESS": "shop@example.com"}
+            | QUICK
+            | settings,
         ).start()
 
     return make
 
 
 def send(
-    client: httpx.Client, key: str, to: str | list[str], via: str = "auto", ack: str = "stored", timeout_ms: int = 10_000, **fields: object
+    client: httpx.Client,
+    key: str,
+    to: str | list[str],
+    via: str = "auto",
+    ack: str = "stored",
+    timeout_ms: int = 10_000,
+    **fields: object,
 ) -> httpx.Response:
     mail = {"to": to, "subject": key, "message": "Hello"} | fields
     headers = {"Idempotency-Key": key, "X-Flexi-Timeout-Ms": str(timeout_ms)}
@@ -49,7 +62,10 @@ def test_a_relay_that_takes_longer_than_an_attempt_of_the_queue_gets_the_mail_on
         envelope(send(client, "scanned", "slow@example.com", via="amqp", ack="accepted"), 202)
         eventually(lambda: data_of(client, "/receipts/scanned")["state"] == "stored", "it is taken")
         assert relay.taken()["rcpt_tos"] == ["slow@example.com"]
-        eventually(lambda: data_of(client, "/ledger")["adds_up"] and data_of(client, "/ledger")["in_flight"] == 0, "the queue knows it, too")
+        eventually(
+            lambda: data_of(client, "/ledger")["adds_up"] and data_of(client, "/ledger")["in_flight"] == 0,
+            "the queue knows it, too",
+        )
         assert data_of(client, "/ledger")["dead_lettered"] == 0
         assert data_of(client, "/mails/scanned")["attempts"] == 1
     assert relay.lines.empty(), "sent again"
@@ -57,7 +73,9 @@ def test_a_relay_that_takes_longer_than_an_attempt_of_the_queue_gets_the_mail_on
 
 def test_mails_that_wait_for_a_connection_have_made_no_attempt(make_smtp, make_sending):
     relay = make_smtp()
-    with make_sending(relay, FLEXI_SMTP_CONNECTIONS=1, FLEXI_QUEUE_ATTEMPT_TIMEOUT="300ms", FLEXI_QUEUE_MAX_ATTEMPTS=1).client() as client:
+    with make_sending(
+        relay, FLEXI_SMTP_CONNECTIONS=1, FLEXI_QUEUE_ATTEMPT_TIMEOUT="300ms", FLEXI_QUEUE_MAX_ATTEMPTS=1
+    ).client() as client:
         for number in range(4):
             envelope(send(client, f"mail-{number}", "slow@example.com", via="amqp", ack="accepted"), 202)
         assert {str(relay.taken(60).message["subject"]) for _ in range(4)} == {f"mail-{number}" for number in range(4)}
@@ -67,12 +85,18 @@ def test_mails_that_wait_for_a_connection_have_made_no_attempt(make_smtp, make_s
 
 
 @pytest.mark.parametrize("transport", ["http", "grpc", "rpc"])
-def test_through_rabbitmq_and_services_of_their_own_it_is_the_same(make_smtp, make_sending, make_instance, vhost, transport):
+def test_through_rabbitmq_and_services_of_their_own_it_is_the_same(
+    make_smtp, make_sending, make_instance, vhost, transport
+):
     relay = make_smtp()
     service = make_sending(relay, role="mail", FLEXI_STORAGE="embedded")
     endpoint = next(word for word in service.log().replace('"', " ").split() if word.startswith(f"{transport}://"))
     rabbitmq = amqp_support.settings(
-        vhost.url, FLEXI_PEERS_MAIL=endpoint, FLEXI_PEERS_ORDER=transport, FLEXI_AMQP_ATTEMPT_TIMEOUT="900ms", FLEXI_AMQP_MAX_ATTEMPTS=1
+        vhost.url,
+        FLEXI_PEERS_MAIL=endpoint,
+        FLEXI_PEERS_ORDER=transport,
+        FLEXI_AMQP_ATTEMPT_TIMEOUT="900ms",
+        FLEXI_AMQP_MAX_ATTEMPTS=1,
     )
     apart = {"FLEXI_GRPC_LISTEN": "", "FLEXI_RPC_LISTEN": ""}
     broker = amqp_support.ready(make_instance(role="broker", settings=rabbitmq).start())
@@ -95,7 +119,10 @@ def test_who_waits_has_an_answer_at_his_deadline_and_the_mail_goes_on(make_smtp,
         assert waits.headers["retry-after"] and waits.headers["x-flexi-sent"] == "maybe"
         meanwhile = send(client, "patient", "slow@example.com", timeout_ms=500)
         assert meanwhile.status_code == 503
-        eventually(lambda: send(client, "patient", "slow@example.com").headers.get("x-flexi-duplicate") == "true", "it has arrived, and is not sent again")
+        eventually(
+            lambda: send(client, "patient", "slow@example.com").headers.get("x-flexi-duplicate") == "true",
+            "it has arrived, and is not sent again",
+        )
     assert relay.told()["looking"] and relay.taken() and relay.lines.empty()
 
 
@@ -125,10 +152,15 @@ def test_one_refused_recipient_of_three_keeps_the_mail_from_nobody_else(make_smt
         assert answer["message"] == "Message sent to " + ", ".join(to)
         assert answer["data"] == {"refused": [GONE, LATER]}
         first, second = relay.taken(), relay.taken()
-        assert (first["rcpt_tos"], second["rcpt_tos"]) == (["you@example.com"], [LATER["address"]]), "who waited got it alone"
+        assert (first["rcpt_tos"], second["rcpt_tos"]) == (["you@example.com"], [LATER["address"]]), (
+            "who waited got it alone"
+        )
         assert first.content == second.content
         eventually(lambda: data_of(client, "/mails/three")["refused"] == [GONE], "the ledger knows that he has it")
-        assert data_of(client, "/receipts/three")["refused"] == [GONE] and data_of(client, "/receipts/three")["state"] == "stored"
+        assert (
+            data_of(client, "/receipts/three")["refused"] == [GONE]
+            and data_of(client, "/receipts/three")["state"] == "stored"
+        )
         assert client.get("/mails").json()["data"][0]["refused"] == [GONE]
         again = send(client, "three", to, via=via)
         assert again.headers["x-flexi-duplicate"] == "true"
@@ -141,7 +173,9 @@ def test_one_refused_recipient_of_three_keeps_the_mail_from_nobody_else(make_smt
 def test_what_was_only_accepted_says_so_in_its_receipt(make_smtp, make_sending):
     relay = make_smtp()
     with make_sending(relay).client() as client:
-        assert "data" not in envelope(send(client, "queued", ["you@example.com", GONE["address"]], via="amqp", ack="accepted"), 202)
+        assert "data" not in envelope(
+            send(client, "queued", ["you@example.com", GONE["address"]], via="amqp", ack="accepted"), 202
+        )
         eventually(lambda: data_of(client, "/receipts/queued").get("refused") == [GONE], "the receipt names him")
         assert client.get("/dlq").json()["data"] == []
 
@@ -158,7 +192,9 @@ def test_who_waits_gets_it_also_when_the_process_dies(make_smtp, make_sending):
     relay = make_smtp()
     instance = make_sending(relay, FLEXI_SMTP_DEFERRED_RETRY="1s")
     with instance.client() as client:
-        assert envelope(send(client, "outlived", ["you@example.com", LATER["address"]]), 202)["data"] == {"refused": [LATER]}
+        assert envelope(send(client, "outlived", ["you@example.com", LATER["address"]]), 202)["data"] == {
+            "refused": [LATER]
+        }
     instance.kill()
     assert relay.taken()["rcpt_tos"] == ["you@example.com"]
     instance.start()
@@ -202,13 +238,21 @@ def test_the_command_line_names_them(make_smtp, make_sending):
     with instance.client() as client:
         envelope(send(client, "shown", ["you@example.com", GONE["address"], LATER["address"]]), 202)
     shown = run_cli("receipt", "shown", "--url", instance.url).stdout
-    assert f"{GONE['address']} did not receive it: {GONE['answer']}" in shown and f"{LATER['address']} waits: {LATER['answer']}" in shown
+    assert (
+        f"{GONE['address']} did not receive it: {GONE['answer']}" in shown
+        and f"{LATER['address']} waits: {LATER['answer']}" in shown
+    )
 
 
 def test_one_person_gets_one_mail(make_smtp, make_sending):
     relay = make_smtp()
     with make_sending(relay).client() as client:
-        envelope(send(client, "case", "Ann <Ann@Example.com>; Bob <b@example.com>,", cc="ann@example.com", bcc="B@EXAMPLE.COM"), 202)
+        envelope(
+            send(
+                client, "case", "Ann <Ann@Example.com>; Bob <b@example.com>,", cc="ann@example.com", bcc="B@EXAMPLE.COM"
+            ),
+            202,
+        )
     assert relay.taken()["rcpt_tos"] == ["Ann@Example.com", "b@example.com"]
 
 
@@ -228,7 +272,12 @@ def test_an_inline_image_belongs_to_the_text(make_smtp, make_sending, tmp_path, 
     message = relay.taken().message
     assert 'src="cid:logo"' in message.get_body(("html",)).get_content()
     [image] = [part for part in message.walk() if part["content-id"]]
-    assert (image["content-id"], image.get_content_type(), image.get_content_disposition(), image.get_payload(decode=True)) == (
+    assert (
+        image["content-id"],
+        image.get_content_type(),
+        image.get_content_disposition(),
+        image.get_payload(decode=True),
+    ) == (
         "<logo>",
         "image/png",
         "inline",
@@ -258,7 +307,12 @@ def test_a_caught_mail_shows_its_files(own):
 
 def test_what_kubernetes_sets_for_services_of_these_names_is_no_setting(make_smtp, make_instance):
     relay = make_smtp()
-    links = {"MAIL_PORT": "tcp://10.0.0.7:25", "FLEXI_PORT": "tcp://10.0.0.8:80", "FLEXI_SERVICE_HOST": "10.0.0.8", "FLEXI_PORT_80_TCP_ADDR": "10.0.0.8"}
+    links = {
+        "MAIL_PORT": "tcp://10.0.0.7:25",
+        "FLEXI_PORT": "tcp://10.0.0.8:80",
+        "FLEXI_SERVICE_HOST": "10.0.0.8",
+        "FLEXI_PORT_80_TCP_ADDR": "10.0.0.8",
+    }
     instance = make_instance(settings=links | {"MAIL_HOST": f"127.0.0.1:{relay.port}"}).start()
     with instance.client() as client:
         envelope(send(client, "linked", "you@example.com"), 202)
@@ -309,7 +363,9 @@ def make_postfix(make_smtp, certificate) -> Iterator[Callable[..., tuple[postfix
 
         def make(**options: int) -> tuple[postfix.Postfix, SmtpServer]:
             destination = make_smtp()
-            return running.enter_context(postfix.Postfix(destination.port, certificate / "cert.pem", certificate / "key.pem", **options)), destination
+            return running.enter_context(
+                postfix.Postfix(destination.port, certificate / "cert.pem", certificate / "key.pem", **options)
+            ), destination
 
         yield make
 
@@ -339,7 +395,9 @@ def test_postfix_closes_a_kept_connection_and_nobody_notices(make_postfix, make_
         for number in range(3):
             envelope(send(client, f"mail-{number}", "you@example.com"), 202)
             assert str(destination.taken().message["subject"]) == f"mail-{number}"
-            eventually(lambda number=number: relay.log().count("timeout after") > number, "it closes the connection", 30)
+            eventually(
+                lambda number=number: relay.log().count("timeout after") > number, "it closes the connection", 30
+            )
     assert destination.all_taken() == []
 
 

@@ -12,7 +12,13 @@ from program import run_cli
 
 
 def run_steps(folder, messages, *steps, source="-"):
-    return copy(folder, source, "-", *(f"--step={step}" for step in steps), stdin="".join(message + "\n" for message in messages))
+    return copy(
+        folder,
+        source,
+        "-",
+        *(f"--step={step}" for step in steps),
+        stdin="".join(message + "\n" for message in messages),
+    )
 
 
 @pytest.fixture
@@ -27,7 +33,19 @@ def tried(tmp_path):
 
 
 # In the model, a scalar is its JSON text, so that any change of its spelling shows.
-SCALARS = ["19.90", "9007199254740993", "123456789012345678901234567890", "-0", "1E+2", "true", "false", "null", '""', r'"\u00e9\/\n"', '"é😀"']
+SCALARS = [
+    "19.90",
+    "9007199254740993",
+    "123456789012345678901234567890",
+    "-0",
+    "1E+2",
+    "true",
+    "false",
+    "null",
+    '""',
+    r'"\u00e9\/\n"',
+    '"é😀"',
+]
 NAMES = ["a", "b", "straße", "log.level", 'say "hi"']
 
 
@@ -35,7 +53,11 @@ def random_value(generator, depth):
     kind = generator.randrange(4) if depth else 0
     if kind < 2:
         return generator.choice(SCALARS)
-    return random_object(generator, depth) if kind == 2 else [random_value(generator, depth - 1) for _ in range(generator.randrange(4))]
+    return (
+        random_object(generator, depth)
+        if kind == 2
+        else [random_value(generator, depth - 1) for _ in range(generator.randrange(4))]
+    )
 
 
 def random_object(generator, depth):
@@ -65,8 +87,16 @@ def random_step(generator):
         [
             (f"where {one} IS NOT NULL", lambda message: [message] * (message.get(first, "null") != "null")),
             (f"remove {one}", lambda message: [without(message)]),
-            (f"set {other} = {one}", lambda message: [message | {second: message.get(first, "null")} if {first, second} & message.keys() else message]),
-            (f"select {one}, {other}", lambda message: [{name: message[name] for name in (first, second) if name in message}]),
+            (
+                f"set {other} = {one}",
+                lambda message: [
+                    message | {second: message.get(first, "null")} if {first, second} & message.keys() else message
+                ],
+            ),
+            (
+                f"select {one}, {other}",
+                lambda message: [{name: message[name] for name in (first, second) if name in message}],
+            ),
             (f"split {one} as {other}", split),
         ]
     )
@@ -80,7 +110,9 @@ def test_generated_steps_agree_with_a_model(tmp_path, seed):
     expected, failed = [], 0
     for message in messages:
         try:
-            expected += functools.reduce(lambda inputs, step: [output for each in inputs for output in step(each)], functions, [message])
+            expected += functools.reduce(
+                lambda inputs, step: [output for each in inputs for output in step(each)], functions, [message]
+            )
         except LookupError:
             failed += 1
     done = run_steps(tmp_path, map(printed, messages), *texts)
@@ -91,17 +123,29 @@ def test_generated_steps_agree_with_a_model(tmp_path, seed):
 @pytest.mark.parametrize(
     ("message", "steps", "outputs"),
     [
-        ('{"p":1,"a":{"p":2},"p":3}', ["remove $.p, $.a.p", "set $.b.c = 1.50, $.d = $.b.c > 1"], ['{"a":{},"b":{"c":1.50},"d":true}']),
+        (
+            '{"p":1,"a":{"p":2},"p":3}',
+            ["remove $.p, $.a.p", "set $.b.c = 1.50, $.d = $.b.c > 1"],
+            ['{"a":{},"b":{"c":1.50},"d":true}'],
+        ),
         ('[{"t":"a\\r\\n\\nb"}]', ["split $", "split lines from $.t", "text upper(payload)"], ["A", "B"]),
         ('{"log":"{\\"n\\":1.0}"}', ["parse json from $.log", "remove $.log"], ['{"n":1.0}']),
         ('{"log":"plain"}', ["parse json from $.log optional"], ['{"log":"plain"}']),
         ('7;"a;b"', ["parse csv 'n;s'", "where $.n < 10"], ['{"n":"7","s":"a;b"}']),
         ("[0,1,2]", ["remove $[0], $[1]"], ["[2]"]),
-        ("Jul 27 14:41:57 web syslogd 1.4: up", ["parse syslog", "remove $.time"], ['{"host":"web","message":"syslogd 1.4: up"}']),
+        (
+            "Jul 27 14:41:57 web syslogd 1.4: up",
+            ["parse syslog", "remove $.time"],
+            ['{"host":"web","message":"syslogd 1.4: up"}'],
+        ),
         ("ms=15 at=x", ["parse logfmt", "select $.ms / 1000 as $.took.seconds"], ['{"took":{"seconds":0.015}}']),
         ("E: full", [r"parse regex '(?P<level>\w): (?P<text>.*)' as $.log"], ['{"log":{"level":"E","text":"full"}}']),
         ('{"id":1,"c":7}', ["lookup $.c in 'c.csv' by id"], ['{"id":1,"c":7,"name":"Zoë"}']),
-        ('{"c":"DE"}', ["lookup $.c in 'map.json' as $.rate", "lookup $.c in 'c.csv' by id optional"], ['{"c":"DE","rate":0.190}']),
+        (
+            '{"c":"DE"}',
+            ["lookup $.c in 'map.json' as $.rate", "lookup $.c in 'c.csv' by id optional"],
+            ['{"c":"DE","rate":0.190}'],
+        ),
     ],
 )
 def test_verbs(tmp_path, message, steps, outputs):
@@ -141,7 +185,10 @@ def test_a_backlog_with_large_outputs_keeps_its_order(tmp_path):
 
 
 def test_a_misspelt_field_draws_a_warning(tmp_path):
-    assert "step 1: no message so far has had $.pasword" in run_steps(tmp_path, ['{"password":1}'], "remove $.pasword").stderr
+    assert (
+        "step 1: no message so far has had $.pasword"
+        in run_steps(tmp_path, ['{"password":1}'], "remove $.pasword").stderr
+    )
     assert "is written $.action" in run_steps(tmp_path, ['{"action":"opened"}'], "where action = 'opened'").stderr
 
 
@@ -162,7 +209,10 @@ def test_a_copy_retries_failures_through_corrected_steps(tmp_path):
         (action(to=["action:b"]), "not a configured action"),
         (action(url=["http://127.0.0.1:1/"], steps=["remove $.a"]), "only to an action with `to`"),
         ('[amqp]\nurl = "amqp://127.0.0.1:1"\n' + action(to=["file:out"], steps=["remove $.a"]), "set journal.url"),
-        (action(to=["file:out"], steps=["remove $.a", "where $.a = paid"]), "\n    where $.a = paid\n                ^"),
+        (
+            action(to=["file:out"], steps=["remove $.a", "where $.a = paid"]),
+            "\n    where $.a = paid\n                ^",
+        ),
     ],
     ids=range(5),
 )
@@ -174,9 +224,16 @@ def test_check_config_refuses(tmp_path, configuration, said):
 
 def test_try_shows_each_step_and_checks_expectations(tried, tmp_path):
     (tmp_path / "in.csv").write_text("land;total\nDE;1.234,5\nFR;2\n")
-    flow = action(sources=["file:in.csv?format=csv&decimal=,&follow=yes"], steps=["where $.total > 100", "key $.land"], to=["file:out/{{ key }}"])
+    flow = action(
+        sources=["file:in.csv?format=csv&decimal=,&follow=yes"],
+        steps=["where $.total > 100", "key $.land"],
+        to=["file:out/{{ key }}"],
+    )
     shown = tried(flow, "in.csv")
-    assert "  1. where $.total > 100\n    filtered\n" in shown and 'out/DE ← {"land":"DE","total":"1.234,5"}  key: DE' in shown
+    assert (
+        "  1. where $.total > 100\n    filtered\n" in shown
+        and 'out/DE ← {"land":"DE","total":"1.234,5"}  key: DE' in shown
+    )
     assert tried(flow, "--live") == tried(flow, stdin=(tmp_path / "in.csv").read_text()) == shown
     (tmp_path / "lines").write_text('{"land": "D\\u0045", "total": "1.234,5"}\r\n')
     (tmp_path / "saved").write_text(tried(flow, "in.csv", "--json"))
@@ -185,7 +242,9 @@ def test_try_shows_each_step_and_checks_expectations(tried, tmp_path):
         assert "result 2 differs" in tried(flow.replace("100", "1"), "in.csv", "--expect", expected, status=1)
     assert "out/de" in tried(flow.replace("key $.land", "key lower($.land)"), "in.csv", "--expect", "saved", status=1)
     assert {file.name for file in tmp_path.iterdir()} == {"in.csv", "flexiconnect.toml", "lines", "saved"}
-    assert "cannot be peeked" in tried(action(sources=["amqp://127.0.0.1:1?queue=a"], to=["file:out"]), "--live", status=1)
+    assert "cannot be peeked" in tried(
+        action(sources=["amqp://127.0.0.1:1?queue=a"], to=["file:out"]), "--live", status=1
+    )
 
 
 def test_try_calls_a_service_only_on_request(tried, make_webhook, tmp_path):
@@ -199,7 +258,10 @@ def test_try_calls_a_service_only_on_request(tried, make_webhook, tmp_path):
 
 
 def test_a_destinations_own_shape_is_shown_and_warned_of(tried, tmp_path):
-    flow = action(shape="json_remove(payload, '$.password')", to=[{"url": "file:out", "shape": "json_object('all', json(payload))"}])
+    flow = action(
+        shape="json_remove(payload, '$.password')",
+        to=[{"url": "file:out", "shape": "json_object('all', json(payload))"}],
+    )
     assert tried(flow, stdin='{"password":1}') == '{"all":{"password":1}}\n'
     done = run_cli("check-config", cwd=tmp_path)
     assert "whose own shape replaces the action's" in done.stdout + done.stderr
@@ -212,7 +274,11 @@ def test_a_destinations_own_shape_is_shown_and_warned_of(tried, tmp_path):
         ("(SELECT value FROM json_each(payload, '$.list'))", "1", "split"),
         ("json_object('a', payload -> '$.rare')", '{"a":null}', "select"),
         ("json_object('a', payload ->> '$.long')", '{"a":0.123456789012346}', "select"),
-        ("json_object('a', payload -> '$.long', 'b', (SELECT sum(value) FROM json_each(payload, '$.list')))", '{"a":0.12345678901234567,"b":3}', None),
+        (
+            "json_object('a', payload -> '$.long', 'b', (SELECT sum(value) FROM json_each(payload, '$.list')))",
+            '{"a":0.12345678901234567,"b":3}',
+            None,
+        ),
     ],
 )
 def test_shape_keeps_its_results_and_names_the_step(tmp_path, shape, result, step):
@@ -224,16 +290,27 @@ def test_shape_keeps_its_results_and_names_the_step(tmp_path, shape, result, ste
 
 def test_when_and_shape_read_the_action_and_a_gzip_body(serve, make_webhook):
     shaped, relayed, body = make_webhook(), make_webhook(), gzip.compress(b'{"id":7}')
-    to = [{"url": shaped.url, "shape": "json_array(action, $.id)"}, {"url": relayed.url, "when": "action LIKE 'orders@%' AND payload ->> 'id' = 7"}]
+    to = [
+        {"url": shaped.url, "shape": "json_array(action, $.id)"},
+        {"url": relayed.url, "when": "action LIKE 'orders@%' AND payload ->> 'id' = 7"},
+    ]
     server = serve(action(hook="open", when="action = 'orders'", to=to))
-    assert server.http.post("/hooks/orders", content=body, headers={"Content-Encoding": "gzip", "Content-Type": "text/plain"}).is_success
+    assert server.http.post(
+        "/hooks/orders", content=body, headers={"Content-Encoding": "gzip", "Content-Type": "text/plain"}
+    ).is_success
     until(lambda: shaped.requests and relayed.requests, "both have the message")
     headers = shaped.requests[0]["headers"]
-    assert (received(shaped), headers["content-type"], headers.get("content-encoding")) == (['["orders",7]'], "application/json", None)
+    assert (received(shaped), headers["content-type"], headers.get("content-encoding")) == (
+        ['["orders",7]'],
+        "application/json",
+        None,
+    )
     assert (relayed.requests[0]["body"], relayed.requests[0]["headers"]["content-encoding"]) == (body, "gzip")
 
 
-@pytest.mark.parametrize(("name", "rest", "count"), [('"Lamp"', "", 1), ('"Lamp"', " as $.customer", 0), ('"Ada"', "", 0), ("null", "", 0)])
+@pytest.mark.parametrize(
+    ("name", "rest", "count"), [('"Lamp"', "", 1), ('"Lamp"', " as $.customer", 0), ('"Ada"', "", 0), ("null", "", 0)]
+)
 def test_a_lookup_that_replaces_a_value_warns_once(tmp_path, name, rest, count):
     (tmp_path / "c.csv").write_text("id,name\n7,Ada\n")
     done = run_steps(tmp_path, [f'{{"id":1,"c":7,"name":{name}}}'] * 2, "lookup $.c in 'c.csv' by id" + rest)

@@ -10,7 +10,19 @@ import sys
 import threading
 
 import pytest
-from flow_support import REJECTED, UNAVAILABLE, action, append, expect_lines, lines, make_webhook, numbered, received, serve, until  # noqa: F401
+from flow_support import (
+    REJECTED,
+    UNAVAILABLE,
+    action,
+    append,
+    expect_lines,
+    lines,
+    make_webhook,
+    numbered,
+    received,
+    serve,
+    until,
+)  # noqa: F401
 from test_custom_targets import GrpcService, RpcService
 from test_openapi import check
 
@@ -55,29 +67,48 @@ def test_orders_by_country(start, tmp_path):
     email = hashlib.sha256("éva@example.com".encode()).hexdigest()
     with running(Kafka, tmp_path / "kafka") as kafka:
         kafka.create("orders")
-        kafka.put("orders", [Message((order % fields).encode()) for fields in [(1, "paid", "DE"), (2, "open", "DE"), (3, "paid", "FR")]])
+        kafka.put(
+            "orders",
+            [
+                Message((order % fields).encode())
+                for fields in [(1, "paid", "DE"), (2, "open", "DE"), (3, "paid", "FR")]
+            ],
+        )
         server = start(example("Steps", "steps.md").replace("kafka://kafka/orders", kafka.source("orders")))
         server.expect_ledger(accepted=7, stored=7, filtered=1)
         server.terminate()
     for number, country in ((1, "DE"), (3, "FR")):
-        rows = [f'{{"id":{number},"country":"{country}","email":"{email}","sku":"{sku}","price":{price}}}' for sku, price in (("a", "19.90"), ("b", 5))]
+        rows = [
+            f'{{"id":{number},"country":"{country}","email":"{email}","sku":"{sku}","price":{price}}}'
+            for sku, price in (("a", "19.90"), ("b", 5))
+        ]
         assert lines(server.folder / f"out/{country}.jsonl") == rows
 
 
 def test_mqtt_to_line_protocol(start, make_webhook, tmp_path):
     influx = make_webhook((204, b"", {}))
     with running(Mqtt, tmp_path / "mqtt") as mqtt:
-        start(example("MQTT").replace("mosquitto", f"127.0.0.1:{mqtt.port}").replace("influx:8086", f"127.0.0.1:{influx.port}"), INFLUX_TOKEN="secret")
+        start(
+            example("MQTT")
+            .replace("mosquitto", f"127.0.0.1:{mqtt.port}")
+            .replace("influx:8086", f"127.0.0.1:{influx.port}"),
+            INFLUX_TOKEN="secret",
+        )
         until(lambda: "house/+" in (mqtt.folder / "server.log").read_text(), "the source has subscribed")
         mqtt.put("house/living room", [Message(b'{"temperature":21.50,"time":"2026-12-24T18:00:00Z"}')])
-        assert until(lambda: received(influx), "the point arrives") == [r"climate,room=living\ room temperature=21.50 1798135200000000000"]
+        assert until(lambda: received(influx), "the point arrives") == [
+            r"climate,room=living\ room temperature=21.50 1798135200000000000"
+        ]
     assert influx.requests[0]["headers"]["content-type"].startswith("text/plain")
 
 
 def test_a_form_to_a_mail(start):
     server = start(example("An HTML form"))
     for website in ("spam", ""):
-        assert server.http.post("/hooks/contact", data={"name": "Zoë & Co", "email": "zoe@example.com", "message": "1 + 1", "website": website}).is_success
+        assert server.http.post(
+            "/hooks/contact",
+            data={"name": "Zoë & Co", "email": "zoe@example.com", "message": "1 + 1", "website": website},
+        ).is_success
     [mail] = until(lambda: server.get("/mails"), "the mail is sent")
     assert mail["subject"] == "Message from Zoë & Co" and "1 + 1" in json.dumps(server.get(f"/mails/{mail['id']}"))
     server.expect_ledger(filtered=1, in_flight=0)
@@ -89,7 +120,11 @@ def test_posted_lines_to_a_table(start, cluster):
     line = '192.0.2.1 - - [24/Dec/2026:19:00:00 +0100] "GET /a HTTP/1.1" %d 5 "-" "curl"\r\n'
     assert server.http.post("/hooks/hits", content=line % 200 * 2 + line % 404).is_success
     server.expect_ledger(stored=4)
-    assert cluster.sql("SELECT path, status FROM hits WHERE time = '2026-12-24T18:00Z' ORDER BY 2") == [("/a", 200), ("/a", 200), ("/a", 404)]
+    assert cluster.sql("SELECT path, status FROM hits WHERE time = '2026-12-24T18:00Z' ORDER BY 2") == [
+        ("/a", 200),
+        ("/a", 200),
+        ("/a", 404),
+    ]
 
 
 def test_log_files_by_level(start):
@@ -97,7 +132,9 @@ def test_log_files_by_level(start):
     (server.folder / "logs/a/b").mkdir(parents=True)
     for file, level, text in (("logs/top.log", "error", "12:00 ERROR full"), ("logs/a/b/deep.log", "other", "hello")):
         append(server.folder / file, [text])
-        expect_lines(server.folder / f"by-level/{level}.jsonl", [f'{{"message":"{text}","file":"{file}","level":"{level}"}}'])
+        expect_lines(
+            server.folder / f"by-level/{level}.jsonl", [f'{{"message":"{text}","file":"{file}","level":"{level}"}}']
+        )
 
 
 def test_receipts_link_inputs_and_outputs_and_failures_are_replayed(start):
@@ -125,7 +162,12 @@ def test_receipts_link_inputs_and_outputs_and_failures_are_replayed(start):
     server.expect_ledger(accepted=7, stored=7, dead_lettered=0)
     assert lines(server.folder / "out") == ["2", "2", "6", "8"]
     for label, count in (("out", 4), ("steps", 3)):
-        assert server.http.post("/flows/replay", json={"to": f"orders@{label}", "confirm": True}).json()["data"]["messages"] == count
+        assert (
+            server.http.post("/flows/replay", json={"to": f"orders@{label}", "confirm": True}).json()["data"][
+                "messages"
+            ]
+            == count
+        )
     server.expect_ledger(accepted=18, in_flight=0)
     assert lines(server.folder / "out") == ["2", "2", "6", "8"], "replays keep their ids"
 
@@ -144,7 +186,10 @@ def test_a_servers_preview_reads_no_other_files(serve, tmp_path):
     for name in ("known", "secret"):
         (tmp_path / f"{name}.json").write_text(json.dumps({"a": name}))
     server = serve(action(steps=["lookup $.k in 'known.json' as $.v"], to=["file:out"]))
-    for steps, said in (({}, r"\"v\":\"known\""), ({"steps": ["lookup $.k in 'secret.json' as $.v"]}, "reads only the files")):
+    for steps, said in (
+        ({}, r"\"v\":\"known\""),
+        ({"steps": ["lookup $.k in 'secret.json' as $.v"]}, "reads only the files"),
+    ):
         answer = server.http.post("/flows/try", json={"action": "orders", "payload": '{"k":"a"}'} | steps)
         check(answer, "post", "/flows/try")
         assert said in answer.text
@@ -174,8 +219,14 @@ def test_calls_are_concurrent_ordered_and_outlast_an_outage(start, make_webhook,
 
     service = make_webhook(UNAVAILABLE)
     append(tmp_path / "in", numbered(0, 10))
-    server = start(action(sources=[f"file:{tmp_path}/in"], steps=["call geo with $.n"], to=["file:out"]) + action("geo", url=[service.url]))
-    until(lambda: received(service).count("0") > 12 and server.rows("destinations", "failing"), "more attempts than max_attempts")
+    server = start(
+        action(sources=[f"file:{tmp_path}/in"], steps=["call geo with $.n"], to=["file:out"])
+        + action("geo", url=[service.url])
+    )
+    until(
+        lambda: received(service).count("0") > 12 and server.rows("destinations", "failing"),
+        "more attempts than max_attempts",
+    )
     server.kill()
     service.always = answer
     server.start()
@@ -195,7 +246,11 @@ def test_calls_use_any_transport(serve, tmp_path, kind):
 
 def test_the_ids_of_outputs_and_calls_never_change(serve, make_webhook):
     service = make_webhook((200, b"{}", {}))
-    server = serve(action(steps=["call geo"], to=["action:next"]) + action("geo", url=[service.url]) + action("next", to=["file:out"]))
+    server = serve(
+        action(steps=["call geo"], to=["action:next"])
+        + action("geo", url=[service.url])
+        + action("next", to=["file:out"])
+    )
     [output] = server.expect_receipt(server.send({"a": 1}, key="17"), "stored")["destinations"][0]["outputs"]
     [chained] = server.get(f"/receipts/{output}")["destinations"][0]["outputs"]
     assert (service.ids(), output) == (["c292e0f9058d2f3af22e8f82c07c7434"], "a24b1d542cede2db45f5cb80dfa6c611")
@@ -205,7 +260,9 @@ def test_the_ids_of_outputs_and_calls_never_change(serve, make_webhook):
 def test_kills_lose_and_double_no_output(start, tmp_path):
     rows = [[f"{number}"] * (number % 4) for number in range(6000)]
     append(tmp_path / "in", map(json.dumps, rows))
-    flows = action(sources=[f"file:{tmp_path}/in"], steps=["split $"], to=["action:next"]) + action("next", steps=["text $"], to=["file:out"])
+    flows = action(sources=[f"file:{tmp_path}/in"], steps=["split $"], to=["action:next"]) + action(
+        "next", steps=["text $"], to=["file:out"]
+    )
     server = start(flows, FLEXI_QUEUE_MAX_MESSAGES=300)
     for count in (1000, 4000):
         until(lambda count=count: len(lines(server.folder / "out")) > count, "some outputs are written")
@@ -216,7 +273,11 @@ def test_kills_lose_and_double_no_output(start, tmp_path):
 
 def test_an_origin_that_was_not_kept_causes_one_warning(serve, tmp_path):
     def settings(*names):
-        return action(sources=["file:in?follow=yes"], steps=[f"set $.{name} = origin('{name}')" for name in names], to=["file:out"])
+        return action(
+            sources=["file:in?follow=yes"],
+            steps=[f"set $.{name} = origin('{name}')" for name in names],
+            to=["file:out"],
+        )
 
     append(tmp_path / "in", numbered(0, 2))
     server = serve(settings("topic"))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""TLS of HTTP, gRPC and RPC by `[tls]`: served and called, with the certificates of callers, and what is said where something does not fit."""
+"""TLS of HTTP, gRPC and RPC by `[tls]`: served and called, with the certificates of callers, and what is said where
+something does not fit."""
 
 import json
 import pathlib
@@ -52,7 +53,11 @@ def unverified() -> ssl.SSLContext:
 
 @pytest.mark.parametrize("callers_show_one", [False, True])
 def test_a_process_with_a_certificate_for_another_name_reaches_itself_every_way(
-    make_instance: typing.Callable[..., Instance], authority: Authority, public: Files, unique: str, callers_show_one: bool
+    make_instance: typing.Callable[..., Instance],
+    authority: Authority,
+    public: Files,
+    unique: str,
+    callers_show_one: bool,
 ) -> None:
     more = {"CLIENT_CA_FILE": authority.file("ca.pem")} if callers_show_one else {}
     instance = make_instance(settings=tls(public, **more)).start()
@@ -64,14 +69,18 @@ def test_a_process_with_a_certificate_for_another_name_reaches_itself_every_way(
             answer = post_log(client, unique, via, via=via, ack="stored")
             envelope(answer, 202)
             assert via == "auto" or answer.headers["x-flexi-way"].startswith(via), answer.headers
-        assert sorted(entry["data"] for entry in all_logs(client, name=unique)) == sorted(("http", "grpc", "rpc", "amqp", "inproc", "auto"))
+        assert sorted(entry["data"] for entry in all_logs(client, name=unique)) == sorted(
+            ("http", "grpc", "rpc", "amqp", "inproc", "auto")
+        )
     # Who has the server's settings asks it without more.
     at = {**tls(public, **more), "FLEXI_HTTP_LISTEN": instance.url.removeprefix("https://")}
     assert run_cli("healthcheck", settings=at).returncode == 0
     assert unique in run_cli("tail", "--no-follow", "--name", unique, settings=at).stdout
 
 
-def test_services_call_each_other_over_tls(make_instance: typing.Callable[..., Instance], authority: Authority, local: Files, unique: str) -> None:
+def test_services_call_each_other_over_tls(
+    make_instance: typing.Callable[..., Instance], authority: Authority, local: Files, unique: str
+) -> None:
     shown = tls(local, CLIENT_CA_FILE=authority.file("ca.pem"), CA_FILE=authority.file("ca.pem"))
     ports = {name: reserved_port() for name in ("GRPC", "RPC")}
     listen = {f"FLEXI_{name}_LISTEN": f"127.0.0.1:{port}" for name, port in ports.items()}
@@ -90,21 +99,31 @@ def test_services_call_each_other_over_tls(make_instance: typing.Callable[..., I
             line = next(line for line in tail.iter_lines() if line.startswith("data:"))
             assert json.loads(line.removeprefix("data:"))["data"] == "told"
     # Who has no certificate reads that one is wanted, whichever way it calls.
-    bare = make_instance(role="broker", settings={"FLEXI_PEERS_LOGGER": peers, "FLEXI_TLS_CA_FILE": authority.file("ca.pem")}).start()
+    bare = make_instance(
+        role="broker", settings={"FLEXI_PEERS_LOGGER": peers, "FLEXI_TLS_CA_FILE": authority.file("ca.pem")}
+    ).start()
     with bare.client() as client:
         for via in ("http", "grpc", "rpc"):
             told = bare.log().count("alert certificate required")
             envelope(post_log(client, unique, via, via=via, ack="stored"), 503)
-            eventually(lambda told=told: bare.log().count("alert certificate required") > told, f"its log says why {via} failed")
+            eventually(
+                lambda told=told: bare.log().count("alert certificate required") > told,
+                f"its log says why {via} failed",
+            )
     # Without a certificate nobody is served, with another's neither.
     with http_client(logger.url, verify=authority.believed()) as stranger, pytest.raises(httpx.TransportError):
         stranger.get("/healthz")
     others = Authority(authority.folder / "others")
-    with http_client(logger.url, verify=authority.believed(others.sign("local", "DNS:localhost"))) as stranger, pytest.raises(httpx.TransportError):
+    with (
+        http_client(logger.url, verify=authority.believed(others.sign("local", "DNS:localhost"))) as stranger,
+        pytest.raises(httpx.TransportError),
+    ):
         stranger.get("/healthz")
 
 
-def test_a_service_of_ones_own_is_called_over_tls(make_instance: typing.Callable[..., Instance], authority: Authority, local: Files) -> None:
+def test_a_service_of_ones_own_is_called_over_tls(
+    make_instance: typing.Callable[..., Instance], authority: Authority, local: Files
+) -> None:
     service = Service()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(local["certificate"], local["key"])
@@ -114,8 +133,14 @@ def test_a_service_of_ones_own_is_called_over_tls(make_instance: typing.Callable
         right = believed(settings={**named, "FLEXI_TLS_CA_FILE": authority.file("ca.pem")}).start()
         wrong = believed(settings=named).start()
         with right.client() as client:
-            assert envelope(client.post("/handle", json={"action": "do", "do": {"a": 1}, "via": "http"}), 202)["data"]["n"] == 1
-        assert json.loads(service.requests[0]["body"]) == {"a": 1} and service.requests[0]["headers"]["host"] == f"localhost:{service.port}"
+            assert (
+                envelope(client.post("/handle", json={"action": "do", "do": {"a": 1}, "via": "http"}), 202)["data"]["n"]
+                == 1
+            )
+        assert (
+            json.loads(service.requests[0]["body"]) == {"a": 1}
+            and service.requests[0]["headers"]["host"] == f"localhost:{service.port}"
+        )
         with wrong.client() as client:
             envelope(client.post("/handle", json={"action": "do", "do": {"a": 2}, "via": "http"}), 503)
         assert "put its issuer in tls.ca_file" in wrong.log()
@@ -139,7 +164,10 @@ def test_a_new_certificate_is_served_without_a_restart(
         shutil.copy(file, files[name])
     eventually(lambda: served() == renewed["certificate"].read_text(), "the new one is served")
     pathlib.Path(files["key"]).write_text("broken")
-    eventually(lambda: served() and "can't be used; the previous ones remain in use" in instance.log(), "a broken one is told of")
+    eventually(
+        lambda: served() and "can't be used; the previous ones remain in use" in instance.log(),
+        "a broken one is told of",
+    )
     assert served() == renewed["certificate"].read_text()
 
 
@@ -154,30 +182,45 @@ def test_plain_text_at_a_port_of_tls_is_told_so(make_instance: typing.Callable[.
 def wrong_files(authority: Authority, local: Files, case: str) -> "tuple[dict[str, object], str]":
     other = authority.sign("other", "DNS:localhost")
     if case == "missing":
-        return tls(local | {"certificate": pathlib.Path("/no/such.pem")}), "tls.certificate_file: can't read /no/such.pem"
+        return tls(
+            local | {"certificate": pathlib.Path("/no/such.pem")}
+        ), "tls.certificate_file: can't read /no/such.pem"
     if case == "mismatched":
-        return tls(local | {"key": other["key"]}), f"tls.key_file: {other['key']} is not the key of {local['certificate']}"
+        return tls(
+            local | {"key": other["key"]}
+        ), f"tls.key_file: {other['key']} is not the key of {local['certificate']}"
     if case == "expired":
         old = authority.sign("old", "DNS:localhost", days=-1)
         return tls(old), f"tls.certificate_file: {old['certificate']} expired on "
     if case == "swapped":
-        return tls({"certificate": local["key"], "key": local["certificate"]}), f"tls.certificate_file: {local['key']} is not a PEM file of the required kind"
+        return tls(
+            {"certificate": local["key"], "key": local["certificate"]}
+        ), f"tls.certificate_file: {local['key']} is not a PEM file of the required kind"
     if case == "alone":
-        return {"FLEXI_TLS_CERTIFICATE_FILE": local["certificate"]}, "tls.key_file: is missing: a certificate and its key must be set together"
+        return {
+            "FLEXI_TLS_CERTIFICATE_FILE": local["certificate"]
+        }, "tls.key_file: is missing: a certificate and its key must be set together"
     return {"FLEXI_TLS_CLIENT_CA_FILE": authority.file("ca.pem")}, "tls.client_ca_file: requires certificate_file"
 
 
 @pytest.mark.parametrize("case", ["missing", "mismatched", "expired", "swapped", "alone", "callers"])
-def test_files_that_do_not_do_are_named_before_and_at_the_start(authority: Authority, local: Files, tmp_path: pathlib.Path, case: str) -> None:
+def test_files_that_do_not_do_are_named_before_and_at_the_start(
+    authority: Authority, local: Files, tmp_path: pathlib.Path, case: str
+) -> None:
     settings, message = wrong_files(authority, local, case)
     for arguments in (["check-config"], []):
         done = run_cli(*arguments, settings=settings | {"FLEXI_HTTP_LISTEN": "127.0.0.1:0"}, cwd=tmp_path)
         assert done.returncode == 1 and message in done.stderr, done
 
 
-def test_curl_as_the_documentation_has_it(make_instance: typing.Callable[..., Instance], authority: Authority, local: Files) -> None:
+def test_curl_as_the_documentation_has_it(
+    make_instance: typing.Callable[..., Instance], authority: Authority, local: Files
+) -> None:
     instance = make_instance(settings=tls(local)).start()
     asked = subprocess.run(
-        ["curl", "-sS", "--cacert", authority.file("ca.pem"), f"https://localhost:{instance.port}/ping"], capture_output=True, text=True, check=False
+        ["curl", "-sS", "--cacert", authority.file("ca.pem"), f"https://localhost:{instance.port}/ping"],
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert asked.returncode == 0 and asked.stdout, asked

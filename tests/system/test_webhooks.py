@@ -62,7 +62,9 @@ def secret(folder, *lines, name="secret"):
 def test_a_webhook_gets_the_message_itself_signed(make_instance, tmp_path):
     got = tmp_path / "got.jsonl"
     with receiving(got, secret=OLD) as port:
-        instance = start(make_instance, tmp_path, {"to": [f"http://127.0.0.1:{port}/in?a=1"], "secret_file": secret(tmp_path, OLD)})
+        instance = start(
+            make_instance, tmp_path, {"to": [f"http://127.0.0.1:{port}/in?a=1"], "secret_file": secret(tmp_path, OLD)}
+        )
         with instance.client() as client:
             message = {
                 "key": "customer 7",
@@ -70,12 +72,29 @@ def test_a_webhook_gets_the_message_itself_signed(make_instance, tmp_path):
                 "headers": {"trace": "17", "Host": "elsewhere"},
                 "base64": base64.b64encode(b"a;b\0\xff\r\n").decode(),
             }
-            envelope(client.post("/handle", json={"action": "orders", "orders": {"$message": message}}, headers={"Idempotency-Key": "m-1"}), 202)
-            client.post("/handle", content=b'{"action":"orders","orders":{"n": 1.0}}', headers={"Idempotency-Key": "m-2"})
-            csv, plain = sorted(eventually(lambda: len(received(got)) == 2 and received(got), "both have come"), key=lambda one: one["id"])
+            envelope(
+                client.post(
+                    "/handle",
+                    json={"action": "orders", "orders": {"$message": message}},
+                    headers={"Idempotency-Key": "m-1"},
+                ),
+                202,
+            )
+            client.post(
+                "/handle", content=b'{"action":"orders","orders":{"n": 1.0}}', headers={"Idempotency-Key": "m-2"}
+            )
+            csv, plain = sorted(
+                eventually(lambda: len(received(got)) == 2 and received(got), "both have come"),
+                key=lambda one: one["id"],
+            )
     assert base64.b64decode(csv["body"]) == b"a;b\0\xff\r\n"
     headers = {name.lower(): value for name, value in csv["headers"].items()}
-    assert (headers["content-type"], headers["trace"], headers["x-flexi-key"], headers["x-flexi-action"]) == ("text/csv", "17", "customer 7", "orders")
+    assert (headers["content-type"], headers["trace"], headers["x-flexi-key"], headers["x-flexi-action"]) == (
+        "text/csv",
+        "17",
+        "customer 7",
+        "orders",
+    )
     assert headers["host"] == f"127.0.0.1:{port}"
     assert (csv["path"], csv["id"]) == ("/in?a=1", "orders:m-1")
     assert base64.b64decode(plain["body"]) == b'{"n": 1.0}'
@@ -98,13 +117,24 @@ def test_while_a_secret_is_changed_both_sign(make_instance, tmp_path):
     old, new = tmp_path / "old.jsonl", tmp_path / "new.jsonl"
     with receiving(old, secret=OLD) as one, receiving(new, secret=NEW) as two:
         file = secret(tmp_path, OLD)
-        instance = start(make_instance, tmp_path, {"to": [f"http://127.0.0.1:{one}/", f"http://127.0.0.1:{two}/"], "secret_file": file})
+        instance = start(
+            make_instance,
+            tmp_path,
+            {"to": [f"http://127.0.0.1:{one}/", f"http://127.0.0.1:{two}/"], "secret_file": file},
+        )
         with instance.client() as client:
             envelope(client.post("/handle", json={"action": "orders", "orders": 1}), 202)
             eventually(lambda: received(old), "the old secret signs")
-            eventually(lambda: "401" in failure_of(instance, client, two), "who knows the new one alone does not believe it")
+            eventually(
+                lambda: "401" in failure_of(instance, client, two), "who knows the new one alone does not believe it"
+            )
             secret(tmp_path, OLD, NEW)
-            eventually(lambda: client.post("/handle", json={"action": "orders", "orders": 2}).status_code == 202 and received(new), "now both do")
+            eventually(
+                lambda: (
+                    client.post("/handle", json={"action": "orders", "orders": 2}).status_code == 202 and received(new)
+                ),
+                "now both do",
+            )
             eventually(lambda: len(received(old)) > 1, "and the old one still does")
             eventually(lambda: len(received(new)) == len(received(old)), "the refused message has waited")
 
@@ -136,11 +166,19 @@ def test_an_address_that_is_not_public_can_be_refused(make_instance, tmp_path):
 
 
 def sign(key, *parts):
-    return hmac.new(key.encode(), b"".join(part if isinstance(part, bytes) else str(part).encode() for part in parts), hashlib.sha256)
+    return hmac.new(
+        key.encode(),
+        b"".join(part if isinstance(part, bytes) else str(part).encode() for part in parts),
+        hashlib.sha256,
+    )
 
 
 def github(key, body, at, number):
-    return {"X-Hub-Signature-256": "sha256=" + sign(key, body).hexdigest(), "X-GitHub-Delivery": f"d-{number}", "X-GitHub-Event": "push"}
+    return {
+        "X-Hub-Signature-256": "sha256=" + sign(key, body).hexdigest(),
+        "X-GitHub-Delivery": f"d-{number}",
+        "X-GitHub-Event": "push",
+    }
 
 
 def stripe(key, body, at, number):
@@ -148,14 +186,26 @@ def stripe(key, body, at, number):
 
 
 def slack(key, body, at, number):
-    return {"X-Slack-Request-Timestamp": str(at), "X-Slack-Signature": "v0=" + sign(key, "v0:", at, ":", body).hexdigest()}
+    return {
+        "X-Slack-Request-Timestamp": str(at),
+        "X-Slack-Signature": "v0=" + sign(key, "v0:", at, ":", body).hexdigest(),
+    }
 
 
 def standard(key, body, at, number):
-    return {"webhook-id": f"d-{number}", "webhook-timestamp": str(at), "webhook-signature": webhook_receiver.signature(key, f"d-{number}", at, body)}
+    return {
+        "webhook-id": f"d-{number}",
+        "webhook-timestamp": str(at),
+        "webhook-signature": webhook_receiver.signature(key, f"d-{number}", at, body),
+    }
 
 
-BODIES = {github: b'{"ref": 1.0}', stripe: b'{"id":"d-1","type":"push"}', slack: b'{"event_id":"d-1","event":{"type":"push"}}', standard: b'{"type":"push"}'}
+BODIES = {
+    github: b'{"ref": 1.0}',
+    stripe: b'{"id":"d-1","type":"push"}',
+    slack: b'{"event_id":"d-1","event":{"type":"push"}}',
+    standard: b'{"type":"push"}',
+}
 
 
 @pytest.mark.parametrize("provider", BODIES, ids=lambda provider: provider.__name__)
@@ -164,11 +214,18 @@ def test_a_signed_webhook_is_a_message_once(make_instance, tmp_path, provider):
     key = OLD if provider is standard else "secret"
     file = secret(tmp_path, key)
     with receiving(got) as port:
-        action = {"to": [f"http://127.0.0.1:{port}/"], "hook": provider.__name__, "hook_secret_file": file, "protected": True}
+        action = {
+            "to": [f"http://127.0.0.1:{port}/"],
+            "hook": provider.__name__,
+            "hook_secret_file": file,
+            "protected": True,
+        }
         with start(make_instance, tmp_path, action).client() as client:
 
             def send(key=key, body=body, signed=body, at=None, **headers):
-                headers = provider(key, signed, at or int(time.time()), 1) | {"Content-Type": "application/json"} | headers
+                headers = (
+                    provider(key, signed, at or int(time.time()), 1) | {"Content-Type": "application/json"} | headers
+                )
                 return client.post("/hooks/orders", content=body, headers=headers)
 
             for refused in (send(key=NEW), send(body=body + b" "), client.post("/hooks/orders", content=body)):
@@ -178,7 +235,9 @@ def test_a_signed_webhook_is_a_message_once(make_instance, tmp_path, provider):
             for _ in range(2):
                 taken = send()
                 assert (taken.status_code, taken.content, taken.headers["x-flexi-id"]) == (200, b"", "d-1")
-            assert client.post("/handle", json={"action": "orders", "orders": 1}).status_code == 401, "it is protected from everybody else"
+            assert client.post("/handle", json={"action": "orders", "orders": 1}).status_code == 401, (
+                "it is protected from everybody else"
+            )
             message = eventually(lambda: received(got), "it has come")[0]
             assert client.get("/ledger").status_code == 200
     assert len(received(got)) == 1
@@ -201,7 +260,11 @@ def test_any_bytes_are_taken_within_a_second_while_the_destination_is_away(make_
 
 def test_slack_is_told_that_the_address_is_right(make_instance, tmp_path):
     body = b'{"type":"url_verification","challenge":"3eZbrw1aB"}'
-    action = {"to": ["file:" + str(tmp_path / "out.jsonl")], "hook": "slack", "hook_secret_file": secret(tmp_path, "secret")}
+    action = {
+        "to": ["file:" + str(tmp_path / "out.jsonl")],
+        "hook": "slack",
+        "hook_secret_file": secret(tmp_path, "secret"),
+    }
     with start(make_instance, tmp_path, action).client() as client:
         answer = client.post("/hooks/orders", content=body, headers=slack("secret", body, int(time.time()), 1))
         assert (answer.status_code, answer.text) == (200, "3eZbrw1aB")

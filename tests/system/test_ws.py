@@ -46,7 +46,9 @@ def test_it_is_a_way_between_services(make_instance: typing.Callable[..., Instan
     instance = make_instance(settings=LISTEN).start()
     with instance.client() as client:
         for ack in ("stored", "accepted"):
-            answer = client.post("/handle", json={"action": "log", "log": {"name": unique, "data": ack}, "via": "ws", "ack": ack})
+            answer = client.post(
+                "/handle", json={"action": "log", "log": {"name": unique, "data": ack}, "via": "ws", "ack": ack}
+            )
             envelope(answer, 202)
             assert answer.headers["x-flexi-way"] == "ws"
         eventually(lambda: len(all_logs(client, name=unique)) == 2, "both are stored")
@@ -55,7 +57,9 @@ def test_it_is_a_way_between_services(make_instance: typing.Callable[..., Instan
 def test_over_tls(make_instance: typing.Callable[..., Instance], tmp_path: pathlib.Path, unique: str) -> None:
     authority = Authority(tmp_path / "certificates")
     files = authority.sign("server", "DNS:localhost,IP:127.0.0.1")
-    instance = make_instance(settings=LISTEN | {"FLEXI_TLS_CERTIFICATE_FILE": files["certificate"], "FLEXI_TLS_KEY_FILE": files["key"]}).start()
+    instance = make_instance(
+        settings=LISTEN | {"FLEXI_TLS_CERTIFICATE_FILE": files["certificate"], "FLEXI_TLS_KEY_FILE": files["key"]}
+    ).start()
     believed = authority.believed()
     endpoint = endpoint_of(instance, verify=believed)
     assert endpoint.startswith("wss://")
@@ -63,4 +67,9 @@ def test_over_tls(make_instance: typing.Callable[..., Instance], tmp_path: pathl
     assert "result" in ask(connection, {"id": 1, "method": "log", "params": {"name": unique, "data": "d"}})
     connection.close()
     with instance.client(verify=believed) as client:
-        assert client.post("/handle", json={"action": "log", "log": {"name": unique, "data": "e"}, "via": "ws"}).headers["x-flexi-way"] == "ws"
+        assert (
+            client.post("/handle", json={"action": "log", "log": {"name": unique, "data": "e"}, "via": "ws"}).headers[
+                "x-flexi-way"
+            ]
+            == "ws"
+        )

@@ -34,9 +34,23 @@ def test_a_shared_or_unknown_path_selects_everything(path):
 def test_a_connector_selects_its_own_tests():
     selection = select(["src/connectors/redis/source.cpp"])
     assert selection.cpp_folders == {"src/connectors/redis"}
-    command = [sys.executable, "-m", "pytest", "tests", "--collect-only", "-q", *(f"--select={selector}" for selector in selection.python)]
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "tests",
+        "--collect-only",
+        "-q",
+        *(f"--select={selector}" for selector in selection.python),
+    ]
     ids = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True, timeout=300).stdout
-    for wanted in ("test_redis_recovery.py::", "test_goes_out[redis-copy]", "test_round_trip.py::", "test_stored_formats.py::", "test_layers.py::"):
+    for wanted in (
+        "test_redis_recovery.py::",
+        "test_goes_out[redis-copy]",
+        "test_round_trip.py::",
+        "test_stored_formats.py::",
+        "test_layers.py::",
+    ):
         assert wanted in ids
     for unwanted in ("test_goes_out[kafka-copy]", "test_a_record_has_its_origin[kafka]", "test_contract.py"):
         assert unwanted not in ids
@@ -83,7 +97,9 @@ def test_committed_moved_and_untracked_files_count(tree):
     tree.write("src/connectors/d/untracked.hpp")
     assert "failed: tools/check-style" in tree.run("tools/test-changed", status=1, FAIL="check-style")
     style, _, tests = tree.calls()
-    assert style.endswith("build/quick src/connectors/b/moved.cpp src/connectors/c/CMakeLists.txt src/connectors/d/untracked.hpp")
+    assert style.endswith(
+        "build/quick src/connectors/b/moved.cpp src/connectors/c/CMakeLists.txt src/connectors/d/untracked.hpp"
+    )
     assert "--only src/connectors/a src/connectors/b src/connectors/c src/connectors/d --select" in tests
 
     tree.write("unknown")
@@ -95,10 +111,18 @@ def test_the_further_tests_of_connectors_exist():
     assert [path for paths in FURTHER_TESTS.values() for path in paths if not (ROOT / "tests" / path).exists()] == []
 
 
-@pytest.mark.parametrize("command", ["status", "push --set-upstream origin work", "switch --detach", "branch -D main", "remote remove origin"])
+@pytest.mark.parametrize(
+    "command",
+    ["status", "push --set-upstream origin work", "switch --detach", "branch -D main", "remote remove origin"],
+)
 def test_a_branch_is_compared_with_main(tree, command):
     tree.commit()
-    for setup in ("init --bare build/remote", "remote add origin build/remote", "push --set-upstream origin main", "switch --create work"):
+    for setup in (
+        "init --bare build/remote",
+        "remote add origin build/remote",
+        "push --set-upstream origin main",
+        "switch --create work",
+    ):
         tree.run("git", *setup.split())
     tree.write("docs/new page.md")
     tree.commit()
@@ -108,7 +132,13 @@ def test_a_branch_is_compared_with_main(tree, command):
 
 def test_editor_files_and_undecodable_names_do_not_disturb_the_selection(tree):
     tree.commit()
-    for path in ("docs/page.md", "docs/\udce9.md", ".README.md.swp", ".vscode/settings.json", "tests/system/#test_cli.py#"):
+    for path in (
+        "docs/page.md",
+        "docs/\udce9.md",
+        ".README.md.swp",
+        ".vscode/settings.json",
+        "tests/system/#test_cli.py#",
+    ):
         tree.write(path)
     (tree.root / "tests/system/.#test_cli.py").symlink_to("emacs-lock")
     assert "check-style --build build/quick docs/page.md\n" in tree.run("tools/test-changed", "--list")

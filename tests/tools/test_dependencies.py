@@ -20,7 +20,10 @@ def bare(tree):
 def fake_apt(tree, offered):
     tree.fake("dpkg-query", "[[ $3 == clang-* || $3 == libboost1* ]] || echo installed")
     tree.fake("apt-get")
-    tree.fake("apt-cache", f'[[ " {offered} " == *" $2 "* ]] && version=1.0; printf "%s\\n" "$2:" "  Installed: (none)" "  Candidate: ${{version:-(none)}}"')
+    tree.fake(
+        "apt-cache",
+        f'[[ " {offered} " == *" $2 "* ]] && version=1.0; printf "%s\\n" "$2:" "  Installed: (none)" "  Candidate: ${{version:-(none)}}"',
+    )
 
 
 def test_without_dpkg_only_the_build_programs_are_required(bare):
@@ -73,7 +76,13 @@ def test_cmake_names_all_missing_libraries(tree):
 
 
 def test_chart_js_may_come_from_npm(tree):
-    command = ("cmake", f"-DCMAKE_FIND_ROOT_PATH={tree.root}", "-DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY", "-P", ROOT / "cmake/ChartJs.cmake")
+    command = (
+        "cmake",
+        f"-DCMAKE_FIND_ROOT_PATH={tree.root}",
+        "-DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY",
+        "-P",
+        ROOT / "cmake/ChartJs.cmake",
+    )
     assert "npm install --prefix build chart.js@" in tree.run(*command, status=1)
     tree.write("build/node_modules/chart.js/dist/chart.min.js")
     assert "-DCHART_JS_LICENCE=" in tree.run(*command, status=1)

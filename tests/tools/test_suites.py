@@ -20,7 +20,15 @@ def test_slow(): pass
 def project(tree):
     """Real ctest and pytest, without a compiler or servers."""
     tree.fake("ninja", '[ "$FAIL" != build ]')
-    for script in ("support/rabbitmq", "support/postgresql", "support/mongodb", "support/grpc_peers", "containers/images", "deploy/edge", "deploy/kubernetes"):
+    for script in (
+        "support/rabbitmq",
+        "support/postgresql",
+        "support/mongodb",
+        "support/grpc_peers",
+        "containers/images",
+        "deploy/edge",
+        "deploy/kubernetes",
+    ):
         tree.write(f"tests/{script}.py", "raise SystemExit(1)")
     tree.write("tests/system/test_some.py", PYTHON_TESTS)
     tree.write("build/some/.ninja_log", "# ninja log v5\n0\t7000\t0\tsrc/CMakeFiles/core.dir/big.cpp.o\t0\n")
@@ -40,17 +48,37 @@ def project(tree):
     ],
 )
 def test_a_run_counts_its_tests_and_prints_its_times(project, options, failing, last_line):
-    output = project.run("tools/run-tests", "build/some", *options, status=int("1 failed" in last_line), FAIL=failing, OMP_NUM_THREADS="1")
+    output = project.run(
+        "tools/run-tests",
+        "build/some",
+        *options,
+        status=int("1 failed" in last_line),
+        FAIL=failing,
+        OMP_NUM_THREADS="1",
+    )
     assert output.splitlines()[-1] == last_line
-    for line in ("7 s  src/core: big.cpp.o", "s  pytest: tests.system.test_some", "s CPU  build", "s CPU  C++ tests", "s CPU  Python tests"):
+    for line in (
+        "7 s  src/core: big.cpp.o",
+        "s  pytest: tests.system.test_some",
+        "s CPU  build",
+        "s CPU  C++ tests",
+        "s CPU  Python tests",
+    ):
         assert line in output
 
 
-@pytest.mark.parametrize(("linters", "failing", "status"), [(0, "none", 0), (3, "none", 0), (1, "none", 1), (0, "benchmarks", 1)])
+@pytest.mark.parametrize(
+    ("linters", "failing", "status"), [(0, "none", 0), (3, "none", 0), (1, "none", 1), (0, "benchmarks", 1)]
+)
 def test_the_linters_count_and_end_before_the_timing_tests(project, linters, failing, status):
     project.fake("ninja", '[ "$FAIL $5" != "benchmarks benchmarks" ]')
-    project.fake("tools/check-style", f"until [ -e $2/reports/pytest.xml ]; do sleep 0.1; done; sleep 1; echo seen: $2/reports/*timing*; exit {linters}")
-    output = project.run("tools/run-tests", "build/some", "--fast", "--lint", status=status, FAIL=failing, OMP_NUM_THREADS="1")
+    project.fake(
+        "tools/check-style",
+        f"until [ -e $2/reports/pytest.xml ]; do sleep 0.1; done; sleep 1; echo seen: $2/reports/*timing*; exit {linters}",
+    )
+    output = project.run(
+        "tools/run-tests", "build/some", "--fast", "--lint", status=status, FAIL=failing, OMP_NUM_THREADS="1"
+    )
     assert "seen: build/some/reports/*timing*" in output
     assert output.splitlines()[-1].startswith("failed: the linters" if status else "4 passed")
 
@@ -144,4 +172,6 @@ def test_neither_the_cache_nor_a_precompiled_header_hides_a_missing_include(tree
     assert "0 compiled, 5 unchanged" in tree.run("tools/check-headers")
     tree.write("src/core/a.hpp", "#pragma once\n")
     for _ in range(2):
-        assert "src/other/user.hpp does not compile alone" in tree.run("tools/check-headers", "src/core/a.hpp", status=1)
+        assert "src/other/user.hpp does not compile alone" in tree.run(
+            "tools/check-headers", "src/core/a.hpp", status=1
+        )

@@ -36,13 +36,31 @@ class ToolTree:
         return lines
 
     def run(self, *command, status=0, **environment):
-        done = subprocess.run(command, cwd=self.root, env=self.environment | environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
+        done = subprocess.run(
+            command,
+            cwd=self.root,
+            env=self.environment | environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=300,
+        )
         assert done.returncode == status, done.stdout + done.stderr
         return done.stderr + done.stdout
 
     def commit(self):
         self.run("git", "add", ".")
-        self.run("git", "-c", "user.name=Test", "-c", "user.email=test@example.com", "commit", "--allow-empty", "--message", "Change")
+        self.run(
+            "git",
+            "-c",
+            "user.name=Test",
+            "-c",
+            "user.email=test@example.com",
+            "commit",
+            "--allow-empty",
+            "--message",
+            "Change",
+        )
         return self.run("git", "rev-parse", "--short", "HEAD").strip()
 
 

@@ -49,7 +49,11 @@ export function actionField(changed) {
   function show() {
     const names = own ?? [];
     offered.hidden = !names.length;
-    offered.replaceChildren(...names.map((name) => h("button", { type: "button", className: "button ghost small", onclick: () => choose(name) }, name)));
+    offered.replaceChildren(
+      ...names.map((name) =>
+        h("button", { type: "button", className: "button ghost small", onclick: () => choose(name) }, name)
+      ),
+    );
     if (!input.value && names.length) choose(names[0]);
     else look();
   }

@@ -12,7 +12,10 @@ const words = texts.mail;
 /** @param {Attachment} attachment */
 function download({ name, content }) {
   // Never as what it says to be: a browser might open it.
-  save(name, new Blob([Uint8Array.from(atob(content), (letter) => letter.charCodeAt(0))], { type: "application/octet-stream" }));
+  save(
+    name,
+    new Blob([Uint8Array.from(atob(content), (letter) => letter.charCodeAt(0))], { type: "application/octet-stream" }),
+  );
 }
 
 /** @param {Attachment[]} attachments */
@@ -26,7 +29,12 @@ export const attachmentList = (attachments) =>
         {},
         h(
           "button",
-          { type: "button", className: "button ghost small", title: words.save(each.name, each.content_type), onclick: () => download(each) },
+          {
+            type: "button",
+            className: "button ghost small",
+            title: words.save(each.name, each.content_type),
+            onclick: () => download(each),
+          },
           icon("attachment"),
           h("bdi", { className: "clip" }, each.name),
           h("span", { className: "muted number" }, bytes(each.bytes)),

@@ -7,7 +7,12 @@ import { texts } from "./texts.js";
 /** @typedef {{start: number, end: number, value: number}} Bar times are milliseconds since 1970 */
 
 /** @param {number} at @param {boolean} withDay */
-const clock = (at, withDay) => new Date(at).toLocaleString([], { ...(withDay ? { day: "numeric", month: "short" } : {}), hour: "2-digit", minute: "2-digit" });
+const clock = (at, withDay) =>
+  new Date(at).toLocaleString([], {
+    ...(withDay ? { day: "numeric", month: "short" } : {}),
+    hour: "2-digit",
+    minute: "2-digit",
+  });
 
 /**
  * @param {string} title
@@ -18,7 +23,13 @@ export function barChart(title, { tone = "accent", chosen } = {}) {
   const summary = h("span", { className: "hint number" });
   const plot = h("div", { className: "bars", role: "img", "aria-label": title, "data-tone": tone });
   const axis = h("div", { className: "bar-axis hint", "aria-hidden": "true" });
-  const element = h("figure", { className: "bar-chart" }, h("figcaption", {}, h("strong", {}, title), summary), plot, axis);
+  const element = h(
+    "figure",
+    { className: "bar-chart" },
+    h("figcaption", {}, h("strong", {}, title), summary),
+    plot,
+    axis,
+  );
   plot.classList.toggle("clickable", Boolean(chosen));
   return {
     element,
@@ -37,7 +48,11 @@ export function barChart(title, { tone = "accent", chosen } = {}) {
       plot.replaceChildren(...bars.map((bar) => {
         const fill = h("span");
         fill.style.height = bar.value ? `${Math.max(4, (100 * bar.value) / highest)}%` : "0";
-        return h("span", { title: `${clock(bar.start, withDay)}: ${bar.value.toLocaleString()}`, "data-value": bar.value, onclick: () => chosen?.(bar) }, fill);
+        return h("span", {
+          title: `${clock(bar.start, withDay)}: ${bar.value.toLocaleString()}`,
+          "data-value": bar.value,
+          onclick: () => chosen?.(bar),
+        }, fill);
       }));
       axis.replaceChildren(h("span", {}, clock(start, withDay)), h("span", {}, clock(end, withDay)));
     },

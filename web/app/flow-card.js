@@ -18,7 +18,8 @@ const words = texts.flows;
 /** @typedef {{post: (path: string, label: string) => void, tell: (text: string) => void}} Controls */
 
 /** @param {string} text @param {string} label @param {() => void} onclick */
-const control = (text, label, onclick) => h("button", { type: "button", className: "button ghost small", "aria-label": `${text}: ${label}`, onclick }, text);
+const control = (text, label, onclick) =>
+  h("button", { type: "button", className: "button ghost small", "aria-label": `${text}: ${label}`, onclick }, text);
 
 /** @param {string} label @param {Controls} controls */
 function resetDialog(label, { tell }) {
@@ -28,7 +29,10 @@ function resetDialog(label, { tell }) {
     if (ok) tell(`${label}: ${message}`);
     return ok ? "" : message;
   };
-  formDialog({ title: words.reset, about: words.resetAbout(label), submit: words.reset, act }, h("label", { className: "row" }, newIds, words.replay.newIds));
+  formDialog(
+    { title: words.reset, about: words.resetAbout(label), submit: words.reset, act },
+    h("label", { className: "row" }, newIds, words.replay.newIds),
+  );
 }
 
 /** @param {Row} row */
@@ -83,8 +87,9 @@ function endpoint({ label, source, destination }, controls) {
       other.hidden = pause.hidden || Boolean(source && !row.position);
       retry.hidden = !destination || row.state !== "failing";
       if (row.held_until) note.replaceChildren(`${words.heldUntil} `, time(row.held_until));
-      else if (row.last_error && !row.because) note.replaceChildren(`${words.lastError} `, time(row.last_error_at), `: ${row.last_error}`);
-      else note.replaceChildren(row.position ? words.position(row.position) : "");
+      else if (row.last_error && !row.because) {
+        note.replaceChildren(`${words.lastError} `, time(row.last_error_at), `: ${row.last_error}`);
+      } else note.replaceChildren(row.position ? words.position(row.position) : "");
       note.hidden = !note.textContent;
     },
   };
@@ -116,7 +121,10 @@ export function flowCard({ action }, controls) {
       h("h2", { tabIndex: -1 }, action),
       full,
       refusing,
-      h("a", { href: `#/flows/preview?${new URLSearchParams({ action })}`, "aria-label": `${words.preview.open}: ${action}` }, words.preview.open),
+      h("a", {
+        href: `#/flows/preview?${new URLSearchParams({ action })}`,
+        "aria-label": `${words.preview.open}: ${action}`,
+      }, words.preview.open),
       h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
     ),
     refused,
@@ -133,7 +141,10 @@ export function flowCard({ action }, controls) {
       sources.hidden = !callers.hidden;
       full.hidden = !flow.full;
       notify(refusing, flow.refusing && texts.access.refusing);
-      notify(refused, flow.refused && words.refused(flow.refused, time(flow.last_refusal_at).textContent, flow.last_refusal));
+      notify(
+        refused,
+        flow.refused && words.refused(flow.refused, time(flow.last_refusal_at).textContent, flow.last_refusal),
+      );
     },
   };
 }

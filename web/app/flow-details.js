@@ -18,13 +18,22 @@ const tableOrder = ["failing", "copying", "waiting", "following"];
 
 /** @param {string} name @param {HTMLElement[]} content */
 const section = (name, ...content) =>
-  h("section", { className: "card flow-part", id: `flow-${name}`, "aria-label": words[name], hidden: true }, h("h3", {}, words[name]), ...content);
+  h(
+    "section",
+    { className: "card flow-part", id: `flow-${name}`, "aria-label": words[name], hidden: true },
+    h("h3", {}, words[name]),
+    ...content,
+  );
 
 /** @param {string} action @returns {Part} of the action's row in the access rules */
 function hookPart(action) {
   const address = h("code", { className: "mono" }, urlOf(`/hooks/${encodeURIComponent(action)}`).href);
   const scheme = h("p", { className: "hint" });
-  const element = section("hook", h("div", { className: "toolbar" }, address, copyButton(() => address.textContent, () => address)), scheme);
+  const element = section(
+    "hook",
+    h("div", { className: "toolbar" }, address, copyButton(() => address.textContent, () => address)),
+    scheme,
+  );
   return {
     element,
     show({ hook }) {
@@ -38,7 +47,11 @@ function hookPart(action) {
 function stepsPart() {
   const list = h("ol", { className: "mono" });
   const element = section("steps", list);
-  const showRows = keyedList(list, ({ index, text }) => `${index} ${text}`, ({ text }) => ({ element: h("li", {}, text), show() {} }));
+  const showRows = keyedList(
+    list,
+    ({ index, text }) => `${index} ${text}`,
+    ({ text }) => ({ element: h("li", {}, text), show() {} }),
+  );
   return {
     element,
     show({ steps = [] }) {
@@ -76,7 +89,9 @@ function tablesPart() {
     element,
     show({ sources = [] }) {
       /** @type {Row[]} */
-      const rows = sources.flatMap((/** @type {Row} */ { label, tables = [] }) => tables.map((/** @type {Row} */ row) => ({ ...row, label })));
+      const rows = sources.flatMap((/** @type {Row} */ { label, tables = [] }) =>
+        tables.map((/** @type {Row} */ row) => ({ ...row, label }))
+      );
       element.hidden = !rows.length;
       showRows(rows.sort((a, b) => tableOrder.indexOf(a.state) - tableOrder.indexOf(b.state)));
     },
@@ -99,7 +114,11 @@ export function flowDetails(action, tell, failed) {
     },
   });
   const [charts, hook, steps, tables] = [historyCharts(action), hookPart(action), stepsPart(), tablesPart()];
-  const content = h("div", { className: "stack", hidden: true }, ...[card, charts, hook, steps, tables].map((part) => part.element));
+  const content = h(
+    "div",
+    { className: "stack", hidden: true },
+    ...[card, charts, hook, steps, tables].map((part) => part.element),
+  );
   const missing = h("p", { className: "notice slim", id: "flow-missing", hidden: true });
   const isThis = (/** @type {Row} */ row) => row.action === action;
   let version = 0;

@@ -11,13 +11,15 @@ const words = texts.flows.message;
 const tones = { delivered: "good", waiting: "warn", dead: "bad", expired: "bad" };
 
 /** @param {string} state @param {string} [text] */
-export const statePill = (state, text = words.states[state]) => h("span", { className: "pill", "data-tone": tones[state] ?? "quiet" }, text);
+export const statePill = (state, text = words.states[state]) =>
+  h("span", { className: "pill", "data-tone": tones[state] ?? "quiet" }, text);
 
 /** In an address, stands for the action of a message that may belong to any. */
 export const anyAction = "-";
 
 /** @param {string} id */
-const messageLink = (id) => h("a", { className: "message-link", href: `#/flows/messages/${anyAction}/${encodeURIComponent(id)}` }, id);
+const messageLink = (id) =>
+  h("a", { className: "message-link", href: `#/flows/messages/${anyAction}/${encodeURIComponent(id)}` }, id);
 
 /** @param {Record<string, any>} event */
 function eventRow({ event, at, attempt, error, status, duration_ms: took, response }) {
@@ -28,7 +30,13 @@ function eventRow({ event, at, attempt, error, status, duration_ms: took, respon
     "li",
     {},
     time(at),
-    h("div", {}, h("strong", {}, what), error ? h("p", { className: "hint", dir: "auto" }, error) : "", response ? textBlock(response) : ""),
+    h(
+      "div",
+      {},
+      h("strong", {}, what),
+      error ? h("p", { className: "hint", dir: "auto" }, error) : "",
+      response ? textBlock(response) : "",
+    ),
   );
 }
 
@@ -43,18 +51,28 @@ export function messageParts(message) {
       "section",
       { className: "delivery", "data-label": label },
       h("h3", { className: "row" }, h("span", { className: "grow" }, label), statePill(state)),
-      reason && !timeline.some((/** @type {Row} */ { error }) => error === reason) ? h("p", { className: "hint", dir: "auto" }, reason) : "",
+      reason && !timeline.some((/** @type {Row} */ { error }) => error === reason)
+        ? h("p", { className: "hint", dir: "auto" }, reason)
+        : "",
       h("ol", { className: "plain events" }, ...timeline.map(eventRow)),
-      outputs?.length ? facts([[words.outputs, h("div", { className: "message-outputs" }, ...outputs.map(messageLink))]]) : "",
+      outputs?.length
+        ? facts([[words.outputs, h("div", { className: "message-outputs" }, ...outputs.map(messageLink))]])
+        : "",
     )
   );
   const preview = h(
     "a",
-    { className: "button small", id: "message-preview", href: `#/flows/preview?${new URLSearchParams({ action: message.action, id: message.id })}` },
+    {
+      className: "button small",
+      id: "message-preview",
+      href: `#/flows/preview?${new URLSearchParams({ action: message.action, id: message.id })}`,
+    },
     texts.flows.preview.open,
   );
   return [
-    message.payload === undefined ? h("p", { className: "hint" }, words.deleted) : textBlock(pretty(message.payload), { id: "message-payload" }),
+    message.payload === undefined
+      ? h("p", { className: "hint" }, words.deleted)
+      : textBlock(pretty(message.payload), { id: "message-payload" }),
     ...(message.payload_base64 ? [h("p", { className: "hint" }, words.binary)] : []),
     ...(message.payload === undefined ? [] : [h("div", { className: "toolbar" }, preview)]),
     ...destinations,

@@ -24,7 +24,9 @@ function summaryOf(flow) {
   const sum = (/** @type {string} */ name, rows = all) => rows.reduce((total, row) => total + row[name], 0);
   const troubles = troublesOf(flow);
   const { tone, state } = troubles[0] ?? { tone: "good", state: words.states.ok };
-  const route = `${sources.map((row) => row.source).join(", ") || words.table.callers} → ${destinations.map((row) => row.destination).join(", ")}`;
+  const route = `${sources.map((row) => row.source).join(", ") || words.table.callers} → ${
+    destinations.map((row) => row.destination).join(", ")
+  }`;
   const why = troubles.map((trouble) => trouble.why).filter(Boolean).join(" · ");
   return {
     action: flow.action,
@@ -53,14 +55,17 @@ function flowRow({ action }) {
     oldest: h("span"),
     dead: h("a", { href: `#/failed?${new URLSearchParams({ action })}` }),
   };
-  const onclick = (/** @type {{target: Element}} */ { target }) => target.closest("a") || String(getSelection()) || link.click();
+  const onclick = (/** @type {{target: Element}} */ { target }) =>
+    target.closest("a") || String(getSelection()) || link.click();
   const element = h(
     "tr",
     { "data-action": action, onclick },
     h("th", { scope: "row", className: "clip" }, link),
     h("td", { className: "flow-state" }, cells.state),
     h("td", { className: "flow-route" }, cells.route, cells.why),
-    ...figures.map((name) => h("td", { className: `number flow-${name}`, "data-name": words.table[name] }, cells[name])),
+    ...figures.map((name) =>
+      h("td", { className: `number flow-${name}`, "data-name": words.table[name] }, cells[name])
+    ),
   );
   return {
     element,
@@ -80,7 +85,12 @@ function flowRow({ action }) {
  */
 export function flowOverview(go, failed) {
   const charts = historyCharts();
-  const filter = h("input", { type: "search", id: "flow-filter", placeholder: words.table.filter, "aria-label": words.table.filter });
+  const filter = h("input", {
+    type: "search",
+    id: "flow-filter",
+    placeholder: words.table.filter,
+    "aria-label": words.table.filter,
+  });
   const count = h("span", { className: "hint", id: "flow-summary", role: "status" });
   const body = h("tbody", { id: "flow-list" });
   const headings = ["name", "state", "route", ...figures].map((name) =>
@@ -92,7 +102,13 @@ export function flowOverview(go, failed) {
     h("div", { className: "toolbar" }, filter, count),
     h("table", { className: "table" }, h("thead", {}, h("tr", {}, ...headings)), body),
   );
-  const empty = h("section", { className: "card empty", hidden: true }, icon("flows"), h("strong", {}, words.none), words.noneHint);
+  const empty = h(
+    "section",
+    { className: "card empty", hidden: true },
+    icon("flows"),
+    h("strong", {}, words.none),
+    words.noneHint,
+  );
   const showRows = keyedList(body, ({ action }) => action, flowRow);
   /** @type {Row[]} */
   let rows = [];

@@ -19,14 +19,25 @@ const pill = (text, tone = "quiet") => h("span", { className: "pill", "data-tone
 function markedAt(text, column) {
   if (!column) return [text];
   const characters = [...text];
-  return [characters.slice(0, column - 1).join(""), h("mark", {}, characters[column - 1] ?? " "), characters.slice(column).join("")];
+  return [
+    characters.slice(0, column - 1).join(""),
+    h("mark", {}, characters[column - 1] ?? " "),
+    characters.slice(column).join(""),
+  ];
 }
 
 /** @param {StepError} error @param {string[]} steps @param {() => void} onclick moves the caret to the error */
 export function stepError({ step, column, message }, steps, onclick) {
-  const notice = h("div", { className: "notice slim", "data-tone": "bad" }, h("p", {}, step ? `${words.place(step, column)}: ` : "", message));
+  const notice = h(
+    "div",
+    { className: "notice slim", "data-tone": "bad" },
+    h("p", {}, step ? `${words.place(step, column)}: ` : "", message),
+  );
   if (steps[step - 1] === undefined) return notice;
-  notice.append(h("pre", {}, ...markedAt(steps[step - 1], column)), h("button", { type: "button", className: "button small", onclick }, words.goToError));
+  notice.append(
+    h("pre", {}, ...markedAt(steps[step - 1], column)),
+    h("button", { type: "button", className: "button small", onclick }, words.goToError),
+  );
   return notice;
 }
 
@@ -64,8 +75,12 @@ export function inputParts({ input, steps = [], error, destinations = [] }, step
   const passed = error?.step ? steps.slice(0, error.step - 1) : steps;
   return [
     stage("input", words.input, [input], 1, ""),
-    ...passed.map((/** @type {Row} */ { step, records, count }, /** @type {number} */ index) => stage("step", `${index + 1}. ${step}`, records, count)),
-    ...(error?.step ? [stage("step", `${error.step}. ${stepTexts[error.step - 1]}`, [], 0, pill(words.states.failed, "bad"))] : []),
+    ...passed.map((/** @type {Row} */ { step, records, count }, /** @type {number} */ index) =>
+      stage("step", `${index + 1}. ${step}`, records, count)
+    ),
+    ...(error?.step
+      ? [stage("step", `${error.step}. ${stepTexts[error.step - 1]}`, [], 0, pill(words.states.failed, "bad"))]
+      : []),
     ...destinations.map((/** @type {Row} */ { label, records }) =>
       stage("destination", words.to(label), records, records.length, records.length ? "" : undefined)
     ),

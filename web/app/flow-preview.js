@@ -9,10 +9,12 @@ import { texts } from "./texts.js";
 const words = texts.flows.preview;
 
 /** @param {HTMLElement} control @param {string} label @param {HTMLElement[]} more */
-const labelled = (control, label, ...more) => h("div", { className: "field" }, h("label", { htmlFor: control.id }, label), control, ...more);
+const labelled = (control, label, ...more) =>
+  h("div", { className: "field" }, h("label", { htmlFor: control.id }, label), control, ...more);
 
 /** @param {string} name @returns {HTMLTextAreaElement} */
-const editor = (name) => h("textarea", { id: `preview-${name}`, placeholder: words.examples[name], spellcheck: false, autocapitalize: "off" });
+const editor = (name) =>
+  h("textarea", { id: `preview-${name}`, placeholder: words.examples[name], spellcheck: false, autocapitalize: "off" });
 
 /**
  * @param {(address: string, options?: {replace: boolean}) => void} go
@@ -26,10 +28,20 @@ export function flowPreview(go, failed) {
   const action = h("select", { id: "preview-action", onchange: () => select(action.value) });
   const [steps, payload, answer] = ["steps", "payload", "answer"].map(editor);
   steps.setAttribute("aria-describedby", "preview-error");
-  const key = h("input", { id: "preview-key", type: "text", autocomplete: "off", spellcheck: false, autocapitalize: "off" });
+  const key = h("input", {
+    id: "preview-key",
+    type: "text",
+    autocomplete: "off",
+    spellcheck: false,
+    autocapitalize: "off",
+  });
   const pasted = h("div", { className: "stack" }, labelled(payload, words.payload), labelled(key, words.key));
   const retainedId = h("p", { className: "hint" });
-  const paste = h("button", { type: "button", className: "button small", id: "preview-paste", onclick: usePasted }, words.paste);
+  const paste = h(
+    "button",
+    { type: "button", className: "button small", id: "preview-paste", onclick: usePasted },
+    words.paste,
+  );
   const retained = h("div", { className: "toolbar", hidden: true }, retainedId, paste);
   const answerField = labelled(answer, words.answer);
   const problem = h("div", { id: "preview-error", role: "status" });
@@ -68,7 +80,9 @@ export function flowPreview(go, failed) {
       ...(data.warnings ?? []).map((/** @type {string} */ text) => h("p", { className: "notice slim" }, text)),
     );
     notify(status, data.error ? words.invalid : inputs.length ? "" : words.noMessage);
-    results.replaceChildren(...inputs.flatMap((/** @type {Record<string, any>} */ input) => inputParts(input, data.steps)));
+    results.replaceChildren(
+      ...inputs.flatMap((/** @type {Record<string, any>} */ input) => inputParts(input, data.steps)),
+    );
   }
 
   function showAnswerField() {
@@ -110,18 +124,22 @@ export function flowPreview(go, failed) {
 
   function showActions() {
     if (!current && actions.length) return select(actions[0]);
-    action.replaceChildren(...[...new Set([...actions, current])].filter(Boolean).map((value) => h("option", { value }, value)));
+    action.replaceChildren(
+      ...[...new Set([...actions, current])].filter(Boolean).map((value) => h("option", { value }, value)),
+    );
     action.value = current;
   }
 
-  administer("GET", "/flows", undefined, { quiet: true }).then((/** @type {{ok: boolean, message: string, data: {action: string}[]}} */ reply) => {
-    if (left) return;
-    failed(reply.ok ? undefined : reply);
-    if (!reply.ok) return;
-    actions = reply.data.map((flow) => flow.action);
-    if (!actions.length) notify(status, `${texts.flows.none} ${texts.flows.noneHint}`);
-    showActions();
-  });
+  administer("GET", "/flows", undefined, { quiet: true }).then(
+    (/** @type {{ok: boolean, message: string, data: {action: string}[]}} */ reply) => {
+      if (left) return;
+      failed(reply.ok ? undefined : reply);
+      if (!reply.ok) return;
+      actions = reply.data.map((flow) => flow.action);
+      if (!actions.length) notify(status, `${texts.flows.none} ${texts.flows.noneHint}`);
+      showActions();
+    },
+  );
 
   const form = h(
     "section",
@@ -133,7 +151,12 @@ export function flowPreview(go, failed) {
     answerField,
   );
   return {
-    element: h("div", { className: "flow-preview" }, form, h("section", { className: "card stack" }, h("h2", {}, words.results), status, results)),
+    element: h(
+      "div",
+      { className: "flow-preview" },
+      form,
+      h("section", { className: "card stack" }, h("h2", {}, words.results), status, results),
+    ),
     update({ query }) {
       const wanted = query.get("action") ?? current;
       if (wanted !== current) [steps.value, answer.value, edited] = ["", "", false];

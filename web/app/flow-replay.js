@@ -37,7 +37,13 @@ export function replayDialog(labels, { since = "", until = "", ...filters }, don
   const before = field(words.until, { value: until, id: "replay-until" });
   const newIds = h("input", { type: "checkbox", id: "replay-new-ids" });
   const status = h("p", { className: "notice slim", id: "replay-count", role: "status" }, words.counting);
-  const order = () => ({ ...filters, to: to.value, since: from.input.value.trim(), until: before.input.value.trim(), new_ids: newIds.checked });
+  const order = () => ({
+    ...filters,
+    to: to.value,
+    since: from.input.value.trim(),
+    until: before.input.value.trim(),
+    new_ids: newIds.checked,
+  });
   /** @type {{order: Record<string, string | boolean>, cursor: string} | undefined} */
   let counted;
   let version = 0;
@@ -50,7 +56,10 @@ export function replayDialog(labels, { since = "", until = "", ...filters }, don
     notify(status, words.counting);
     const result = await run(asked, "", () => mine === version && dialog.open);
     if (mine !== version) return;
-    notify(status, result.problem || `${words.count(result.count, asked.to)} ${asked.new_ids ? words.idsNew : words.idsKept}`);
+    notify(
+      status,
+      result.problem || `${words.count(result.count, asked.to)} ${asked.new_ids ? words.idsNew : words.idsKept}`,
+    );
     if (!result.problem) counted = { order: asked, cursor: result.start };
   }
 
@@ -79,6 +88,11 @@ export function replayDialog(labels, { since = "", until = "", ...filters }, don
     status,
   );
   const matching = Object.entries(filters).map(([name, value]) => `${name} = ${value}`).join(", ");
-  const dialog = formDialog({ title: words.title, about: matching && words.matching(matching), submit: words.submit, act }, fields);
+  const dialog = formDialog({
+    title: words.title,
+    about: matching && words.matching(matching),
+    submit: words.submit,
+    act,
+  }, fields);
   count();
 }

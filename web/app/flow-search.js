@@ -43,7 +43,8 @@ export function flowSearch(go, tell, failed) {
   const left = new AbortController();
 
   /** @param {string[]} path @param {URLSearchParams} query */
-  const address = (path, query = filters) => `#/flows/${["messages", ...path].map(encodeURIComponent).join("/")}${`${query}` && `?${query}`}`;
+  const address = (path, query = filters) =>
+    `#/flows/${["messages", ...path].map(encodeURIComponent).join("/")}${`${query}` && `?${query}`}`;
 
   const inputs = Object.fromEntries(
     typed.map((
@@ -69,9 +70,17 @@ export function flowSearch(go, tell, failed) {
   );
   const apply = () =>
     left.signal.aborted ||
-    go(address([], new URLSearchParams(Object.entries(inputs).map(([name, { value }]) => [name, value.trim()]).filter(([, value]) => value))), {
-      replace: true,
-    });
+    go(
+      address(
+        [],
+        new URLSearchParams(
+          Object.entries(inputs).map(([name, { value }]) => [name, value.trim()]).filter(([, value]) => value),
+        ),
+      ),
+      {
+        replace: true,
+      },
+    );
   const live = h("input", { type: "checkbox", id: "messages-live" });
   const replay = h("button", { type: "button", className: "button", id: "messages-replay" }, words.replay);
   replay.addEventListener("click", () => {
@@ -86,16 +95,29 @@ export function flowSearch(go, tell, failed) {
   const notice = h("p", { className: "notice slim", id: "messages-notice", role: "status", hidden: true });
   const list = h("ol", { className: "plain entries", id: "messages-list", "aria-label": words.label });
   const empty = h("p", { className: "empty", hidden: true }, h("strong", {}, words.none), words.noneHint);
-  const more = h("button", { type: "button", className: "button ghost wide", id: "messages-more", hidden: true, onclick: () => loadOlder() }, texts.list.more);
+  const more = h("button", {
+    type: "button",
+    className: "button ghost wide",
+    id: "messages-more",
+    hidden: true,
+    onclick: () => loadOlder(),
+  }, texts.list.more);
   const listCard = h("section", { className: "card", "aria-label": words.label }, notice, list, empty, more);
-  const detail = h("section", { className: "card detail", id: "message", hidden: true, "aria-labelledby": "message-title" });
+  const detail = h("section", {
+    className: "card detail",
+    id: "message",
+    hidden: true,
+    "aria-labelledby": "message-title",
+  });
   const split = h("div", { className: "split" }, listCard, detail);
   const held = steadyRows(listCard, { signal: left.signal, released() {} });
 
   /** @param {Message} message */
   function row({ id, action, at, payload, destinations }) {
     const states = [...new Set(destinations.map(({ state }) => state))];
-    const undelivered = destinations.filter(({ state }) => state === "waiting" || state === "dead").map(({ label }) => label.slice(label.indexOf("@") + 1));
+    const undelivered = destinations.filter(({ state }) => state === "waiting" || state === "dead").map(({ label }) =>
+      label.slice(label.indexOf("@") + 1)
+    );
     return h(
       "li",
       { "data-id": id },
@@ -106,7 +128,9 @@ export function flowSearch(go, tell, failed) {
         h("span", { className: "tag clip" }, action),
         h("span", { className: "entry-data mono", dir: "auto" }, ...excerpt(payload, filters.get("q") ?? "")),
         h("span", { className: "toolbar" }, ...states.map((state) => statePill(state))),
-        undelivered.length ? h("span", { className: "hint undelivered" }, texts.flows.undelivered, ...jointed(undelivered.join(", "))) : "",
+        undelivered.length
+          ? h("span", { className: "hint undelivered" }, texts.flows.undelivered, ...jointed(undelivered.join(", ")))
+          : "",
       ),
     );
   }
@@ -114,7 +138,12 @@ export function flowSearch(go, tell, failed) {
   /** @param {Record<string, string>} range @returns the answer, or nothing if it failed or the filters have changed */
   async function ask(range) {
     const mine = version;
-    const answer = await administer("GET", `/flows/messages?${new URLSearchParams({ ...Object.fromEntries(filters), ...range })}`, undefined, { quiet: true });
+    const answer = await administer(
+      "GET",
+      `/flows/messages?${new URLSearchParams({ ...Object.fromEntries(filters), ...range })}`,
+      undefined,
+      { quiet: true },
+    );
     if (mine !== version) return undefined;
     notify(notice, answer.status === 400 || answer.status === 404 ? answer.message : "");
     failed(answer.ok || !notice.hidden ? undefined : answer);
@@ -156,8 +185,13 @@ export function flowSearch(go, tell, failed) {
 
   function showFilters() {
     const actions = new Set([...flows.map(({ action }) => action), ...filters.getAll("action")]);
-    inputs.action.replaceChildren(h("option", { value: "" }, words.anyAction), ...[...actions].map((value) => h("option", { value }, value)));
-    for (const [name, input] of Object.entries(inputs)) if (document.activeElement !== input || !typed.includes(name)) input.value = filters.get(name) ?? "";
+    inputs.action.replaceChildren(
+      h("option", { value: "" }, words.anyAction),
+      ...[...actions].map((value) => h("option", { value }, value)),
+    );
+    for (const [name, input] of Object.entries(inputs)) {
+      if (document.activeElement !== input || !typed.includes(name)) input.value = filters.get(name) ?? "";
+    }
     replay.disabled = !flows.length;
   }
 
@@ -171,10 +205,19 @@ export function flowSearch(go, tell, failed) {
     const { ok, message, data } = await administer("GET", `/flows/messages/${encodeURIComponent(id)}?${query}`);
     if (shown !== open) return;
     const title = h("h2", { id: "message-title", className: "mono", tabIndex: -1 }, id);
-    const close = h("a", { className: "button bare small close", href: address([]), "aria-label": words.close, title: words.close }, icon("close"));
+    const close = h("a", {
+      className: "button bare small close",
+      href: address([]),
+      "aria-label": words.close,
+      title: words.close,
+    }, icon("close"));
     detail.replaceChildren(
       h("div", { className: "detail-head" }, h("div", { className: "row" }, title, close)),
-      h("div", { className: "detail-body" }, ...(ok ? messageParts(data) : [h("p", { className: "notice slim" }, message)])),
+      h(
+        "div",
+        { className: "detail-body" },
+        ...(ok ? messageParts(data) : [h("p", { className: "notice slim" }, message)]),
+      ),
     );
     title.focus({ preventScroll: true });
   }
@@ -184,7 +227,12 @@ export function flowSearch(go, tell, failed) {
     showFilters();
   });
   const stop = whileVisible(1, loadNewer);
-  const form = h("div", { className: "message-filters", role: "search", "aria-label": words.filters, oninput: debounce(300, apply) }, ...Object.values(inputs));
+  const form = h("div", {
+    className: "message-filters",
+    role: "search",
+    "aria-label": words.filters,
+    oninput: debounce(300, apply),
+  }, ...Object.values(inputs));
   return {
     element: h(
       "div",

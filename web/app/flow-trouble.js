@@ -8,7 +8,15 @@ import { texts } from "./texts.js";
 
 const words = texts.flows;
 /** @type {Record<string, string>} */
-export const tones = { ok: "good", read: "good", following: "good", failing: "bad", paused: "warn", waiting: "warn", parked: "warn" };
+export const tones = {
+  ok: "good",
+  read: "good",
+  following: "good",
+  failing: "bad",
+  paused: "warn",
+  waiting: "warn",
+  parked: "warn",
+};
 
 /**
  * @param {Row} flow of GET /flows
@@ -18,13 +26,21 @@ export function troublesOf(flow) {
   /** @param {string} tone */
   const endpoints = (tone) =>
     [...flow.sources, ...flow.destinations].filter(({ state }) => tones[state] === tone)
-      .map((row) => ({ tone, state: words.states[row.state], why: [row.source ?? row.destination, row.because].filter(Boolean).join(": ") }));
+      .map((row) => ({
+        tone,
+        state: words.states[row.state],
+        why: [row.source ?? row.destination, row.because].filter(Boolean).join(": "),
+      }));
   return [
     ...endpoints("bad"),
     ...(flow.full ? [{ tone: "bad", state: words.full, why: texts.system.quotaFull(flow.action) }] : []),
     ...endpoints("warn"),
-    ...(flow.refusing ? [{ tone: "warn", state: words.refusing, why: words.lastRefusal(flow.refused, flow.last_refusal) }] : []),
-    ...(flow.destinations.some((/** @type {Row} */ row) => row.dead_letters > 0) ? [{ tone: "warn", state: words.charts.dead_lettered, why: "" }] : []),
+    ...(flow.refusing
+      ? [{ tone: "warn", state: words.refusing, why: words.lastRefusal(flow.refused, flow.last_refusal) }]
+      : []),
+    ...(flow.destinations.some((/** @type {Row} */ row) => row.dead_letters > 0)
+      ? [{ tone: "warn", state: words.charts.dead_lettered, why: "" }]
+      : []),
   ];
 }
 
@@ -36,9 +52,15 @@ export function countTroubles(system) {
   /** @type {(rows: unknown) => Row[]} */
   const list = (rows) => (Array.isArray(rows) ? rows : []);
   /** @type {Map<string, Row>} */
-  const flows = new Map(list(system.destinations).map(({ action }) => [action, { action, sources: [], destinations: [] }]));
-  for (const part of ["sources", "destinations"]) for (const row of list(system[part])) flows.get(row.action)?.[part].push(row);
-  for (const row of [...list(system.quotas), ...list(system.access?.actions)]) Object.assign(flows.get(row.action) ?? {}, row);
+  const flows = new Map(
+    list(system.destinations).map(({ action }) => [action, { action, sources: [], destinations: [] }]),
+  );
+  for (const part of ["sources", "destinations"]) {
+    for (const row of list(system[part])) flows.get(row.action)?.[part].push(row);
+  }
+  for (const row of [...list(system.quotas), ...list(system.access?.actions)]) {
+    Object.assign(flows.get(row.action) ?? {}, row);
+  }
   const worst = [...flows.values()].flatMap((flow) => troublesOf(flow).slice(0, 1));
   return { failing: worst.filter(({ tone }) => tone === "bad").length, troubled: worst.length };
 }

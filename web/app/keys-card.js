@@ -13,12 +13,25 @@ const words = texts.keys;
 export function keysCard() {
   const notice = h("p", { className: "notice slim", id: "keys-notice", role: "status", hidden: true });
   const secret = h("code", { id: "keys-secret", className: "grow" });
-  const created = h("div", { className: "row", hidden: true }, secret, copyButton(() => secret.textContent, () => secret));
+  const created = h(
+    "div",
+    { className: "row", hidden: true },
+    secret,
+    copyButton(() => secret.textContent, () => secret),
+  );
   const list = h("ul", { className: "plain", id: "keys-list" });
   const hint = h("p", { className: "hint" });
   const add = h("button", { type: "button", className: "button", id: "keys-add", onclick: create }, words.add);
   const head = h("div", { className: "card-head" }, h("h2", {}, words.title), add);
-  const element = h("section", { className: "card keys", "aria-label": words.title }, head, notice, created, list, hint);
+  const element = h(
+    "section",
+    { className: "card keys", "aria-label": words.title },
+    head,
+    notice,
+    created,
+    list,
+    hint,
+  );
   let shown = "";
 
   /** @param {string} text @param {boolean} ok @param {string} key */
@@ -59,12 +72,18 @@ export function keysCard() {
     const name = field(words.name, {}, words.nameHint);
     const actions = field(words.actions, {}, words.actionsHint);
     const act = async () => {
-      const answer = await administer("POST", "/keys", { name: name.input.value.trim(), actions: actions.input.value.split(/[\s,]+/).filter(Boolean) });
+      const answer = await administer("POST", "/keys", {
+        name: name.input.value.trim(),
+        actions: actions.input.value.split(/[\s,]+/).filter(Boolean),
+      });
       if (!answer.ok) return answer.message;
       tell(words.isAdded(answer.data.name), true, answer.data.key);
       await refresh();
     };
-    formDialog({ title: words.add, about: "", submit: words.add, act }, h("div", { className: "stack" }, name.element, actions.element));
+    formDialog(
+      { title: words.add, about: "", submit: words.add, act },
+      h("div", { className: "stack" }, name.element, actions.element),
+    );
     name.input.focus();
   }
 

@@ -37,7 +37,12 @@ export function letterGroups({ replay, discard }) {
         "div",
         { className: "letter-what" },
         h("a", { href: `#/failed?${filter}`, dir: "auto" }, reason || words.noReason),
-        h("p", { className: "hint letter-facts" }, h("span", { className: "tag" }, action), h("span", { className: "group-time" })),
+        h(
+          "p",
+          { className: "hint letter-facts" },
+          h("span", { className: "tag" }, action),
+          h("span", { className: "group-time" }),
+        ),
       ),
       h(
         "div",
@@ -50,7 +55,12 @@ export function letterGroups({ replay, discard }) {
 
   /** Rows keep their elements and their places, so that a button does not move away between its two clicks. @param {string} action */
   async function refresh(action) {
-    const { ok, message, data } = await administer("GET", `/dlq/groups?${new URLSearchParams(action ? { action } : {})}`, undefined, { quiet: true });
+    const { ok, message, data } = await administer(
+      "GET",
+      `/dlq/groups?${new URLSearchParams(action ? { action } : {})}`,
+      undefined,
+      { quiet: true },
+    );
     if (!ok) return;
     const shown = new Map();
     for (const group of data) {

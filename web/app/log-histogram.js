@@ -38,8 +38,13 @@ export function logHistogram(chosen) {
     const counted = new Map();
     /** @param {import("./bar-chart.js").Bar} bar @returns {Promise<boolean>} whether it has its value */
     async function count(bar) {
-      const query = new URLSearchParams({ ...Object.fromEntries(filters), since: new Date(bar.start).toISOString(), until: new Date(bar.end).toISOString() });
-      bar.value = known.get(`${query}`) ?? (await administer("GET", `/logs/count?${query}`, undefined, { quiet: true, patience: 1000 })).data?.count;
+      const query = new URLSearchParams({
+        ...Object.fromEntries(filters),
+        since: new Date(bar.start).toISOString(),
+        until: new Date(bar.end).toISOString(),
+      });
+      bar.value = known.get(`${query}`) ??
+        (await administer("GET", `/logs/count?${query}`, undefined, { quiet: true, patience: 1000 })).data?.count;
       if (bar.end < now - minute) counted.set(`${query}`, bar.value);
       return bar.value !== undefined;
     }

@@ -40,10 +40,15 @@ export function markRead(id) {
  */
 export async function findMails({ terms, unread }, cursor) {
   /** @param {Mail} mail */
-  const matches = (mail) => (!unread || isUnread(mail)) && terms.every((term) => folded([mail.subject, mail.from, mail.to].join("\n")).includes(folded(term)));
+  const matches = (mail) =>
+    (!unread || isUnread(mail)) &&
+    terms.every((term) => folded([mail.subject, mail.from, mail.to].join("\n")).includes(folded(term)));
   const found = [];
   for (let next = cursor;;) {
-    const query = new URLSearchParams({ limit: String(terms.length || unread ? 500 : pageSize), ...(next ? { cursor: next } : {}) });
+    const query = new URLSearchParams({
+      limit: String(terms.length || unread ? 500 : pageSize),
+      ...(next ? { cursor: next } : {}),
+    });
     const answer = await administer("GET", `/mails?${query}`);
     if (!answer.ok) return answer;
     found.push(...answer.data.filter(matches));

@@ -30,7 +30,13 @@ function choices(name, options, changed, { className = "choices even", form } = 
     "div",
     { className },
     ...options.map(([value, ...content]) => {
-      const input = h("input", { type: "radio", name, value, checked: chosen[name] === value, onchange: () => ((chosen[name] = value), changed()) });
+      const input = h("input", {
+        type: "radio",
+        name,
+        value,
+        checked: chosen[name] === value,
+        onchange: () => ((chosen[name] = value), changed()),
+      });
       if (form) input.setAttribute("form", form);
       return h("label", {}, input, h("span", {}, ...content));
     }),
@@ -44,13 +50,21 @@ function choices(name, options, changed, { className = "choices even", form } = 
 const group = (legend, ...content) => h("fieldset", {}, h("legend", {}, legend), ...content);
 
 /** randomUUID wants a secure context, which plain http to another machine is not. */
-const newKey = () => Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+const newKey = () =>
+  Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /**
  * @param {{changed: () => void, submit: (choice: Choice) => void}} listeners `changed` is called at each change, `submit` with what can be sent
  */
 export function sendForm({ changed, submit }) {
-  const payload = h("textarea", { id: "payload", rows: 6, spellcheck: false, autocapitalize: "off", autocomplete: "off", "aria-describedby": "payload-state" });
+  const payload = h("textarea", {
+    id: "payload",
+    rows: 6,
+    spellcheck: false,
+    autocapitalize: "off",
+    autocomplete: "off",
+    "aria-describedby": "payload-state",
+  });
   const state = h("p", { className: "hint", id: "payload-state", role: "status" });
   const key = h("input", {
     id: "key",
@@ -119,7 +133,9 @@ export function sendForm({ changed, submit }) {
   }
 
   // Above the form, yet a part of it.
-  const tiles = Object.entries(presetIcons).map(([name, picture]) => /** @type {[string, ...unknown[]]} */ ([name, icon(picture), words.presets[name]]));
+  const tiles = Object.entries(presetIcons).map((
+    [name, picture],
+  ) => /** @type {[string, ...unknown[]]} */ ([name, icon(picture), words.presets[name]]));
   const what = h(
     "fieldset",
     { className: "presets" },
@@ -137,7 +153,13 @@ export function sendForm({ changed, submit }) {
     { className: "card send-form", id: "send-form", noValidate: true, "aria-label": words.label },
     hint,
     action.element,
-    h("div", { className: "field" }, h("div", { className: "field-head" }, h("label", { htmlFor: "payload" }, words.payload), example), payload, state),
+    h(
+      "div",
+      { className: "field" },
+      h("div", { className: "field-head" }, h("label", { htmlFor: "payload" }, words.payload), example),
+      payload,
+      state,
+    ),
     viaSet,
     ackSet,
     h(
@@ -146,7 +168,12 @@ export function sendForm({ changed, submit }) {
       h("label", { htmlFor: "key" }, words.key, " ", h("span", { className: "optional" }, words.optional)),
       h("div", { className: "row" }, key, fresh),
     ),
-    h("div", { className: "row submit" }, button, h("span", { className: "hint" }, h("kbd", {}, "Ctrl"), " + ", h("kbd", {}, "Enter"))),
+    h(
+      "div",
+      { className: "row submit" },
+      button,
+      h("span", { className: "hint" }, h("kbd", {}, "Ctrl"), " + ", h("kbd", {}, "Enter")),
+    ),
   );
 
   payload.addEventListener("input", () => {
@@ -175,7 +202,9 @@ export function sendForm({ changed, submit }) {
      */
     offer(rows) {
       action.offer(rows?.map((row) => row.action));
-      const more = new Set(rows?.flatMap(({ ways }) => ways.map(({ via }) => via)).filter((via) => !usual.includes(via)));
+      const more = new Set(
+        rows?.flatMap(({ ways }) => ways.map(({ via }) => via)).filter((via) => !usual.includes(via)),
+      );
       vias.append(...viaChoices([...more]).children);
     },
     /** @param {boolean} yes */

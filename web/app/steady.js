@@ -9,7 +9,8 @@
 export function steadyRows(place, { signal, released }) {
   let underMouse = false;
   let before = false;
-  const held = () => underMouse || place.querySelector(":focus-visible") !== null || place.getBoundingClientRect().top < 0;
+  const held = () =>
+    underMouse || place.querySelector(":focus-visible") !== null || place.getBoundingClientRect().top < 0;
 
   function look() {
     const now = held();

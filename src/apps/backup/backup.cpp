@@ -86,7 +86,8 @@ Result<void> copy_database(const std::string& from, const PartialDatabase& to, c
   FLEXI_TRY(auto source, Connection::open(from, Connection::Mode::read_only));
   {
     const Watch watch(progress, to.path(), used_bytes(*source));
-    if (auto copied = source->copy_to(to.path()); !copied) return core::unavailable("can't copy " + from + " to " + to.path(), copied.error().detail);
+    if (auto copied = source->copy_to(to.path()); !copied)
+      return core::unavailable("can't copy " + from + " to " + to.path(), copied.error().detail);
   }
   std::error_code ignored;
   fs::permissions(to.path(), fs::perms::owner_read | fs::perms::owner_write, ignored);
@@ -114,7 +115,8 @@ Result<Waiting> check_backup(const std::string& file) {
 }
 
 Result<void> park(drivers::sqlite::Database& database, const std::string& path, bool has_journal) {
-  constexpr std::string_view kReason = "parked when a backup was restored: it may have been delivered since the backup was made";
+  constexpr std::string_view kReason =
+      "parked when a backup was restored: it may have been delivered since the backup was made";
   FLEXI_TRY(queues::embedded::park_waiting(database, kReason, std::chrono::system_clock::now()));
   FLEXI_TRY(stores::sqlite::give_up_waiting_mails(database));
   return has_journal ? dead_letter_journal(database, path, kReason) : core::ok();
@@ -177,17 +179,20 @@ Result<std::vector<std::string>> parts_of_backup(const std::string& file) {
   }
 }
 
-Result<std::vector<std::string>> restore(const std::string& data_directory, const std::string& file, const RestoreOptions& options) {
+Result<std::vector<std::string>> restore(const std::string& data_directory, const std::string& file,
+                                         const RestoreOptions& options) {
   const auto& progress = options.progress;
   if (progress) progress("checking the backup", std::nullopt);
   FLEXI_TRY(auto waiting, check_backup(file));
   FLEXI_TRY(const auto journal, journal_of_backup(file));
   if (journal)
     for (auto& cursor : journal->cursors)
-      if (const auto count = cursor.counts.pending + cursor.counts.delayed; count > 0) waiting[cursor.identity.label] += count;
+      if (const auto count = cursor.counts.pending + cursor.counts.delayed; count > 0)
+        waiting[cursor.identity.label] += count;
   FLEXI_TRY(auto directory, DataDirectory::open(data_directory));
   const auto database = directory.database_file();
-  if (fs::exists(database)) return core::conflict("the data folder " + data_directory + " already contains data: move it elsewhere first");
+  if (fs::exists(database))
+    return core::conflict("the data folder " + data_directory + " already contains data: move it elsewhere first");
   Queued queued = Queued::keep;
   if (!waiting.empty()) {
     FLEXI_TRY(queued, options.decide(waiting));

@@ -15,10 +15,12 @@ namespace flexi::apps {
 /// @param file must not exist
 core::Result<void> backup(const std::string& data_directory, const std::string& file, const Progress& progress = {});
 
-/// The parts of the program that have tables in a database, as `schema_versions` names them: users, logs, mailbox, queue, …
+/// The parts of the program that have tables in a database, as `schema_versions` names them: users, logs, mailbox,
+/// queue, …
 core::Result<std::vector<std::string>> parts_of_backup(const std::string& file);
 
-/// What becomes of messages that wait in a backup's queue. Since it was made the server may have sent them: kept, they go out again.
+/// What becomes of messages that wait in a backup's queue. Since it was made the server may have sent them: kept, they
+/// go out again.
 enum class Queued { keep, park };
 
 /// How many wait, by action.
@@ -26,13 +28,17 @@ using Waiting = std::map<std::string, std::int64_t>;
 
 struct RestoreOptions {
   /// Asked where any wait, before anything is written. An Error ends the restore.
-  std::function<core::Result<Queued>(const Waiting&)> decide = [](const Waiting&) { return core::Result<Queued>(Queued::keep); };
+  std::function<core::Result<Queued>(const Waiting&)> decide = [](const Waiting&) {
+    return core::Result<Queued>(Queued::keep);
+  };
   Progress progress{};
 };
 
 /// Makes a data folder from a backup.
-/// @return the files that lay in its way without a database of theirs, under the names that they have now; conflict where the folder
+/// @return the files that lay in its way without a database of theirs, under the names that they have now; conflict
+/// where the folder
 ///         holds data already or a server runs on it; invalid_argument for a file that is not a backup or is damaged
-core::Result<std::vector<std::string>> restore(const std::string& data_directory, const std::string& file, const RestoreOptions& options = {});
+core::Result<std::vector<std::string>> restore(const std::string& data_directory, const std::string& file,
+                                               const RestoreOptions& options = {});
 
 }  // namespace flexi::apps

@@ -28,7 +28,8 @@ std::unique_ptr<drivers::sqlite::Database> make_database(const std::string& file
 }
 
 std::string kept(const std::string& file) {
-  auto connection = std::move(drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_only)).value();
+  auto connection =
+      std::move(drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_only)).value();
   auto row = connection->use("SELECT v FROM t");
   return row.step().value() ? row.text(0) : "";
 }
@@ -40,11 +41,14 @@ TEST_F(Backup, ABackupOfARunningFolderIsRestoredElsewhere) {
   auto database = make_database(running.value().database_file(), metrics);
   auto saved = backup(folder_ + "/data", folder_ + "/saved.db");
   ASSERT_TRUE(saved) << saved.error().message << saved.error().detail;
-  EXPECT_EQ(backup(folder_ + "/data", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict) << "it must not overwrite";
+  EXPECT_EQ(backup(folder_ + "/data", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict)
+      << "it must not overwrite";
   ASSERT_TRUE(restore(folder_ + "/new", folder_ + "/saved.db"));
   EXPECT_EQ(kept(folder_ + "/new/flexiconnect.db"), "kept");
-  EXPECT_EQ(restore(folder_ + "/new", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict) << "it must not replace data";
-  EXPECT_EQ(restore(folder_ + "/data", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict) << "a server runs on it";
+  EXPECT_EQ(restore(folder_ + "/new", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict)
+      << "it must not replace data";
+  EXPECT_EQ(restore(folder_ + "/data", folder_ + "/saved.db").error().kind, core::ErrorKind::conflict)
+      << "a server runs on it";
 }
 
 TEST_F(Backup, HowFarItIsIsTold) {
@@ -99,7 +103,9 @@ void leave_log(const std::string& database) {
   const auto other = database + ".other";
   {
     auto open = make_database(other, metrics);
-    ASSERT_TRUE(open->write_now([](drivers::sqlite::Connection& c) { return c.execute("UPDATE t SET v = 'another''s'"); }));
+    ASSERT_TRUE(open->write_now([](drivers::sqlite::Connection& c) {
+      return c.execute("UPDATE t SET v = 'another''s'");
+    }));
     fs::copy_file(other + "-wal", database + "-wal");
   }
   fs::remove(other);
@@ -121,7 +127,8 @@ TEST_F(Backup, AStrayLogIsSetAsideAndNotReplayed) {
   EXPECT_EQ(restored.value(), std::vector{database + "-wal.old2"});
   EXPECT_EQ(fs::file_size(database + "-wal.old2"), bytes);
   EXPECT_EQ(kept(database), "kept");
-  auto connection = std::move(drivers::sqlite::Connection::open(database, drivers::sqlite::Connection::Mode::read_write)).value();
+  auto connection =
+      std::move(drivers::sqlite::Connection::open(database, drivers::sqlite::Connection::Mode::read_write)).value();
   auto check = connection->use("PRAGMA integrity_check");
   ASSERT_TRUE(check.step().value());
   EXPECT_EQ(check.text(0), "ok");

@@ -20,7 +20,8 @@ namespace {
 drivers::Endpoint split_canonical_address(std::string_view address) {
   auto parts = runtime::split_url(address);
   drivers::Endpoint endpoint{.scheme = std::string(parts.scheme), .path = std::string(parts.path)};
-  while (const auto option = runtime::take_parameter(parts.query)) endpoint.options.emplace_back(option->name, option->value);
+  while (const auto option = runtime::take_parameter(parts.query))
+    endpoint.options.emplace_back(option->name, option->value);
   return endpoint;
 }
 
@@ -46,34 +47,43 @@ Result<bool> adopt_copied_backup(const std::string& database) {
   if (!has_rollback_journal(database)) return false;
   FLEXI_TRY(const auto connection, Connection::open(database, Connection::Mode::read_write));
   FLEXI_TRY(const bool has_journal, connection->use("SELECT 1 FROM sqlite_master WHERE name = 'journal_state'").step());
-  FLEXI_TRY(has_journal ? connection->execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))") : core::ok());
+  FLEXI_TRY(has_journal ? connection->execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))")
+                        : core::ok());
   return has_journal;
 }
 
 Result<std::optional<core::Journal::Snapshot>> journal_of_backup(const std::string& file) {
   FLEXI_TRY(auto connection, Connection::open(file, Connection::Mode::read_only));
-  FLEXI_TRY(const bool has_journal, connection->use("SELECT 1 FROM schema_versions WHERE component = 'journal'").step());
+  FLEXI_TRY(const bool has_journal,
+            connection->use("SELECT 1 FROM schema_versions WHERE component = 'journal'").step());
   if (!has_journal) return std::nullopt;
   FLEXI_TRY(auto journal, stores::journal::open(*connection));
   FLEXI_TRY(auto snapshot, journal->load());
   return std::optional(std::move(snapshot));
 }
 
-Result<void> dead_letter_journal(drivers::sqlite::Database& database, const std::string& path, std::string_view reason) {
+Result<void> dead_letter_journal(drivers::sqlite::Database& database, const std::string& path,
+                                 std::string_view reason) {
   runtime::Metrics metrics;
   const auto scheduler = pipeline::make_thread_scheduler();
   FLEXI_TRY(auto journal, stores::journal::open(database, path));
-  FLEXI_TRY(auto flows, pipeline::Pipeline::open({.journal = *journal, .scheduler = *scheduler, .log = runtime::LogSink::none(), .metrics = metrics}));
+  FLEXI_TRY(auto flows, pipeline::Pipeline::open({.journal = *journal,
+                                                  .scheduler = *scheduler,
+                                                  .log = runtime::LogSink::none(),
+                                                  .metrics = metrics}));
   return flows->dead_letter_backlogs(std::string(reason));
 }
 
 std::string restore_warnings(const core::Journal::Snapshot& journal) {
   std::string lines;
   for (auto& source : journal.sources)
-    if (!source.retired) lines += "  source " + source.identity.label + ": " + std::string(source_consequence(source.identity)) + "\n";
+    if (!source.retired)
+      lines += "  source " + source.identity.label + ": " + std::string(source_consequence(source.identity)) + "\n";
   for (auto& cursor : journal.cursors)
-    if (!cursor.parked) lines += "  destination " + cursor.identity.label + ": may be sent messages that it already has\n";
-  return lines.empty() ? lines : "These sources and destinations may have moved on since the backup was made:\n" + lines;
+    if (!cursor.parked)
+      lines += "  destination " + cursor.identity.label + ": may be sent messages that it already has\n";
+  return lines.empty() ? lines
+                       : "These sources and destinations may have moved on since the backup was made:\n" + lines;
 }
 
 }  // namespace flexi::apps

@@ -17,7 +17,8 @@ struct AccessRow {
   std::vector<std::string> callers{};  ///< empty: no rule is declared
 };
 
-std::vector<std::string> callers_of(const transports::http::Route& route, const services::access::Policy& policy, bool trusts_loopback) {
+std::vector<std::string> callers_of(const transports::http::Route& route, const services::access::Policy& policy,
+                                    bool trusts_loopback) {
   using Kind = transports::http::Target;
   using services::access::Rule;
   switch (route.target) {
@@ -46,7 +47,10 @@ int print_access(const Settings& settings, bool with_routes, bool as_json) {
   std::vector<AccessRow> rows;
   for (const auto& [name, rule] : policy.rules) rows.push_back({.action = name, .callers = rule.words()});
   for (const auto& [name, action] : settings.actions) {
-    if (!action.hook.empty()) rows.push_back({.route = "POST /hooks/" + name, .action = name, .callers = {action.hook == "open" ? "anyone" : "signed"}});
+    if (!action.hook.empty())
+      rows.push_back({.route = "POST /hooks/" + name,
+                      .action = name,
+                      .callers = {action.hook == "open" ? "anyone" : "signed"}});
     if (action.hook_get) rows.push_back({.route = "GET /hooks/" + name, .action = name, .callers = {"anyone"}});
   }
   if (with_routes)
@@ -58,7 +62,8 @@ int print_access(const Settings& settings, bool with_routes, bool as_json) {
   boost::json::array objects;
   std::vector<std::vector<std::string>> table{{"ACTION", "ROUTE", "CALLERS"}};
   for (const auto& row : rows) {
-    objects.push_back(boost::json::object{{"action", row.action}, {"route", row.route}, {"callers", boost::json::value_from(row.callers)}});
+    objects.push_back(boost::json::object{
+        {"action", row.action}, {"route", row.route}, {"callers", boost::json::value_from(row.callers)}});
     std::string callers;
     for (const auto& word : row.callers) callers.append(callers.empty() ? "" : ", ").append(word);
     table.push_back({row.action, row.route.empty() ? "any" : row.route, callers});
@@ -71,8 +76,14 @@ int print_access(const Settings& settings, bool with_routes, bool as_json) {
 
 void add_access(Commands& commands) {
   auto& with_routes = commands.keep(false);
-  const auto run = [&] { return commands.with_settings([&](const Settings& settings) { return print_access(settings, with_routes, commands.target.json); }); };
-  auto& command = *commands.add(commands.app, "access", "Print who may call each action, according to the settings", run, kOther).fallthrough();
+  const auto run = [&] {
+    return commands.with_settings([&](const Settings& settings) {
+      return print_access(settings, with_routes, commands.target.json);
+    });
+  };
+  auto& command =
+      *commands.add(commands.app, "access", "Print who may call each action, according to the settings", run, kOther)
+           .fallthrough();
   command.add_flag("--routes", with_routes, "Also every HTTP route");
   command.add_flag("--json", commands.target.json, "Print data as JSON");
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `flexiconnect connectors`. The options come from the descriptions by which the connectors' factories validate an address.
+// `flexiconnect connectors`. The options come from the descriptions by which the connectors' factories validate an
+// address.
 
 #include <algorithm>
 #include <iomanip>
@@ -31,15 +32,19 @@ std::vector<ConnectorRole> roles_of(const Connector& connector) {
   std::vector<ConnectorRole> roles;
   auto endpoint = drivers::Endpoint::parse(connector.example).value();
   endpoint.reader.clear();  // a default that is derived from it is no constant
-  endpoint.inspect = [&roles](const runtime::Describe& describe) { roles.back().options = runtime::list_settings(describe); };
+  endpoint.inspect = [&roles](const runtime::Describe& describe) {
+    roles.back().options = runtime::list_settings(describe);
+  };
   if (connector.source) {
     roles.push_back({"source"});
     (void)connector.source(endpoint);
-    roles.back().options.push_back({.key = "id", .doc = "The header or top-level JSON field that identifies a message, so that duplicates are dropped"});
+    roles.back().options.push_back(
+        {.key = "id",
+         .doc = "The header or top-level JSON field that identifies a message, so that duplicates are dropped"});
     if (connector.placement == Connector::Placement::group)
       roles.back().options.push_back({.key = "readers",
-                                      .doc =
-                                          "In a cluster, all (the default): every process reads a share; one: a single process reads, which keeps the order"});
+                                      .doc = "In a cluster, all (the default): every process reads a share; one: a "
+                                             "single process reads, which keeps the order"});
   }
   if (connector.destination) {
     roles.push_back({"destination"});
@@ -47,11 +52,14 @@ std::vector<ConnectorRole> roles_of(const Connector& connector) {
   }
   for (auto& role : roles)
     if (connector.placement == Connector::Placement::host)
-      role.options.push_back({.key = "shared", .doc = "In a cluster, yes: all hosts have this same address, so any one process may use it"});
+      role.options
+          .push_back({.key = "shared",
+                      .doc = "In a cluster, yes: all hosts have this same address, so any one process may use it"});
   for (auto& role : roles)
     for (auto& option : role.options) {
       if (option.value == "\"\"" || option.key == "client_id") option.value.clear();
-      if (!option.allowed.empty() && option.doc.find(option.allowed.substr(0, 4)) == std::string::npos) option.doc += " (" + option.allowed + ")";
+      if (!option.allowed.empty() && option.doc.find(option.allowed.substr(0, 4)) == std::string::npos)
+        option.doc += " (" + option.allowed + ")";
     }
   return roles;
 }
@@ -64,13 +72,15 @@ std::string copy_support(const Connector& connector) {
 
 /// By role. A webhook has one, although it is not its connector's destination.
 std::vector<std::pair<std::string, connectors::Guarantee>> guarantees_of(const Connector& connector) {
-  std::vector<std::pair<std::string, connectors::Guarantee>> all{{"source", connector.as_source}, {"destination", connector.as_destination}};
+  std::vector<std::pair<std::string, connectors::Guarantee>> all{{"source", connector.as_source},
+                                                                 {"destination", connector.as_destination}};
   std::erase_if(all, [](auto& role) { return role.second.delivery.empty(); });
   return all;
 }
 
 void print_connector(const Connector& connector) {
-  std::cout << connector.schemes.front() << ": " << connector.summary << "\n\n  " << connector.example << "\n\nOrder: " << connector.order << "\n";
+  std::cout << connector.schemes.front() << ": " << connector.summary << "\n\n  " << connector.example
+            << "\n\nOrder: " << connector.order << "\n";
   for (const auto& [role, guarantee] : guarantees_of(connector)) {
     std::cout << "Guarantees as a " << role << ": " << guarantee.delivery << "\n";
     for (const auto condition : guarantee.conditions) std::cout << "  - " << condition << "\n";
@@ -79,25 +89,29 @@ void print_connector(const Connector& connector) {
   for (const auto& [role, options] : roles_of(connector)) {
     std::cout << "\nOptions as a " << role << ":\n";
     for (const auto& option : options)
-      std::cout << "  " << std::left << std::setw(18) << option.key + " " << option.doc << (option.value.empty() ? "" : " [default: " + option.value + "]")
-                << "\n";
+      std::cout << "  " << std::left << std::setw(18) << option.key + " " << option.doc
+                << (option.value.empty() ? "" : " [default: " + option.value + "]") << "\n";
   }
 }
 
 void print_connector_page(const Connector& connector) {
   std::cout << "\n## " << connector.schemes.front() << "\n\n"
             << connector.summary << ": `" << connector.example << "`\n\n"
-            << "See its [guarantees](connector-guarantees.md#" << connector.schemes.front() << ")." << (connector.source ? " " : "") << copy_support(connector)
-            << "\n";
+            << "See its [guarantees](connector-guarantees.md#" << connector.schemes.front() << ")."
+            << (connector.source ? " " : "") << copy_support(connector) << "\n";
   for (const auto& [role, options] : roles_of(connector)) {
     std::cout << "\n| " << role << " option | default | meaning |\n|---|---|---|\n";
     for (const auto& option : options)
-      std::cout << "| `" << option.key << "` | " << (option.value.empty() ? "" : "`" + option.value + "`") << " | " << option.doc << " |\n";
+      std::cout << "| `" << option.key << "` | " << (option.value.empty() ? "" : "`" + option.value + "`") << " | "
+                << option.doc << " |\n";
   }
 }
 
 void add_connector_json(runtime::JsonWriter& json, const Connector& connector) {
-  json.begin_object().field("name", connector.schemes.front()).field("summary", connector.summary).field("example", connector.example);
+  json.begin_object()
+      .field("name", connector.schemes.front())
+      .field("summary", connector.summary)
+      .field("example", connector.example);
   auto summary = "Order: " + std::string(connector.order) + ".";
   for (const auto& [role, guarantee] : guarantees_of(connector)) {
     summary.append(" As a ").append(role).append(": ").append(guarantee.delivery).append(".");
@@ -108,7 +122,12 @@ void add_connector_json(runtime::JsonWriter& json, const Connector& connector) {
   json.field("order", connector.order).field("guarantees", summary).field("peek", connector.can_peek);
   for (const auto& [role, options] : roles_of(connector)) {
     json.key(role).begin_array();
-    for (const auto& option : options) json.begin_object().field("option", option.key).field("default", option.value).field("meaning", option.doc).end_object();
+    for (const auto& option : options)
+      json.begin_object()
+          .field("option", option.key)
+          .field("default", option.value)
+          .field("meaning", option.doc)
+          .end_object();
     json.end_array();
   }
   json.end_object();
@@ -119,7 +138,9 @@ int show_connectors(const ConnectorsOptions& options) {
   std::set<std::string> names;
   for (const auto* connector : all_connectors()) {
     names.insert(connector->schemes.begin(), connector->schemes.end());
-    if (options.name.empty() || std::ranges::count(connector->schemes, options.name.substr(0, options.name.find(':'))) > 0) chosen.push_back(connector);
+    if (options.name.empty() ||
+        std::ranges::count(connector->schemes, options.name.substr(0, options.name.find(':'))) > 0)
+      chosen.push_back(connector);
   }
   if (chosen.empty()) {
     const auto* nearest = runtime::nearest_name(options.name, names);
@@ -134,14 +155,17 @@ int show_connectors(const ConnectorsOptions& options) {
     for (const auto* connector : chosen) add_connector_json(json, *connector);
     std::cout << json.end_array().take() << "\n";
   } else if (options.page) {
-    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make reference` generates this page from the "
+    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make "
+                 "reference` generates this page from the "
                  "program.\n";
     for (const auto* connector : chosen) print_connector_page(*connector);
   } else if (!options.name.empty()) {
     print_connector(*chosen.front());
   } else {
-    for (const auto* connector : chosen) std::cout << std::left << std::setw(12) << connector->schemes.front() << connector->summary << "\n";
-    std::cout << "\nAn http:// or https:// destination is a webhook. For options and guarantees, add a name: `flexiconnect connectors file`\n";
+    for (const auto* connector : chosen)
+      std::cout << std::left << std::setw(12) << connector->schemes.front() << connector->summary << "\n";
+    std::cout << "\nAn http:// or https:// destination is a webhook. For options and guarantees, add a name: "
+                 "`flexiconnect connectors file`\n";
   }
   return exit_ok;
 }
@@ -151,8 +175,8 @@ int show_connectors(const ConnectorsOptions& options) {
 void add_connectors(Commands& commands) {
   auto& options = commands.keep<ConnectorsOptions>();
   auto& command = commands.add(
-      commands.app, "connectors", "List the sources and destinations, or show the options and guarantees of one", [&] { return show_connectors(options); },
-      kOther);
+      commands.app, "connectors", "List the sources and destinations, or show the options and guarantees of one",
+      [&] { return show_connectors(options); }, kOther);
   command.add_option("name", options.name, "Such as file or kafka");
   auto* json = command.add_flag("--json", options.json, "Print JSON");
   command.add_flag("--page", options.page, "Print the reference page, in Markdown")->excludes(json);

@@ -27,15 +27,30 @@ struct CopiesOptions {
 
 int list_copies(const Settings& settings, bool as_json) {
   const auto copies = list_saved_copies(settings.data_dir);
-  const auto number = [](std::optional<std::int64_t> count, const char* unknown) { return count ? std::to_string(*count) : unknown; };
+  const auto number = [](std::optional<std::int64_t> count, const char* unknown) {
+    return count ? std::to_string(*count) : unknown;
+  };
   runtime::JsonWriter json;
   json.begin_array();
   for (const auto& [id, folder, record, last_run, bytes, waiting, failed] : copies) {
-    json.begin_object().field("id", id).field("source", record.source).field("destinations", record.destinations).field("last_run", core::to_rfc3339(last_run));
-    json.key("waiting").raw(number(waiting, "null")).key("failed").raw(number(failed, "null")).field("bytes", bytes).field("folder", folder).end_object();
+    json.begin_object()
+        .field("id", id)
+        .field("source", record.source)
+        .field("destinations", record.destinations)
+        .field("last_run", core::to_rfc3339(last_run));
+    json.key("waiting")
+        .raw(number(waiting, "null"))
+        .key("failed")
+        .raw(number(failed, "null"))
+        .field("bytes", bytes)
+        .field("folder", folder)
+        .end_object();
     if (as_json) continue;
-    std::cout << id << "  " << core::to_rfc3339(last_run).substr(0, 16) << "Z  " << number(waiting, "?") << " waiting, " << number(failed, "?") << " failed, "
-              << bytes / 1024 << " KiB  " << printable(record.source.empty() ? "(of an earlier release)" : record.source + " → " + record.destinations) << "\n";
+    std::cout << id << "  " << core::to_rfc3339(last_run).substr(0, 16) << "Z  " << number(waiting, "?") << " waiting, "
+              << number(failed, "?") << " failed, " << bytes / 1024 << " KiB  "
+              << printable(record.source.empty() ? "(of an earlier release)"
+                                                 : record.source + " → " + record.destinations)
+              << "\n";
   }
   if (as_json) std::cout << json.end_array().take() << "\n";
   else if (copies.empty()) std::cout << "no saved copies in " << settings.data_dir << "\n";
@@ -43,15 +58,18 @@ int list_copies(const Settings& settings, bool as_json) {
 }
 
 int remove_copies(const Settings& settings, const CopiesOptions& options) {
-  if (options.ids.empty() && !options.all) return report_copy_error(core::invalid_argument("name the copies to remove, or add --all"));
+  if (options.ids.empty() && !options.all)
+    return report_copy_error(core::invalid_argument("name the copies to remove, or add --all"));
   const auto copies = list_saved_copies(settings.data_dir);
   for (const auto& id : options.ids)
     if (std::ranges::count(copies, id, &SavedCopy::id) == 0)
-      return report_copy_error(core::not_found("there is no copy " + id + " in " + settings.data_dir + ": `flexiconnect copies` lists them"));
+      return report_copy_error(core::not_found("there is no copy " + id + " in " + settings.data_dir +
+                                               ": `flexiconnect copies` lists them"));
   int code = exit_ok;
   for (const auto& saved : copies) {
     if (!options.all && std::ranges::count(options.ids, saved.id) == 0) continue;
-    if (const auto removed = remove_saved_copy(saved, options.force); !removed) code = report_copy_error(removed.error());
+    if (const auto removed = remove_saved_copy(saved, options.force); !removed)
+      code = report_copy_error(removed.error());
     else std::cout << "removed " << saved.id << "\n";
   }
   return code;
@@ -62,32 +80,57 @@ void add_copy(Commands& commands) {
   auto& request = options.request;
   auto& command = commands.add(
       commands.app, "copy", "Copy messages from a source to destinations, in order and resumably",
-      [&] { return commands.with_settings([&](const Settings& settings) { return run_reported_copy(settings, request, options.json); }); }, kServe);
-  command.add_option("source", request.from, "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")->required();
-  command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")->required();
-  command.add_option("--step", request.steps, "Process each message, e.g. 'select $.id, $.name'; repeat it for further steps")->allow_extra_args(false);
+      [&] {
+        return commands.with_settings([&](const Settings& settings) {
+          return run_reported_copy(settings, request, options.json);
+        });
+      },
+      kServe);
+  command
+      .add_option("source", request.from,
+                  "A file, a folder, a quoted pattern, - or an address such as kafka://host/topic")
+      ->required();
+  command.add_option("destination", request.to, "A file, - or an address; each of several gets every message")
+      ->required();
+  command
+      .add_option("--step", request.steps,
+                  "Process each message, e.g. 'select $.id, $.name'; repeat it for further steps")
+      ->allow_extra_args(false);
   command.add_option("--when", request.when, "Deliver only the messages for which this SQL expression is true");
   command.add_option("--shape", request.shape, "Deliver the value of this SQL expression instead of the message");
   command.add_flag("--drain", request.drain, "End once the source has nothing more");
   command.add_option("--limit", request.limit, "End after reading this many messages")
       ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 53).description("POSITIVE"));
   auto* peek = command.add_flag("--peek", request.peek, "Read what the source has now, and change no position");
-  auto* restart = command.add_flag("--restart", request.restart, "Forget earlier runs, and copy the source again from its beginning")->excludes(peek);
-  command.add_option("--rejects", request.rejects, "Write the failed messages and their reasons to this file, as JSON Lines")->type_name("FILE");
-  command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")->excludes(peek, restart);
+  auto* restart =
+      command
+          .add_flag("--restart", request.restart, "Forget earlier runs, and copy the source again from its beginning")
+          ->excludes(peek);
+  command
+      .add_option("--rejects", request.rejects,
+                  "Write the failed messages and their reasons to this file, as JSON Lines")
+      ->type_name("FILE");
+  command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")
+      ->excludes(peek, restart);
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed messages after this run");
-  command.add_flag("--no-wait", request.no_wait, "End a first run if a login is refused or a name does not exist, instead of retrying");
-  command.add_option("--take-over", request.take_over, "Continue another copy of this source, and deliver its messages to these destinations")
+  command.add_flag("--no-wait", request.no_wait,
+                   "End a first run if a login is refused or a name does not exist, instead of retrying");
+  command
+      .add_option("--take-over", request.take_over,
+                  "Continue another copy of this source, and deliver its messages to these destinations")
       ->type_name("ID")
       ->excludes(peek, restart);
   command.add_flag("--json", options.json, "Print the summary as JSON");
   commands.add_data_dir(command);
-  command.footer("It ends with the source, or at Ctrl-C; the same command resumes where it stopped. `flexiconnect connectors` describes the addresses.");
+  command.footer("It ends with the source, or at Ctrl-C; the same command resumes where it stopped. `flexiconnect "
+                 "connectors` describes the addresses.");
 }
 
 void add_saved_copies(Commands& commands) {
   auto& options = commands.keep<CopiesOptions>();
-  const auto list = [&] { return commands.with_settings([&](const Settings& settings) { return list_copies(settings, options.json); }); };
+  const auto list = [&] {
+    return commands.with_settings([&](const Settings& settings) { return list_copies(settings, options.json); });
+  };
   auto& copies = commands.add(commands.app, "copies", "List or remove the saved state of copies", {}, kData);
   copies.require_subcommand(0, 1);
   copies.final_callback([&commands, &copies, list] {

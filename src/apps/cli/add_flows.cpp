@@ -75,7 +75,8 @@ int resume_waiting(const Target& target, const FlowArguments& arguments) {
     return exit_usage;
   }
   HttpCall request{.method = "POST", .url = "/sources/resume"};
-  request.body = json::serialize(json::object{{"label", arguments.label}, {"from", arguments.from}, {"fresh", arguments.fresh}});
+  request.body =
+      json::serialize(json::object{{"label", arguments.label}, {"from", arguments.from}, {"fresh", arguments.fresh}});
   return with_answer(target, std::move(request), [&](const Envelope& answer) {
     std::cout << (target.json ? json::serialize(answer.body) : answer.message()) << "\n";
     return exit_ok;
@@ -83,7 +84,8 @@ int resume_waiting(const Target& target, const FlowArguments& arguments) {
 }
 
 int reset_position(const Target& target, const FlowArguments& arguments) {
-  const auto what = arguments.tables.empty() ? arguments.label + " again from its beginning" : "these tables of " + arguments.label + " again";
+  const auto what = arguments.tables.empty() ? arguments.label + " again from its beginning"
+                                             : "these tables of " + arguments.label + " again";
   if (!arguments.yes && !ask_yes_or_no("Read " + what + ", for all destinations of its action?", false))
     return report(core::cancelled("nothing was reset; --yes confirms"));
   json::object parameters{{"label", arguments.label}, {"new_ids", arguments.new_ids}};
@@ -96,13 +98,15 @@ int reset_position(const Target& target, const FlowArguments& arguments) {
 }
 
 void add_backlog(Commands& commands, FlowArguments& arguments) {
-  auto& parent = commands.add(commands.app, "backlog", "List, reassign and discard the backlogs of destinations", nullptr, kAsk);
+  auto& parent =
+      commands.add(commands.app, "backlog", "List, reassign and discard the backlogs of destinations", nullptr, kAsk);
   parent.require_subcommand(1);
   commands.add_target(commands.add(parent, "list", "List the backlog of each destination, including parked ones", [&] {
     return list_endpoints(commands.reached(), "backlogs", {"pending", "delayed", "dead_letters"});
   }));
   auto& reassign = commands.add(parent, "reassign", "Append a parked backlog to a configured destination", [&] {
-    return empty_backlog(commands.reached(), "reassign", json::object{{"label", arguments.label}, {"to", arguments.to}});
+    return empty_backlog(commands.reached(), "reassign",
+                         json::object{{"label", arguments.label}, {"to", arguments.to}});
   });
   auto& discard = commands.add(parent, "discard", "Delete the pending and delayed messages of a parked backlog", [&] {
     return discard_parked(commands.reached(), arguments);
@@ -121,17 +125,21 @@ void add_sources(Commands& commands, FlowArguments& arguments) {
   commands.add_target(commands.add(parent, "list", "List the sources with their states and positions", [&] {
     return list_endpoints(commands.reached(), "sources", {"taken", "duplicates"});
   }));
-  auto& resume = commands.add(parent, "resume", "Start a source that is waiting because it may replace a former one", [&] {
-    return resume_waiting(commands.reached(), arguments);
-  });
+  auto& resume = commands.add(parent, "resume", "Start a source that is waiting because it may replace a former one",
+                              [&] { return resume_waiting(commands.reached(), arguments); });
   resume.add_option("label", arguments.label, "The waiting source, as listed: orders@shop")->required();
   resume.add_option("--from", arguments.from, "Continue at the position of this former source");
   resume.add_flag("--fresh", arguments.fresh, "Start as a new source");
   commands.add_target(resume);
-  auto& reset = commands.add(parent, "reset", "Read a source again from its beginning", [&] { return reset_position(commands.reached(), arguments); });
+  auto& reset = commands.add(parent, "reset", "Read a source again from its beginning", [&] {
+    return reset_position(commands.reached(), arguments);
+  });
   reset.add_option("label", arguments.label, "The source, as listed: orders@shop")->required();
-  reset.add_flag("--new-ids", arguments.new_ids, "Give its messages new ids, so that destinations that have them store them again");
-  reset.add_option("--table", arguments.tables, "Of a change source: take a new snapshot of only this table; repeatable")->allow_extra_args(false);
+  reset.add_flag("--new-ids", arguments.new_ids,
+                 "Give its messages new ids, so that destinations that have them store them again");
+  reset
+      .add_option("--table", arguments.tables, "Of a change source: take a new snapshot of only this table; repeatable")
+      ->allow_extra_args(false);
   reset.add_flag("-y,--yes", arguments.yes, "Don't ask; required without a terminal");
   commands.add_target(reset);
 }

@@ -31,7 +31,8 @@ int with_embedded_journal(const Settings& settings, const std::function<Result<s
     std::cout << done.value() << "\n";
     return exit_ok;
   }
-  std::cerr << "flexiconnect: " << done.error().message << (done.error().detail.empty() ? "" : " (" + done.error().detail + ")") << "\n";
+  std::cerr << "flexiconnect: " << done.error().message
+            << (done.error().detail.empty() ? "" : " (" + done.error().detail + ")") << "\n";
   return exit_refused;
 }
 
@@ -44,13 +45,16 @@ int move_journal(const Settings& settings) {
     FLEXI_TRY(const auto moved, stores::journal::move_to_shared(database, settings.journal));
     core::CursorCounts sum;
     for (const auto& cursor : moved.cursors) sum += cursor.counts;
-    return "moved: flows " + std::to_string(moved.flows.size()) + ", sources " + std::to_string(moved.sources.size()) + ", undelivered messages " +
-           std::to_string(sum.pending + sum.delayed) + ", dead letters " + std::to_string(sum.dead);
+    return "moved: flows " + std::to_string(moved.flows.size()) + ", sources " + std::to_string(moved.sources.size()) +
+           ", undelivered messages " + std::to_string(sum.pending + sum.delayed) + ", dead letters " +
+           std::to_string(sum.dead);
   });
 }
 
 int clear_journal(const Settings& settings, bool confirmed) {
-  if (!confirmed && !ask_yes_or_no("Delete the positions, undelivered messages and dead letters of all flows in " + settings.data_dir + "?", false)) {
+  if (!confirmed && !ask_yes_or_no("Delete the positions, undelivered messages and dead letters of all flows in " +
+                                       settings.data_dir + "?",
+                                   false)) {
     std::cerr << "flexiconnect: nothing was deleted; --yes confirms\n";
     return exit_refused;
   }
@@ -63,14 +67,18 @@ int clear_journal(const Settings& settings, bool confirmed) {
 }  // namespace
 
 void add_journal(Commands& commands) {
-  auto& parent = commands.add(commands.app, "journal", "Move the journal of flows from the data folder to PostgreSQL, or delete it", nullptr, kData);
+  auto& parent =
+      commands.add(commands.app, "journal",
+                   "Move the journal of flows from the data folder to PostgreSQL, or delete it", nullptr, kData);
   parent.require_subcommand(1);
-  auto& move = commands.add(parent, "move", "Move the journal to the empty database that journal.url names; stop the server first", [&] {
-    return commands.with_settings(move_journal);
-  });
+  auto& move = commands.add(parent, "move",
+                            "Move the journal to the empty database that journal.url names; stop the server first",
+                            [&] { return commands.with_settings(move_journal); });
   auto& confirmed = commands.keep(false);
   auto& clear = commands.add(parent, "clear", "Delete the data folder's journal; stop the server first", [&] {
-    return commands.with_settings([&confirmed](const Settings& settings) { return clear_journal(settings, confirmed); });
+    return commands.with_settings([&confirmed](const Settings& settings) {
+      return clear_journal(settings, confirmed);
+    });
   });
   clear.add_flag("-y,--yes", confirmed, "Don't ask; required without a terminal");
   for (auto* command : {&move, &clear}) commands.add_data_dir(*command);

@@ -39,7 +39,9 @@ int run_key_call(Commands& commands, const KeyCall& call, bool create = false) {
     else call.print(data);
     return std::cout.flush() ? int{exit_ok} : report(core::internal("the result cannot be written to standard output"));
   };
-  if (!commands.target.url.empty()) return with_answer(commands.reached(), call.http, [&](const Envelope& answer) { return show(answer.body.at("data")); });
+  if (!commands.target.url.empty())
+    return with_answer(commands.reached(), call.http,
+                       [&](const Envelope& answer) { return show(answer.body.at("data")); });
   return commands.with_settings([&](const Settings& settings) {
     const auto data = administer_keys(settings, call.action, json::serialize(call.params), create);
     return data ? show(json::parse(data.value())) : report(data.error());
@@ -52,7 +54,8 @@ std::set<std::string> known_actions(Commands& commands) {
   for (const auto& route : transports::http::all_routes()) names.emplace(route.action);
   if (commands.target.url.empty()) {
     const auto settings = commands.flags.load().settings;
-    for (const auto policy = policy_of(settings, settings.actions); const auto& [name, rule] : policy.rules) names.insert(name);
+    for (const auto policy = policy_of(settings, settings.actions); const auto& [name, rule] : policy.rules)
+      names.insert(name);
   } else if (const auto answer = exchange(commands.target, {.url = "/system"})) {
     if (const auto system = data_of(answer.value()))
       for (const auto& row : list(system.value(), "actions")) names.insert(text(row.as_object(), "action"));
@@ -70,12 +73,15 @@ int add_key(Commands& commands, const KeyOptions& options) {
     std::cout << text(data.as_object(), "key") << "\n";
   };
   const HttpCall http{.method = "POST", .url = "/keys", .body = json::serialize(params)};
-  const int code = run_key_call(commands, {.action = core::actions::kKeysCreate, .params = params, .http = http, .print = print}, options.create);
+  const int code =
+      run_key_call(commands, {.action = core::actions::kKeysCreate, .params = params, .http = http, .print = print},
+                   options.create);
   if (code != exit_ok) return code;
   for (const auto known = known_actions(commands); const auto& action : actions) {
     if (known.contains(action)) continue;
     const auto* nearest = runtime::nearest_name(action, known);
-    std::cerr << "warning: the settings have no action " << action << (nearest ? "; did you mean " + *nearest + "?" : "") << "\n";
+    std::cerr << "warning: the settings have no action " << action
+              << (nearest ? "; did you mean " + *nearest + "?" : "") << "\n";
   }
   return exit_ok;
 }
@@ -85,24 +91,30 @@ void print_keys(const json::value& keys) {
   for (const auto& element : keys.as_array()) {
     const auto& key = element.as_object();
     std::string actions;
-    for (const auto& action : list(key, "actions")) actions.append(actions.empty() ? "" : ",").append(action.as_string());
+    for (const auto& action : list(key, "actions"))
+      actions.append(actions.empty() ? "" : ",").append(action.as_string());
     rows.push_back({text(key, "name"), text(key, "created_at"), actions});
   }
-  std::cout << (rows.size() > 1 ? format_table(rows) : "no keys: add one with `flexiconnect keys add NAME --actions mail,log`\n");
+  std::cout << (rows.size() > 1 ? format_table(rows)
+                                : "no keys: add one with `flexiconnect keys add NAME --actions mail,log`\n");
 }
 
 int revoke_key(Commands& commands, const std::string& name) {
   return run_key_call(commands, {.action = core::actions::kKeysRevoke,
                                  .params = {{"name", name}},
                                  .http = {.method = "DELETE", .url = "/keys/" + percent_encode(name)},
-                                 .print = [&name](const json::value&) { std::cout << "revoked " << name << "; all processes refuse it within 5 seconds\n"; }});
+                                 .print = [&name](const json::value&) {
+                                   std::cout << "revoked " << name << "; all processes refuse it within 5 seconds\n";
+                                 }});
 }
 
 }  // namespace
 
 void add_keys(Commands& commands) {
   auto& options = commands.keep<KeyOptions>();
-  auto& parent = commands.add(commands.app, "keys", "Administer API keys in the users' database, or, with --url, on a running server", nullptr, kData);
+  auto& parent =
+      commands.add(commands.app, "keys",
+                   "Administer API keys in the users' database, or, with --url, on a running server", nullptr, kData);
   parent.require_subcommand(1);
   const auto add = [&](const char* name, const char* what, std::function<int()> action) -> CLI::App& {
     auto& command = commands.add(parent, name, what, std::move(action));
@@ -112,10 +124,16 @@ void add_keys(Commands& commands) {
   };
   auto& adding = add("add", "Add a key, and print it once", [&] { return add_key(commands, options); });
   adding.add_option("name", options.name, "The name of the program that will use it")->required();
-  adding.add_option("--actions", options.actions, "The actions that it may call, separated by commas: mail,log,orders")->required();
+  adding.add_option("--actions", options.actions, "The actions that it may call, separated by commas: mail,log,orders")
+      ->required();
   adding.add_flag("--create", options.create, "Create the data folder if it does not exist");
-  add("list", "List the keys", [&] { return run_key_call(commands, {.action = core::actions::kKeysList, .http = {.url = "/keys"}, .print = print_keys}); });
-  add("revoke", "Revoke a key", [&] { return revoke_key(commands, options.name); }).alias("delete")->add_option("name", options.name, "The key's name")->required();
+  add("list", "List the keys", [&] {
+    return run_key_call(commands, {.action = core::actions::kKeysList, .http = {.url = "/keys"}, .print = print_keys});
+  });
+  add("revoke", "Revoke a key", [&] { return revoke_key(commands, options.name); })
+      .alias("delete")
+      ->add_option("name", options.name, "The key's name")
+      ->required();
 }
 
 }  // namespace flexi::apps::cli

@@ -46,9 +46,12 @@ core::Result<json::object> parameters_of(const MessageArguments& arguments) {
   return parameters;
 }
 
-std::string search_url(const json::object& parameters, unsigned limit, const std::string& name, const std::string& position) {
-  auto url = "/flows/messages?limit=" + std::to_string(limit) + (position.empty() ? "" : "&" + name + "=" + percent_encode(position));
-  for (const auto& [key, value] : parameters) url.append("&").append(key).append("=").append(percent_encode(value.as_string()));
+std::string search_url(const json::object& parameters, unsigned limit, const std::string& name,
+                       const std::string& position) {
+  auto url = "/flows/messages?limit=" + std::to_string(limit) +
+             (position.empty() ? "" : "&" + name + "=" + percent_encode(position));
+  for (const auto& [key, value] : parameters)
+    url.append("&").append(key).append("=").append(percent_encode(value.as_string()));
   return url;
 }
 
@@ -59,7 +62,8 @@ void print_found(const json::array& messages, bool as_json) {
     for (const auto& each : list(message, "destinations"))
       states += (states.empty() ? "" : ", ") + text(each.as_object(), "label") + " " + text(each.as_object(), "state");
     const auto payload = text(message, "payload") + (message.contains("truncated") ? "…" : "");
-    std::cout << (as_json ? json::serialize(message) + "\n" : format_table({{text(message, "id"), text(message, "at"), states, payload}}));
+    std::cout << (as_json ? json::serialize(message) + "\n"
+                          : format_table({{text(message, "id"), text(message, "at"), states, payload}}));
   }
   std::cout.flush();
 }
@@ -69,13 +73,14 @@ int search_flows(const Target& target, const MessageArguments& arguments, const 
   auto cursor = arguments.cursor;
   do {
     const auto limit = std::min<unsigned>(kMessagePage, arguments.limit - static_cast<unsigned>(found.size()));
-    const int code = with_answer(target, {.url = search_url(parameters, limit, "cursor", cursor)}, [&](const Envelope& answer) {
-      const auto& page = list(answer.body.at("data").as_object(), "messages");
-      if (!target.json) print_found(page, false);
-      found.insert(found.end(), page.begin(), page.end());
-      cursor = text(answer.body, "next");
-      return exit_ok;
-    });
+    const int code =
+        with_answer(target, {.url = search_url(parameters, limit, "cursor", cursor)}, [&](const Envelope& answer) {
+          const auto& page = list(answer.body.at("data").as_object(), "messages");
+          if (!target.json) print_found(page, false);
+          found.insert(found.end(), page.begin(), page.end());
+          cursor = text(answer.body, "next");
+          return exit_ok;
+        });
     if (code != exit_ok) return code;
   } while (!cursor.empty() && found.size() < arguments.limit);
   if (target.json) std::cout << json::serialize(found) << "\n";
@@ -88,7 +93,8 @@ int tail_flows(const Target& target, const MessageArguments&, const json::object
   for (std::string after;;) {
     std::size_t count = 0;
     // The first answer only tells the present position, for which no message need match.
-    const auto url = after.empty() ? search_url(parameters, 1, "", "") + "&since=now" : search_url(parameters, kMessagePage, "after", after);
+    const auto url = after.empty() ? search_url(parameters, 1, "", "") + "&since=now"
+                                   : search_url(parameters, kMessagePage, "after", after);
     const int code = with_answer(target, {.url = url}, [&](const Envelope& answer) {
       const auto& data = answer.body.at("data").as_object();
       if (after.empty()) {
@@ -101,7 +107,8 @@ int tail_flows(const Target& target, const MessageArguments&, const json::object
       return exit_ok;
     });
     if (code != exit_ok && (after.empty() || code != exit_unreachable)) return code;
-    if (count < kMessagePage) std::this_thread::sleep_for(code == exit_ok ? kMessagePollInterval : 8 * kMessagePollInterval);
+    if (count < kMessagePage)
+      std::this_thread::sleep_for(code == exit_ok ? kMessagePollInterval : 8 * kMessagePollInterval);
   }
 }
 
@@ -109,31 +116,40 @@ void print_message(const json::object& message) {
   std::vector<std::vector<std::string>> rows;
   for (const auto* name : {"id", "action", "at", "origin", "input", "file", "line", "key", "type"})
     if (message.contains(name)) rows.push_back({name, text(message, name)});
-  for (const auto& header : list(message, "headers")) rows.push_back({"header", text(header.as_object(), "name") + ": " + text(header.as_object(), "value")});
+  for (const auto& header : list(message, "headers"))
+    rows.push_back({"header", text(header.as_object(), "name") + ": " + text(header.as_object(), "value")});
   rows.push_back({"payload", message.contains("payload") ? text(message, "payload") : "(deleted by retention)"});
   std::cout << format_table(rows);
   for (const auto& element : list(message, "destinations")) {
     const auto& destination = element.as_object();
-    std::cout << "\n" << format_table({{text(destination, "label"), text(destination, "state"), text(destination, "reason")}});
+    std::cout << "\n"
+              << format_table({{text(destination, "label"), text(destination, "state"), text(destination, "reason")}});
     rows.clear();
     for (const auto& each : list(destination, "timeline")) {
       const auto& event = each.as_object();
-      const auto duration = event.contains("duration_ms") ? std::to_string(static_cast<std::int64_t>(event.at("duration_ms").to_number<double>())) + " ms" : "";
-      const auto answer = event.contains("status") ? text(event, "status") + " " + text(event, "response") : text(event, "error");
+      const auto duration =
+          event.contains("duration_ms")
+              ? std::to_string(static_cast<std::int64_t>(event.at("duration_ms").to_number<double>())) + " ms"
+              : "";
+      const auto answer =
+          event.contains("status") ? text(event, "status") + " " + text(event, "response") : text(event, "error");
       rows.push_back({"", text(event, "at"), text(event, "event"), duration, answer});
     }
     std::cout << format_table(rows);
-    for (const auto& output : list(destination, "outputs")) std::cout << "  output " << printable(output.as_string()) << "\n";
+    for (const auto& output : list(destination, "outputs"))
+      std::cout << "  output " << printable(output.as_string()) << "\n";
   }
 }
 
 int show_flow_message(const Target& target, const MessageArguments& arguments, const json::object& parameters) {
-  const auto url = "/flows/messages/" + percent_encode(arguments.id) + "?action=" + percent_encode(text(parameters, "action"));
+  const auto url =
+      "/flows/messages/" + percent_encode(arguments.id) + "?action=" + percent_encode(text(parameters, "action"));
   if (!arguments.payload_only) return show_data(target, url, print_message);
   return with_answer(target, {.url = url}, [](const Envelope& answer) -> int {
     const auto& message = answer.body.at("data").as_object();
     if (!message.contains("payload")) return report(core::not_found(answer.message()));
-    std::cout << (message.contains("payload_base64") ? runtime::base64_decode(text(message, "payload_base64")).value() : text(message, "payload"));
+    std::cout << (message.contains("payload_base64") ? runtime::base64_decode(text(message, "payload_base64")).value()
+                                                     : text(message, "payload"));
     return exit_ok;
   });
 }
@@ -141,7 +157,10 @@ int show_flow_message(const Target& target, const MessageArguments& arguments, c
 /// Repeats the request to the end of its range. @param parameters gets the cursor that covers that range again
 int run_replay(const Target& target, json::object& parameters, std::uint64_t& messages) {
   for (bool more = true; more;) {
-    HttpCall request{.method = "POST", .url = "/flows/replay", .body = json::serialize(parameters), .timeout = std::chrono::seconds(60)};
+    HttpCall request{.method = "POST",
+                     .url = "/flows/replay",
+                     .body = json::serialize(parameters),
+                     .timeout = std::chrono::seconds(60)};
     const int code = with_answer(target, std::move(request), [&](const Envelope& answer) {
       const auto& data = answer.body.at("data").as_object();
       messages += data.at("messages").to_number<std::uint64_t>();
@@ -163,9 +182,11 @@ int replay_flow(const Target& target, const MessageArguments& arguments, json::o
   std::uint64_t matching = 0, replayed = 0;
   if (const int code = run_replay(target, parameters, matching); code != exit_ok) return code;
   std::cerr << matching << (matching == 1 ? " message matches" : " messages match") << ". "
-            << (arguments.new_ids ? "They get new ids, so the destination stores all of them.\n"
-                                  : "Ids are kept, so the destination skips those that it still has (--new-ids gives new ones).\n");
-  if (!arguments.new_ids && arguments.to.ends_with("@steps")) std::cerr << "An output that differs from its earlier version is a new message.\n";
+            << (arguments.new_ids
+                    ? "They get new ids, so the destination stores all of them.\n"
+                    : "Ids are kept, so the destination skips those that it still has (--new-ids gives new ones).\n");
+  if (!arguments.new_ids && arguments.to.ends_with("@steps"))
+    std::cerr << "An output that differs from its earlier version is a new message.\n";
   if (!arguments.dry_run && matching > 0) {
     if (!arguments.yes && !ask_yes_or_no("Replay to " + printable(arguments.to) + "?", false))
       return report(core::cancelled("nothing was replayed; --yes confirms"));
@@ -176,7 +197,9 @@ int replay_flow(const Target& target, const MessageArguments& arguments, json::o
     }
   }
   if (target.json)
-    std::cout << json::serialize(json::object{{"matching", matching}, {"replayed", replayed}, {"ids", arguments.new_ids ? "new" : "kept"}}) << "\n";
+    std::cout << json::serialize(json::object{
+                     {"matching", matching}, {"replayed", replayed}, {"ids", arguments.new_ids ? "new" : "kept"}})
+              << "\n";
   else std::cout << replayed << " replayed\n";
   return exit_ok;
 }
@@ -187,8 +210,10 @@ void add_conditions(CLI::App& command, MessageArguments& arguments, bool with_ti
   command.add_option("--key", query["key"], "Only with this key");
   command.add_option("--field", query["field"], "Only with this JSON field: customer.id=17");
   command.add_option("--id", query["id"], "Only this message");
-  command.add_option("--state", query["state"], "waiting, delayed, delivered, filtered, dead, discarded, expired or requeued");
-  command.add_option("--destination", query["destination"], "Only messages for this destination (orders@erp), to which --state then refers");
+  command.add_option("--state", query["state"],
+                     "waiting, delayed, delivered, filtered, dead, discarded, expired or requeued");
+  command.add_option("--destination", query["destination"],
+                     "Only messages for this destination (orders@erp), to which --state then refers");
   if (!with_times) return;
   command.add_option("--since", query["since"], "From this time on: 2026-12-24T09:00, 2h, yesterday");
   command.add_option("--until", query["until"], "Before this time");
@@ -198,7 +223,8 @@ void add_conditions(CLI::App& command, MessageArguments& arguments, bool with_ti
 
 void add_messages(Commands& commands) {
   auto& arguments = commands.keep<MessageArguments>();
-  auto& parent = commands.add(commands.app, "messages", "Search, inspect and replay the messages of flows", nullptr, kAsk);
+  auto& parent =
+      commands.add(commands.app, "messages", "Search, inspect and replay the messages of flows", nullptr, kAsk);
   parent.require_subcommand(1);
   const auto add = [&](const char* name, const char* what, auto run) -> CLI::App& {
     auto& command = commands.add(parent, name, what, [&commands, &arguments, run] {
@@ -212,7 +238,9 @@ void add_messages(Commands& commands) {
 
   auto& search = add("search", "List waiting and delivered messages, newest first", search_flows);
   add_conditions(search, arguments, true);
-  search.add_option("--limit", arguments.limit, "Maximum number to list")->capture_default_str()->check(CLI::Range(1U, 100'000U));
+  search.add_option("--limit", arguments.limit, "Maximum number to list")
+      ->capture_default_str()
+      ->check(CLI::Range(1U, 100'000U));
   search.add_option("--cursor", arguments.cursor, "Continue where an earlier search ended");
 
   auto& show = add("show", "Show one message with its attempts at each destination", show_flow_message);
@@ -224,7 +252,8 @@ void add_messages(Commands& commands) {
   auto& replay = add("replay", "Send retained messages to one destination, after showing how many", replay_flow);
   add_conditions(replay, arguments, true);
   replay.add_option("--to", arguments.to, "The destination, which may be a new one: orders@archive")->required();
-  replay.add_flag("--new-ids", arguments.new_ids, "Give them new ids, so that a destination that has them stores them again");
+  replay.add_flag("--new-ids", arguments.new_ids,
+                  "Give them new ids, so that a destination that has them stores them again");
   replay.add_flag("--dry-run", arguments.dry_run, "Only count them");
   replay.add_flag("-y,--yes", arguments.yes, "Don't ask; required without a terminal");
 }

@@ -30,7 +30,11 @@ void print_plan_json(const MirrorPlan& plan) {
   runtime::JsonWriter json;
   json.begin_object().key("tables").begin_array();
   for (const auto& [name, rows] : plan.source.tables)
-    json.begin_object().field("name", name).field("estimated_rows", rows).field("destination", planned_target(plan, name)).end_object();
+    json.begin_object()
+        .field("name", name)
+        .field("estimated_rows", rows)
+        .field("destination", planned_target(plan, name))
+        .end_object();
   json.end_array().key("not_copied").begin_array();
   for (const auto& line : plan.source.not_copied) json.value(line);
   json.end_array().key("problems").begin_array();
@@ -40,10 +44,13 @@ void print_plan_json(const MirrorPlan& plan) {
 
 void print_plan(const MirrorPlan& plan) {
   std::vector<std::vector<std::string>> rows{{"TABLE", "ESTIMATED ROWS", "DESTINATION"}};
-  for (const auto& [name, count] : plan.source.tables) rows.push_back({name, std::to_string(count), planned_target(plan, name)});
+  for (const auto& [name, count] : plan.source.tables)
+    rows.push_back({name, std::to_string(count), planned_target(plan, name)});
   std::cout << (plan.source.tables.empty() ? "no tables\n" : format_table(rows));
-  if (plan.creates_tables && std::ranges::any_of(plan.targets, [](auto& entry) { return entry.second == MirrorPlan::Target::has_rows; }))
-    std::cout << "\nRows that this mirror did not write make it wait. To replace them, add ?own=yes to the destination.\n";
+  if (plan.creates_tables &&
+      std::ranges::any_of(plan.targets, [](auto& entry) { return entry.second == MirrorPlan::Target::has_rows; }))
+    std::cout
+        << "\nRows that this mirror did not write make it wait. To replace them, add ?own=yes to the destination.\n";
   if (!plan.source.not_copied.empty()) std::cout << "\nNot copied:\n";
   for (const auto& line : plan.source.not_copied) std::cout << "  " << printable(line) << "\n";
   if (!plan.source.problems.empty()) std::cout << "\nProblems:\n";
@@ -69,9 +76,12 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   }
   const bool resumes = !request.restart && find_copy_folder(settings.data_dir, checked.identifying_action(), {});
   if (!resumes && !request.snapshot.empty())
-    return core::not_found("--snapshot: this mirror has no state in " + settings.data_dir + ". Name its folder with --data-dir, or start it without --snapshot");
+    return core::not_found("--snapshot: this mirror has no state in " + settings.data_dir +
+                           ". Name its folder with --data-dir, or start it without --snapshot");
   // A mirror that has passed this check before waits for a server that is down.
-  if (const auto paired = check_pairing(addresses); !paired && (!resumes || paired.error().kind == core::ErrorKind::invalid_argument)) return paired.error();
+  if (const auto paired = check_pairing(addresses);
+      !paired && (!resumes || paired.error().kind == core::ErrorKind::invalid_argument))
+    return paired.error();
   if (!resumes) print_mirror_warnings(addresses);
   return run_reported_copy(settings, request, options.json);
 }
@@ -81,7 +91,8 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
 void add_mirror_arguments(CLI::App& command, MirrorArguments& arguments) {
   command.add_option("source", arguments.source, "A database, such as postgres://user@host/shop")->required();
   command.add_option("destination", arguments.destination, "The database that is its mirror")->required();
-  for (auto* option : {command.add_option("--include", arguments.include, "Only these tables, such as orders or 'sales.*'; repeatable"),
+  for (auto* option : {command.add_option("--include", arguments.include,
+                                          "Only these tables, such as orders or 'sales.*'; repeatable"),
                        command.add_option("--exclude", arguments.exclude, "Not these tables; repeatable")})
     option->type_name("PATTERN")->allow_extra_args(false);
 }
@@ -94,20 +105,29 @@ void add_mirror(Commands& commands) {
     return code ? code.value() : report_copy_error(code.error());
   };
   auto& command = commands.add(
-      commands.app, "mirror", "Copy the tables of a database to another, and follow their changes", [&commands, run] { return commands.with_settings(run); },
-      kServe);
+      commands.app, "mirror", "Copy the tables of a database to another, and follow their changes",
+      [&commands, run] { return commands.with_settings(run); }, kServe);
   add_mirror_arguments(command, options.arguments);
   command.add_flag("--drain", request.drain, "End once the mirror has caught up");
   command.add_flag("--dry-run", options.dry_run, "Print the plan, and change nothing");
   auto* restart = command.add_flag("--restart", request.restart, "Forget earlier runs, and copy all tables again");
-  command.add_option("--snapshot", request.snapshot, "Copy this table again; repeatable")->type_name("TABLE")->allow_extra_args(false)->excludes(restart);
-  command.add_option("--step", request.steps, "Process each change event; repeat it for further steps")->allow_extra_args(false);
-  command.add_option("--rejects", request.rejects, "Write the failed changes and their reasons to this file, as JSON Lines")->type_name("FILE");
+  command.add_option("--snapshot", request.snapshot, "Copy this table again; repeatable")
+      ->type_name("TABLE")
+      ->allow_extra_args(false)
+      ->excludes(restart);
+  command.add_option("--step", request.steps, "Process each change event; repeat it for further steps")
+      ->allow_extra_args(false);
+  command
+      .add_option("--rejects", request.rejects,
+                  "Write the failed changes and their reasons to this file, as JSON Lines")
+      ->type_name("FILE");
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed changes after this run");
-  command.add_flag("--no-wait", request.no_wait, "End a first run if a login is refused or a name does not exist, instead of retrying");
+  command.add_flag("--no-wait", request.no_wait,
+                   "End a first run if a login is refused or a name does not exist, instead of retrying");
   command.add_flag("--json", options.json, "Print the summary or the plan as JSON");
   commands.add_data_dir(command);
-  command.footer("Shorthand for: copy 'SOURCE?changes=*' 'DESTINATION?apply=changes&create=yes'. It resumes where it stopped, also with other patterns.");
+  command.footer("Shorthand for: copy 'SOURCE?changes=*' 'DESTINATION?apply=changes&create=yes'. It resumes where it "
+                 "stopped, also with other patterns.");
 }
 
 }  // namespace flexi::apps::cli

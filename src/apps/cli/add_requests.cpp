@@ -13,9 +13,11 @@ constexpr std::chrono::seconds kSecond(1);
 void add_send(Commands& commands) {
   auto& options = commands.keep<SendOptions>();
   auto& command = commands.add(
-      commands.app, "send", "Send a request to a running broker", [&] { return send(commands.reached(), options); }, kAsk);
+      commands.app, "send", "Send a request to a running broker", [&] { return send(commands.reached(), options); },
+      kAsk);
   command.add_option("action", options.action, "log, mail, auth, or an action of the configuration")->required();
-  command.add_option("fields", options.fields, "The payload's fields, each as name=value (auth prompts for the password)");
+  command.add_option("fields", options.fields,
+                     "The payload's fields, each as name=value (auth prompts for the password)");
   command.add_option("--payload", options.payload, "The payload as JSON instead; - reads it from standard input");
   command.add_option("--via", options.via, "The transport: auto, inproc, http, rpc, grpc, amqp, ws, nats");
   command.add_option("--ack", options.ack, "accepted (durably queued) or stored (the destination has it)");
@@ -37,7 +39,9 @@ void add_send(Commands& commands) {
         later("--at", moment.value().time);
       },
       "Delay delivery until this local time: \"2026-12-24 18:00\"");
-  command.add_option("--timeout-ms", options.timeout_ms, "How long to wait")->transform(counted_in(std::chrono::milliseconds(1)))->check(CLI::PositiveNumber);
+  command.add_option("--timeout-ms", options.timeout_ms, "How long to wait")
+      ->transform(counted_in(std::chrono::milliseconds(1)))
+      ->check(CLI::PositiveNumber);
   command.add_option("--repeat", options.repeat, "Number of times to send it")->check(CLI::Range(1u, 1000000u));
   commands.add_target(command);
   command.footer("Examples:\n"
@@ -65,16 +69,24 @@ void add_tail(Commands& commands) {
   for (auto& field : core::kLogTexts) {
     if (!core::is_label(field)) continue;
     const std::string name(field.name);
-    command.add_option("--" + name, options.texts[name], "Only entries with this " + name + "; separate several with commas");
+    command.add_option("--" + name, options.texts[name],
+                       "Only entries with this " + name + "; separate several with commas");
   }
-  command.add_option("--field", options.texts["field"], "Only entries with this field, as in user=ada; separate several with commas")
+  command
+      .add_option("--field", options.texts["field"],
+                  "Only entries with this field, as in user=ada; separate several with commas")
       ->multi_option_policy(CLI::MultiOptionPolicy::Join)
       ->delimiter(',');
-  command.add_option("-n,--lines", options.lines, "Number of existing entries to show")->capture_default_str()->check(CLI::Range(0u, 500u));
-  command.add_option("--since", options.since, "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
+  command.add_option("-n,--lines", options.lines, "Number of existing entries to show")
+      ->capture_default_str()
+      ->check(CLI::Range(0u, 500u));
+  command.add_option("--since", options.since,
+                     "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
   command.add_flag("--no-follow", no_follow, "Do not follow new entries");
   command
-      .add_option("--reconnect-for", reconnect_seconds, "Seconds to keep reconnecting to a lost server, after which missed entries are shown; 0: exit at once")
+      .add_option(
+          "--reconnect-for", reconnect_seconds,
+          "Seconds to keep reconnecting to a lost server, after which missed entries are shown; 0: exit at once")
       ->capture_default_str()
       ->transform(counted_in(kSecond))
       ->check(CLI::Range(0L, 86400L * 365));
@@ -85,7 +97,8 @@ void add_receipt(Commands& commands) {
   auto& id = commands.keep<std::string>();
   auto& action = commands.keep<std::string>();
   auto& command = commands.add(
-      commands.app, "receipt", "Show where a message is, by its id or your idempotency key", [&] { return receipt(commands.reached(), id, action); }, kAsk);
+      commands.app, "receipt", "Show where a message is, by its id or your idempotency key",
+      [&] { return receipt(commands.reached(), id, action); }, kAsk);
   command.add_option("id", id, "The response's X-Flexi-Id, or the idempotency key")->required();
   command.add_option("--action", action, "The action, if one key was used for several");
   commands.add_target(command);
@@ -94,15 +107,27 @@ void add_receipt(Commands& commands) {
 void add_bench(Commands& commands) {
   auto& options = commands.keep<BenchOptions>();
   auto& command = commands.add(
-      commands.app, "bench", "Compare the transports of a running broker with real log entries", [&] { return bench(commands.reached(), options); }, kAsk);
-  command.add_option("--ways", options.ways, "Comma-separated: inproc, http, grpc, rpc, amqp (default: all network transports)")->delimiter(',');
-  command.add_option("--rate", options.rate, "Requests per second and transport, on a fixed schedule; 0: as fast as responses arrive")->capture_default_str();
-  command.add_option("--seconds", options.seconds, "Duration of the run")->capture_default_str()->transform(counted_in(kSecond));
+      commands.app, "bench", "Compare the transports of a running broker with real log entries",
+      [&] { return bench(commands.reached(), options); }, kAsk);
+  command
+      .add_option("--ways", options.ways,
+                  "Comma-separated: inproc, http, grpc, rpc, amqp (default: all network transports)")
+      ->delimiter(',');
+  command
+      .add_option("--rate", options.rate,
+                  "Requests per second and transport, on a fixed schedule; 0: as fast as responses arrive")
+      ->capture_default_str();
+  command.add_option("--seconds", options.seconds, "Duration of the run")
+      ->capture_default_str()
+      ->transform(counted_in(kSecond));
   command.add_option("--in-flight", options.in_flight, "Requests in flight per transport")->capture_default_str();
   command.add_option("--ack", options.ack, "accepted or stored")->capture_default_str();
-  command.add_option("--bytes", options.bytes, "Length of each entry's text")->capture_default_str()->check(CLI::Range(0, 1 << 20));
+  command.add_option("--bytes", options.bytes, "Length of each entry's text")
+      ->capture_default_str()
+      ->check(CLI::Range(0, 1 << 20));
   commands.add_target(command);
-  command.footer("Exit code 1 if a request failed, was never sent, or is not stored. docs/guides/lab.md explains the figures.");
+  command.footer(
+      "Exit code 1 if a request failed, was never sent, or is not stored. docs/guides/lab.md explains the figures.");
 }
 
 }  // namespace
@@ -118,12 +143,15 @@ void add_requests(Commands& commands) {
   };
   add("ledger", "Account for all accepted messages; exit code 1 if some are missing", ledger);
   add_bench(commands);
-  auto& told = commands.add(commands.app, "alerts", "List a running server's alerts, or send a test alert", nullptr, kAsk);
+  auto& told =
+      commands.add(commands.app, "alerts", "List a running server's alerts, or send a test alert", nullptr, kAsk);
   told.require_subcommand(1);
-  commands.add_target(commands.add(told, "list", "Show the last alerts", [&commands] { return alerts(commands.reached(), false); }));
-  commands.add_target(commands.add(told, "try", "Send a test alert to every recipient in alerts.to, and report the results", [&commands] {
-    return alerts(commands.reached(), true);
+  commands.add_target(commands.add(told, "list", "Show the last alerts", [&commands] {
+    return alerts(commands.reached(), false);
   }));
+  commands.add_target(commands.add(told, "try",
+                                   "Send a test alert to every recipient in alerts.to, and report the results",
+                                   [&commands] { return alerts(commands.reached(), true); }));
   add("reload", "Apply changed actions without a restart", reload);
   add("status", "Show a running broker's health, rates, queue and addresses", status);
   add("healthcheck", "Check that a process is alive (for containers)", healthcheck, false);

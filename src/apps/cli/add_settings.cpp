@@ -46,7 +46,8 @@ int try_all(const Settings& settings) {
     if (probed) {
       std::cout << "journal.url: " << probed.value() << "\n";
     } else {
-      std::cerr << "journal.url: " << drivers::explain_certificate_error("the database", probed.error()).message << "\n";
+      std::cerr << "journal.url: " << drivers::explain_certificate_error("the database", probed.error()).message
+                << "\n";
       code = exit_unreachable;
     }
   }
@@ -55,7 +56,8 @@ int try_all(const Settings& settings) {
 }
 
 int check_config(const Settings& settings, bool connect) {
-  for (const auto& warning : settings.warnings) std::cerr << "warning: " << warning.path << " " << warning.message << "\n";
+  for (const auto& warning : settings.warnings)
+    std::cerr << "warning: " << warning.path << " " << warning.message << "\n";
   std::cout << "the settings are valid\n";
   if (const auto notice = exposure_notice(settings); !notice.empty()) std::cout << notice << "\n";
   print_variables(settings.mail.templates_dir);
@@ -67,7 +69,9 @@ void add_role(Commands& commands, CLI::App& command) {
   for (const auto& role : all_roles())
     if (!role.command.empty()) names.emplace_back(role.command);
   const auto take = [&commands](const std::string& name) { commands.flags.role = {traits_of({name}).command}; };
-  command.fallthrough()->add_option_function<std::string>("--role", take, "Use the defaults of this service")->check(CLI::IsMember(names));
+  command.fallthrough()
+      ->add_option_function<std::string>("--role", take, "Use the defaults of this service")
+      ->check(CLI::IsMember(names));
 }
 
 void add_print_config(Commands& commands) {
@@ -98,9 +102,15 @@ void add_settings(Commands& commands) {
   auto& connect = commands.keep(false);
   auto& check = commands.add(
       commands.app, "check-config", "Check the settings, and report every problem",
-      [&] { return commands.with_servable_settings([&connect](const Settings& settings) { return check_config(settings, connect); }); }, kOther);
+      [&] {
+        return commands.with_servable_settings([&connect](const Settings& settings) {
+          return check_config(settings, connect);
+        });
+      },
+      kOther);
   add_role(commands, check);
-  check.add_flag("--connect", connect, "Also connect to every source and destination, within 5 seconds; exit code 3 if one is unavailable");
+  check.add_flag("--connect", connect,
+                 "Also connect to every source and destination, within 5 seconds; exit code 3 if one is unavailable");
   add_print_config(commands);
   commands.add(
       commands.app, "version", "Print the version, commit and build type",
@@ -112,8 +122,8 @@ void add_settings(Commands& commands) {
   auto& shell = commands.keep<std::string>();
   commands
       .add(
-          commands.app, "completion", "Print shell completion: source <(flexiconnect completion bash)", [&] { return print_completion(commands.app, shell); },
-          kOther)
+          commands.app, "completion", "Print shell completion: source <(flexiconnect completion bash)",
+          [&] { return print_completion(commands.app, shell); }, kOther)
       .add_option("shell", shell, "bash, zsh or fish")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));

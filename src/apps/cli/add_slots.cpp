@@ -33,7 +33,9 @@ core::Result<void> print_slots(const SlotsOptions& options) {
 
 core::Result<void> remove_slot(const SlotsOptions& options) {
   FLEXI_TRY(auto endpoint, drivers::Endpoint::parse(options.address));
-  if (!options.confirmed && !ask_yes_or_no("Drop the slot " + options.name + ", and with it the changes that its source has not read?", false))
+  if (!options.confirmed &&
+      !ask_yes_or_no("Drop the slot " + options.name + ", and with it the changes that its source has not read?",
+                     false))
     return core::cancelled("nothing was dropped; --yes confirms");
   FLEXI_TRY(connectors::postgres::drop_slot(std::move(endpoint), options.name));
   std::cout << "dropped " << options.name << "\n";
@@ -44,12 +46,18 @@ core::Result<void> remove_slot(const SlotsOptions& options) {
 
 void add_slots(Commands& commands) {
   auto& options = commands.keep<SlotsOptions>();
-  auto& parent = commands.add(commands.app, "slots", "List or drop the replication slots of PostgreSQL change sources, which retain WAL", nullptr, kOther);
+  auto& parent = commands.add(commands.app, "slots",
+                              "List or drop the replication slots of PostgreSQL change sources, which retain WAL",
+                              nullptr, kOther);
   parent.require_subcommand(1);
-  auto& list = commands.add(parent, "list", "Show a database's slots, and how much WAL each retains", [&] { return report_slots_result(print_slots(options)); });
-  auto& drop =
-      commands.add(parent, "drop", "Drop a slot that is no longer read, and its publication", [&] { return report_slots_result(remove_slot(options)); });
-  for (auto* command : {&list, &drop}) command->add_option("address", options.address, "postgres://user:password@host/database")->required();
+  auto& list = commands.add(parent, "list", "Show a database's slots, and how much WAL each retains", [&] {
+    return report_slots_result(print_slots(options));
+  });
+  auto& drop = commands.add(parent, "drop", "Drop a slot that is no longer read, and its publication", [&] {
+    return report_slots_result(remove_slot(options));
+  });
+  for (auto* command : {&list, &drop})
+    command->add_option("address", options.address, "postgres://user:password@host/database")->required();
   drop.add_option("slot", options.name, "Its name, as listed")->required();
   drop.add_flag("-y,--yes", options.confirmed, "Don't ask; required without a terminal");
 }

@@ -6,14 +6,16 @@ namespace flexi::apps::cli {
 
 namespace {
 
-CLI::App& add_one(Commands& commands, CLI::App& parent, UsersOptions& options, const char* name, const char* what, UsersOptions::What which) {
+CLI::App& add_one(Commands& commands, CLI::App& parent, UsersOptions& options, const char* name, const char* what,
+                  UsersOptions::What which) {
   auto& command = commands.add(parent, name, what, [&commands, &options, which] {
     options.what = which;
     if (!commands.target.url.empty()) return users(commands.reached(), options);
     return commands.with_settings([&options](const Settings& settings) { return users(settings, options); });
   });
   commands.add_folder_or_server(command);
-  if (which != UsersOptions::What::list) command.add_option("email", options.email, "E-mail address, or the account's id")->required();
+  if (which != UsersOptions::What::list)
+    command.add_option("email", options.email, "E-mail address, or the account's id")->required();
   command.add_flag("--json", options.json, "Print data as JSON");
   return command;
 }
@@ -22,12 +24,15 @@ CLI::App& add_one(Commands& commands, CLI::App& parent, UsersOptions& options, c
 
 void add_users(Commands& commands) {
   auto& options = commands.keep<UsersOptions>();
-  auto& parent = commands.add(commands.app, "users", "Administer accounts in the data folder, or, with --url, on a running server", nullptr, kData);
+  auto& parent =
+      commands.add(commands.app, "users", "Administer accounts in the data folder, or, with --url, on a running server",
+                   nullptr, kData);
   parent.require_subcommand(1);
   const auto add = [&](const char* name, const char* what, UsersOptions::What which) -> CLI::App& {
     return add_one(commands, parent, options, name, what, which);
   };
-  auto& adding = add("add", "Add an account; its password is typed, or read from standard input", UsersOptions::What::add);
+  auto& adding =
+      add("add", "Add an account; its password is typed, or read from standard input", UsersOptions::What::add);
   adding.add_option("--first-name", options.first_name, "First name");
   adding.add_option("--last-name", options.last_name, "Last name");
   adding.add_flag("--create", options.create, "Create the data folder if it does not exist");

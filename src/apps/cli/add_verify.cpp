@@ -53,8 +53,16 @@ void print_verdict_json(const Verdict& verdict, const std::string& command) {
   };
   json.begin_object().field("result", verify_result(verdict.outcome).name).key("tables").begin_array();
   for (const auto& table : verdict.tables) {
-    const auto* state = !table.error.empty() ? "failed" : table.is_missing ? "missing" : table.differs() ? "different" : "equal";
-    json.begin_object().field("name", table.name).field("state", state).field("rows", table.rows).field("lagged", table.lagged);
+    const auto* state =
+        !table.error.empty() ? "failed"
+        : table.is_missing   ? "missing"
+        : table.differs()    ? "different"
+                             : "equal";
+    json.begin_object()
+        .field("name", table.name)
+        .field("state", state)
+        .field("rows", table.rows)
+        .field("lagged", table.lagged);
     json.field("missing", table.missing).field("extra", table.extra).field("different", table.different);
     if (!table.error.empty()) json.field("error", table.error);
     add_names("missing_columns", table.missing_columns);
@@ -75,7 +83,8 @@ void print_verdict_json(const Verdict& verdict, const std::string& command) {
 }
 
 void print_names(const char* before, const std::vector<std::string>& names, const char* after = "\n") {
-  for (const auto& name : names) std::cout << (&name == &names.front() ? before : ", ") << printable(name) << (&name == &names.back() ? after : "");
+  for (const auto& name : names)
+    std::cout << (&name == &names.front() ? before : ", ") << printable(name) << (&name == &names.back() ? after : "");
 }
 
 void print_table_verdict(const TableVerdict& table) {
@@ -84,13 +93,15 @@ void print_table_verdict(const TableVerdict& table) {
   if (!table.error.empty()) std::cout << "not compared: " << printable(table.error);
   else if (table.is_missing) std::cout << "the table is missing";
   else std::cout << counted(table.rows, "row") << (table.differs() ? "" : ", equal");
-  if (unlisted > 0) std::cout << ", " << table.different << " different, " << table.missing << " missing, " << table.extra << " extra";
+  if (unlisted > 0)
+    std::cout << ", " << table.different << " different, " << table.missing << " missing, " << table.extra << " extra";
   std::cout << (table.lagged > 0 ? " (" + std::to_string(table.lagged) + " caught up meanwhile)\n" : "\n");
   print_names("  missing columns: ", table.missing_columns);
   print_names("  generated columns that the mirror lacks: ", table.omitted_columns);
   print_names("  columns that only the mirror has: ", table.extra_columns);
   for (const auto& row : table.examples) {
-    std::cout << "  " << difference_name(row.kind) << " " << printable(row.key) << (row.count > 1 ? " (" + std::to_string(row.count) + " times)" : "");
+    std::cout << "  " << difference_name(row.kind) << " " << printable(row.key)
+              << (row.count > 1 ? " (" + std::to_string(row.count) + " times)" : "");
     print_names(": ", row.columns, "");
     std::cout << "\n";
     unlisted -= row.count;
@@ -105,17 +116,23 @@ void print_verdict(const Verdict& verdict, const std::string& command) {
   const auto all = counted(verdict.tables.size(), "table");
   switch (verdict.outcome) {
     case Verdict::Outcome::equal: std::cout << all; break;
-    case Verdict::Outcome::different: std::cout << std::ranges::count_if(verdict.tables, &TableVerdict::differs) << " of " << all; break;
+    case Verdict::Outcome::different:
+      std::cout << std::ranges::count_if(verdict.tables, &TableVerdict::differs) << " of " << all;
+      break;
     case Verdict::Outcome::failed: std::cout << "not all tables could be compared"; break;
-    case Verdict::Outcome::lagging: std::cout << "rows were still changing, so these differences may be lag. Check that the mirror is running, or raise --wait";
+    case Verdict::Outcome::lagging:
+      std::cout << "rows were still changing, so these differences may be lag. Check that the mirror is running, or "
+                   "raise --wait";
   }
   std::cout << "\n";
   if (command.empty()) return;
-  std::cout << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
-            << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables") << ":\n  " << printable(command)
-            << "\nIf a server runs the mirror: flexiconnect sources reset LABEL --table TABLE\n"
-            << "If `copy` applies the changes without create=yes, empty its tables and add --restart to that command.\n"
-            << "If the mirror waits for a table or row that was removed from it, use --restart instead.\n";
+  std::cout
+      << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
+      << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables")
+      << ":\n  " << printable(command)
+      << "\nIf a server runs the mirror: flexiconnect sources reset LABEL --table TABLE\n"
+      << "If `copy` applies the changes without create=yes, empty its tables and add --restart to that command.\n"
+      << "If the mirror waits for a table or row that was removed from it, use --restart instead.\n";
 }
 
 std::string snapshot_command(const VerifyFlags& flags, const Verdict& verdict) {
@@ -133,7 +150,8 @@ core::Result<Verdict> compare_databases(const MirrorAddresses& addresses, const 
   for (const auto& warning : warnings) std::cerr << "warning: " << printable(warning) << "\n";
   const ProgressLine line;
   tables::VerifyOptions options{.wait = std::chrono::seconds(flags.wait_seconds), .max_examples = flags.max_rows};
-  if (const auto show = line.progress()) options.progress = [show](const std::string& text) { show(printable(text), std::nullopt); };
+  if (const auto show = line.progress())
+    options.progress = [show](const std::string& text) { show(printable(text), std::nullopt); };
   return tables::verify(*source, *mirror, addresses.selection, options);
 }
 
@@ -143,11 +161,18 @@ int run_verify(const VerifyFlags& flags) {
   if (!verdict) {
     report_copy_error(verdict.error());
     if (flags.json)
-      std::cout << runtime::JsonWriter().begin_object().field("result", "failed").field("error", verdict.error().message).end_object().take() << "\n";
+      std::cout << runtime::JsonWriter()
+                       .begin_object()
+                       .field("result", "failed")
+                       .field("error", verdict.error().message)
+                       .end_object()
+                       .take()
+                << "\n";
     return exit_unreachable;
   }
   const bool has_remedy = verdict.value().outcome == Verdict::Outcome::different && addresses.value().check();
-  (flags.json ? print_verdict_json : print_verdict)(verdict.value(), has_remedy ? snapshot_command(flags, verdict.value()) : "");
+  (flags.json ? print_verdict_json
+              : print_verdict)(verdict.value(), has_remedy ? snapshot_command(flags, verdict.value()) : "");
   return verify_result(verdict.value().outcome).exit_code;
 }
 
@@ -156,16 +181,22 @@ int run_verify(const VerifyFlags& flags) {
 void add_verify(Commands& commands) {
   auto& flags = commands.keep<VerifyFlags>();
   auto& command = commands.add(
-      commands.app, "verify", "Compare a database with its mirror, and name the rows that differ", [&flags] { return run_verify(flags); }, kServe);
+      commands.app, "verify", "Compare a database with its mirror, and name the rows that differ",
+      [&flags] { return run_verify(flags); }, kServe);
   add_mirror_arguments(command, flags.arguments);
-  command.add_option("--wait", flags.wait_seconds, "Seconds for which lagging rows are rechecked; 0 reports every difference at once")
+  command
+      .add_option("--wait", flags.wait_seconds,
+                  "Seconds for which lagging rows are rechecked; 0 reports every difference at once")
       ->transform(counted_in(std::chrono::seconds(1)))
       ->check(CLI::Range(0, 86'400))
       ->capture_default_str();
-  command.add_option("--max-rows", flags.max_rows, "How many differing rows of each table are listed")->check(CLI::Range(0, 1'000'000))->capture_default_str();
+  command.add_option("--max-rows", flags.max_rows, "How many differing rows of each table are listed")
+      ->check(CLI::Range(0, 1'000'000))
+      ->capture_default_str();
   command.add_flag("--json", flags.json, "Print JSON");
   command.add_option("--data-dir", flags.data_dir, "The mirror's data folder, for the command that is printed");
-  command.footer("It only reads. Exit codes: 0 equal, 1 different, 2 usage, 3 could not compare, 4 the mirror is still lagging.");
+  command.footer(
+      "It only reads. Exit codes: 0 equal, 1 different, 2 usage, 3 could not compare, 4 the mirror is still lagging.");
 }
 
 }  // namespace flexi::apps::cli

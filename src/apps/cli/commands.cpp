@@ -37,7 +37,9 @@ std::string comparable_url(std::string url) {
   return url;
 }
 
-bool is_loopback_url(const std::string& url) { return comparable_url(url).find("://127.") != url.npos || url.find("://[::1]") != url.npos; }
+bool is_loopback_url(const std::string& url) {
+  return comparable_url(url).find("://127.") != url.npos || url.find("://[::1]") != url.npos;
+}
 
 int run_valid(const LoadedSettings& loaded, const Commands::Run& run) {
   for (const auto& problem : loaded.problems) std::cerr << problem.path << ": " << problem.message << "\n";
@@ -50,20 +52,25 @@ CLI::Validator counted_in(std::chrono::milliseconds unit) {
   const auto read = [unit](std::string& text) {
     if (runtime::number_without_unit(text)) return std::string();
     const auto time = runtime::parse_duration(text);
-    if (!time || *time % unit != std::chrono::milliseconds(0)) return "must be a time such as 30s or 5m, not \"" + text + "\"";
+    if (!time || *time % unit != std::chrono::milliseconds(0))
+      return "must be a time such as 30s or 5m, not \"" + text + "\"";
     text = std::to_string(*time / unit);
     return std::string();
   };
   return CLI::Validator(read, "");
 }
 
-void SettingFlags::add_to(CLI::App& command, const std::string& group, const std::function<bool(const std::string& flag)>& is_wanted) {
-  command.add_option("--config", config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
+void SettingFlags::add_to(CLI::App& command, const std::string& group,
+                          const std::function<bool(const std::string& flag)>& is_wanted) {
+  command.add_option("--config", config_file,
+                     "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   for (auto& setting : runtime::list_settings([](runtime::OptionVisitor& v) { Settings().describe(v); })) {
     if (setting.is_secret || !is_wanted("--" + setting.flag)) continue;
     auto take = [this, flag = setting.flag](const std::string& value) { given.emplace_back(flag, value); };
     auto* option =
-        command.add_option_function<std::string>("--" + setting.flag, take, setting.doc + (setting.allowed.empty() ? "" : " [" + setting.allowed + "]"));
+        command.add_option_function<std::string>("--" + setting.flag, take,
+                                                 setting.doc +
+                                                     (setting.allowed.empty() ? "" : " [" + setting.allowed + "]"));
     option->group(group)->default_str(setting.value)->type_name("");
     // Without a value the flag means true; the help shows the default all the same.
     if (setting.is_bool) option->expected(0, 1)->default_str("true")->option_text("=" + setting.value);
@@ -72,7 +79,8 @@ void SettingFlags::add_to(CLI::App& command, const std::string& group, const std
 
 LoadedSettings SettingFlags::load() const { return load_settings(role, config_file, {given.begin(), given.end()}); }
 
-CLI::App& Commands::add(CLI::App& parent, const std::string& name, const std::string& what, std::function<int()> action, const char* group) {
+CLI::App& Commands::add(CLI::App& parent, const std::string& name, const std::string& what, std::function<int()> action,
+                        const char* group) {
   auto* sub = parent.add_subcommand(name, what)->group(group);
   sub->footer("");  // else each would repeat the program's examples
   if (action)
@@ -83,28 +91,34 @@ CLI::App& Commands::add(CLI::App& parent, const std::string& name, const std::st
   return *sub;
 }
 
-void Commands::add_url(CLI::App& command, const char* what) { command.add_option("--url", target.url, what)->transform(kAddress); }
+void Commands::add_url(CLI::App& command, const char* what) {
+  command.add_option("--url", target.url, what)->transform(kAddress);
+}
 
 void Commands::add_target(CLI::App& command, bool with_json) {
   add_url(command, "The server's address (default: http.listen in the settings)");
   command.get_option("--url")->envname("FLEXI_URL");
   command
       .add_option("--token-file", target.token_file,
-                  "File with an API key or the administrator's token (default: admin_token_file, for the server in the settings)")
+                  "File with an API key or the administrator's token (default: admin_token_file, for the server in the "
+                  "settings)")
       ->envname("FLEXI_ADMIN_TOKEN_FILE");
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");
 }
 
 void Commands::add_data_dir(CLI::App& command) {
   command.add_option_function<std::string>(
-      "--data-dir", [this](const std::string& value) { flags.given.emplace_back("data-dir", value); }, "The data folder");
+      "--data-dir", [this](const std::string& value) { flags.given.emplace_back("data-dir", value); },
+      "The data folder");
 }
 
 void Commands::add_folder_or_server(CLI::App& command) {
   // No variable: FLEXI_URL is meant for the commands that always need a server.
   add_url(command, "A running server instead of the data folder");
-  command.add_option("--token-file", target.token_file, "File with the administrator's token, for --url")->envname("FLEXI_ADMIN_TOKEN_FILE");
-  command.add_option("--config", flags.config_file, "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
+  command.add_option("--token-file", target.token_file, "File with the administrator's token, for --url")
+      ->envname("FLEXI_ADMIN_TOKEN_FILE");
+  command.add_option("--config", flags.config_file,
+                     "Configuration file (default: ./flexiconnect.toml if it exists; FLEXI_CONFIG)");
   add_data_dir(command);
 }
 
@@ -114,8 +128,10 @@ const Target& Commands::reached() {
   const auto settings = flags.load().settings;
   if (here) target.url = settings.local_url();
   // The token goes only to the server that these settings describe.
-  const bool needs_token = comparable_url(target.url) == comparable_url(settings.local_url()) && (settings.distrusts_loopback() || !is_loopback_url(target.url));
-  if (needs_token && target.token_file.empty() && ::access(settings.admin_token_file.c_str(), R_OK) == 0) target.token_file = settings.admin_token_file;
+  const bool needs_token = comparable_url(target.url) == comparable_url(settings.local_url()) &&
+                           (settings.distrusts_loopback() || !is_loopback_url(target.url));
+  if (needs_token && target.token_file.empty() && ::access(settings.admin_token_file.c_str(), R_OK) == 0)
+    target.token_file = settings.admin_token_file;
   target.tls = tls_of(settings.tls, here);
   return target;
 }

@@ -26,7 +26,8 @@ struct SettingFlags {
   Role role = Role::all_in_one;
 
   /// @param group the help's heading for them; empty: it leaves them out
-  void add_to(CLI::App& command, const std::string& group, const std::function<bool(const std::string& flag)>& is_wanted);
+  void add_to(CLI::App& command, const std::string& group,
+              const std::function<bool(const std::string& flag)>& is_wanted);
   LoadedSettings load() const;
 };
 
@@ -39,7 +40,8 @@ class Commands {
   explicit Commands(CLI::App& program) : app(program) {}
 
   /// A command that runs `action` when it was given; none: its subcommands do.
-  CLI::App& add(CLI::App& parent, const std::string& name, const std::string& what, std::function<int()> action, const char* group = "Commands");
+  CLI::App& add(CLI::App& parent, const std::string& name, const std::string& what, std::function<int()> action,
+                const char* group = "Commands");
   /// Options that a command's parser fills and its action reads.
   template <class Options>
   Options& keep(Options options = {}) {

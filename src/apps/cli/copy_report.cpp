@@ -24,9 +24,9 @@ const char* erase_line() { return is_terminal() ? "\r\x1b[K" : ""; }
 
 std::string mirror_summary(const Copied& copied) {
   return counted(copied.tables.size(), "table") + ": " + std::to_string(copied.read) +
-         (copied.read == 1 ? " row or change read, " : " rows and changes read, ") + std::to_string(copied.written) + " written, " +
-         (copied.filtered == 0 ? "" : std::to_string(copied.filtered) + " filtered, ") + std::to_string(copied.waiting) + " waiting, " +
-         std::to_string(copied.failed) + " failed";
+         (copied.read == 1 ? " row or change read, " : " rows and changes read, ") + std::to_string(copied.written) +
+         " written, " + (copied.filtered == 0 ? "" : std::to_string(copied.filtered) + " filtered, ") +
+         std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed";
 }
 
 /// "3 of 8 tables, orders 40%, "
@@ -39,20 +39,25 @@ std::string tables_progress(const Copied& copied) {
   auto text = std::to_string(following) + " of " + all;
   for (const auto& [name, state, rows, estimate, changes] : copied.tables)
     if (state == Table::State::copying)
-      text += printable(name) + " " + (rows < estimate ? std::to_string(100 * rows / estimate) + "%" : counted(rows, "row")) + ", ";
+      text += printable(name) + " " +
+              (rows < estimate ? std::to_string(100 * rows / estimate) + "%" : counted(rows, "row")) + ", ";
   return text;
 }
 
 std::string summary_of(const Copied& copied) {
-  return counted(copied.read, "message") + ", " + std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed, " +
-         counted(copied.duplicates, "duplicate") + " (" + std::to_string(copied.read) + " read, " + std::to_string(copied.written) + " written, " +
-         std::to_string(copied.filtered) + " filtered" + (copied.skipped == 0 ? "" : ", " + std::to_string(copied.skipped) + " already there") +
+  return counted(copied.read, "message") + ", " + std::to_string(copied.waiting) + " waiting, " +
+         std::to_string(copied.failed) + " failed, " + counted(copied.duplicates, "duplicate") + " (" +
+         std::to_string(copied.read) + " read, " + std::to_string(copied.written) + " written, " +
+         std::to_string(copied.filtered) + " filtered" +
+         (copied.skipped == 0 ? "" : ", " + std::to_string(copied.skipped) + " already there") +
          (copied.escaped_cells == 0 ? "" : ", " + counted(copied.escaped_cells, "cell") + " escaped") + ")";
 }
 
 std::string duration_text(double seconds) {
   const auto whole = static_cast<std::int64_t>(std::min(seconds, 1e9)) + 1;
-  return whole < 120 ? std::to_string(whole) + " s" : whole < 7200 ? std::to_string(whole / 60) + " min" : std::to_string(whole / 3600) + " h";
+  return whole < 120    ? std::to_string(whole) + " s"
+         : whole < 7200 ? std::to_string(whole / 60) + " min"
+                        : std::to_string(whole / 3600) + " h";
 }
 
 const char* state_name(Copied::End end) {
@@ -66,11 +71,23 @@ const char* state_name(Copied::End end) {
 
 std::string json_summary(const Copied& copied, double seconds) {
   runtime::JsonWriter json;
-  json.begin_object().field("end", state_name(copied.end)).field("read", copied.read).field("written", copied.written).field("filtered", copied.filtered);
-  json.field("duplicates", copied.duplicates).field("failed", copied.failed).field("waiting", copied.waiting).field("escaped_cells", copied.escaped_cells);
+  json.begin_object()
+      .field("end", state_name(copied.end))
+      .field("read", copied.read)
+      .field("written", copied.written)
+      .field("filtered", copied.filtered);
+  json.field("duplicates", copied.duplicates)
+      .field("failed", copied.failed)
+      .field("waiting", copied.waiting)
+      .field("escaped_cells", copied.escaped_cells);
   json.field("waiting_elsewhere", copied.waiting_elsewhere);
   write_table_progress(json, copied.tables);
-  return json.field("already_there", copied.skipped).field("seconds", seconds).field("error", copied.failure).field("state", copied.folder).end_object().take();
+  return json.field("already_there", copied.skipped)
+      .field("seconds", seconds)
+      .field("error", copied.failure)
+      .field("state", copied.folder)
+      .end_object()
+      .take();
 }
 
 }  // namespace
@@ -82,7 +99,8 @@ std::string printable_lines(std::string_view text) {
 }
 
 int report_copy_error(const core::Error& error) {
-  std::cerr << "flexiconnect: " << printable_lines(error.message + (error.detail.empty() ? "" : " (" + error.detail + ")")) << "\n";
+  std::cerr << "flexiconnect: "
+            << printable_lines(error.message + (error.detail.empty() ? "" : " (" + error.detail + ")")) << "\n";
   return exit_refused;
 }
 
@@ -90,7 +108,8 @@ int run_reported_copy(Settings settings, CopyRequest request, bool as_json) {
   request.on_terminal = is_terminal();
   if (settings.log_level == "info") settings.log_level = "warning";  // the report says the rest
   CopyReport report(request);
-  CopyObserver observer{.progress = std::bind_front(&CopyReport::progress, &report), .notice = std::bind_front(&CopyReport::notice, &report)};
+  CopyObserver observer{.progress = std::bind_front(&CopyReport::progress, &report),
+                        .notice = std::bind_front(&CopyReport::notice, &report)};
   if (request.is_mirror || request.on_terminal) observer.failure = std::bind_front(&CopyReport::failure, &report);
   const auto copied = copy(settings, request, observer);
   return copied ? report.finish(copied.value(), as_json) : report_copy_error(copied.error());
@@ -102,7 +121,8 @@ void CopyReport::failure(const core::Error& error) {
   if (failures_.size() == kMaxFailures) failures_.clear();
   if (!failures_.insert(error.message).second) return;
   // The detail has its own line, because the message may end with SQL.
-  const auto detail = error.message.find(error.detail) == std::string::npos ? "  (" + printable(error.detail) + ")\n" : "";
+  const auto detail =
+      error.message.find(error.detail) == std::string::npos ? "  (" + printable(error.detail) + ")\n" : "";
   std::cerr << erase_line() + ("flexiconnect: " + printable_lines(error.message)) + "\n" + detail;
 }
 
@@ -110,7 +130,8 @@ void CopyReport::announce_tables(const Copied& copied) {
   if (!request_.is_mirror) return;
   for (const auto& [name, state, rows, estimate, changes] : copied.tables) {
     const auto complete_rows = state == core::TableProgress::State::following ? rows : 0;
-    if (std::exchange(announced_rows_[name], complete_rows) != complete_rows && complete_rows > 0) notice(name + ": " + counted(rows, "row") + " read");
+    if (std::exchange(announced_rows_[name], complete_rows) != complete_rows && complete_rows > 0)
+      notice(name + ": " + counted(rows, "row") + " read");
   }
 }
 
@@ -123,28 +144,35 @@ std::string CopyReport::bar(const Copied& copied) const {
   constexpr std::size_t kBarWidth = 20;
   const auto finished = static_cast<double>(copied.written + copied.filtered + copied.failed);
   if (copied.fraction_read < 0 || finished == 0) return {};
-  const auto fraction = std::min(copied.fraction_read, 1.0) * finished / (finished + static_cast<double>(copied.waiting));
+  const auto fraction =
+      std::min(copied.fraction_read, 1.0) * finished / (finished + static_cast<double>(copied.waiting));
   const auto filled = static_cast<std::size_t>(fraction * kBarWidth);
-  return "[" + std::string(filled, '#') + std::string(kBarWidth - filled, ' ') + "] " + std::to_string(static_cast<int>(fraction * 100)) + "%, " +
+  return "[" + std::string(filled, '#') + std::string(kBarWidth - filled, ' ') + "] " +
+         std::to_string(static_cast<int>(fraction * 100)) + "%, " +
          (fraction > 0 ? duration_text(seconds() * (1 - fraction) / fraction) + " left, " : "");
 }
 
 void CopyReport::progress(const Copied& copied) {
   announce_tables(copied);
   std::lock_guard lock(mutex_);
-  if (std::exchange(written_, copied.written) < copied.written && copied.failure.empty() && std::exchange(was_failing_, false)) {
+  if (std::exchange(written_, copied.written) < copied.written && copied.failure.empty() &&
+      std::exchange(was_failing_, false)) {
     failures_.clear();
     std::cerr << std::string(erase_line()) + "continuing\n";
   }
   was_failing_ |= !copied.failure.empty() && !failures_.empty();
-  const auto reason = is_terminal() || failures_.contains(copied.failure) ? "retrying; see above" : printable(copied.failure);
+  const auto reason =
+      is_terminal() || failures_.contains(copied.failure) ? "retrying; see above" : printable(copied.failure);
   const auto now = Clock::now();
   if (const std::chrono::duration<double> since = now - sampled_at_; since.count() >= 1 || rate_ == 0) {
-    rate_ = static_cast<double>(copied.written + copied.filtered - std::exchange(sampled_count_, copied.written + copied.filtered)) / since.count();
+    rate_ = static_cast<double>(copied.written + copied.filtered -
+                                std::exchange(sampled_count_, copied.written + copied.filtered)) /
+            since.count();
     sampled_at_ = now;
   }
-  auto line = tables_progress(copied) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " + std::to_string(copied.read) + " read, " +
-              std::to_string(copied.waiting) + " waiting, " + std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
+  auto line = tables_progress(copied) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) + "/s, " +
+              std::to_string(copied.read) + " read, " + std::to_string(copied.waiting) + " waiting, " +
+              std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
   if (!is_terminal()) {
     if (now - logged_at_ >= std::chrono::seconds(30)) {
       logged_at_ = now;
@@ -152,31 +180,40 @@ void CopyReport::progress(const Copied& copied) {
     }
   } else if (::isatty(STDOUT_FILENO) == 0 || std::ranges::count(request_.to, "-") == 0) {
     winsize window{};
-    if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 1) line = line.substr(0, window.ws_col - 1U);  // a wrapped line cannot be erased
+    // A wrapped line cannot be erased.
+    if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 1)
+      line = line.substr(0, window.ws_col - 1U);
     std::cerr << erase_line() + line;
   }
 }
 
 void CopyReport::advise(const Copied& copied) {
   if (!is_terminal() || copied.failed_earlier > 0) {  // otherwise the log has just shown them
-    if (copied.failed > std::ssize(copied.reasons)) notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
+    if (copied.failed > std::ssize(copied.reasons))
+      notice("the last " + std::to_string(copied.reasons.size()) + " failures:");
     for (const auto& reason : copied.reasons) notice(reason);
   }
-  if (copied.end == Copied::End::source_failed && !failures_.contains(copied.failure)) notice("flexiconnect: " + copied.failure);
-  if (copied.skipped > 0) notice("skipped " + counted(copied.skipped, "message") + ", because a destination already had the same id");
-  if (copied.escaped_cells > 0) notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add ?escape_formulas=no)");
+  if (copied.end == Copied::End::source_failed && !failures_.contains(copied.failure))
+    notice("flexiconnect: " + copied.failure);
+  if (copied.skipped > 0)
+    notice("skipped " + counted(copied.skipped, "message") + ", because a destination already had the same id");
+  if (copied.escaped_cells > 0)
+    notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add "
+           "?escape_formulas=no)");
   if (copied.folder.empty()) return;
   if (copied.failed > 0 && request_.is_mirror)  // sending them again would overwrite later changes
-    notice("the mirror lacks the failed changes, which --rejects FILE saves. Once their cause is fixed, add --snapshot TABLE --discard-failed");
+    notice("the mirror lacks the failed changes, which --rejects FILE saves. Once their cause is fixed, add --snapshot "
+           "TABLE --discard-failed");
   else if (copied.failed > 0 && !request_.discard_failed)
-    notice("failed messages are kept. Run the same command with --rejects FILE to save them, --retry-failed to send them again, or --discard-failed");
+    notice("failed messages are kept. Run the same command with --rejects FILE to save them, --retry-failed to send "
+           "them again, or --discard-failed");
   if (copied.failed_earlier > 0 && !request_.is_mirror)
     notice(counted(copied.failed_earlier, "message") +
-           " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed would send the old values. "
-           "If you have corrected only the destination or its options, use --retry-failed");
+           " failed in earlier runs. If you have corrected the source since, use --discard-failed: --retry-failed "
+           "would send the old values. If you have corrected only the destination or its options, use --retry-failed");
   if (copied.failed > 0 && copied.can_reread)
-    notice("to parse the source again with other options, use --restart. After --restart or a correction of the file, all rows are written again, "
-           "so first remove the output, unless it is a table with ?upsert=COLUMN");
+    notice("to parse the source again with other options, use --restart. After --restart or a correction of the file, "
+           "all rows are written again, so first remove the output, unless it is a table with ?upsert=COLUMN");
   if (copied.waiting > 0 || copied.has_unread) notice("interrupted: run the same command again to deliver the rest");
 }
 
@@ -185,13 +222,17 @@ int CopyReport::finish(const Copied& copied, bool as_json) {
   const bool is_broken = copied.end == Copied::End::broken_pipe;
   announce_tables(copied);
   if (!is_broken || !copied.folder.empty()) advise(copied);
-  const bool uses_stdout = std::ranges::any_of(request_.to, [](auto& to) { return to == "-" || to == "file:-" || to.starts_with("file:-?"); });
+  const bool uses_stdout = std::ranges::any_of(request_.to, [](auto& to) {
+    return to == "-" || to == "file:-" || to.starts_with("file:-?");
+  });
   std::cerr << erase_line();
   if (as_json) (uses_stdout ? std::cerr : std::cout) << json_summary(copied, seconds()) << std::endl;
   else if (!is_broken && (copied.end != Copied::End::source_failed || copied.read > 0 || copied.written > 0))
     notice(request_.is_mirror ? mirror_summary(copied) : summary_of(copied));
   if (is_broken) return kExitBrokenPipe;
-  return copied.failed > 0 || copied.waiting > 0 || copied.has_unread || copied.end == Copied::End::source_failed ? exit_refused : exit_ok;
+  return copied.failed > 0 || copied.waiting > 0 || copied.has_unread || copied.end == Copied::End::source_failed
+             ? exit_refused
+             : exit_ok;
 }
 
 }  // namespace flexi::apps::cli

@@ -12,7 +12,9 @@
 
 namespace flexi::apps::cli {
 
-std::string counted(std::integral auto count, const std::string& noun) { return std::to_string(count) + " " + noun + (count == 1 ? "" : "s"); }
+std::string counted(std::integral auto count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
 /// As printable(), but keeps line breaks, so that SQL can be pasted.
 std::string printable_lines(std::string_view text);
 
@@ -20,8 +22,8 @@ std::string printable_lines(std::string_view text);
 int report_copy_error(const core::Error& error);
 int run_reported_copy(Settings settings, CopyRequest request, bool as_json);
 
-/// What `copy` and `mirror` print on standard error. A terminal has one progress line that changes; a log gets one every 30 s.
-/// Lifetime/threads: any thread
+/// What `copy` and `mirror` print on standard error. A terminal has one progress line that changes; a log gets one
+/// every 30 s. Lifetime/threads: any thread
 class CopyReport {
  public:
   explicit CopyReport(const CopyRequest& request) : request_(request) {}

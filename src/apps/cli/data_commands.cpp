@@ -53,15 +53,19 @@ std::vector<std::string> held(const Settings& settings, const std::vector<std::s
 /// What no backup of the data folder holds, and how to save it.
 void tell_the_rest(const Settings& settings) {
   settings.each_elsewhere([](auto& database, stores::Kept kept) {
-    for (auto [part, what, name] : {std::tuple(stores::kUsers, "users", "users"), {stores::kLogs, "logs", "log entries"}})
+    for (auto [part, what, name] :
+         {std::tuple(stores::kUsers, "users", "users"), {stores::kLogs, "logs", "log entries"}})
       if (kept & part)
-        std::cerr << "not included: " << name << ", which are in " << database.kKind.product << ": `flexiconnect export " << what << " FILE`, or "
-                  << database.kKind.dump << ", saves them\n";
+        std::cerr << "not included: " << name << ", which are in " << database.kKind.product
+                  << ": `flexiconnect export " << what << " FILE`, or " << database.kKind.dump << ", saves them\n";
   });
-  if (settings.has_shared_journal()) std::cerr << "not included: the journal of flows, which is in PostgreSQL (use pg_dump)\n";
+  if (settings.has_shared_journal())
+    std::cerr << "not included: the journal of flows, which is in PostgreSQL (use pg_dump)\n";
   if (settings.has_rabbitmq()) std::cerr << "not included: messages in RabbitMQ or its spool (let them drain first)\n";
   if (!list_saved_copies(settings.data_dir).empty())
-    std::cerr << "not included: the positions and waiting messages of `copy` and `mirror` (stop them, and save the folder " << settings.data_dir << "/copies)\n";
+    std::cerr
+        << "not included: the positions and waiting messages of `copy` and `mirror` (stop them, and save the folder "
+        << settings.data_dir << "/copies)\n";
 }
 
 std::string counted(const Waiting& waiting) {
@@ -71,10 +75,12 @@ std::string counted(const Waiting& waiting) {
     all += count;
     each.push_back(std::to_string(count) + " " + printable(action));
   }
-  return std::to_string(all) + (all == 1 ? " message waits" : " messages wait") + " in the backup's queue (" + in_words(each) + ")";
+  return std::to_string(all) + (all == 1 ? " message waits" : " messages wait") + " in the backup's queue (" +
+         in_words(each) + ")";
 }
 
-constexpr const char* kTwice = "Kept messages are delivered at the next start, even if they have been delivered since the backup.\n";
+constexpr const char* kTwice =
+    "Kept messages are delivered at the next start, even if they have been delivered since the backup.\n";
 
 Result<Queued> ask(const Waiting& waiting) {
   std::cerr << counted(waiting) << ".\n" << kTwice << "Parked messages become dead letters, which you can replay.\n";
@@ -90,7 +96,8 @@ Result<Queued> decide(const Waiting& waiting, const std::string& queued) {
   if (queued == "park") return Queued::park;
   if (queued == "keep") return Queued::keep;
   if (::isatty(STDIN_FILENO)) return ask(waiting);
-  std::cerr << counted(waiting) << " and were kept. " << kTwice << "To make them dead letters instead, add --queued park; to silence this, add --queued keep.\n";
+  std::cerr << counted(waiting) << " and were kept. " << kTwice
+            << "To make them dead letters instead, add --queued park; to silence this, add --queued keep.\n";
   return Queued::keep;
 }
 
@@ -107,8 +114,10 @@ int backup_data(const Settings& settings, const std::string& file) {
     return code;
   }
   std::cout << "saved to " << file << std::endl;
-  if ((settings.elsewhere() & (stores::kUsers | stores::kLogs)) || settings.has_rabbitmq() || settings.has_shared_journal()) {
-    if (auto parts = parts_of_backup(file)) std::cerr << "included: " << in_words(held(settings, parts.value())) << "\n";
+  if ((settings.elsewhere() & (stores::kUsers | stores::kLogs)) || settings.has_rabbitmq() ||
+      settings.has_shared_journal()) {
+    if (auto parts = parts_of_backup(file))
+      std::cerr << "included: " << in_words(held(settings, parts.value())) << "\n";
   }
   tell_the_rest(settings);
   return exit_ok;
@@ -128,8 +137,10 @@ int restore_data(const Settings& settings, const std::string& file, const std::s
   line.reset();
   if (!restored) return refuse_with(restored.error());
   std::cout << "restored from " << file << std::endl;
-  for (auto& name : restored.value()) std::cerr << "a file without its database was in the way, and has been renamed to " << name << "\n";
-  if (const auto journal = journal_of_backup(file); journal && journal.value()) std::cerr << restore_warnings(*journal.value());
+  for (auto& name : restored.value())
+    std::cerr << "a file without its database was in the way, and has been renamed to " << name << "\n";
+  if (const auto journal = journal_of_backup(file); journal && journal.value())
+    std::cerr << restore_warnings(*journal.value());
   return exit_ok;
 }
 

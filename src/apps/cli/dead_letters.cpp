@@ -17,7 +17,8 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr auto kSweepTime = std::chrono::milliseconds(20'000);  ///< that one request over all dead letters may take; another follows where it was not enough
+/// That one request over all dead letters may take; another follows where it was not enough.
+constexpr auto kSweepTime = std::chrono::milliseconds(20'000);
 
 /// A member's JSON as it was sent, because parsing would change its numbers.
 std::string raw_member(std::string_view object, std::string_view name) {
@@ -67,8 +68,8 @@ int print_page(const Envelope& page, bool as_json) {
   }
   for (auto& letter : letters) {
     auto& object = letter.as_object();
-    std::cout << text(object, "id") << "  " << text(object, "action") << "  tries " << text(object, "attempts") << "  " << text(object, "dead_at") << "  "
-              << printable(text(object, "reason")) << "\n";
+    std::cout << text(object, "id") << "  " << text(object, "action") << "  tries " << text(object, "attempts") << "  "
+              << text(object, "dead_at") << "  " << printable(text(object, "reason")) << "\n";
   }
   if (letters.empty()) std::cerr << "no failed messages\n";
   return exit_ok;
@@ -92,7 +93,8 @@ int print_groups(const Envelope& answer, bool as_json) {
   if (answer.message() != "ok") std::cerr << "flexiconnect: " << answer.message() << "\n";
   std::vector<std::vector<std::string>> rows{{"COUNT", "ACTION", "LAST", "REASON"}};
   for (auto& group : groups)
-    rows.push_back({text(group.as_object(), "count"), text(group.as_object(), "action"), text(group.as_object(), "last_at"), text(group.as_object(), "reason")});
+    rows.push_back({text(group.as_object(), "count"), text(group.as_object(), "action"),
+                    text(group.as_object(), "last_at"), text(group.as_object(), "reason")});
   if (as_json) std::cout << json::serialize(groups) << "\n";
   else if (groups.empty()) std::cerr << "no failed messages\n";
   else std::cout << format_table(rows);
@@ -108,11 +110,13 @@ int dlq_all(const Target& target, const DlqOptions& options) {
   const bool replay = options.what == DlqOptions::What::replay;
   const char* did = replay ? "replayed" : "discarded";
   std::uint64_t done = 0;
-  std::string before;  // the broker's time of the first: a replayed message that dies again must not be replayed for ever
+  // The broker's time of the first: a replayed message that dies again must not be replayed for ever.
+  std::string before;
   for (bool more = true; more;) {
     HttpCall request;
     request.method = replay ? "POST" : "DELETE";
-    request.url = std::string("/dlq") + (replay ? "/replay" : "") + "?all=true" + (before.empty() ? "" : "&before=" + percent_encode(before));
+    request.url = std::string("/dlq") + (replay ? "/replay" : "") + "?all=true" +
+                  (before.empty() ? "" : "&before=" + percent_encode(before));
     request.url += filter_of(options);
     request.headers.push_back("X-Flexi-Timeout-Ms: " + std::to_string(kSweepTime.count()));
     request.timeout = kSweepTime + std::chrono::seconds(2);
@@ -122,7 +126,8 @@ int dlq_all(const Target& target, const DlqOptions& options) {
     if (!swept) return report(swept.error());
     if (failed) return refused(swept.value());
     auto* data = swept.value().body.if_contains("data");
-    if (!data || !data->is_object()) return report(core::internal("the broker's answer to " + request.url + " was not understood"));
+    if (!data || !data->is_object())
+      return report(core::internal("the broker's answer to " + request.url + " was not understood"));
     const auto letters = text(data->as_object(), "letters");
     std::uint64_t count = 0;
     std::from_chars(letters.data(), letters.data() + letters.size(), count);
@@ -159,19 +164,23 @@ int dlq(const Target& target, const DlqOptions& options) {
   using What = DlqOptions::What;
   if (options.all) return dlq_all(target, options);
   const auto one = [&](const char* what) {
-    return "/dlq/" + percent_encode(options.id) + what + (options.action.empty() ? "" : "?action=" + percent_encode(options.action));
+    return "/dlq/" + percent_encode(options.id) + what +
+           (options.action.empty() ? "" : "?action=" + percent_encode(options.action));
   };
   switch (options.what) {
     case What::show:
-      return with_answer(target, {.url = one("")}, [&](const Envelope& answer) { return print_letter(answer, target.json, options.payload_only); });
+      return with_answer(target, {.url = one("")}, [&](const Envelope& answer) {
+        return print_letter(answer, target.json, options.payload_only);
+      });
     case What::replay: return end_one(target, options, {.method = "POST", .url = one("/replay")});
     case What::discard: return end_one(target, options, {.method = "DELETE", .url = one("")});
     case What::groups:
-      return with_answer(target, {.url = "/dlq/groups?" + filter_of(options)}, [&](const Envelope& answer) { return print_groups(answer, target.json); });
+      return with_answer(target, {.url = "/dlq/groups?" + filter_of(options)},
+                         [&](const Envelope& answer) { return print_groups(answer, target.json); });
     case What::list: break;
   }
-  const auto url =
-      "/dlq?limit=" + std::to_string(options.limit) + filter_of(options) + (options.cursor.empty() ? "" : "&cursor=" + percent_encode(options.cursor));
+  const auto url = "/dlq?limit=" + std::to_string(options.limit) + filter_of(options) +
+                   (options.cursor.empty() ? "" : "&cursor=" + percent_encode(options.cursor));
   return with_answer(target, {.url = url}, [&](const Envelope& page) { return print_page(page, target.json); });
 }
 

@@ -34,16 +34,19 @@ core::Result<void> check_fields(const SendOptions& options, const json::object& 
     std::string_view action;
     std::vector<std::string_view> names;
   };
-  static const Fields kContract[] = {{"log", names_of(core::kLogTexts)},
-                                     {"mail", {"from", "to", "cc", "bcc", "reply_to", "subject", "message", "template"}},  // the rest is no text: --payload
-                                     {"auth", names_of(core::kCredentialsTexts)}};
+  static const Fields kContract[] = {
+      {"log", names_of(core::kLogTexts)},
+      // The rest is no text: --payload.
+      {"mail", {"from", "to", "cc", "bcc", "reply_to", "subject", "message", "template"}},
+      {"auth", names_of(core::kCredentialsTexts)}};
   for (auto& [action, names] : kContract) {
     if (action != options.action) continue;
     for (auto& [field, value] : payload) {
       if (std::find(names.begin(), names.end(), std::string_view(field)) != names.end()) continue;
       std::string known;
       for (auto name : names) known.append(known.empty() ? "" : ", ").append(name);
-      return core::invalid_argument(std::string(action) + " has no field \"" + std::string(field) + "\": its fields are " + known);
+      return core::invalid_argument(std::string(action) + " has no field \"" + std::string(field) +
+                                    "\": its fields are " + known);
     }
   }
   return core::ok();
@@ -65,7 +68,8 @@ core::Result<void> check_json(const std::string& name, const std::string& text) 
 }  // namespace
 
 core::Result<std::string> payload_of(SendOptions options) {
-  if (!options.payload.empty() && !options.fields.empty()) return core::invalid_argument("give either fields or --payload, not both");
+  if (!options.payload.empty() && !options.fields.empty())
+    return core::invalid_argument("give either fields or --payload, not both");
   if (options.payload == "-") {
     FLEXI_TRY(options.payload, read_text("-"));
   }
@@ -76,9 +80,11 @@ core::Result<std::string> payload_of(SendOptions options) {
   json::object payload;
   for (auto& field : options.fields) {
     const auto equals = field.find('=');
-    if (equals == field.npos || equals == 0) return core::invalid_argument("\"" + field + "\" must be name=value, e.g. name=greeting");
+    if (equals == field.npos || equals == 0)
+      return core::invalid_argument("\"" + field + "\" must be name=value, e.g. name=greeting");
     if (field.substr(0, equals) == "password")
-      return core::invalid_argument("a password on the command line is visible to others: leave it out and type it, or pipe it in");
+      return core::invalid_argument(
+          "a password on the command line is visible to others: leave it out and type it, or pipe it in");
     payload[field.substr(0, equals)] = field.substr(equals + 1);
   }
   FLEXI_TRY(check_fields(options, payload));

@@ -36,7 +36,8 @@ void restore_terminal_and_end(int signal) {
 Screen::Screen() {
   (void)std::signal(SIGWINCH, [](int) {});
   const auto foreground = ::tcgetpgrp(STDIN_FILENO);  // a background process that changed the mode would be stopped
-  reads_keys_ = (foreground <= 0 || foreground == ::getpgrp()) && ::tcgetattr(STDIN_FILENO, &original_terminal_mode()) == 0;
+  reads_keys_ =
+      (foreground <= 0 || foreground == ::getpgrp()) && ::tcgetattr(STDIN_FILENO, &original_terminal_mode()) == 0;
   if (!reads_keys_) return;
   for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) (void)std::signal(signal, restore_terminal_and_end);
   (void)std::signal(SIGCONT, read_single_keys);

@@ -21,13 +21,15 @@ void tell_nearest_action(const Target& target, const std::string& typed) {
   HttpCall request;
   request.url = "/system";
   const auto answer = exchange(target, request);
-  const auto system = answer && !answer.value().failed() ? data_of(answer.value()) : core::Result<json::object>(core::not_found(""));
+  const auto system =
+      answer && !answer.value().failed() ? data_of(answer.value()) : core::Result<json::object>(core::not_found(""));
   if (!system) return;
   std::set<std::string> known;
   for (auto& entry : list(system.value(), "actions")) known.insert(text(entry.as_object(), "action"));
   std::string all;
   for (auto& name : known) all += (all.empty() ? "" : ", ") + name;
-  if (const auto* nearest = runtime::nearest_name(typed, known)) std::cerr << "flexiconnect: did you mean " << printable(*nearest) << "?\n";
+  if (const auto* nearest = runtime::nearest_name(typed, known))
+    std::cerr << "flexiconnect: did you mean " << printable(*nearest) << "?\n";
   else std::cerr << "flexiconnect: the actions are " << printable(all) << "\n";
 }
 
@@ -37,7 +39,8 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
   auto& envelope = sent.value();
   if (envelope.failed()) {
     const int code = refused(envelope);
-    if (const auto rest = drivers::wire::other_members(envelope.answer.body, {"error", "message"}); !rest.empty()) std::cerr << printable(rest) << "\n";
+    if (const auto rest = drivers::wire::other_members(envelope.answer.body, {"error", "message"}); !rest.empty())
+      std::cerr << printable(rest) << "\n";
     if (envelope.message() == "unknown action") tell_nearest_action(target, action);
     return code;
   }
@@ -45,8 +48,10 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
   if (!envelope.answer.headers.contains("x-flexi-id"))
     return report(core::internal(target.url + " answered \"" + printable(envelope.message()) +
                                  "\" without accepting the message: check that this is a broker's address"));
-  if (const auto& ignored = envelope.answer.headers["x-flexi-ignored"]; !ignored.empty()) std::cerr << "flexiconnect: ignored fields: " << ignored << "\n";
-  if (const auto& remarks = envelope.answer.headers["x-flexi-remarks"]; !remarks.empty()) std::cerr << "flexiconnect: " << remarks << "\n";
+  if (const auto& ignored = envelope.answer.headers["x-flexi-ignored"]; !ignored.empty())
+    std::cerr << "flexiconnect: ignored fields: " << ignored << "\n";
+  if (const auto& remarks = envelope.answer.headers["x-flexi-remarks"]; !remarks.empty())
+    std::cerr << "flexiconnect: " << remarks << "\n";
   if (!print) return exit_ok;
   if (target.json) {
     envelope.body["id"] = envelope.answer.headers["x-flexi-id"];
@@ -54,10 +59,11 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
     std::cout << json::serialize(envelope.body) << "\n";
     return exit_ok;
   }
-  std::cout << envelope.message() << "  (" << envelope.answer.status << ", way " << envelope.answer.headers["x-flexi-way"] << ", id "
-            << envelope.answer.headers["x-flexi-id"] << ")\n";
+  std::cout << envelope.message() << "  (" << envelope.answer.status << ", way "
+            << envelope.answer.headers["x-flexi-way"] << ", id " << envelope.answer.headers["x-flexi-id"] << ")\n";
   if (auto* data = envelope.body.if_contains("data")) std::cout << json::serialize(*data) << "\n";
-  if (const auto extra = drivers::wire::extra_of(envelope.answer.body); !extra.empty()) std::cout << printable(extra) << "\n";
+  if (const auto extra = drivers::wire::extra_of(envelope.answer.body); !extra.empty())
+    std::cout << printable(extra) << "\n";
   return exit_ok;
 }
 
@@ -86,7 +92,8 @@ int send(const Target& target, SendOptions options) {
   }
   const bool progress = options.repeat > 1 && ::isatty(STDERR_FILENO);
   for (unsigned i = 0; i < options.repeat; ++i) {
-    if (int code = send_once(target, request, options.action, options.repeat == 1 || target.json); code != exit_ok) return code;
+    if (int code = send_once(target, request, options.action, options.repeat == 1 || target.json); code != exit_ok)
+      return code;
     if (progress) std::cerr << "\r" << i + 1 << " of " << options.repeat << std::flush;
   }
   if (progress) std::cerr << "\r";

@@ -23,8 +23,12 @@ int alerts(const Target& target, bool attempt) {
     const auto& one = element.as_object();
     if (attempt) taken = taken && one.at("taken").as_bool();
     if (target.json) continue;
-    if (attempt) std::cout << printable(text(one, "to")) << "  " << (one.at("taken").as_bool() ? "taken" : printable(text(one, "because"))) << "\n";
-    else std::cout << text(one, "at") << "  " << (one.at("over").as_bool() ? "over  " : "") << printable(text(one, "text")) << "\n";
+    if (attempt)
+      std::cout << printable(text(one, "to")) << "  "
+                << (one.at("taken").as_bool() ? "taken" : printable(text(one, "because"))) << "\n";
+    else
+      std::cout << text(one, "at") << "  " << (one.at("over").as_bool() ? "over  " : "") << printable(text(one, "text"))
+                << "\n";
   }
   if (attempt && all.empty()) std::cerr << "flexiconnect: " << answer.value().message() << "\n";
   return taken && !(attempt && all.empty()) ? exit_ok : exit_refused;
@@ -42,7 +46,9 @@ int reload(const Target& target) {
   if (target.json) std::cout << json::serialize(changes.value()) << "\n";
   else
     for (auto& [what, names] : changes.value())
-      for (auto& name : names.as_array()) std::cout << printable(what == "notes" ? "note" : what) << "  " << printable(std::string(name.as_string())) << "\n";
+      for (auto& name : names.as_array())
+        std::cout << printable(what == "notes" ? "note" : what) << "  " << printable(std::string(name.as_string()))
+                  << "\n";
   return exit_ok;
 }
 

@@ -11,25 +11,30 @@ namespace json = boost::json;
 namespace {
 
 void print_flows(const json::object& system) {
-  const auto reason = [](const json::object& row) { return row.contains("because") ? "  " + printable(text(row, "because")) : ""; };
+  const auto reason = [](const json::object& row) {
+    return row.contains("because") ? "  " + printable(text(row, "because")) : "";
+  };
   for (auto& entry : list(system, "sources")) {
     auto& row = entry.as_object();
-    std::cout << "source  " << printable(text(row, "source")) << "  " << text(row, "state") << "  " << text(row, "taken") << " taken for "
-              << printable(text(row, "action")) << reason(row) << "\n";
-    if (row.contains("last_loss")) std::cout << "  lost messages  " << text(row, "last_loss_at") << "  " << printable(text(row, "last_loss")) << "\n";
+    std::cout << "source  " << printable(text(row, "source")) << "  " << text(row, "state") << "  "
+              << text(row, "taken") << " taken for " << printable(text(row, "action")) << reason(row) << "\n";
+    if (row.contains("last_loss"))
+      std::cout << "  lost messages  " << text(row, "last_loss_at") << "  " << printable(text(row, "last_loss"))
+                << "\n";
   }
   for (auto& entry : list(system, "destinations")) {
     auto& row = entry.as_object();
-    std::cout << "destination  " << printable(text(row, "destination")) << "  " << text(row, "state") << "  " << text(row, "delivered") << " delivered of "
-              << printable(text(row, "action")) << reason(row) << "\n";
+    std::cout << "destination  " << printable(text(row, "destination")) << "  " << text(row, "state") << "  "
+              << text(row, "delivered") << " delivered of " << printable(text(row, "action")) << reason(row) << "\n";
     for (auto* count : {"pending", "delayed"})
       if (row.contains(count) && text(row, count) != "0") std::cout << "  " << text(row, count) << " " << count << "\n";
   }
   for (auto& entry : list(system, "quotas")) {
     auto& row = entry.as_object();
     if (text(row, "messages") == "0") continue;
-    std::cout << "quota  " << printable(text(row, "action")) << "  " << text(row, "messages") << " of " << text(row, "max_messages") << " messages  "
-              << text(row, "bytes") << " of " << text(row, "max_bytes") << " bytes" << (text(row, "full") == "true" ? "  full" : "") << "\n";
+    std::cout << "quota  " << printable(text(row, "action")) << "  " << text(row, "messages") << " of "
+              << text(row, "max_messages") << " messages  " << text(row, "bytes") << " of " << text(row, "max_bytes")
+              << " bytes" << (text(row, "full") == "true" ? "  full" : "") << "\n";
   }
 }
 
@@ -38,13 +43,17 @@ void print_refusals(const json::object& system) {
   if (!access || !access->is_object()) return;
   for (auto& entry : list(access->as_object(), "actions"))
     if (auto& row = entry.as_object(); row.contains("last_refusal"))
-      std::cout << "refused  " << text(row, "action") << "  " << text(row, "refused") << "  last at " << text(row, "last_refusal_at") << "  "
-                << printable(text(row, "last_refusal")) << "\n";
+      std::cout << "refused  " << text(row, "action") << "  " << text(row, "refused") << "  last at "
+                << text(row, "last_refusal_at") << "  " << printable(text(row, "last_refusal")) << "\n";
 }
 
 /// Whether the action belongs to one of our own services, and none of its replicas answers.
 bool is_service_unreachable(const json::object& system, const std::string& action) {
-  const auto service = action == "log" ? "logger" : action == "auth" ? "authentication" : action == "mail" ? "mail" : "";
+  const auto service =
+      action == "log"    ? "logger"
+      : action == "auth" ? "authentication"
+      : action == "mail" ? "mail"
+                         : "";
   bool has_replica = false;
   for (auto& entry : list(system, "services")) {
     if (text(entry.as_object(), "service") != service) continue;
@@ -63,29 +72,35 @@ std::string transport_state(const json::object& system, const std::string& actio
 }
 
 bool has_failing_destination(const json::object& system, const std::string& action) {
-  const auto is_failing = [&action](auto& row) { return text(row.as_object(), "state") == "failing" && text(row.as_object(), "action") == action; };
+  const auto is_failing = [&action](auto& row) {
+    return text(row.as_object(), "state") == "failing" && text(row.as_object(), "action") == action;
+  };
   return std::ranges::any_of(list(system, "destinations"), is_failing);
 }
 
 void print_trouble(const json::object& system) {
   constexpr int kMaxNamed = 5;
   for (auto& entry : list(system, "outages"))
-    std::cout << "trouble  " << text(entry.as_object(), "action") << "  " << printable(text(entry.as_object(), "because")) << "\n";
+    std::cout << "trouble  " << text(entry.as_object(), "action") << "  "
+              << printable(text(entry.as_object(), "because")) << "\n";
   for (const auto* part : {"sources", "destinations"}) {
     const auto& rows = list(system, part);
-    const auto failing = std::ranges::count_if(rows, [](auto& row) { return text(row.as_object(), "state") == "failing"; });
+    const auto failing =
+        std::ranges::count_if(rows, [](auto& row) { return text(row.as_object(), "state") == "failing"; });
     if (failing > 0) std::cout << "trouble  " << failing << " of " << rows.size() << " " << part << " failing\n";
     for (int named = 0; auto& row : rows)
       if (text(row.as_object(), "state") == "failing" && ++named <= kMaxNamed)
-        std::cout << "  " << printable(text(row.as_object(), "label")) << "  " << printable(text(row.as_object(), "because")) << "\n";
-    if (failing > kMaxNamed) std::cout << "  and " << failing - kMaxNamed << " more: `flexiconnect flows list` shows all\n";
+        std::cout << "  " << printable(text(row.as_object(), "label")) << "  "
+                  << printable(text(row.as_object(), "because")) << "\n";
+    if (failing > kMaxNamed)
+      std::cout << "  and " << failing - kMaxNamed << " more: `flexiconnect flows list` shows all\n";
   }
 }
 
 /// One figure a line; --json has them all.
 void print_status(const json::object& system) {
-  std::cout << "FlexiConnect " << text(system, "version") << "  " << text(system, "role") << "  pid " << text(system, "pid") << "  up "
-            << text(system, "uptime_seconds") << " s\n";
+  std::cout << "FlexiConnect " << text(system, "version") << "  " << text(system, "role") << "  pid "
+            << text(system, "pid") << "  up " << text(system, "uptime_seconds") << " s\n";
   if (auto* readiness = system.if_contains("readiness"); readiness && readiness->is_object()) {
     const bool ready = text(readiness->as_object(), "ready") == "true";
     std::cout << (ready ? "ready" : "not ready");
@@ -94,7 +109,8 @@ void print_status(const json::object& system) {
         if (why.is_string() && why.as_string() != "ok") std::cout << "; " << part << ": " << printable(why.as_string());
     std::cout << "\n";
   }
-  for (auto& entry : list(system, "listening")) std::cout << "listening  " << text(entry.as_object(), "endpoint") << "\n";
+  for (auto& entry : list(system, "listening"))
+    std::cout << "listening  " << text(entry.as_object(), "endpoint") << "\n";
   auto rates = [](const json::object& row) {
     const auto p50 = text(row, "p50_ms"), p99 = text(row, "p99_ms");
     std::cout << "  " << text(row, "calls_per_second_10s") << "/s";
@@ -108,7 +124,8 @@ void print_status(const json::object& system) {
     for (auto& row : list(action, "ways")) {
       auto& way = row.as_object();
       std::cout << "  " << text(way, "via") << "  " << transport_state(system, text(action, "action"), way)
-                << (text(way, "forbidden") == "true" ? " (forbidden)" : "") << "  calls " << text(way, "calls") << "  errors " << text(way, "errors");
+                << (text(way, "forbidden") == "true" ? " (forbidden)" : "") << "  calls " << text(way, "calls")
+                << "  errors " << text(way, "errors");
       rates(way);
       std::cout << "\n";
     }
@@ -117,32 +134,34 @@ void print_status(const json::object& system) {
     if (auto address = text(queue->as_object(), "address"); !address.empty())
       std::cout << "rabbitmq  " << printable(address) << "  " << printable(text(queue->as_object(), "version"))
                 << (text(queue->as_object(), "connected") == "true" ? "  connected" : "  not connected") << "\n";
-    std::cout << "queue  " << text(queue->as_object(), "kind") << "  depth " << text(queue->as_object(), "depth") << "  dead letters "
-              << text(queue->as_object(), "dead_letters") << "\n";
+    std::cout << "queue  " << text(queue->as_object(), "kind") << "  depth " << text(queue->as_object(), "depth")
+              << "  dead letters " << text(queue->as_object(), "dead_letters") << "\n";
   }
   if (auto* queue = system.if_contains("queue"); queue && queue->is_object())
     for (auto& entry : list(queue->as_object(), "overdue")) {
       auto& late = entry.as_object();
-      std::cout << "overdue  " << printable(text(late, "action")) << "  " << text(late, "messages") << " waiting for its service";
+      std::cout << "overdue  " << printable(text(late, "action")) << "  " << text(late, "messages")
+                << " waiting for its service";
       if (late.contains("oldest_seconds")) std::cout << ", the oldest for " << text(late, "oldest_seconds") << " s";
       std::cout << "\n";
     }
-  for (auto& entry : list(system, "stores")) std::cout << "store  " << text(entry.as_object(), "name") << "  " << text(entry.as_object(), "state") << "\n";
+  for (auto& entry : list(system, "stores"))
+    std::cout << "store  " << text(entry.as_object(), "name") << "  " << text(entry.as_object(), "state") << "\n";
   for (auto& entry : list(system, "services")) {
     auto& row = entry.as_object();
     std::cout << "service  " << text(row, "service") << "  " << printable(text(row, "address"));
     if (row.contains("error")) std::cout << "  " << printable(text(row, "error"));
     for (auto& store : list(row, "stores"))
-      std::cout << "  " << text(store.as_object(), "name") << ": " << text(store.as_object(), "kind") << " " << printable(text(store.as_object(), "address"))
-                << " " << text(store.as_object(), "state");
+      std::cout << "  " << text(store.as_object(), "name") << ": " << text(store.as_object(), "kind") << " "
+                << printable(text(store.as_object(), "address")) << " " << text(store.as_object(), "state");
     std::cout << "\n";
   }
   print_flows(system);
   print_refusals(system);
   for (auto& entry : list(system, "peers"))
     for (auto& row : list(entry.as_object(), "addresses"))
-      std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address") << "  " << text(row.as_object(), "state")
-                << "  calls " << text(row.as_object(), "calls") << "\n";
+      std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address")
+                << "  " << text(row.as_object(), "state") << "  calls " << text(row.as_object(), "calls") << "\n";
   print_trouble(system);  // last, because the start scrolls off the screen
 }
 

@@ -13,7 +13,9 @@ namespace flexi::apps::cli {
 namespace {
 
 bool starts_character(char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }
-std::size_t count_characters(const std::string& text) { return static_cast<std::size_t>(std::ranges::count_if(text, starts_character)); }
+std::size_t count_characters(const std::string& text) {
+  return static_cast<std::size_t>(std::ranges::count_if(text, starts_character));
+}
 
 std::string first_characters(const std::string& text, std::size_t count) {
   const auto end = std::ranges::find_if(text, [&count](char c) { return starts_character(c) && count-- == 0; });
@@ -26,7 +28,8 @@ std::string format_table(const std::vector<std::vector<std::string>>& rows, std:
   std::vector<std::size_t> widths;
   for (const auto& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i + 1 < row.size(); ++i) widths[i] = std::max(widths[i], count_characters(printable(row[i])));
+    for (std::size_t i = 0; i + 1 < row.size(); ++i)
+      widths[i] = std::max(widths[i], count_characters(printable(row[i])));
   }
   std::string table;
   for (const auto& row : rows) {

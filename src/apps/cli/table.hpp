@@ -7,7 +7,8 @@
 
 namespace flexi::apps::cli {
 
-/// Aligns the cells in columns, with control characters made harmless. @param width lines are cut to it; 0: they are not
+/// Aligns the cells in columns, with control characters made harmless. @param width lines are cut to it; 0: they are
+/// not
 std::string format_table(const std::vector<std::vector<std::string>>& rows, std::size_t width = 0);
 
 /// Asks on a terminal. Without one, the answer is `otherwise`.

@@ -22,12 +22,14 @@ std::string record_line(const json::object& record) {
   auto line = text(record, "payload");
   if (record.contains("key")) line += "  key: " + text(record, "key");
   if (record.contains("type")) line += "  type: " + text(record, "type");
-  for (const auto& header : list(record, "headers")) line += "  " + text(header.as_object(), "name") + ": " + text(header.as_object(), "value");
+  for (const auto& header : list(record, "headers"))
+    line += "  " + text(header.as_object(), "name") + ": " + text(header.as_object(), "value");
   return line;
 }
 
 std::string outcome_line(const json::object& record) {
-  if (text(record, "state") != "delivered") return record.contains("reason") ? "failed: " + text(record, "reason") : "filtered";
+  if (text(record, "state") != "delivered")
+    return record.contains("reason") ? "failed: " + text(record, "reason") : "filtered";
   return (record.contains("target") ? text(record, "target") + " ← " : "") + record_line(record);
 }
 
@@ -39,11 +41,13 @@ std::string failure_line(const json::value& error) {
 }
 
 void print_input(const json::object& input, std::size_t number) {
-  std::cout << (number > 1 ? "\n" : "") << "message " << number << "\n    " << printable(record_line(input.at("input").as_object())) << "\n";
+  std::cout << (number > 1 ? "\n" : "") << "message " << number << "\n    "
+            << printable(record_line(input.at("input").as_object())) << "\n";
   for (std::size_t i = 0; const auto& step : list(input, "steps")) {
     const auto& records = step.at("records").as_array();
     const auto count = step.at("count").to_number<std::size_t>();
-    std::cout << "  " << ++i << ". " << printable(text(step.as_object(), "step")) << "\n" << (count == 0 ? "    filtered\n" : "");
+    std::cout << "  " << ++i << ". " << printable(text(step.as_object(), "step")) << "\n"
+              << (count == 0 ? "    filtered\n" : "");
     for (const auto& record : records) std::cout << "    " << printable(record_line(record.as_object())) << "\n";
     if (count > records.size()) std::cout << "    … and " << count - records.size() << " more\n";
   }
@@ -61,20 +65,24 @@ const json::object* only_result(const json::object& preview) {
   if (!list(preview, "steps").empty() || inputs.size() != 1 || inputs[0].as_object().contains("error")) return nullptr;
   const auto& destinations = inputs[0].at("destinations").as_array();
   const auto& records = destinations.at(0).at("records");
-  const bool all_agree = std::ranges::all_of(destinations, [&records](auto& each) { return each.at("records") == records; });
+  const bool all_agree =
+      std::ranges::all_of(destinations, [&records](auto& each) { return each.at("records") == records; });
   return all_agree && !records.at(0).as_object().contains("target") ? &records.at(0).as_object() : nullptr;
 }
 
 /// Without the whitespace and the optional escapes of JSON. The order of fields and the digits of numbers count.
 void append_comparable(std::string& out, const expressions::Value& value) {
   if (!value.is_container()) {
-    out += value.kind == expressions::Value::Kind::string ? json::serialize(json::string(value.text)) : std::string(value.text);
+    out += value.kind == expressions::Value::Kind::string
+               ? json::serialize(json::string(value.text))
+               : std::string(value.text);
     return;
   }
   const bool is_object = value.kind == expressions::Value::Kind::object;
   out += is_object ? '{' : '[';
   for (const auto& member : value.members()) {
-    out.append(&member == value.first ? "" : ",").append(is_object ? json::serialize(json::string(member.name)) + ":" : "");
+    out.append(&member == value.first ? "" : ",")
+        .append(is_object ? json::serialize(json::string(member.name)) + ":" : "");
     append_comparable(out, member.value);
   }
   out += is_object ? '}' : ']';
@@ -97,14 +105,17 @@ std::vector<std::string> outcome_lines(const json::object& preview, Compared com
     for (const auto& destination : input.at("destinations").as_array())
       for (const auto& element : destination.at("records").as_array()) {
         const auto& record = element.as_object();
-        if (compared == Compared::everything) lines.push_back(text(destination.as_object(), "label") + ": " + outcome_line(record));
-        else if (text(record, "state") != "filtered") lines.push_back(record.contains("reason") ? outcome_line(record) : comparable(text(record, "payload")));
+        if (compared == Compared::everything)
+          lines.push_back(text(destination.as_object(), "label") + ": " + outcome_line(record));
+        else if (text(record, "state") != "filtered")
+          lines.push_back(record.contains("reason") ? outcome_line(record) : comparable(text(record, "payload")));
       }
   }
   return lines;
 }
 
-int compare_lines(const std::vector<std::string>& actual, const std::vector<std::string>& expected, const std::string& file) {
+int compare_lines(const std::vector<std::string>& actual, const std::vector<std::string>& expected,
+                  const std::string& file) {
   const auto [got, wanted] = std::ranges::mismatch(actual, expected);
   if (got == actual.end() && wanted == expected.end()) {
     std::cout << "as expected: " << actual.size() << (actual.size() == 1 ? " result\n" : " results\n");
@@ -135,10 +146,13 @@ int print_preview(const json::object& preview) {
   if (const auto* result = only_result(preview); !result) {
     for (std::size_t i = 0; const auto& input : list(preview, "inputs")) print_input(input.as_object(), ++i);
   } else if (text(*result, "state") == "delivered") {
-    const auto bytes = result->contains("payload_base64") ? runtime::base64_decode(text(*result, "payload_base64")).value() : text(*result, "payload");
+    const auto bytes = result->contains("payload_base64")
+                           ? runtime::base64_decode(text(*result, "payload_base64")).value()
+                           : text(*result, "payload");
     std::cout << drivers::wire::payload_of(core::Record{.value = bytes}).text << "\n";
   } else {
-    std::cerr << "flexiconnect: " << (result->contains("reason") ? text(*result, "reason") : "it is left out: `when` is not true") << "\n";
+    std::cerr << "flexiconnect: "
+              << (result->contains("reason") ? text(*result, "reason") : "it is left out: `when` is not true") << "\n";
   }
   return judge_preview(preview);
 }
@@ -151,9 +165,11 @@ int compare_preview(const json::object& preview, const std::string& file) try {
   boost::system::error_code not_json;
   const auto whole = json::parse(content, not_json);
   if (whole.is_object() && whole.as_object().contains("inputs") && whole.as_object().contains("warnings"))
-    return compare_lines(outcome_lines(preview, Compared::everything), outcome_lines(whole.as_object(), Compared::everything), file);
+    return compare_lines(outcome_lines(preview, Compared::everything),
+                         outcome_lines(whole.as_object(), Compared::everything), file);
   if (preview.at("inputs").at(0).at("destinations").as_array().size() > 1)
-    return report(core::invalid_argument("the action has several destinations: choose one with --to, or expect the output of `try --json`"));
+    return report(core::invalid_argument(
+        "the action has several destinations: choose one with --to, or expect the output of `try --json`"));
 
   std::vector<std::string> expected;
   std::istringstream lines(not_json ? content : comparable(content));
@@ -163,7 +179,8 @@ int compare_preview(const json::object& preview, const std::string& file) try {
   }
   return compare_lines(outcome_lines(preview, Compared::payloads), expected, file);
 } catch (const std::exception&) {
-  return report(core::invalid_argument("--expect " + file + " is neither a list of messages nor the output of `try --json`"));
+  return report(core::invalid_argument("--expect " + file +
+                                       " is neither a list of messages nor the output of `try --json`"));
 }
 
 }  // namespace flexi::apps::cli

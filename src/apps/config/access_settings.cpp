@@ -37,28 +37,34 @@ bool is_reachable(const Settings& settings) {
 }  // namespace
 
 Policy policy_of(const Settings& settings, const services::broker::CustomActions& actions) {
-  Policy policy{.production = settings.production, .refuses_example_password = settings.distrusts_loopback() && settings.example_user != "yes"};
+  Policy policy{.production = settings.production,
+                .refuses_example_password = settings.distrusts_loopback() && settings.example_user != "yes"};
   for (const auto& name : added_actions()) policy.rules[name] = policy.default_rule();
   for (const auto& [name, callers] : built_in_callers(settings))
     policy.rules[name] = rule_or(callers, name == core::actions::kAuth ? Rule{.anyone = true} : policy.default_rule());
   for (const auto& [name, action] : actions) {
     auto rule = policy.default_rule();
     if (action.is_protected) rule = {.users = true, .keys = true};
-    else if (rule.anyone && action.is_protected_remotely()) rule = {.local = !settings.distrusts_loopback(), .users = true, .keys = true};
+    else if (rule.anyone && action.is_protected_remotely())
+      rule = {.local = !settings.distrusts_loopback(), .users = true, .keys = true};
     policy.rules[name] = rule_or(action.callers, rule);
   }
   return policy;
 }
 
 bool restricts_own_services(const Settings& settings) {
-  return std::ranges::any_of(policy_of(settings, {}).rules, [&](const auto& entry) { return !entry.second.anyone && runs_service_of(settings, entry.first); });
+  return std::ranges::any_of(policy_of(settings, {}).rules, [&](const auto& entry) {
+    return !entry.second.anyone && runs_service_of(settings, entry.first);
+  });
 }
 
-std::vector<std::string> open_to_other_machines(const Settings& settings, const services::broker::CustomActions& actions) {
+std::vector<std::string> open_to_other_machines(const Settings& settings,
+                                                const services::broker::CustomActions& actions) {
   const bool is_broker = traits_of(settings.role).broker, reachable = is_reachable(settings);
   std::vector<std::string> open;
   for (const auto policy = policy_of(settings, actions); const auto& [name, rule] : policy.rules)
-    if (reachable && rule.anyone && name != core::actions::kAuth && (is_broker || runs_service_of(settings, name))) open.push_back(name);
+    if (reachable && rule.anyone && name != core::actions::kAuth && (is_broker || runs_service_of(settings, name)))
+      open.push_back(name);
   if (!is_broker) return open;
   for (const auto& [name, action] : actions) {
     if (reachable && action.hook == "open") open.push_back("/hooks/" + name);
@@ -71,7 +77,8 @@ std::string exposure_notice(const Settings& settings) {
   std::string text;
   for (const auto& name : open_to_other_machines(settings, settings.actions))
     text.append(text.empty() ? "open to other machines without a credential: " : ", ").append(name);
-  if (!text.empty() && !settings.production && is_reachable(settings)) text += " (to require keys, set production = true: docs/deployment/production.md)";
+  if (!text.empty() && !settings.production && is_reachable(settings))
+    text += " (to require keys, set production = true: docs/deployment/production.md)";
   return text;
 }
 
@@ -86,12 +93,13 @@ runtime::Problems access_problems(const Settings& settings, const std::map<std::
   for (const auto& [name, action] : settings.actions) {
     check("actions." + name, action.callers);
     if (action.is_protected && !action.callers.empty())
-      problems.push_back({"actions." + name + ".callers", R"(conflicts with protected, which means ["users", "keys"]: remove one of them)"});
+      problems.push_back({"actions." + name + ".callers",
+                          R"(conflicts with protected, which means ["users", "keys"]: remove one of them)"});
   }
   const bool is_separate = settings.role != Role::all_in_one && settings.role != Role::front_end;
   if (is_separate && settings.admin_token_file.empty() && (settings.production || restricts_own_services(settings)))
-    problems.push_back({"admin_token_file",
-                        "is required with production or callers: separate services recognise each other by this token, so give all of them the same"});
+    problems.push_back({"admin_token_file", "is required with production or callers: separate services recognise each "
+                                            "other by this token, so give all of them the same"});
   return problems;
 }
 
@@ -99,13 +107,18 @@ runtime::Problems access_warnings(const Settings& settings) {
   runtime::Problems warnings;
   const auto& role = traits_of(settings.role);
   if (settings.example_user == "yes" && is_reachable(settings) && role.runs(kAuthentication))
-    warnings.push_back({"example_user", "is yes, so other machines can log in as admin@example.com with the example password until you change it"});
+    warnings.push_back(
+        {"example_user",
+         "is yes, so other machines can log in as admin@example.com with the example password until you change it"});
   if (!settings.production || !role.broker) return warnings;
   if (settings.admin_token_file.empty())
-    warnings.push_back({"admin_token_file", "is not set, so in production /metrics and commands such as `flexiconnect status` are refused"});
+    warnings
+        .push_back({"admin_token_file",
+                    "is not set, so in production /metrics and commands such as `flexiconnect status` are refused"});
   for (const auto& [name, action] : settings.actions)
     if (action.protected_is_set && !action.is_protected && action.callers.empty())
-      warnings.push_back({"actions." + name + ".protected", R"(is false, which opens nothing in production: remove it, or set callers = ["anyone"])"});
+      warnings.push_back({"actions." + name + ".protected",
+                          R"(is false, which opens nothing in production: remove it, or set callers = ["anyone"])"});
   return warnings;
 }
 

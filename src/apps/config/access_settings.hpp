@@ -17,8 +17,10 @@ services::access::Policy policy_of(const Settings& settings, const services::bro
 /// Whether a service that runs in this process refuses anonymous callers.
 bool restricts_own_services(const Settings& settings);
 
-/// What other machines can use without a credential, apart from logins and probes: "mail", "/hooks/form", "syslog://0.0.0.0:514".
-std::vector<std::string> open_to_other_machines(const Settings& settings, const services::broker::CustomActions& actions);
+/// What other machines can use without a credential, apart from logins and probes: "mail", "/hooks/form",
+/// "syslog://0.0.0.0:514".
+std::vector<std::string> open_to_other_machines(const Settings& settings,
+                                                const services::broker::CustomActions& actions);
 /// The same as a sentence, with the remedy. Empty: nothing is open.
 std::string exposure_notice(const Settings& settings);
 

@@ -27,18 +27,22 @@ struct Difference {
 
 std::map<std::string, std::string> values_of(Settings settings) {
   std::map<std::string, std::string> values;
-  for (auto& setting : runtime::list_settings([&settings](runtime::OptionVisitor& v) { settings.describe(v); })) values[setting.key] = setting.value;
+  for (auto& setting : runtime::list_settings([&settings](runtime::OptionVisitor& v) { settings.describe(v); }))
+    values[setting.key] = setting.value;
   return values;
 }
 
 /// NAME in a key `actions.NAME.…`.
-std::string action_of(const std::string& key) { return key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size()); }
+std::string action_of(const std::string& key) {
+  return key.substr(kActions.size(), key.find('.', kActions.size()) - kActions.size());
+}
 
 Difference difference_of(const Settings& before, const Settings& now) {
   Difference found;
   for (auto& [name, action] : now.actions)
     if (!before.actions.contains(name)) found.added.insert(name);
-    else if (before.actions.at(name).is_protected_remotely() != action.is_protected_remotely()) found.changed.insert(name);
+    else if (before.actions.at(name).is_protected_remotely() != action.is_protected_remotely())
+      found.changed.insert(name);
   for (auto& [name, action] : before.actions)
     if (!now.actions.contains(name)) found.removed.insert(name);
   const auto old = values_of(before);
@@ -58,8 +62,9 @@ Difference difference_of(const Settings& before, const Settings& now) {
 std::string to_json(const Difference& difference, const std::vector<std::string>& notes) {
   runtime::JsonWriter json;
   json.begin_object();
-  for (auto& [name, all] : {std::pair("added", &difference.added), std::pair("changed", &difference.changed), std::pair("removed", &difference.removed),
-                            std::pair("needs_restart", &difference.needs_restart)}) {
+  for (auto& [name, all] :
+       {std::pair("added", &difference.added), std::pair("changed", &difference.changed),
+        std::pair("removed", &difference.removed), std::pair("needs_restart", &difference.needs_restart)}) {
     json.key(name).begin_array();
     for (auto& one : *all) json.value(one);
     json.end_array();
@@ -74,7 +79,8 @@ std::string to_json(const Difference& difference, const std::vector<std::string>
 
 core::Error refused(const runtime::Problems& problems) {
   std::string text = "the settings are unchanged: ";
-  for (auto& problem : problems) text.append(&problem == &problems.front() ? "" : "; ").append(problem.path).append(": ").append(problem.message);
+  for (auto& problem : problems)
+    text.append(&problem == &problems.front() ? "" : "; ").append(problem.path).append(": ").append(problem.message);
   return core::invalid_argument(std::move(text));
 }
 
@@ -91,7 +97,9 @@ std::map<std::string, std::string> ReloadService::expand(const Settings& setting
 
 core::awaitable<Result<Reply>> ReloadService::handle(core::Request request, core::CallContext context) {
   if (request.action != kReload) return system_.handle(std::move(request), std::move(context));
-  auto work = [](ReloadService* self, std::shared_ptr<Result<Reply>> out) -> core::awaitable<void> { *out = co_await self->take(); };
+  auto work = [](ReloadService* self, std::shared_ptr<Result<Reply>> out) -> core::awaitable<void> {
+    *out = co_await self->take();
+  };
   // Whoever asked may leave: half of it would be worse than all.
   return [](ReloadService* self, auto begin) -> core::awaitable<Result<Reply>> {
     auto result = std::make_shared<Result<Reply>>(core::internal("internal error"));

@@ -11,14 +11,15 @@
 
 namespace flexi::apps {
 
-/// Answers system.reload: reads the settings once more, from where they came at the start, and takes their actions without a restart. What
-/// else has changed it names. All other actions go on to the system's own handler.
+/// Answers system.reload: reads the settings once more, from where they came at the start, and takes their actions
+/// without a restart. What else has changed it names. All other actions go on to the system's own handler.
 /// Lifetime/threads: any thread; all that it is given outlives it
 class ReloadService final : public core::Handler {
  public:
   using Load = std::function<LoadedSettings()>;
   /// @return notes for the operator
-  using Replace = std::function<core::awaitable<core::Result<std::vector<std::string>>>(services::broker::CustomActions actions)>;
+  using Replace =
+      std::function<core::awaitable<core::Result<std::vector<std::string>>>(services::broker::CustomActions actions)>;
   /// @param load null: these settings can't be read again
   ReloadService(const Settings& settings, Load load, Replace replace, core::Handler& system, Process& process)
       : settings_(settings), load_(std::move(load)), replace_(std::move(replace)), system_(system), process_(process) {}

@@ -60,7 +60,10 @@ std::string& text_of_group(std::vector<Group>& groups, const SettingInfo& settin
   const auto known = std::find_if(groups.begin(), groups.end(), [&](const Group& group) { return group.path == path; });
   if (known != groups.end()) return known->text;
   const auto heading = path.empty() ? "General\n" : path + "\n\n" + setting.group_doc + ".\n";
-  return groups.emplace_back(Group{path, "\n## " + heading + "\n| setting | default | allowed | description |\n|---|---|---|---|\n"}).text;
+  return groups
+      .emplace_back(Group{path,
+                          "\n## " + heading + "\n| setting | default | allowed | description |\n|---|---|---|---|\n"})
+      .text;
 }
 
 }  // namespace

@@ -12,7 +12,8 @@ namespace flexi::apps {
 
 namespace {
 
-/// A list in a variable is split at every comma, so an entry may be the rest of the one before it: a host, or part of a name or an option.
+/// A list in a variable is split at every comma, so an entry may be the rest of the one before it: a host, or part of a
+/// name or an option.
 bool continues_address(const std::string& previous, const std::string& text) {
   const auto path = runtime::without_query(text);
   constexpr std::string_view kPathStarts[] = {"/", "./", "../", "~/"};
@@ -23,8 +24,10 @@ bool continues_address(const std::string& previous, const std::string& text) {
     if (const auto parts = runtime::split_url(previous); parts.has_authority && parts.path.empty()) return true;
     if (previous.starts_with("file:") && previous.find('.') == previous.npos) return true;
   }
-  if (path.ends_with(".log")) return has_options && previous.find("://") != previous.npos;  // as in changes=orders,audit.log
-  constexpr std::string_view kPathEnds[] = {"/", ".csv", ".tsv", ".txt", ".json", ".jsonl", ".ndjson", ".gz", ".zst", ".avro", ".parquet", ".db", ".sqlite"};
+  // As in changes=orders,audit.log.
+  if (path.ends_with(".log")) return has_options && previous.find("://") != previous.npos;
+  constexpr std::string_view kPathEnds[] = {"/",   ".csv", ".tsv",  ".txt",     ".json", ".jsonl", ".ndjson",
+                                            ".gz", ".zst", ".avro", ".parquet", ".db",   ".sqlite"};
   return std::ranges::none_of(kPathEnds, [&path](auto end) { return path.ends_with(end); });
 }
 
@@ -33,7 +36,8 @@ bool continues_address(const std::string& previous, const std::string& text) {
 void resolve_source_paths(std::vector<runtime::NamedAddress>& sources) {
   std::string previous;
   for (auto& entry : sources) {
-    if (!previous.empty() && entry.is_plain() && entry.url.find("://") == std::string::npos && continues_address(previous, entry.url)) {
+    if (!previous.empty() && entry.is_plain() && entry.url.find("://") == std::string::npos &&
+        continues_address(previous, entry.url)) {
       previous += "," + entry.url;
       continue;
     }

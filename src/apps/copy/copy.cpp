@@ -19,24 +19,30 @@ using core::Result;
 
 namespace {
 
-void announce_start(const CopyState& state, const CopyAddresses& addresses, const CopyRequest& request, const CopyObserver& observer) {
+void announce_start(const CopyState& state, const CopyAddresses& addresses, const CopyRequest& request,
+                    const CopyObserver& observer) {
   const auto kept = "; state is kept in " + state.folder();
   if (request.peek) observer.notice("peeking: no position is changed");
   else if (state.is_temporary()) return;
-  else if (request.restart && !request.is_mirror &&
-           std::ranges::any_of(addresses.action.to, [](auto& entry) { return !file_path_of(sample_address(entry.url)); }))
+  else if (request.restart && !request.is_mirror && std::ranges::any_of(addresses.action.to, [](auto& entry) {
+             return !file_path_of(sample_address(entry.url));
+           }))
     observer.notice("starting from the beginning; destinations that recognise a message's id still skip it" + kept);
   else if (state.is_fresh() && addresses.has_reader_group && !request.restart)
     observer.notice("starting; if the server already has this copy's consumer group, at that group's position" + kept);
-  else if (state.is_fresh()) observer.notice((addresses.can_restart ? "starting from the beginning" : "starting") + kept);
-  else if (!addresses.source_path && !addresses.reads_stdin) observer.notice("resuming where the last run stopped" + kept);
+  else if (state.is_fresh())
+    observer.notice((addresses.can_restart ? "starting from the beginning" : "starting") + kept);
+  else if (!addresses.source_path && !addresses.reads_stdin)
+    observer.notice("resuming where the last run stopped" + kept);
 }
 
 void announce_nothing_new(const Copied& copied, const CopyAddresses& addresses, const CopyObserver& observer) {
-  if (copied.waiting > 0 || copied.failed > 0 || addresses.is_mirror) return observer.notice("the source has nothing new");
+  if (copied.waiting > 0 || copied.failed > 0 || addresses.is_mirror)
+    return observer.notice("the source has nothing new");
   std::string notice = "already copied: the source has nothing new";
   for (const auto& entry : addresses.action.to)
-    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path)) notice += ", although " + *path + " does not exist";
+    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path))
+      notice += ", although " + *path + " does not exist";
   observer.notice(notice + " (--restart copies it again)");
 }
 
@@ -47,8 +53,10 @@ void announce_missing_outputs(const CopyAddresses& addresses, const CopyObserver
 }
 
 /// The copy's own action, and the configured services that its steps may call.
-Result<services::broker::CustomActions> actions_of_copy(services::broker::CustomActions actions, const CopyAddresses& addresses) {
-  std::erase_if(actions, [&addresses](auto& entry) { return addresses.action.steps.empty() || entry.second.url.empty(); });
+Result<services::broker::CustomActions> actions_of_copy(services::broker::CustomActions actions,
+                                                        const CopyAddresses& addresses) {
+  std::erase_if(actions,
+                [&addresses](auto& entry) { return addresses.action.steps.empty() || entry.second.url.empty(); });
   for (auto& [name, action] : actions) action.from.clear();
   actions[kCopyAction] = addresses.action;
   derive_flow_settings(actions);
@@ -65,11 +73,14 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   FLEXI_TRY(settings.actions, actions_of_copy(std::move(settings.actions), addresses));
   if (!request.rejects.empty() && !std::ofstream(request.rejects, std::ios::app))
     return core::invalid_argument("--rejects " + request.rejects + " can't be written");
-  FLEXI_TRY(request.take_over.empty() ? core::ok() : take_over_copy(settings.data_dir, request.take_over, addresses, observer));
+  FLEXI_TRY(request.take_over.empty() ? core::ok()
+                                      : take_over_copy(settings.data_dir, request.take_over, addresses, observer));
   FLEXI_TRY(const auto state, CopyState::open(settings.data_dir, addresses, request));
-  const auto waiting_elsewhere = state->is_temporary() ? 0 : announce_other_copies(settings.data_dir, *state, addresses, observer);
+  const auto waiting_elsewhere =
+      state->is_temporary() ? 0 : announce_other_copies(settings.data_dir, *state, addresses, observer);
   settings.data_dir = state->folder();
-  for (const auto& warning : endpoint_warnings(settings.actions)) observer.notice("warning: this copy " + warning.message);
+  for (const auto& warning : endpoint_warnings(settings.actions))
+    observer.notice("warning: this copy " + warning.message);
   FLEXI_TRY(const auto files, SingleFiles::open(addresses, state->folder(), observer));
   announce_start(*state, addresses, request, observer);
 
@@ -79,12 +90,13 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   auto& copied = outcome.copied;
   copied.waiting_elsewhere = waiting_elsewhere;
   FLEXI_TRY(outcome.has_started ? files.finish(copied, observer) : core::ok());
-  if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() && addresses.can_restart)
+  if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() &&
+      addresses.can_restart)
     announce_nothing_new(copied, addresses, observer);
   else if (copied.end == Copied::End::complete && copied.written == 0) announce_missing_outputs(addresses, observer);
   // `copy FILE - | head` starts at the top each time, and a mistyped name leaves nothing behind.
-  const bool is_abandoned =
-      (copied.end == Copied::End::broken_pipe && addresses.writes_only_stdout()) || (copied.end == Copied::End::source_failed && copied.read == 0);
+  const bool is_abandoned = (copied.end == Copied::End::broken_pipe && addresses.writes_only_stdout()) ||
+                            (copied.end == Copied::End::source_failed && copied.read == 0);
   if (is_abandoned && state->is_fresh() && addresses.source_path) state->discard();
   else if (copied.waiting == 0) state->complete(std::move(outcome.checkpoint));
   if (!state->is_temporary()) copied.folder = state->folder();

@@ -17,7 +17,7 @@ struct CopyRequest {
   std::uint64_t limit = 0;  ///< 0: none
   bool drain = false, peek = false, restart = false, retry_failed = false, discard_failed = false;
   std::vector<std::string> steps{};
-  bool is_mirror = false;  ///< `flexiconnect mirror`
+  bool is_mirror = false;               ///< `flexiconnect mirror`
   std::vector<std::string> snapshot{};  ///< tables to read again
   bool no_wait = false, on_terminal = false;
   std::string take_over{};  ///< the id of another copy
@@ -34,9 +34,9 @@ struct Copied {
   std::int64_t failed_earlier = 0;       ///< of `failed`, and not retried in this run
   double fraction_read = -1;             ///< of this run's input; negative: unknown
   End end = End::running;
-  bool has_unread = false;  ///< it was interrupted before the end of a finite source
-  bool can_reread = false;  ///< the source is a file, which --restart parses again
-  std::string failure{};    ///< of the source, or else of a destination
+  bool has_unread = false;             ///< it was interrupted before the end of a finite source
+  bool can_reread = false;             ///< the source is a file, which --restart parses again
+  std::string failure{};               ///< of the source, or else of a destination
   std::vector<std::string> reasons{};  ///< of some failed messages
   std::string folder{};                ///< of its state; empty: none is kept
   std::vector<core::TableProgress> tables{};
@@ -46,10 +46,12 @@ struct Copied {
 struct CopyObserver {
   std::function<void(const Copied&)> progress;   ///< several times a second
   std::function<void(std::string_view)> notice;  ///< on any thread
-  std::function<void(const core::Error&)> failure{};  ///< of the source or a destination, on any thread; null: the log receives them
+  /// Of the source or a destination, on any thread; null: the log receives them.
+  std::function<void(const core::Error&)> failure{};
 };
 
-/// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where it stopped.
+/// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where
+/// it stopped.
 core::Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObserver& observer);
 
 }  // namespace flexi::apps

@@ -62,11 +62,13 @@ std::string plain_address_of(const std::string& text) {
   auto path = text.substr(0, question);
   while (path.starts_with("//")) path.erase(0, 1);
   auto options = question == text.npos ? "" : text.substr(question);
-  for (auto at = find_option(options); at != options.npos; at = find_option(options)) options[at] = '&';  // messages say "add ?null=n/a"
+  // Messages say "add ?null=n/a"
+  for (auto at = find_option(options); at != options.npos; at = find_option(options)) options[at] = '&';
   const bool has_format = options.find("&format=") != options.npos;
   const auto* database = has_format ? nullptr : connector_claiming(path);
   if (!has_format && !database) options.insert(0, "&format=auto");
-  auto address = std::string(database ? database->schemes.front() : "file") + ":" + runtime::percent_encode_only(path, "%?");
+  auto address =
+      std::string(database ? database->schemes.front() : "file") + ":" + runtime::percent_encode_only(path, "%?");
   return options.empty() ? address : address + "?" + options.substr(1);
 }
 
@@ -76,27 +78,32 @@ Result<void> refuse_expanded_pattern(const CopyRequest& request) {
     const auto& path = request.to[i];
     if (connector_claiming(path)) continue;
     const auto status = connectors::file::status_of(path);
-    if (is_plain_path(path) && status && status->is_regular && status->size > 0 && !path_exists(connectors::file::journal_path(path)))
-      return core::invalid_argument(
-          path + " exists, and would be appended to. If it is an input, quote the pattern or name the folder; if it is a destination, write file:" + path +
-          "?format=auto");
+    if (is_plain_path(path) && status && status->is_regular && status->size > 0 &&
+        !path_exists(connectors::file::journal_path(path)))
+      return core::invalid_argument(path +
+                                    " exists, and would be appended to. If it is an input, quote the pattern or name "
+                                    "the folder; if it is a destination, write file:" +
+                                    path + "?format=auto");
   }
   return core::ok();
 }
 
 Result<void> check_files(const CopyRequest& request, const CopyAddresses& addresses) {
-  if (connector_claiming(request.rejects)) return core::invalid_argument("--rejects names a database, which it would overwrite");
+  if (connector_claiming(request.rejects))
+    return core::invalid_argument("--rejects names a database, which it would overwrite");
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
     FLEXI_TRY(const auto templated, AddressTemplate::of(entry.url));
     if (!path && !file_path_of(sample_address(entry.url))) continue;
-    if (!request.rejects.empty() && (path ? connectors::file::real_path(*path) == connectors::file::real_path(request.rejects)
-                                          : templated->is_read_by("file:" + runtime::percent_encode_only(request.rejects, "%?"))))
+    if (!request.rejects.empty() &&
+        (path ? connectors::file::real_path(*path) == connectors::file::real_path(request.rejects)
+              : templated->is_read_by("file:" + runtime::percent_encode_only(request.rejects, "%?"))))
       return core::invalid_argument("--rejects names a destination, which it would overwrite");
     FLEXI_TRY(const auto destination, check_destination(entry.url));
     if (const auto writable = destination->probe(); !writable && !addresses.follows) return writable.error();
   }
-  if (!request.rejects.empty() && addresses.source_path && connectors::file::would_read(*addresses.source_path, request.rejects))
+  if (!request.rejects.empty() && addresses.source_path &&
+      connectors::file::would_read(*addresses.source_path, request.rejects))
     return core::invalid_argument("--rejects names a file that the source reads: name a file elsewhere");
   return core::ok();
 }
@@ -107,7 +114,8 @@ Result<void> check_database_files(const CopyAddresses& addresses) {
     FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
     if (const auto* connector = connector_of(endpoint); !connector || !connector->claims_path) continue;
     FLEXI_TRY(const auto destination, check_destination(entry.url));
-    if (const auto probed = destination->probe(); !probed && probed.error().kind != core::ErrorKind::unavailable) return probed.error();
+    if (const auto probed = destination->probe(); !probed && probed.error().kind != core::ErrorKind::unavailable)
+      return probed.error();
   }
   return core::ok();
 }
@@ -119,15 +127,18 @@ Result<void> check_upsert_keys(const CopyAddresses& addresses) {
     if (!option_of(endpoint, "upsert")) continue;
     FLEXI_TRY(const auto destination, check_destination(entry.url));
     if (!destination) continue;
-    if (const auto probed = destination->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument) return probed.error();
+    if (const auto probed = destination->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument)
+      return probed.error();
   }
   return core::ok();
 }
 
-/// Asks the server before the state is deleted: a source that keeps no history would be left with a group that it cannot read.
+/// Asks the server before the state is deleted: a source that keeps no history would be left with a group that it
+/// cannot read.
 Result<void> check_history(const CopyAddresses& addresses) {
   FLEXI_TRY(const auto opened, open_source(addresses.from(), "flexiconnect-peek", true));
-  if (const auto probed = opened.source->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument) return probed.error();
+  if (const auto probed = opened.source->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument)
+    return probed.error();
   return core::ok();
 }
 
@@ -154,24 +165,31 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   action.when = request.when;
   action.shape = request.shape;
   action.retention = {};
-  if (const auto problems = check_endpoints({{kCopyAction, action}}); !problems.empty()) return core::invalid_argument(problems.front().message);
+  if (const auto problems = check_endpoints({{kCopyAction, action}}); !problems.empty())
+    return core::invalid_argument(problems.front().message);
 
   if (std::ranges::any_of(action.to, [](auto& entry) { return is_own_service(entry.url); }))
-    return core::invalid_argument("action:, log: and mail: are a server's own services: name them in the `to` of one of its actions (docs/guides/flows.md)");
+    return core::invalid_argument("action:, log: and mail: are a server's own services: name them in the `to` of one "
+                                  "of its actions (docs/guides/flows.md)");
   const auto& connector = *connector_of(source);
   const bool is_pipe = connector.reads_pipe(source);
   addresses.source_path = file_path_of(addresses.from());
   addresses.reads_stdin = is_pipe && source.path == "-";
   addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
-  addresses.writes_stdout = std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
+  addresses.writes_stdout =
+      std::ranges::any_of(action.to, [](auto& entry) { return canonical_address(entry.url) == "file:-"; });
   addresses.has_reader_group = connector.position == Connector::Position::reader_group;
-  addresses.is_finite = (option_of(source, "follow") && !addresses.follows) || (connector.is_finite && connector.is_finite(source));
-  addresses.can_restart = !is_pipe && (connector.position == Connector::Position::checkpoint || (addresses.has_reader_group && !option_of(source, "group")));
+  addresses.is_finite =
+      (option_of(source, "follow") && !addresses.follows) || (connector.is_finite && connector.is_finite(source));
+  addresses.can_restart = !is_pipe && (connector.position == Connector::Position::checkpoint ||
+                                       (addresses.has_reader_group && !option_of(source, "group")));
   if (request.peek && (!connector.can_peek || (is_pipe && !addresses.reads_stdin)))
-    return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a few messages, use --limit without --peek");
+    return source.wrong("cannot be peeked without side effects: what is read is taken from other readers. To take a "
+                        "few messages, use --limit without --peek");
   if (request.restart && !addresses.can_restart)
-    return source.wrong(option_of(source, "group") ? "--restart does not move a group that others may share: name a new group instead"
-                                                   : "cannot be read again, so --restart does not apply");
+    return source.wrong(option_of(source, "group")
+                            ? "--restart does not move a group that others may share: name a new group instead"
+                            : "cannot be read again, so --restart does not apply");
   FLEXI_TRY(request.restart && addresses.has_reader_group ? check_history(addresses) : core::ok());
   FLEXI_TRY(check_files(request, addresses));
   FLEXI_TRY(check_database_files(addresses));
@@ -190,7 +208,9 @@ std::vector<std::string> CopyAddresses::journalled_outputs() const {
   for (const auto& entry : action.to) {
     const auto path = file_path_of(entry.url);
     if (path && !connectors::file::part_suffix(Endpoint::parse(entry.url).value()).empty()) continue;  // a folder
-    if (path && runtime::parse_switch(option_of(Endpoint::parse(entry.url).value(), "once").value_or("yes")).value_or(true)) paths.push_back(*path);
+    if (path &&
+        runtime::parse_switch(option_of(Endpoint::parse(entry.url).value(), "once").value_or("yes")).value_or(true))
+      paths.push_back(*path);
   }
   return paths;
 }

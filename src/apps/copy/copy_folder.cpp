@@ -35,7 +35,8 @@ struct CopyIdentity {
     for (const auto* entries : {&copy.from, &copy.to})
       for (const auto& endpoint : identities_of(kCopyAction, *entries)) {
         identity.absolute = pipeline::digest_id({identity.absolute, endpoint.address});
-        identity.relative = pipeline::digest_id({identity.relative, endpoint.kind == "file" ? endpoint.plain_display : endpoint.address});
+        identity.relative = pipeline::digest_id({identity.relative,
+                                                 endpoint.kind == "file" ? endpoint.plain_display : endpoint.address});
       }
     return identity;
   }
@@ -70,7 +71,9 @@ std::string plain_folder_name(const services::broker::CustomActionOptions& copy)
 
 }  // namespace
 
-std::optional<std::string> find_copy_folder(const std::string& data_dir, const services::broker::CustomActionOptions& copy, const CopyRecord& record) {
+std::optional<std::string> find_copy_folder(const std::string& data_dir,
+                                            const services::broker::CustomActionOptions& copy,
+                                            const CopyRecord& record) {
   const auto identity = CopyIdentity::of(data_dir, copy);
   const auto plain = data_dir + "/copies/" + plain_folder_name(copy);
   if (identity.owns(plain)) return plain;
@@ -78,9 +81,11 @@ std::optional<std::string> find_copy_folder(const std::string& data_dir, const s
   std::error_code error;
   if (fs::exists(plain, error) && !fs::exists(plain + "/identity", error)) return std::nullopt;
   std::optional<std::string> equivalent;
-  for (fs::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end; folder.increment(error)) {
+  for (fs::directory_iterator folder(data_dir + "/copies", error), end; !error && folder != end;
+       folder.increment(error)) {
     if (identity.owns(folder->path())) return folder->path().string();
-    if (const auto earlier = CopyRecord::load(folder->path()); earlier && record.is_same_copy(*earlier)) equivalent = folder->path().string();
+    if (const auto earlier = CopyRecord::load(folder->path()); earlier && record.is_same_copy(*earlier))
+      equivalent = folder->path().string();
   }
   return equivalent;
 }
@@ -92,20 +97,23 @@ Result<std::string> claim_copy_folder(const std::string& data_dir, const service
   // Folders that other copies have taken over keep this copy's names.
   constexpr int kMaxNames = 100;
   for (int number = 0; number < kMaxNames; ++number) {
-    const auto folder = plain + (number > 0 ? "-" + identity.absolute.substr(0, 16) : "") + (number > 1 ? "-" + std::to_string(number) : "");
+    const auto folder = plain + (number > 0 ? "-" + identity.absolute.substr(0, 16) : "") +
+                        (number > 1 ? "-" + std::to_string(number) : "");
     FLEXI_TRY(const bool claimed, identity.claim(folder));
     if (claimed) return folder;
   }
   return core::conflict(plain + " belongs to another copy: use another --data-dir");
 }
 
-Result<void> reassign_copy_folder(const std::string& data_dir, const std::string& folder, const services::broker::CustomActionOptions& copy) {
+Result<void> reassign_copy_folder(const std::string& data_dir, const std::string& folder,
+                                  const services::broker::CustomActionOptions& copy) {
   const auto identity = CopyIdentity::of(data_dir, copy);
-  const auto path = folder + "/identity", partial = path + ".new", text = identity.absolute + "\n" + identity.relative + "\n";
+  const auto path = folder + "/identity", partial = path + ".new",
+             text = identity.absolute + "\n" + identity.relative + "\n";
   const connectors::file::OpenFile directory(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
   const connectors::file::OpenFile file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (file && connectors::file::write_all(file, text) == text.size() && ::fdatasync(file.fd()) == 0 && ::rename(partial.c_str(), path.c_str()) == 0 &&
-      ::fsync(directory.fd()) == 0)
+  if (file && connectors::file::write_all(file, text) == text.size() && ::fdatasync(file.fd()) == 0 &&
+      ::rename(partial.c_str(), path.c_str()) == 0 && ::fsync(directory.fd()) == 0)
     return core::ok();
   return core::unavailable(path + " cannot be written: " + std::strerror(errno));
 }

@@ -60,20 +60,25 @@ std::vector<CopyRecord> read_records(const std::string& path) {
       const auto value = json.value().string(name);
       return value ? value.value().value_or("") : "";
     };
-    auto& record = records.emplace_back(CopyRecord{.checkpoint = runtime::base64_decode(text("checkpoint")).value_or("")});
+    auto& record =
+        records.emplace_back(CopyRecord{.checkpoint = runtime::base64_decode(text("checkpoint")).value_or("")});
     for (const auto& [name, field] : kRecordFields) record.*field = text(name);
   }
   return records;
 }
 
-std::string records_path(const std::string& output) { return files::journal_path(files::real_path(output)) + "-sources"; }
+std::string records_path(const std::string& output) {
+  return files::journal_path(files::real_path(output)) + "-sources";
+}
 
 std::string shown_address(const std::string& url) {
   const auto path = file_path_of(url);
   if (path) return files::absolute_path(*path);
   const auto endpoint = drivers::Endpoint::parse(url).value();
   const bool is_service = !connector_of(endpoint) || endpoint.scheme.starts_with("http");
-  return !is_service || endpoint.hosts.empty() ? endpoint.name : endpoint.scheme + "://" + endpoint.hosts.front() + "/…";  // a path may hold a token
+  // A path may hold a token.
+  return !is_service || endpoint.hosts.empty() ? endpoint.name
+                                               : endpoint.scheme + "://" + endpoint.hosts.front() + "/…";
 }
 
 std::string format_digest_of(const std::string& url) {
@@ -85,7 +90,8 @@ std::string format_digest_of(const std::string& url) {
   std::ranges::sort(options);
   std::string digest;
   for (const auto& [name, value] : options)
-    if (name != "follow" && std::ranges::count(known, name, &runtime::SettingInfo::key) > 0) digest = pipeline::digest_id({digest, name, value});
+    if (name != "follow" && std::ranges::count(known, name, &runtime::SettingInfo::key) > 0)
+      digest = pipeline::digest_id({digest, name, value});
   return digest;
 }
 
@@ -103,11 +109,13 @@ CopyRecord CopyRecord::of(const CopyAddresses& addresses) {
   for (const auto& entry : addresses.action.to) {
     const auto path = file_path_of(entry.url);
     record.destinations += (record.destinations.empty() ? "" : " ") + shown_address(entry.url);
-    record.destinations_digest = pipeline::digest_id({record.destinations_digest, path ? files::real_path(*path) : canonical_address(entry.url)});
+    record.destinations_digest = pipeline::digest_id({record.destinations_digest,
+                                                      path ? files::real_path(*path) : canonical_address(entry.url)});
     record.format_digest = pipeline::digest_id({record.format_digest, format_digest_of(entry.url)});
   }
   record.steps_digest = pipeline::digest_id({addresses.action.when, addresses.action.shape});
-  for (const auto& step : addresses.action.steps) record.steps_digest = pipeline::digest_id({record.steps_digest, step});
+  for (const auto& step : addresses.action.steps)
+    record.steps_digest = pipeline::digest_id({record.steps_digest, step});
   return record;
 }
 
@@ -130,7 +138,8 @@ core::Result<void> CopyRecord::save(const std::string& to_folder) const {
   const auto path = to_folder + "/copy.json", partial = path + ".new", line = encode_record(own);
   const files::OpenFile file(::open(partial.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   // Only these two affect what is delivered.
-  if (file && files::write_all(file, line) == line.size() && ((restart.empty() && instance.empty()) || ::fdatasync(file.fd()) == 0) &&
+  if (file && files::write_all(file, line) == line.size() &&
+      ((restart.empty() && instance.empty()) || ::fdatasync(file.fd()) == 0) &&
       ::rename(partial.c_str(), path.c_str()) == 0)
     return core::ok();
   return core::unavailable(path + " cannot be written: is the disk full?");
@@ -144,7 +153,8 @@ std::optional<CopyRecord> CopyRecord::find_beside(const std::string& output) con
   paths.push_back(output);
   const auto holds_records = [&found](const std::string& path) {
     const auto status = files::status_of(path);
-    return status && status->size > 0 && (found->output_file.empty() || found->output_file == files::lasting_identity_of(path));
+    return status && status->size > 0 &&
+           (found->output_file.empty() || found->output_file == files::lasting_identity_of(path));
   };
   return std::ranges::any_of(paths, holds_records) ? std::optional(std::move(*found)) : std::nullopt;
 }
@@ -158,7 +168,8 @@ void CopyRecord::save_beside(const std::string& output) const {
   records.push_back(*this);
   records.back().output_file = files::lasting_identity_of(output);
   std::string text;
-  for (const auto& record : std::span(records).last(std::min(records.size(), kMaxRecordsBeside))) text += encode_record(record);
+  for (const auto& record : std::span(records).last(std::min(records.size(), kMaxRecordsBeside)))
+    text += encode_record(record);
   if (files::write_all(file, text) == text.size()) std::ignore = ::ftruncate(file.fd(), std::ssize(text));
 }
 

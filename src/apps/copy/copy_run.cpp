@@ -47,20 +47,25 @@ bool is_stdout_closed() {
 
 Result<std::string> reader_of_copy(const CopyAddresses& addresses, const CopyState& state) {
   // With the whole path, mirrors of different tables in different data folders have different slots.
-  if (addresses.is_mirror) return std::string(tables::kMirrorReaderPrefix) + std::to_string(runtime::murmur64(state.record().folder));
+  if (addresses.is_mirror)
+    return std::string(tables::kMirrorReaderPrefix) + std::to_string(runtime::murmur64(state.record().folder));
   FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses.from()));
   // A source with a checkpoint keeps its name, or each restart would leave a replication slot behind.
-  const auto restart = connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
-  return "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() + (restart.empty() ? "" : "-" + restart);
+  const auto restart =
+      connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
+  return "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() +
+         (restart.empty() ? "" : "-" + restart);
 }
 
 class CopyRun {
  public:
-  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const SingleFiles& files, const CopyObserver& observer)
+  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const SingleFiles& files,
+          const CopyObserver& observer)
       : flows_(flows), request_(request), addresses_(addresses), files_(files), observer_(observer) {}
 
   /// @return the outcome, if the copy ends before it has read anything
-  Result<std::optional<CopyOutcome>> run(const Settings& settings, const CopyRecord& record, Process& process, boost::asio::signal_set& signals) {
+  Result<std::optional<CopyOutcome>> run(const Settings& settings, const CopyRecord& record, Process& process,
+                                         boost::asio::signal_set& signals) {
     limits_ = flow_limits(settings.queue);
     earlier_ = totals(flows_.pipeline().status());
     FLEXI_TRY(check_earlier_steps());
@@ -75,7 +80,8 @@ class CopyRun {
       const auto ready = await_destinations(check, process.log);
       if (!ready) return CopyOutcome{.copied = {}, .has_started = false, .mistake = ready.error()};
       if (!ready.value())
-        return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::interrupted, .has_unread = true}, .has_started = false};
+        return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::interrupted, .has_unread = true},
+                           .has_started = false};
     }
     FLEXI_TRY(require_first_subscribers(specs.front()));
     FLEXI_TRY(start(std::move(specs), record));
@@ -88,7 +94,8 @@ class CopyRun {
     const auto status = flows_.pipeline().status();
     auto copied = progress_of(status);
     destinations_.clear();
-    copied.has_unread = end_ == Copied::End::interrupted && (request_.drain || is_partly_read(status) || (addresses_.source_path && !addresses_.follows));
+    copied.has_unread = end_ == Copied::End::interrupted &&
+                        (request_.drain || is_partly_read(status) || (addresses_.source_path && !addresses_.follows));
     if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
     copied.failed_earlier = request_.retry_failed ? 0 : earlier_.dead;
     copied.can_reread = addresses_.source_path.has_value();
@@ -99,7 +106,8 @@ class CopyRun {
     if (request_.discard_failed) {
       FLEXI_TRY(sweep_failed(flows_.pipeline(), core::DeadLetterSweep::Fate::discard));
       copied.failed -= std::exchange(copied.failed_earlier, 0);  // only this run's are news
-      copied.reasons.erase(copied.reasons.begin(), copied.reasons.end() - std::min(copied.failed, std::ssize(copied.reasons)));
+      copied.reasons.erase(copied.reasons.begin(),
+                           copied.reasons.end() - std::min(copied.failed, std::ssize(copied.reasons)));
     }
     return copied;
   }
@@ -107,7 +115,8 @@ class CopyRun {
  private:
   /// @return false: it was interrupted
   Result<bool> await_destinations(FirstRunCheck& check, runtime::LogSink& log) const {
-    FLEXI_TRY(earlier_.pending + earlier_.dead == 0 ? check.check_source() : core::ok());  // earlier messages need no source
+    // Earlier messages need no source.
+    FLEXI_TRY(earlier_.pending + earlier_.dead == 0 ? check.check_source() : core::ok());
     for (std::set<std::string> reported;;) {
       FLEXI_TRY(const auto failures, check.check_destinations());
       if (failures.empty()) return true;
@@ -116,10 +125,12 @@ class CopyRun {
       for (const auto& error : failures) {
         current.insert(error.message);
         if (observer_.failure) observer_.failure(error);
-        else if (!reported.contains(error.message)) log.warning("a destination is down", {{"because", error.message}, {"detail", error.detail}});
+        else if (!reported.contains(error.message))
+          log.warning("a destination is down", {{"because", error.message}, {"detail", error.detail}});
       }
       reported = std::move(current);
-      for (auto waited = 0ms; waited < kProbeInterval && !*interrupted_; waited += 50ms) std::this_thread::sleep_for(50ms);
+      for (auto waited = 0ms; waited < kProbeInterval && !*interrupted_; waited += 50ms)
+        std::this_thread::sleep_for(50ms);
       if (*interrupted_) return false;
     }
   }
@@ -133,7 +144,8 @@ class CopyRun {
       auto* subject = dynamic_cast<drivers::SubscriberCheck*>(destination.ordered.get());
       if (!subject) continue;
       FLEXI_TRY(auto source, flow.sources.front().open(flow.sources.front().reader(kCopyAction)));
-      if (FirstRunCheck(request_, addresses_, std::move(source)).must_hold_source()) subject->require_first_subscriber();
+      if (FirstRunCheck(request_, addresses_, std::move(source)).must_hold_source())
+        subject->require_first_subscriber();
     }
     return core::ok();
   }
@@ -143,14 +155,17 @@ class CopyRun {
     for (int number = 1; auto& destination : specs.front().destinations) {
       if (destination.steps) continue;
       destination.identity.name = std::to_string(number++);
-      if (destination.ordered && destination.ordered->takes_control_events()) destination.owner = "copy " + record.instance;
+      if (destination.ordered && destination.ordered->takes_control_events())
+        destination.owner = "copy " + record.instance;
       // A file recognises ids within one label. Unlike a server, it cannot tell that its user wants them again.
-      if (destination.identity.kind == "file" && !record.restart.empty()) destination.identity.label += "~" + record.restart;
+      if (destination.identity.kind == "file" && !record.restart.empty())
+        destination.identity.label += "~" + record.restart;
       destination.on_failure = observer_.failure;
       destination.warns_of_known_ids = false;  // the summary counts them
       if (destination.ordered) destinations_.push_back(destination.ordered);
     }
-    if (earlier_.pending > 0) observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
+    if (earlier_.pending > 0)
+      observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
     if (earlier_.pending + earlier_.dead > 0 && addresses_.is_finite) {
       FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses_.from()));
       apply_current_cell_options(specs.front(), source);
@@ -173,7 +188,8 @@ class CopyRun {
       const auto status = flows_.pipeline().status();
       const auto now = Steady::now();
       control_events_ = 0;
-      for (const auto& destination : status.destinations) control_events_ += static_cast<std::int64_t>(destination.control_events);
+      for (const auto& destination : status.destinations)
+        control_events_ += static_cast<std::int64_t>(destination.control_events);
       if (*interrupted_ && !give_up_at) give_up_at = now + kDeliveryGrace;
       if (!request_.steps.empty() && blocks_steps(status)) {
         source_failure_ = kQuotaOfFailures;
@@ -186,7 +202,8 @@ class CopyRun {
           co_await flows_.stop_sources();
           continue;
         }
-      } else if (totals(status).pending == 0 || (give_up_at && (now > *give_up_at || !destination_failure(status).empty()))) {
+      } else if (totals(status).pending == 0 ||
+                 (give_up_at && (now > *give_up_at || !destination_failure(status).empty()))) {
         break;
       }
       if (addresses_.writes_stdout && is_stdout_closed() && (totals(status).pending > 0 || now - began > 100ms)) {
@@ -236,29 +253,40 @@ class CopyRun {
   /// Without steps, their backlog would be neither processed nor delivered.
   Result<void> check_earlier_steps() const {
     for (const auto status = flows_.pipeline().status(); const auto& row : status.destinations)
-      if (row.is_steps && request_.steps.empty() && (row.counts.pending > 0 || (request_.retry_failed && row.counts.dead > 0)))
-        return core::invalid_argument(
-            "messages of an earlier run wait for its steps: repeat the --step flags, or deliver them unchanged with --step 'where true'");
+      if (row.is_steps && request_.steps.empty() &&
+          (row.counts.pending > 0 || (request_.retry_failed && row.counts.dead > 0)))
+        return core::invalid_argument("messages of an earlier run wait for its steps: repeat the --step flags, or "
+                                      "deliver them unchanged with --step 'where true'");
     return core::ok();
   }
 
   /// Other steps, other format options and a removed output do not make a copy start again.
   void announce_changes(const CopyRecord& record) const {
-    const bool has_other_steps = !record.earlier_steps_digest.empty() && record.earlier_steps_digest != record.steps_digest;
-    const bool has_other_format = !record.earlier_format_digest.empty() && record.earlier_format_digest != record.format_digest;
+    const bool has_other_steps =
+        !record.earlier_steps_digest.empty() && record.earlier_steps_digest != record.steps_digest;
+    const bool has_other_format =
+        !record.earlier_format_digest.empty() && record.earlier_format_digest != record.format_digest;
     const std::string changed = has_other_steps ? "--step, --when or --shape" : "a format option";
-    if ((has_other_steps || has_other_format) && !request_.retry_failed && (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
-      observer_.notice("warning: " + changed + " has changed, which does not affect what earlier runs wrote or filtered" +
-                       (addresses_.can_restart ? " (to apply it to all messages, remove the output and add --restart)" : ""));
-    if (earlier_.delivered == 0 || earlier_.pending > 0 || !addresses_.can_restart || SingleFiles::has_staged_records(record.folder)) return;
+    if ((has_other_steps || has_other_format) && !request_.retry_failed &&
+        (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
+      observer_.notice("warning: " + changed +
+                       " has changed, which does not affect what earlier runs wrote or filtered" +
+                       (addresses_.can_restart ? " (to apply it to all messages, remove the output and add --restart)"
+                                               : ""));
+    if (earlier_.delivered == 0 || earlier_.pending > 0 || !addresses_.can_restart ||
+        SingleFiles::has_staged_records(record.folder))
+      return;
     for (const auto& output : addresses_.journalled_outputs())
       if (const auto status = connectors::file::status_of(output); !status || (status->is_regular && status->size == 0))
-        observer_.notice(output + " no longer has the messages of earlier runs, and gets only new ones (--restart copies all)");
+        observer_.notice(output +
+                         " no longer has the messages of earlier runs, and gets only new ones (--restart copies all)");
   }
 
   /// Whether a destination's dead letters alone fill its quota, so that the steps cannot continue.
   bool blocks_steps(const pipeline::Status& status) const {
-    const auto is_full = [this](auto& row) { return !row.is_steps && (row.counts.dead >= limits_.max_messages || row.counts.held_bytes >= limits_.max_bytes); };
+    const auto is_full = [this](auto& row) {
+      return !row.is_steps && (row.counts.dead >= limits_.max_messages || row.counts.held_bytes >= limits_.max_bytes);
+    };
     return std::ranges::any_of(status.destinations, is_full) &&
            std::ranges::all_of(status.destinations, [](auto& row) { return (row.counts.pending > 0) == row.is_steps; });
   }
@@ -272,11 +300,16 @@ class CopyRun {
   Copied::End find_end(const pipeline::Status& status, bool interrupted) {
     const auto& source = status.sources.at(0);
     if (source.state == pipeline::SourceStatus::State::ended) return Copied::End::complete;
-    const bool must_end = request_.drain || request_.peek || addresses_.is_finite || is_partly_read(status) || (request_.is_mirror && source.committed == 0);
-    if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end) source_failure_ = source.reason;
-    const bool is_stuck = status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
+    const bool must_end = request_.drain || request_.peek || addresses_.is_finite || is_partly_read(status) ||
+                          (request_.is_mirror && source.committed == 0);
+    if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end)
+      source_failure_ = source.reason;
+    const bool is_stuck =
+        status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
     if (is_stuck) source_failure_ = kQuotaOfFailures;
-    return !source_failure_.empty() ? Copied::End::source_failed : interrupted ? Copied::End::interrupted : Copied::End::running;
+    return !source_failure_.empty() ? Copied::End::source_failed
+           : interrupted            ? Copied::End::interrupted
+                                    : Copied::End::running;
   }
 
   Copied progress_of(const pipeline::Status& status) const {
@@ -299,9 +332,11 @@ class CopyRun {
       copied.escaped_cells += destination->escaped_cells();
       copied.skipped += destination->skipped_records();
     }
-    if (request_.limit > 0) copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
+    if (request_.limit > 0)
+      copied.fraction_read = static_cast<double>(source.committed) / static_cast<double>(request_.limit);
     if (source.total > 0 && !addresses_.follows)
-      copied.fraction_read = std::max(copied.fraction_read, static_cast<double>(source.done) / static_cast<double>(source.total));
+      copied.fraction_read =
+          std::max(copied.fraction_read, static_cast<double>(source.done) / static_cast<double>(source.total));
     if (end_ == Copied::End::complete) copied.fraction_read = 1;
     return copied;
   }
@@ -312,7 +347,8 @@ class CopyRun {
   const SingleFiles& files_;
   const CopyObserver& observer_;
   std::vector<std::shared_ptr<core::Destination>> destinations_;
-  const std::shared_ptr<std::atomic<bool>> interrupted_ = std::make_shared<std::atomic<bool>>(false);  ///< the signal handler outlives this object
+  /// The signal handler outlives this object.
+  const std::shared_ptr<std::atomic<bool>> interrupted_ = std::make_shared<std::atomic<bool>>(false);
   core::CursorCounts earlier_;
   std::int64_t control_events_ = 0;  ///< delivered in this run; a stopped sender no longer reports them
   pipeline::Limits limits_;
@@ -322,22 +358,27 @@ class CopyRun {
 
 }  // namespace
 
-Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
-                             const SingleFiles& files, const CopyObserver& observer) {
+Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses,
+                             const CopyState& state, const SingleFiles& files, const CopyObserver& observer) {
   const auto file = state.database_file();
   FLEXI_TRY(auto reader, reader_of_copy(addresses, state));
   Process process(settings, 1);
   boost::asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM);
-  FLEXI_TRY(const auto database, drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
+  FLEXI_TRY(const auto database,
+            drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
   FLEXI_TRY(const auto journal, stores::journal::open(*database, file));
   FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
   AllTransports transports(settings, process, {});
   CalledServices services(settings, process);
   FLEXI_TRY(services.open(transports));
   FlowSpecs::Ports ports{.reader = std::move(reader),
-                         .connect = [&transports](const std::string& url, auto& action) { return transports.connect_destination(url, action); },
+                         .connect = [&transports](const std::string& url,
+                                                  auto& action) { return transports.connect_destination(url, action); },
                          .service_of = [&services](const std::string& action) { return services.find(action); },
-                         .warn = [&observer](auto&, auto& warning) { observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning); },
+                         .warn =
+                             [&observer](auto&, auto& warning) {
+                               observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning);
+                             },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 

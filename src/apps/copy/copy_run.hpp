@@ -12,12 +12,12 @@ namespace flexi::apps {
 struct CopyOutcome {
   Copied copied;
   std::string checkpoint{};  ///< of the source
-  bool has_started = true;  ///< false: it ended during the FirstRunCheck
+  bool has_started = true;   ///< false: it ended during the FirstRunCheck
   std::optional<core::Error> mistake{};
 };
 
 /// Runs the copy's flow on the journal in its folder, until it ends.
-core::Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
-                                   const SingleFiles& files, const CopyObserver& observer);
+core::Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& request, const CopyAddresses& addresses,
+                                   const CopyState& state, const SingleFiles& files, const CopyObserver& observer);
 
 }  // namespace flexi::apps

@@ -19,17 +19,20 @@ using core::Result;
 
 namespace {
 
-/// Large pages take a quarter off the time of a file copy. A server keeps small ones, because most of its commits are small.
+/// Large pages take a quarter off the time of a file copy. A server keeps small ones, because most of its commits are
+/// small.
 Result<void> create_database(const std::string& file) {
-  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write_create));
+  FLEXI_TRY(const auto connection,
+            drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write_create));
   return connection->execute("PRAGMA page_size = 32768; PRAGMA journal_mode = WAL");  // no effect on an existing one
 }
 
 /// Returns the space of delivered batches to the file system.
 Result<void> shrink_database(const std::string& file) {
-  FLEXI_TRY(const auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
-  constexpr auto kMostlyFree =
-      "SELECT 1 FROM pragma_freelist_count, pragma_page_count, pragma_page_size WHERE freelist_count * page_size > 1e6 AND 2 * freelist_count > page_count";
+  FLEXI_TRY(const auto connection,
+            drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
+  constexpr auto kMostlyFree = "SELECT 1 FROM pragma_freelist_count, pragma_page_count, pragma_page_size WHERE "
+                               "freelist_count * page_size > 1e6 AND 2 * freelist_count > page_count";
   FLEXI_TRY(const bool worthwhile, connection->use(kMostlyFree).step());
   return worthwhile ? connection->execute("VACUUM") : core::ok();
 }
@@ -37,11 +40,14 @@ Result<void> shrink_database(const std::string& file) {
 Result<std::string> make_temporary_folder() {
   std::error_code ignored;
   auto path = (std::filesystem::temp_directory_path(ignored) / "flexiconnect-copy-XXXXXX").string();
-  if (!::mkdtemp(path.data())) return core::unavailable(path + " cannot be created: " + std::strerror(errno) + " (set TMPDIR to a writable folder)");
+  if (!::mkdtemp(path.data()))
+    return core::unavailable(path + " cannot be created: " + std::strerror(errno) +
+                             " (set TMPDIR to a writable folder)");
   return path;
 }
 
-/// A record beside an output may have been written by anyone, so the folder that it names must be our own and agree with it.
+/// A record beside an output may have been written by anyone, so the folder that it names must be our own and agree
+/// with it.
 bool is_usable(const std::string& folder, const CopyRecord& record) {
   struct stat status {};
   if (::stat((folder + "/flexiconnect.db").c_str(), &status) != 0 || status.st_uid != ::geteuid()) return false;
@@ -66,12 +72,14 @@ Result<std::string> choose_folder(const std::string& data_dir, const CopyAddress
 
 }  // namespace
 
-Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, const CopyAddresses& addresses, const CopyRequest& request) {
+Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, const CopyAddresses& addresses,
+                                                   const CopyRequest& request) {
   auto record = CopyRecord::of(addresses);
   const bool temporary = request.peek || (addresses.reads_stdin && addresses.writes_only_stdout());
   FLEXI_TRY(auto folder, temporary ? make_temporary_folder() : choose_folder(data_dir, addresses, record));
   auto directory = DataDirectory::open(folder);
-  if (!directory && directory.error().kind == core::ErrorKind::conflict) return core::conflict("this copy is already running, with its state in " + folder);
+  if (!directory && directory.error().kind == core::ErrorKind::conflict)
+    return core::conflict("this copy is already running, with its state in " + folder);
   if (!directory) return directory.error();
   std::unique_ptr<CopyState> state(new CopyState(std::move(folder), std::move(directory).value()));
   state->record_ = std::move(record);
@@ -91,9 +99,11 @@ Result<void> CopyState::prepare(bool restart) {
   }
   if (restart) {
     for (const auto* suffix : {"-wal", "-shm", ""})
-      if (std::filesystem::remove(database_file() + suffix, error); error) return core::unavailable(database_file() + " cannot be removed: " + error.message());
+      if (std::filesystem::remove(database_file() + suffix, error); error)
+        return core::unavailable(database_file() + " cannot be removed: " + error.message());
     const auto staged = SingleFiles::staging_folder(folder_);
-    if (std::filesystem::remove_all(staged, error); error) return core::unavailable(staged + " cannot be removed: " + error.message());
+    if (std::filesystem::remove_all(staged, error); error)
+      return core::unavailable(staged + " cannot be removed: " + error.message());
     record_.restart = std::to_string(core::to_unix_micros(std::chrono::system_clock::now()));
     record_.checkpoint.clear();
   }

@@ -13,9 +13,11 @@ namespace flexi::apps {
 /// The folder of one copy, locked while this object lives.
 class CopyState {
  public:
-  /// Finds the state of earlier runs or creates a folder. A peek, and a copy from standard input to standard output, get a temporary one.
+  /// Finds the state of earlier runs or creates a folder. A peek, and a copy from standard input to standard output,
+  /// get a temporary one.
   /// @return conflict while the same copy is running
-  static core::Result<std::unique_ptr<CopyState>> open(const std::string& data_dir, const CopyAddresses& addresses, const CopyRequest& request);
+  static core::Result<std::unique_ptr<CopyState>> open(const std::string& data_dir, const CopyAddresses& addresses,
+                                                       const CopyRequest& request);
   ~CopyState();
   CopyState(const CopyState&) = delete;
   CopyState& operator=(const CopyState&) = delete;
@@ -34,7 +36,8 @@ class CopyState {
   void discard() { temporary_ = true; }
 
  private:
-  CopyState(std::string folder, DataDirectory directory) : folder_(std::move(folder)), directory_(std::move(directory)) {}
+  CopyState(std::string folder, DataDirectory directory)
+      : folder_(std::move(folder)), directory_(std::move(directory)) {}
   core::Result<void> prepare(bool restart);
 
   const std::string folder_;

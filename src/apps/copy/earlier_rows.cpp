@@ -40,7 +40,9 @@ bool may_have_decimal_commas(const drivers::Endpoint& source) {
   if (!formats::is_table(format) || !head) return false;
   const auto form = formats::TextForm::of(head.value(), source_option(source, "charset"));
   const auto layout =
-      formats::detect_layout(head.value(), head.value().size() < formats::kHeadBytes ? formats::More::none : formats::More::coming, form, format, {});
+      formats::detect_layout(head.value(),
+                             head.value().size() < formats::kHeadBytes ? formats::More::none : formats::More::coming,
+                             form, format, {});
   return layout && layout.value().may_have_decimal_commas();
 }
 
@@ -54,14 +56,16 @@ struct CurrentFormats {
   std::string_view of(std::string_view stored, core::Timestamp accepted_at) {
     if (stored.empty() && accepted_at < started_at) stored = assumed;
     auto found = by_stored.find(stored);
-    if (found == by_stored.end()) found = by_stored.emplace(stored, runtime::cell_format_of(runtime::with_cell_format(current, stored))).first;
+    if (found == by_stored.end())
+      found = by_stored.emplace(stored, runtime::cell_format_of(runtime::with_cell_format(current, stored))).first;
     return found->second;
   }
 };
 
 class StepsWithFormats final : public core::Steps {
  public:
-  StepsWithFormats(std::shared_ptr<core::Steps> steps, CurrentFormats formats) : steps_(std::move(steps)), formats_(std::move(formats)) {}
+  StepsWithFormats(std::shared_ptr<core::Steps> steps, CurrentFormats formats)
+      : steps_(std::move(steps)), formats_(std::move(formats)) {}
 
   core::Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override {
     inputs_.assign(inputs.begin(), inputs.end());
@@ -86,7 +90,8 @@ class DestinationWithFormats final : public core::Destination, public core::Reco
   core::Result<void> deliver(const core::Delivery& delivery) override {
     // Steps pass a format on to rows only.
     for (auto& record : delivery.records)
-      if (record.is_csv_row || !follows_steps_) record.cell_format = formats_.of(record.cell_format, record.accepted_at);
+      if (record.is_csv_row || !follows_steps_)
+        record.cell_format = formats_.of(record.cell_format, record.accepted_at);
     return destination_->deliver(delivery);
   }
   void set_fence(std::string_view writer, std::uint64_t token) override { destination_->set_fence(writer, token); }
@@ -98,7 +103,9 @@ class DestinationWithFormats final : public core::Destination, public core::Reco
   std::uint64_t skipped_records() const override { return destination_->skipped_records(); }
   core::Result<std::string> probe() override { return destination_->probe(); }
   bool suspects_record() const override { return diagnosis_ && diagnosis_->suspects_record(); }
-  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override { return diagnosis_->is_at_fault(record, following); }
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
+    return diagnosis_->is_at_fault(record, following);
+  }
 
  private:
   const std::shared_ptr<core::Destination> destination_;

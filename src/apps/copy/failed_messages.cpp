@@ -24,7 +24,9 @@ std::string reject_line(const core::DeadLetter& letter) {
   std::string payload;
   runtime::append_without_whitespace(payload, letter.payload);
   runtime::JsonWriter json;
-  json.begin_object().field("id", letter.id.str()).field("destination", letter.action.substr(letter.action.find('@') + 1));
+  json.begin_object()
+      .field("id", letter.id.str())
+      .field("destination", letter.action.substr(letter.action.find('@') + 1));
   return json.field("reason", plain_reason(letter)).key("payload").raw(payload).end_object().take() + "\n";
 }
 
@@ -43,7 +45,8 @@ Result<std::vector<std::string>> last_reasons(pipeline::Pipeline& pipeline) {
   constexpr unsigned kShownReasons = 10;
   FLEXI_TRY(const auto page, pipeline.list_dead_letters(kShownReasons, ""));
   std::vector<std::string> reasons;
-  for (auto letter = page.letters.rbegin(); letter != page.letters.rend(); ++letter) reasons.push_back(plain_reason(*letter));
+  for (auto letter = page.letters.rbegin(); letter != page.letters.rend(); ++letter)
+    reasons.push_back(plain_reason(*letter));
   return reasons;
 }
 

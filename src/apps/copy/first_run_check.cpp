@@ -12,7 +12,8 @@ namespace {
 
 bool is_mistake(const core::Error& error) {
   using enum core::ErrorKind;
-  return error.kind == unauthenticated || error.kind == permission_denied || error.kind == not_found || error.kind == invalid_argument;
+  return error.kind == unauthenticated || error.kind == permission_denied || error.kind == not_found ||
+         error.kind == invalid_argument;
 }
 
 Result<std::string> probe_for_copy(auto& endpoint) {
@@ -26,7 +27,8 @@ bool ends_by_itself(const CopyRequest& request, const CopyAddresses& addresses) 
 
 }  // namespace
 
-FirstRunCheck::FirstRunCheck(const CopyRequest& request, const CopyAddresses& addresses, std::unique_ptr<core::Source> source)
+FirstRunCheck::FirstRunCheck(const CopyRequest& request, const CopyAddresses& addresses,
+                             std::unique_ptr<core::Source> source)
     : request_(request), addresses_(addresses), source_(std::move(source)),
       exits_on_mistake_(request.no_wait || (request.on_terminal && ends_by_itself(request, addresses))) {}
 

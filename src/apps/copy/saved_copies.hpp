@@ -20,7 +20,8 @@ struct SavedCopy {
 
 /// The copies of a data folder, least recently run first. Nothing is changed or migrated.
 /// @param is_wanted empty: all are
-std::vector<SavedCopy> list_saved_copies(const std::string& data_dir, const std::function<bool(const CopyRecord&)>& is_wanted = {});
+std::vector<SavedCopy> list_saved_copies(const std::string& data_dir,
+                                         const std::function<bool(const CopyRecord&)>& is_wanted = {});
 /// @param force also if messages would be lost @return conflict if it is running, or has messages and `force` is false
 core::Result<void> remove_saved_copy(const SavedCopy& copy, bool force);
 

@@ -12,7 +12,8 @@ bool SingleFiles::has_staged_records(const std::string& state_folder) {
   return !std::filesystem::is_empty(staging_folder(state_folder), missing) && !missing;
 }
 
-core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, const std::string& state_folder, const CopyObserver& observer) {
+core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, const std::string& state_folder,
+                                            const CopyObserver& observer) {
   SingleFiles opened;
   for (const auto& entry : addresses.action.to) {
     auto& file = opened.files_.emplace_back();
@@ -22,9 +23,11 @@ core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, cons
       FLEXI_TRY(file, connectors::file::SingleFile::open(to, staging_path));
     }
     if (!file && connectors::file::status_of(staging_path))
-      return core::invalid_argument("an earlier run has collected rows for one Parquet or Avro file: finish it with its former address, or add --restart");
+      return core::invalid_argument("an earlier run has collected rows for one Parquet or Avro file: finish it with "
+                                    "its former address, or add --restart");
     if (file && (addresses.follows || !addresses.is_finite))
-      observer.notice(file->name() + " is written when the copy ends or you press Ctrl-C; to get files sooner, name a folder instead");
+      observer.notice(file->name() +
+                      " is written when the copy ends or you press Ctrl-C; to get files sooner, name a folder instead");
   }
   return opened;
 }

@@ -24,14 +24,17 @@ constexpr auto kLiteralBraces = " (for a literal {{, write %7B%7B)";
 constexpr std::size_t kMaxTemplateValueBytes = 255;
 
 /// Some servers and proxies decode a slash before they resolve "..", so encoding these would not be enough.
-constexpr TemplateSupport kWebhookTemplates{.part = "path", .forbidden = "/\\", .forbidden_first = ".", .max_target_bytes = 4096};
+constexpr TemplateSupport kWebhookTemplates{
+    .part = "path", .forbidden = "/\\", .forbidden_first = ".", .max_target_bytes = 4096};
 
 Result<std::string> shown_webhook_path(const MaskedTemplate& masked, const Endpoint& endpoint) {
   FLEXI_TRY(const auto url, runtime::expand_address(masked.text));
   std::string shown;
   for (auto path = runtime::split_url(url).target; path.starts_with('/');) {
     const std::string segment(runtime::take_segment(path));
-    shown += masked.unmask(segment) != segment || endpoint.name.find(segment) != std::string::npos ? segment : kSecretSegment;
+    shown += masked.unmask(segment) != segment || endpoint.name.find(segment) != std::string::npos
+                 ? segment
+                 : kSecretSegment;
   }
   return shown;
 }
@@ -41,34 +44,43 @@ Result<void> check_template_value(const TemplateSupport& support, std::string_vi
     return core::invalid_argument("cannot be part of a " + std::string(support.part) + ": it " + reason);
   };
   if (value.empty()) return refused("is empty");
-  if (value.size() > kMaxTemplateValueBytes) return refused("has more than " + std::to_string(kMaxTemplateValueBytes) + " bytes");
-  if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' || c == 0x7f; })) return refused("contains a control character");
+  if (value.size() > kMaxTemplateValueBytes)
+    return refused("has more than " + std::to_string(kMaxTemplateValueBytes) + " bytes");
+  if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' || c == 0x7f; }))
+    return refused("contains a control character");
   if (!runtime::is_utf8(value)) return refused("is not UTF-8");
-  if (const auto at = value.find_first_of(support.forbidden); at != value.npos) return refused("contains '" + std::string(1, value[at]) + "'");
-  if (value.find_first_of(support.forbidden_first) == 0) return refused("starts with '" + std::string(1, value.front()) + "'");
+  if (const auto at = value.find_first_of(support.forbidden); at != value.npos)
+    return refused("contains '" + std::string(1, value[at]) + "'");
+  if (value.find_first_of(support.forbidden_first) == 0)
+    return refused("starts with '" + std::string(1, value.front()) + "'");
   return core::ok();
 }
 
 /// @param separator the text up to the next expression; empty after the last
-Result<void> append_template_value(const TemplateSupport* support, const std::string& separator, std::string_view value, std::string& out) {
+Result<void> append_template_value(const TemplateSupport* support, const std::string& separator, std::string_view value,
+                                   std::string& out) {
   FLEXI_TRY(check_template_value(*support, value));
   const auto begin = out.size();
   if (support == &kWebhookTemplates) out += runtime::percent_encode(value);
   else out += value;
   if (separator.empty() || (out + separator).find(separator, begin) == out.size()) return core::ok();
-  return core::invalid_argument("could be confused with other values, because \"" + separator +
-                                "\" also separates it from the next one: choose another separator, or join them in one expression with ||");
+  return core::invalid_argument(
+      "could be confused with other values, because \"" + separator +
+      "\" also separates it from the next one: choose another separator, or join them in one expression with ||");
 }
 
 Result<void> check_target(const TemplateSupport& support, const std::string& target) {
   if (target.size() > support.max_target_bytes)
-    return core::invalid_argument("the " + std::string(support.part) + " has more than " + std::to_string(support.max_target_bytes) + " bytes");
+    return core::invalid_argument("the " + std::string(support.part) + " has more than " +
+                                  std::to_string(support.max_target_bytes) + " bytes");
   const auto problem = support.target_problem ? support.target_problem(target) : "";
-  if (!problem.empty()) return core::invalid_argument("the " + std::string(support.part) + " \"" + target + "\" " + problem);
+  if (!problem.empty())
+    return core::invalid_argument("the " + std::string(support.part) + " \"" + target + "\" " + problem);
   return core::ok();
 }
 
-/// Each expression is compiled alone, because its check depends on what follows it, and the fixed texts may contain braces.
+/// Each expression is compiled alone, because its check depends on what follows it, and the fixed texts may contain
+/// braces.
 class CheckedTemplate final : public expressions::Template {
  public:
   CheckedTemplate(const AddressTemplate& address, std::vector<std::shared_ptr<const Template>> values)
@@ -99,12 +111,15 @@ core::Error templates_unsupported(const Endpoint& endpoint) {
 
 /// Braces that are left after masking would silently become part of a name.
 Result<void> refuse_stray_braces(const MaskedTemplate& masked, const Endpoint& endpoint) {
-  if (runtime::has_template(masked.text)) return endpoint.wrong("has more than " + std::to_string(MaskedTemplate::kMaxExpressions) + " expressions");
+  if (runtime::has_template(masked.text))
+    return endpoint.wrong("has more than " + std::to_string(MaskedTemplate::kMaxExpressions) + " expressions");
   if (MaskedTemplate(endpoint.plain_name).text.find("{{") != std::string::npos)
     return endpoint.wrong(std::string("has {{ without }}, or an unclosed quote between them") + kLiteralBraces);
   FLEXI_TRY(const auto expanded, runtime::expand_address(masked.text));
   if (runtime::has_template(expanded))
-    return endpoint.wrong(std::string("has a template in the value of a ${…} reference: write it in the address itself") + kLiteralBraces);
+    return endpoint
+        .wrong(std::string("has a template in the value of a ${…} reference: write it in the address itself") +
+               kLiteralBraces);
   return core::ok();
 }
 
@@ -116,7 +131,9 @@ Result<std::optional<AddressTemplate>> AddressTemplate::of(const std::string& ur
   FLEXI_TRY(refuse_stray_braces(masked, endpoint));
   if (masked.expressions.empty()) return std::optional<AddressTemplate>();
   const auto* connector = endpoint.scheme.starts_with("http") ? nullptr : connector_of(endpoint);
-  const auto* support = connector ? connector->templates : endpoint.scheme.starts_with("http") ? &kWebhookTemplates : nullptr;
+  const auto* support = connector                             ? connector->templates
+                        : endpoint.scheme.starts_with("http") ? &kWebhookTemplates
+                                                              : nullptr;
   if (!support) return templates_unsupported(endpoint);
 
   FLEXI_TRY(const auto marked, Endpoint::parse(masked.text));
@@ -130,13 +147,17 @@ Result<std::optional<AddressTemplate>> AddressTemplate::of(const std::string& ur
     const auto marker = MaskedTemplate::marker(i);
     const auto at = text.find(marker);
     if (at == text.npos)
-      return endpoint.wrong("can have a template only in its " + std::string(support->part) + ", not in the host, the login or another option" + kLiteralBraces);
-    if (at == 0 && i > 0) return endpoint.wrong("has adjacent expressions, whose values could be confused: separate them, or join them in one with ||");
+      return endpoint.wrong("can have a template only in its " + std::string(support->part) +
+                            ", not in the host, the login or another option" + kLiteralBraces);
+    if (at == 0 && i > 0)
+      return endpoint.wrong(
+          "has adjacent expressions, whose values could be confused: separate them, or join them in one with ||");
     address.pattern.literals.push_back(text.substr(0, at));
     text.erase(0, at + marker.size());
   }
   address.pattern.literals.push_back(std::move(text));
-  if (const auto checked = check_target(*support, address.pattern.with(kSampleValue)); !checked) return endpoint.wrong(checked.error().message);
+  if (const auto checked = check_target(*support, address.pattern.with(kSampleValue)); !checked)
+    return endpoint.wrong(checked.error().message);
   FLEXI_TRY(address.sample, Endpoint::parse(sample_address(url)));
   address.sample.name = endpoint.name;
   return std::optional(std::move(address));
@@ -146,7 +167,8 @@ Result<std::shared_ptr<const expressions::Template>> AddressTemplate::compile() 
   std::vector<std::shared_ptr<const expressions::Template>> values;
   for (std::size_t i = 0; i < expressions.size(); ++i) {
     const auto separator = i + 1 < expressions.size() ? pattern.literals[i + 1] : "";
-    FLEXI_TRY(auto value, expressions::Template::compile(expressions[i], std::bind_front(append_template_value, support, separator)));
+    FLEXI_TRY(auto value, expressions::Template::compile(expressions[i],
+                                                         std::bind_front(append_template_value, support, separator)));
     values.push_back(std::move(value));
   }
   return std::shared_ptr<const expressions::Template>(std::make_shared<CheckedTemplate>(*this, std::move(values)));
@@ -154,7 +176,8 @@ Result<std::shared_ptr<const expressions::Template>> AddressTemplate::compile() 
 
 bool AddressTemplate::is_read_by(const std::string& source_url) const {
   const auto source = Endpoint::parse(source_url);
-  return source && support->is_read_by && is_same_server(source.value(), sample) && support->is_read_by(source.value(), pattern);
+  return source && support->is_read_by && is_same_server(source.value(), sample) &&
+         support->is_read_by(source.value(), pattern);
 }
 
 std::string sample_address(const std::string& url) {
@@ -165,7 +188,8 @@ std::string sample_address(const std::string& url) {
 Result<void> refuse_template(std::string_view url) {
   if (!runtime::has_template(url)) return core::ok();
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
-  return endpoint.wrong(std::string("cannot have a template: only a destination of an action or a copy can") + kLiteralBraces);
+  return endpoint.wrong(std::string("cannot have a template: only a destination of an action or a copy can") +
+                        kLiteralBraces);
 }
 
 std::string webhook_request_target(std::string_view url, std::string_view target) {

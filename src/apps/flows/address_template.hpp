@@ -14,8 +14,9 @@ namespace flexi::apps {
 /// A destination's address with expressions in double braces: "file:out/{{ $.country }}.jsonl".
 struct AddressTemplate {
   const drivers::TemplateSupport* support = nullptr;
-  drivers::Endpoint sample{};            ///< with a plain value in place of each expression, except in its name
-  drivers::TargetPattern pattern{};      ///< of a webhook: percent-encoded, with *** for each secret segment, because targets are shown
+  drivers::Endpoint sample{};  ///< with a plain value in place of each expression, except in its name
+  /// Of a webhook: percent-encoded, with *** for each secret segment, because targets are shown.
+  drivers::TargetPattern pattern{};
   std::vector<std::string> expressions{};  ///< with their braces
 
   /// @return none if it has no template; invalid_argument if one is malformed or misplaced

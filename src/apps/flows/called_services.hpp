@@ -17,7 +17,9 @@ class CalledServices {
 
   core::Result<void> open(AllTransports& transports) {
     const auto connect = [&transports](const std::string& endpoint) { return transports.connect_foreign(endpoint); };
-    FLEXI_TRY(services_, CustomServices::open(settings_.actions, connect, {.circuit = settings_.broker.circuit, .answers = no_answers_}, process_.metrics));
+    FLEXI_TRY(services_,
+              CustomServices::open(settings_.actions, connect,
+                                   {.circuit = settings_.broker.circuit, .answers = no_answers_}, process_.metrics));
     return core::ok();
   }
 

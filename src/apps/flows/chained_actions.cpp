@@ -8,7 +8,9 @@ namespace {
 /// The pipeline appends to the other action itself. Only a message from RabbitMQ could arrive here.
 class ActionWithoutJournal final : public core::Destination {
  public:
-  core::Result<void> deliver(const core::Delivery&) override { return core::unavailable("action: takes only messages from the journal"); }
+  core::Result<void> deliver(const core::Delivery&) override {
+    return core::unavailable("action: takes only messages from the journal");
+  }
   core::Result<std::string> probe() override { return std::string(); }
 };
 
@@ -39,7 +41,8 @@ std::set<std::string> downstream_actions(const services::broker::CustomActions& 
     const auto& action = actions.at(open.back());
     open.pop_back();
     for (const auto& entry : action.to)
-      if (const auto next = chained_action(entry.url); actions.contains(next) && reached.insert(next).second) open.push_back(next);
+      if (const auto next = chained_action(entry.url); actions.contains(next) && reached.insert(next).second)
+        open.push_back(next);
   }
   return reached;
 }

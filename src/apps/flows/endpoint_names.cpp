@@ -47,7 +47,8 @@ std::string endpoint_kind(const Endpoint& endpoint) {
 
 /// 0: the scheme has no server.
 std::uint16_t scheme_port(const Endpoint& endpoint) {
-  if (const auto* connector = connector_of(endpoint); connector && connector->default_port(endpoint) != 0) return connector->default_port(endpoint);
+  if (const auto* connector = connector_of(endpoint); connector && connector->default_port(endpoint) != 0)
+    return connector->default_port(endpoint);
   const auto scheme = core::scheme_of(endpoint.scheme + "://");
   return scheme ? scheme->port : 0;
 }
@@ -59,7 +60,8 @@ std::string canonical_hosts(const Endpoint& endpoint) {
   const auto port_suffix = ":" + std::to_string(port);
   std::set<std::string> hosts;
   for (auto& host : endpoint.hosts_or("localhost", port))
-    hosts.insert(runtime::in_lower_case(host.ends_with(port_suffix) ? host.substr(0, host.size() - port_suffix.size()) : host));
+    hosts.insert(runtime::in_lower_case(host.ends_with(port_suffix) ? host.substr(0, host.size() - port_suffix.size())
+                                                                    : host));
   std::string text;
   for (auto& host : hosts) text.append(text.empty() ? "//" : ",").append(host);
   return text + "/";
@@ -83,7 +85,8 @@ std::string selecting_options(const Endpoint& endpoint) {
     auto value = selector.default_value;
     for (auto& [option, given] : endpoint.options)
       if (option == selector.option && !given.empty()) value = given;
-    if (value != selector.default_value) text.append(text.empty() ? "?" : "&").append(selector.option).append("=").append(value);
+    if (value != selector.default_value)
+      text.append(text.empty() ? "?" : "&").append(selector.option).append("=").append(value);
   }
   const auto nested = addressing.nested_selector ? addressing.nested_selector(endpoint) : "";
   if (!nested.empty()) text.append(text.empty() ? "?" : "&").append(nested);
@@ -98,11 +101,13 @@ std::string query_digest(const Endpoint& endpoint) {
     else if (name.starts_with('?')) sorted.emplace(name.substr(1), value);
   if (sorted.empty()) return {};
   std::string text;
-  for (auto& [name, value] : sorted) text += std::to_string(name.size()) + ":" + name + std::to_string(value.size()) + ":" + value;
+  for (auto& [name, value] : sorted)
+    text += std::to_string(name.size()) + ":" + name + std::to_string(value.size()) + ":" + value;
   return digest_prefix(text, kQueryDigestDigits);
 }
 
-/// A label is also a RabbitMQ binding key, where '*' and '#' are wildcards, and part of a queue name, whose length is limited.
+/// A label is also a RabbitMQ binding key, where '*' and '#' are wildcards, and part of a queue name, whose length is
+/// limited.
 std::string make_label(std::string_view action, std::string_view display) {
   constexpr std::size_t kMaxBytes = 180;
   const runtime::MaskedTemplate masked(display);
@@ -119,28 +124,39 @@ EndpointIdentity identity_of_url(const std::string& url) {
   const auto kind = endpoint_kind(endpoint);
   const auto base = kind + ":" + canonical_hosts(endpoint) + canonical_path(endpoint) + selecting_options(endpoint);
   const auto query = query_digest(endpoint);
-  return {.kind = kind, .address = query.empty() ? base : base + "?" + query, .base = base, .display = endpoint.name, .plain_display = endpoint.plain_name};
+  return {.kind = kind,
+          .address = query.empty() ? base : base + "?" + query,
+          .base = base,
+          .display = endpoint.name,
+          .plain_display = endpoint.plain_name};
 }
 
 }  // namespace
 
-std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries, Buffer buffer) {
+std::vector<EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries,
+                                            Buffer buffer) {
   std::vector<EndpointIdentity> identities;
   std::map<std::string, int> uses, plain_uses, unnamed_at;
   for (auto& entry : entries) {
     auto& identity = identities.emplace_back(identity_of_url(entry.url));
     identity.name = entry.name;
     if (!entry.name.empty()) identity.display = entry.name;
-    // Entries that differ only in what an address leaves out, such as the login or the consumer group, are told apart by their order.
-    if (const int number = entry.name.empty() ? ++unnamed_at[identity.address] : 1; number > 1) identity.address += "#" + std::to_string(number);
+    // Entries that differ only in what an address leaves out, such as the login or the consumer group, are told apart
+    // by their order.
+    if (const int number = entry.name.empty() ? ++unnamed_at[identity.address] : 1; number > 1)
+      identity.address += "#" + std::to_string(number);
     ++uses[identity.display];
     ++plain_uses[identity.plain_display];
   }
   for (auto& identity : identities) {
     const auto suffix = "~" + digest_prefix(identity.address, kSuffixDigits);
-    const bool keeps_token = buffer == Buffer::rabbitmq && identity.name.empty() && identity.display != identity.plain_display;
+    const bool keeps_token =
+        buffer == Buffer::rabbitmq && identity.name.empty() && identity.display != identity.plain_display;
     if (uses[identity.display] > 1) identity.display += suffix;
-    identity.label = make_label(action, !keeps_token ? identity.display : identity.plain_display + (plain_uses[identity.plain_display] > 1 ? suffix : ""));
+    identity.label =
+        make_label(action, !keeps_token
+                               ? identity.display
+                               : identity.plain_display + (plain_uses[identity.plain_display] > 1 ? suffix : ""));
     identity.plain_label = make_label(action, identity.plain_display);
   }
   return identities;
@@ -149,10 +165,13 @@ std::vector<EndpointIdentity> identities_of(std::string_view action, const std::
 std::string canonical_address(const std::string& url) { return identity_of_url(url).address; }
 
 bool is_same_server(const Endpoint& one, const Endpoint& other) {
-  return endpoint_kind(one) == endpoint_kind(other) && canonical_hosts(one) == canonical_hosts(other) && selecting_options(one) == selecting_options(other);
+  return endpoint_kind(one) == endpoint_kind(other) && canonical_hosts(one) == canonical_hosts(other) &&
+         selecting_options(one) == selecting_options(other);
 }
 
-std::string delivery_name(std::string_view action, const std::string& url) { return make_label(action, identity_of_url(url).plain_display); }
+std::string delivery_name(std::string_view action, const std::string& url) {
+  return make_label(action, identity_of_url(url).plain_display);
+}
 
 std::vector<std::string> delivery_labels(const services::broker::CustomActions& actions) {
   std::vector<std::string> labels;

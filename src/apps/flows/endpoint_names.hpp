@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The names under which the state of sources and destinations is stored. Journals, queue names and message ids depend on them, so the result
-// for an existing address must never change.
+// The names under which the state of sources and destinations is stored. Journals, queue names and message ids depend
+// on them, so the result for an existing address must never change.
 
 #include <string>
 #include <string_view>
@@ -18,7 +18,9 @@ namespace flexi::apps {
 enum class Buffer { journal, rabbitmq };
 
 /// One identity for each entry of an action's `from` or `to`, in the same order. No identity depends on that order.
-std::vector<core::EndpointIdentity> identities_of(std::string_view action, const std::vector<runtime::NamedAddress>& entries, Buffer buffer = Buffer::journal);
+std::vector<core::EndpointIdentity> identities_of(std::string_view action,
+                                                  const std::vector<runtime::NamedAddress>& entries,
+                                                  Buffer buffer = Buffer::journal);
 
 /// EndpointIdentity::address of a URL. Any other text, such as a name, is returned unchanged.
 std::string canonical_address(const std::string& url);

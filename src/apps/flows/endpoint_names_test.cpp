@@ -31,7 +31,8 @@ TEST(EndpointNames, CanonicalAddressesAreAStoredFormat) {
 }
 
 TEST(EndpointNames, OnlyCollidingLabelsGetASuffixWhateverTheirOrder) {
-  const runtime::NamedAddress a{"http://erp/in?tenant=a"}, b{"http://erp/in?tenant=b"}, named{"http://erp/in?tenant=c", "erp"};
+  const runtime::NamedAddress a{"http://erp/in?tenant=a"}, b{"http://erp/in?tenant=b"},
+      named{"http://erp/in?tenant=c", "erp"};
   const auto first = identities_of("orders", {a, b, named}), second = identities_of("orders", {b, a});
   EXPECT_EQ(first[0], second[1]);
   EXPECT_EQ(first[1], second[0]);
@@ -45,7 +46,8 @@ TEST(EndpointNames, OnlyCollidingLabelsGetASuffixWhateverTheirOrder) {
 TEST(EndpointNames, LabelsKeepTheirReleasedQueueNames) {
   EXPECT_EQ(delivery_name("orders", "file:*#"), "orders@file:%2A%23");
   const auto url = "file:" + std::string(200, 'x'), whole = "orders@" + url;
-  EXPECT_EQ(delivery_name("orders", url), whole.substr(0, 160) + "~" + std::to_string(std::hash<std::string>()(whole) % 1'000'000'000));
+  EXPECT_EQ(delivery_name("orders", url),
+            whole.substr(0, 160) + "~" + std::to_string(std::hash<std::string>()(whole) % 1'000'000'000));
 }
 
 }  // namespace

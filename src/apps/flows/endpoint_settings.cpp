@@ -27,19 +27,24 @@ namespace {
 /// "two:9092/orders" parses as an address, but has none of our schemes.
 bool starts_address(const std::string& text) {
   const auto endpoint = Endpoint::parse(text);
-  return sample_address(text).find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") || (endpoint && connector_of(endpoint.value()));
+  return sample_address(text).find("://") != text.npos || text.starts_with("mailto:") || text.starts_with("${") ||
+         (endpoint && connector_of(endpoint.value()));
 }
 
 /// Whether its path is a file, so that an option names the table.
-bool is_database_file(const Endpoint& endpoint) { return connector_of(endpoint) && connector_of(endpoint)->claims_path; }
+bool is_database_file(const Endpoint& endpoint) {
+  return connector_of(endpoint) && connector_of(endpoint)->claims_path;
+}
 
 bool reads_database_file(const std::string& source, const Endpoint& to) {
   const auto path = runtime::expand_home(to.path);
   if (const auto input = file_path_of(source)) return connectors::file::would_read(*input, path);
   const auto from = Endpoint::parse(source);
-  if (!from || !is_database_file(from.value()) || connectors::file::real_path(runtime::expand_home(from.value().path)) != connectors::file::real_path(path))
+  if (!from || !is_database_file(from.value()) ||
+      connectors::file::real_path(runtime::expand_home(from.value().path)) != connectors::file::real_path(path))
     return false;
-  return !from.value().option("changes").empty() || runtime::in_lower_case(from.value().option("table")) == runtime::in_lower_case(to.option("table"));
+  return !from.value().option("changes").empty() ||
+         runtime::in_lower_case(from.value().option("table")) == runtime::in_lower_case(to.option("table"));
 }
 
 /// The source that reads the destination's file under another name, or through a folder or pattern.
@@ -50,7 +55,8 @@ const NamedAddress* find_file_source(const std::vector<NamedAddress>& sources, c
   auto output = file_path_of(destination);
   if (output) *output += connectors::file::part_suffix(Endpoint::parse(destination).value());
   for (auto& source : sources)
-    if (const auto input = file_path_of(source.url); input && output && connectors::file::would_read(*input, *output)) return &source;
+    if (const auto input = file_path_of(source.url); input && output && connectors::file::would_read(*input, *output))
+      return &source;
   return nullptr;
 }
 
@@ -63,7 +69,8 @@ core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoin
   if (!entry.headers.empty() && !is_webhook) return core::invalid_argument("headers applies only to webhooks");
   for (const auto& [key, value] : entry.settings) {
     const bool paces_requests = is_among(key, {"timeout", "rate", "concurrency", "ordered", "batch"});
-    if (is_among(key, {"method", "secret_file", "oauth", "batch"}) && !is_webhook) return core::invalid_argument(key + " applies only to webhooks");
+    if (is_among(key, {"method", "secret_file", "oauth", "batch"}) && !is_webhook)
+      return core::invalid_argument(key + " applies only to webhooks");
     if (paces_requests && !is_webhook && connector_of(endpoint) && endpoint.scheme != "mail")
       return core::invalid_argument(key + " applies only to webhooks and services");
     if ((paces_requests || is_among(key, {"retry"})) && buffer == Buffer::rabbitmq)
@@ -75,55 +82,67 @@ core::Result<void> check_keys(const NamedAddress& entry, const Endpoint& endpoin
 core::Result<void> check_template(const std::string& url, const std::vector<NamedAddress>& sources, Buffer buffer) {
   FLEXI_TRY(const auto address, AddressTemplate::of(url));
   if (!address) return core::ok();
-  if (buffer == Buffer::rabbitmq) return core::invalid_argument("a template requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
+  if (buffer == Buffer::rabbitmq)
+    return core::invalid_argument(
+        "a template requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
   FLEXI_TRY(address->compile());
   for (const auto& source : sources)
     if (address->is_read_by(source.url))
-      return core::invalid_argument("its output could be read again by the source " + Endpoint::parse(source.url).value().name +
+      return core::invalid_argument("its output could be read again by the source " +
+                                    Endpoint::parse(source.url).value().name +
                                     ": give the template a folder or prefix that the source does not read");
   return core::ok();
 }
 
 core::Result<void> check_objects(const std::string& url, const std::vector<NamedAddress>& sources, Buffer buffer) {
   if (buffer == Buffer::rabbitmq)
-    return core::invalid_argument("writing objects requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
+    return core::invalid_argument(
+        "writing objects requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
   if (file_path_of(url) || sample_address(url) != url) return core::ok();  // these have their own checks
   FLEXI_TRY(const auto to, Endpoint::parse(url));
   const AddressTemplate fixed{.support = connector_of(to)->templates, .sample = to, .pattern = {.literals = {to.path}}};
   for (const auto& source : sources)
     if (fixed.support && fixed.is_read_by(source.url))
-      return core::invalid_argument("its output could be read again by the source " + Endpoint::parse(source.url).value().name + ": name another folder");
+      return core::invalid_argument("its output could be read again by the source " +
+                                    Endpoint::parse(source.url).value().name + ": name another folder");
   return core::ok();
 }
 
-core::Result<void> check_entry(const NamedAddress& entry, const services::broker::CustomActionOptions& action, Buffer buffer) {
+core::Result<void> check_entry(const NamedAddress& entry, const services::broker::CustomActionOptions& action,
+                               Buffer buffer) {
   FLEXI_TRY(const auto destination, check_destination(entry.url));
   FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
   const auto checked = [&]() -> core::Result<void> {
     FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
     FLEXI_TRY(check_keys(entry, endpoint, buffer));
     FLEXI_TRY(check_template(entry.url, action.from, buffer));
-    FLEXI_TRY(dynamic_cast<core::ObjectDestination*>(destination.get()) ? check_objects(entry.url, action.from, buffer) : core::ok());
+    FLEXI_TRY(dynamic_cast<core::ObjectDestination*>(destination.get()) ? check_objects(entry.url, action.from, buffer)
+                                                                        : core::ok());
     if (buffer == Buffer::rabbitmq && destination && destination->takes_control_events())
-      return core::invalid_argument("apply=changes with create=yes requires the journal, but amqp.url makes RabbitMQ the buffer: set journal.url");
+      return core::invalid_argument("apply=changes with create=yes requires the journal, but amqp.url makes RabbitMQ "
+                                    "the buffer: set journal.url");
     if (options.when != action.when || options.shape != action.shape) {
       FLEXI_TRY(pipeline::Shape::make(options.when, options.shape));
     }
     return endpoint.scheme.starts_with("http") ? check_webhook(entry.url, options) : core::ok();
   }();
-  if (!checked) return core::invalid_argument((entry.name.empty() ? endpoint.name : entry.name) + ": " + checked.error().message);
+  if (!checked)
+    return core::invalid_argument((entry.name.empty() ? endpoint.name : entry.name) + ": " + checked.error().message);
   return core::ok();
 }
 
 /// An option's value may be quoted, in any case, or given twice.
 bool applies_changes(const NamedAddress& entry) {
   const auto to = Endpoint::parse(entry.url);
-  const auto says_so = [](const auto& option) { return option.first == "apply" && runtime::without_case(option.second).find("changes") != std::string::npos; };
+  const auto says_so = [](const auto& option) {
+    return option.first == "apply" && runtime::without_case(option.second).find("changes") != std::string::npos;
+  };
   return to && std::ranges::any_of(to.value().options, says_so);
 }
 
 /// The addresses of the sources for which a predicate of their connector holds.
-std::vector<std::string> sources_where(const services::broker::CustomActionOptions& action, bool (*connectors::Connector::*predicate)(const Endpoint&)) {
+std::vector<std::string> sources_where(const services::broker::CustomActionOptions& action,
+                                       bool (*connectors::Connector::*predicate)(const Endpoint&)) {
   std::vector<std::string> names;
   for (const auto& entry : action.from) {
     const auto from = Endpoint::parse(entry.url);
@@ -138,8 +157,12 @@ bool mixes_tables(const services::broker::CustomActionOptions& action, const Nam
   const auto to = Endpoint::parse(entry.url).value();
   const auto* connector = connector_of(to);
   const bool names_table =
-      connector && connector->names_one_table ? connector->names_one_table(to) : std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
-  if (!applies_changes(entry) || !names_table || !services::broker::DestinationOptions::of(entry, action).value().when.empty()) return false;
+      connector && connector->names_one_table
+          ? connector->names_one_table(to)
+          : std::min(to.path.find('/'), to.path.size()) + 1 < to.path.size();
+  if (!applies_changes(entry) || !names_table ||
+      !services::broker::DestinationOptions::of(entry, action).value().when.empty())
+    return false;
   return std::ranges::any_of(action.from, [&](auto& source) {
     const auto from = Endpoint::parse(source.url);
     const tables::Selection selection(from ? from.value().option("changes") : "", "");
@@ -147,30 +170,41 @@ bool mixes_tables(const services::broker::CustomActionOptions& action, const Nam
   });
 }
 
-void check_addresses(runtime::Problems& problems, const std::string& name, const services::broker::CustomActionOptions& action, Buffer buffer) {
+void check_addresses(runtime::Problems& problems, const std::string& name,
+                     const services::broker::CustomActionOptions& action, Buffer buffer) {
   std::set<std::string> used, unnamed_sources;
   for (auto& entry : action.from) {
     const auto address = canonical_address(entry.url);
-    if (auto source = open_source(entry, action.public_only); !source) problems.push_back({name + ".from", source.error().message});
+    if (auto source = open_source(entry, action.public_only); !source)
+      problems.push_back({name + ".from", source.error().message});
     else if (entry.name.empty() && !unnamed_sources.insert(address.starts_with("file:") ? address : entry.url).second)
-      problems.push_back({name + ".from", source.value().name + " is listed twice: remove one, or name them with { name = \"…\", url = \"…\" }"});
+      problems.push_back({name + ".from",
+                          source.value().name +
+                              " is listed twice: remove one, or name them with { name = \"…\", url = \"…\" }"});
     else if (address != "file:-") used.insert(address);  // standard input is not standard output
   }
   for (auto& entry : action.to) {
-    if (auto checked = check_entry(entry, action, buffer); !checked) problems.push_back({name + ".to", checked.error().message});
+    if (auto checked = check_entry(entry, action, buffer); !checked)
+      problems.push_back({name + ".to", checked.error().message});
     else if (!used.insert(canonical_address(entry.url)).second)
-      problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name +
-                                            " is listed twice, or is also a source of this action, which would make its messages loop"});
+      problems
+          .push_back({name + ".to",
+                      Endpoint::parse(entry.url).value().name +
+                          " is listed twice, or is also a source of this action, which would make its messages loop"});
     else if (mixes_tables(action, entry))
-      problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would receive the changes of several tables: end its address with the "
-                                                                                  "database or server, so that each goes to its own, or choose one with when"});
+      problems.push_back({name + ".to",
+                          Endpoint::parse(entry.url).value().name +
+                              " would receive the changes of several tables: end its address with the database or "
+                              "server, so that each goes to its own, or choose one with when"});
     else if (const auto* source = find_file_source(action.from, entry.url))
-      problems.push_back({name + ".to", Endpoint::parse(entry.url).value().name + " would be read again by the source " +
-                                            Endpoint::parse(source->url).value().name + ": name a file elsewhere"});
+      problems.push_back({name + ".to",
+                          Endpoint::parse(entry.url).value().name + " would be read again by the source " +
+                              Endpoint::parse(source->url).value().name + ": name a file elsewhere"});
   }
 }
 
-void add_address_warnings(runtime::Problems& warnings, const std::string& path, const std::vector<NamedAddress>& entries) {
+void add_address_warnings(runtime::Problems& warnings, const std::string& path,
+                          const std::vector<NamedAddress>& entries) {
   for (auto& entry : entries) {
     const auto endpoint = Endpoint::parse(entry.url);
     const auto* connector = endpoint ? connector_of(endpoint.value()) : nullptr;
@@ -181,15 +215,19 @@ void add_address_warnings(runtime::Problems& warnings, const std::string& path, 
 }
 
 /// Not refused, because `when` or a step may end the loop.
-void add_loop_warnings(runtime::Problems& warnings, const std::string& path, const services::broker::CustomActionOptions& action) {
+void add_loop_warnings(runtime::Problems& warnings, const std::string& path,
+                       const services::broker::CustomActionOptions& action) {
   for (const auto& entry : action.to) {
     const auto to = Endpoint::parse(entry.url);
     const auto* connector = to ? connector_of(to.value()) : nullptr;
     if (!connector || !connector->templates || file_path_of(entry.url) || runtime::has_template(entry.url)) continue;
-    const AddressTemplate fixed{.support = connector->templates, .sample = to.value(), .pattern = {.literals = {to.value().path}}};
+    const AddressTemplate fixed{.support = connector->templates,
+                                .sample = to.value(),
+                                .pattern = {.literals = {to.value().path}}};
     for (const auto& source : action.from)
       if (fixed.is_read_by(source.url) && Endpoint::parse(source.url).value().path != to.value().path)
-        warnings.push_back({path, "has " + to.value().name + ", which the source " + Endpoint::parse(source.url).value().name +
+        warnings.push_back({path, "has " + to.value().name + ", which the source " +
+                                      Endpoint::parse(source.url).value().name +
                                       " reads too: unless they are filtered out, its messages loop forever"});
   }
 }
@@ -199,7 +237,8 @@ void add_loop_warnings(runtime::Problems& warnings, const std::string& path, con
 void join_hosts(std::vector<NamedAddress>& entries) {
   std::vector<NamedAddress> joined;
   for (auto& entry : entries) {
-    if (joined.empty() || !joined.back().is_plain() || !entry.is_plain() || starts_address(entry.url)) joined.push_back(std::move(entry));
+    if (joined.empty() || !joined.back().is_plain() || !entry.is_plain() || starts_address(entry.url))
+      joined.push_back(std::move(entry));
     else joined.back().url.append(",").append(entry.url);
   }
   entries = std::move(joined);
@@ -215,7 +254,8 @@ void join_hosts(std::vector<std::string>& urls) {
 runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer) {
   runtime::Problems problems;
   for (auto& [name, action] : actions) {
-    if (auto shape = pipeline::Shape::make(action.when, action.shape); !shape) problems.push_back({name, shape.error().message});
+    if (auto shape = pipeline::Shape::make(action.when, action.shape); !shape)
+      problems.push_back({name, shape.error().message});
     else if (action.has_own_consumer() && !(action.when + action.shape).empty())
       problems.push_back({name, "when and shape do not apply where an external consumer reads the queue"});
     check_addresses(problems, name, action, buffer);
@@ -234,10 +274,13 @@ runtime::Problems endpoint_warnings(const services::broker::CustomActions& actio
 }
 
 bool carries_changes(const services::broker::CustomActionOptions& action) {
-  return !sources_where(action, &connectors::Connector::reads_changes).empty() || (!action.from.empty() && std::ranges::any_of(action.to, applies_changes));
+  return !sources_where(action, &connectors::Connector::reads_changes).empty() ||
+         (!action.from.empty() && std::ranges::any_of(action.to, applies_changes));
 }
 
-std::vector<std::string> open_sources(const services::broker::CustomActionOptions& action) { return sources_where(action, &connectors::Connector::is_open); }
+std::vector<std::string> open_sources(const services::broker::CustomActionOptions& action) {
+  return sources_where(action, &connectors::Connector::is_open);
+}
 
 runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions) {
   runtime::Problems warnings;
@@ -246,9 +289,10 @@ runtime::Problems single_reader_warnings(const services::broker::CustomActions& 
       const auto endpoint = Endpoint::parse(entry.url);
       const auto placement = endpoint ? placement_of(endpoint.value()) : endpoint.error();
       if (placement && placement.value() == connectors::Connector::Placement::any)
-        warnings.push_back({"actions." + name + ".from", "has " + endpoint.value().name +
-                                                             ", which needs a single reader: with several brokers, each reads it and its messages are doubled. "
-                                                             "Run one broker, or set journal.url"});
+        warnings.push_back({"actions." + name + ".from",
+                            "has " + endpoint.value().name +
+                                ", which needs a single reader: with several brokers, each reads it and its messages "
+                                "are doubled. Run one broker, or set journal.url"});
     }
   return warnings;
 }

@@ -9,7 +9,8 @@
 
 namespace flexi::apps {
 
-/// A list from the environment is split at every comma, also between the hosts of one address. This rejoins the parts that have no scheme.
+/// A list from the environment is split at every comma, also between the hosts of one address. This rejoins the parts
+/// that have no scheme.
 void join_hosts(std::vector<runtime::NamedAddress>& entries);
 void join_hosts(std::vector<std::string>& urls);
 

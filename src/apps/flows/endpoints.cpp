@@ -92,7 +92,8 @@ std::string suggest_scheme(const Endpoint& endpoint) {
 
 /// Removes an option that all sources have, because a connector refuses options that it does not know.
 std::string extract_option(Endpoint& endpoint, std::string_view name) {
-  const auto option = std::find_if(endpoint.options.begin(), endpoint.options.end(), [name](auto& one) { return one.first == name; });
+  const auto option =
+      std::find_if(endpoint.options.begin(), endpoint.options.end(), [name](auto& one) { return one.first == name; });
   if (option == endpoint.options.end()) return {};
   auto value = std::move(option->second);
   endpoint.options.erase(option);
@@ -111,7 +112,8 @@ Result<Connector::Placement> extract_placement(Endpoint& endpoint) {
     return *shared ? Placement::any : Placement::host;
   }
   const auto readers = extract_option(endpoint, "readers");
-  if (!readers.empty() && readers != "one" && readers != "all") return endpoint.wrong("option readers must be one or all");
+  if (!readers.empty() && readers != "one" && readers != "all")
+    return endpoint.wrong("option readers must be one or all");
   return readers == "one" ? Placement::any : Placement::group;
 }
 
@@ -123,7 +125,8 @@ std::span<const Connector* const> all_connectors() { return kConnectors; }
 
 const Connector* connector_of(const Endpoint& endpoint) {
   for (auto* connector : kConnectors)
-    if (std::find(connector->schemes.begin(), connector->schemes.end(), endpoint.scheme) != connector->schemes.end()) return connector;
+    if (std::find(connector->schemes.begin(), connector->schemes.end(), endpoint.scheme) != connector->schemes.end())
+      return connector;
   return nullptr;
 }
 
@@ -143,7 +146,8 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
     if (connector->placement == Connector::Placement::host) {
       FLEXI_TRY(extract_placement(endpoint));
     }
-    if (templated && templated->support->destination) return templated->support->destination(endpoint, templated->pattern);
+    if (templated && templated->support->destination)
+      return templated->support->destination(endpoint, templated->pattern);
     return connector->destination(endpoint);
   }
   if (core::scheme_of(endpoint.scheme + "://")) {
@@ -152,13 +156,14 @@ Result<std::unique_ptr<core::Destination>> check_destination(const std::string& 
     if (!parsed) return core::invalid_argument(address.secrets.hide(parsed.error().message));
     return nullptr;
   }
-  return endpoint.wrong("cannot be a destination" + suggest_scheme(endpoint) + ": a destination begins with " + schemes_with(&Connector::destination) + ", " +
-                        core::list_schemes());
+  return endpoint.wrong("cannot be a destination" + suggest_scheme(endpoint) + ": a destination begins with " +
+                        schemes_with(&Connector::destination) + ", " + core::list_schemes());
 }
 
 bool is_own_service(const std::string& url) {
   const auto endpoint = Endpoint::parse(url);
-  return endpoint && (connector_of(endpoint.value()) == &kLogConnector || connector_of(endpoint.value()) == &kMailConnector || !chained_action(url).empty());
+  return endpoint && (connector_of(endpoint.value()) == &kLogConnector ||
+                      connector_of(endpoint.value()) == &kMailConnector || !chained_action(url).empty());
 }
 
 Result<OpenedSource> open_source(std::string_view url, std::string reader, bool peek) {
@@ -175,25 +180,35 @@ Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public
   FLEXI_TRY(extract_placement(endpoint));
   auto* connector = connector_of(endpoint);
   if (!connector || !connector->source)
-    return endpoint.wrong("cannot be a source" + suggest_scheme(endpoint) + ": a source begins with " + schemes_with(&Connector::source));
+    return endpoint.wrong("cannot be a source" + suggest_scheme(endpoint) + ": a source begins with " +
+                          schemes_with(&Connector::source));
   if (connector != &kHttpConnector && !(entry.headers.empty() && entry.settings.empty()))
     return core::invalid_argument("has an entry with an unknown key: the keys are name, url and renamed_from");
-  FLEXI_TRY(auto source, connector == &kHttpConnector ? make_http_source(entry, endpoint, public_only) : connector->source(endpoint));
+  FLEXI_TRY(auto source, connector == &kHttpConnector ? make_http_source(entry, endpoint, public_only)
+                                                      : connector->source(endpoint));
   return OpenedSource{endpoint.name, std::move(id_field), std::move(source)};
 }
 
-Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                       const drivers::wire::Process& process, OwnServices* services, pipeline::DestinationClientOptions options) {
+Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action,
+                                                       const ConnectForeign& connect,
+                                                       const drivers::wire::Process& process, OwnServices* services,
+                                                       pipeline::DestinationClientOptions options) {
   FLEXI_TRY(auto destination, check_destination(url, services));
   if (!destination) return connect(url);
-  drivers::forward_warnings(destination.get(), [&log = process.log, action](const std::string& warning) { log.warning(warning, {{"action", action}}); });
-  return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name, process.log, options);
+  drivers::forward_warnings(destination.get(), [&log = process.log, action](const std::string& warning) {
+    log.warning(warning, {{"action", action}});
+  });
+  return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name,
+                                           process.log, options);
 }
 
-Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
-                                             const std::string& expression, runtime::Metrics& metrics, runtime::LogSink& log) {
+Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
+                                             const std::string& when, const std::string& expression,
+                                             runtime::Metrics& metrics, runtime::LogSink& log) {
   if (when.empty() && expression.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, [&log, action](const std::string& warning) { log.warning(warning, {{"action", action}}); }));
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, [&log, action](const std::string& warning) {
+              log.warning(warning, {{"action", action}});
+            }));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

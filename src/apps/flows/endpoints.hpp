@@ -40,20 +40,24 @@ struct OpenedSource {
 /// @return invalid_argument that says what is wrong with the address, or lists the schemes
 core::Result<OpenedSource> open_source(std::string_view url, std::string reader = "flexiconnect", bool peek = false);
 /// With what only an HTTP source has: the entry's headers and OAuth, and its action's `public_only`.
-core::Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public_only, std::string reader = "flexiconnect", bool peek = false);
+core::Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public_only,
+                                       std::string reader = "flexiconnect", bool peek = false);
 
 /// @return the connector's destination, not yet connected; null for a valid address of a webhook or service
 /// @param services what `log:` delivers to
-core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url, OwnServices* services = nullptr);
+core::Result<std::unique_ptr<core::Destination>> check_destination(const std::string& url,
+                                                                   OwnServices* services = nullptr);
 /// `log:`, `mail:` or `action:`, which only a server's actions can deliver to.
 bool is_own_service(const std::string& url);
 /// Any destination as a request handler, for messages that do not come from a journal.
-core::Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                                                             const drivers::wire::Process& process, OwnServices* services,
-                                                             pipeline::DestinationClientOptions options = {});
+core::Result<std::unique_ptr<core::Client>>
+open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
+                 const drivers::wire::Process& process, OwnServices* services,
+                 pipeline::DestinationClientOptions options = {});
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
-core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action, const std::string& when,
-                                                   const std::string& shape, runtime::Metrics& metrics, runtime::LogSink& log);
+core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
+                                                   const std::string& when, const std::string& shape,
+                                                   runtime::Metrics& metrics, runtime::LogSink& log);
 
 }  // namespace flexi::apps

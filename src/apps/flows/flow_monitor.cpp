@@ -15,7 +15,9 @@ using core::Timestamp;
 namespace {
 
 std::int64_t oldest_seconds(const pipeline::DestinationStatus& row, Timestamp now) {
-  return row.oldest == Timestamp{} ? 0 : std::max<std::int64_t>(std::chrono::floor<std::chrono::seconds>(now - row.oldest).count(), 0);
+  return row.oldest == Timestamp{}
+             ? 0
+             : std::max<std::int64_t>(std::chrono::floor<std::chrono::seconds>(now - row.oldest).count(), 0);
 }
 
 }  // namespace
@@ -43,13 +45,18 @@ void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now
   counters.accepted.add(now, static_cast<std::int64_t>(row.committed));
   counters.gauges.clear();
   const auto set = [&](const char* name, const char* help, auto value) {
-    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"source", row.source}})).set(static_cast<double>(value));
+    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"source", row.source}}))
+        .set(static_cast<double>(value));
   };
   set("flexi_source_failing", "1 while a source cannot be read", row.state == State::failing);
-  set("flexi_source_paused", "1 while a source is paused, or waits for a decision", row.state == State::paused || row.state == State::waiting);
-  set("flexi_source_lag_messages", "Messages that a source has not read yet, if its server reports them", row.lag.value_or(0));
-  set("flexi_source_retained_bytes", "Bytes of WAL that PostgreSQL keeps for a source's replication slot", row.retained_bytes.value_or(0));
-  set("flexi_source_lag_bytes", "Bytes of files that a source has not read yet", row.lag ? 0 : row.total - std::min(row.done, row.total));
+  set("flexi_source_paused", "1 while a source is paused, or waits for a decision",
+      row.state == State::paused || row.state == State::waiting);
+  set("flexi_source_lag_messages", "Messages that a source has not read yet, if its server reports them",
+      row.lag.value_or(0));
+  set("flexi_source_retained_bytes", "Bytes of WAL that PostgreSQL keeps for a source's replication slot",
+      row.retained_bytes.value_or(0));
+  set("flexi_source_lag_bytes", "Bytes of files that a source has not read yet",
+      row.lag ? 0 : row.total - std::min(row.done, row.total));
 }
 
 void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Minute& second) {
@@ -65,20 +72,25 @@ void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Min
 
   counters.gauges.clear();
   const auto set = [&](const char* name, const char* help, auto value) {
-    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"destination", row.destination}})).set(static_cast<double>(value));
+    counters.gauges.emplace_back(metrics_.gauge(name, help, {{"action", row.action}, {"destination", row.destination}}))
+        .set(static_cast<double>(value));
   };
-  set("flexi_destination_backlog_messages", "Messages in the journal that are due for a destination", row.counts.pending);
+  set("flexi_destination_backlog_messages", "Messages in the journal that are due for a destination",
+      row.counts.pending);
   set("flexi_destination_oldest_seconds", "Age of the oldest of those messages", oldest_seconds(row, second.at));
   set("flexi_destination_dead_letters", "Dead letters of a destination in the journal", row.counts.dead);
   set("flexi_destination_failing", "1 while a destination's attempts fail", !row.failure.empty() && row.paused.empty());
   set("flexi_destination_paused", "1 while a destination is paused or parked", !row.paused.empty() || row.parked);
-  metrics_.counter("flexi_destination_delivered_total", "Messages that a destination has taken", {{"action", row.action}, {"destination", row.destination}})
+  metrics_
+      .counter("flexi_destination_delivered_total", "Messages that a destination has taken",
+               {{"action", row.action}, {"destination", row.destination}})
       .add(row.is_remote ? 0 : static_cast<double>(delivered));
 }
 
 void FlowMonitor::sample() {
   auto status = status_();
-  std::ranges::stable_sort(status.destinations, {}, &pipeline::DestinationStatus::is_steps);  // their count of inputs replaces that of the outputs
+  // Their count of inputs replaces that of the outputs.
+  std::ranges::stable_sort(status.destinations, {}, &pipeline::DestinationStatus::is_steps);
   const auto now = std::chrono::system_clock::now();
   std::lock_guard lock(mutex_);
   std::map<std::string, Minute> seconds;
@@ -88,7 +100,8 @@ void FlowMonitor::sample() {
   // A metric cannot be removed, so those of a removed endpoint stay at zero.
   for (auto* all : {&sources_, &destinations_})
     std::erase_if(*all, [now](const auto& entry) {
-      for (auto gauge : entry.second.seen_at == now ? std::vector<runtime::Metrics::Gauge>() : entry.second.gauges) gauge.set(0);
+      for (auto gauge : entry.second.seen_at == now ? std::vector<runtime::Metrics::Gauge>() : entry.second.gauges)
+        gauge.set(0);
       return entry.second.seen_at != now;
     });
 
@@ -105,7 +118,8 @@ void FlowMonitor::sample() {
   }
 }
 
-double FlowMonitor::rate_of(const std::map<std::string, Counters>& all, const std::string& label, Rate Counters::*rate) {
+double FlowMonitor::rate_of(const std::map<std::string, Counters>& all, const std::string& label,
+                            Rate Counters::*rate) {
   const auto found = all.find(label);
   return found == all.end() ? 0 : (found->second.*rate).per_second();
 }
@@ -133,7 +147,9 @@ std::string FlowMonitor::overview_json() const {
     for (const auto& row : status.destinations) {
       if (row.action != action || !is_shown(row)) continue;
       write_destination_fields(json.begin_object(), row);
-      json.field("per_second", rate_of(destinations_, row.label, &Counters::finished)).field("oldest_seconds", oldest_seconds(row, now)).end_object();
+      json.field("per_second", rate_of(destinations_, row.label, &Counters::finished))
+          .field("oldest_seconds", oldest_seconds(row, now))
+          .end_object();
     }
     json.end_array().end_object();
   }
@@ -153,7 +169,10 @@ std::string FlowMonitor::history_json(const std::string& action) const {
   runtime::JsonWriter json;
   json.begin_array();
   for (const auto& [at, sum] : sums) {
-    json.begin_object().field("at", core::to_rfc3339(at)).field("accepted", sum.accepted).field("delivered", sum.delivered);
+    json.begin_object()
+        .field("at", core::to_rfc3339(at))
+        .field("accepted", sum.accepted)
+        .field("delivered", sum.delivered);
     json.field("dead_lettered", sum.dead_lettered).field("backlog", sum.backlog).end_object();
   }
   return json.end_array().take();

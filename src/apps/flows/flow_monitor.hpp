@@ -22,7 +22,8 @@ class FlowMonitor {
   static constexpr std::chrono::seconds kInterval{1};
   static constexpr std::size_t kRateSamples = 10, kHistoryMinutes = 360;
 
-  FlowMonitor(std::function<pipeline::Status()> status, runtime::Metrics& metrics, const services::access::Refusals& refusals)
+  FlowMonitor(std::function<pipeline::Status()> status, runtime::Metrics& metrics,
+              const services::access::Refusals& refusals)
       : status_(std::move(status)), metrics_(metrics), refusals_(refusals) {}
 
   /// Called every kInterval.

@@ -21,7 +21,12 @@ CallContext with_time_to_reply(const CallContext& context) { return context.limi
 
 Reply moved_reply(std::string message, const Pipeline::Moved& moved) {
   return {.message = std::move(message),
-          .data = runtime::JsonWriter().begin_object().field("messages", moved.messages).field("more", moved.more).end_object().take()};
+          .data = runtime::JsonWriter()
+                      .begin_object()
+                      .field("messages", moved.messages)
+                      .field("more", moved.more)
+                      .end_object()
+                      .take()};
 }
 
 Result<Reply> list_backlogs(Pipeline& pipeline, JsonObject& params, const CallContext&) {
@@ -55,7 +60,8 @@ Result<Reply> resume_source(Pipeline& pipeline, JsonObject& params, const CallCo
   FLEXI_TRY(const auto fresh, params.boolean("fresh"));
   FLEXI_TRY(params.nothing_unknown());
   const auto from_label = from.value_or("");
-  if (from_label.empty() != fresh.value_or(false)) return core::invalid_argument("give either from (the label of the former source) or fresh = true");
+  if (from_label.empty() != fresh.value_or(false))
+    return core::invalid_argument("give either from (the label of the former source) or fresh = true");
   FLEXI_TRY(pipeline.resume_source(label, from_label));
   return Reply{.message = "resumed"};
 }
@@ -66,13 +72,17 @@ Result<Reply> reset_source(Pipeline& pipeline, JsonObject& params, const CallCon
   FLEXI_TRY(const auto names, params.strings("tables"));
   FLEXI_TRY(params.nothing_unknown());
   if (names) {
-    if (names->empty() || new_ids.value_or(false)) return core::invalid_argument("tables must name a table, and cannot be combined with new_ids");
+    if (names->empty() || new_ids.value_or(false))
+      return core::invalid_argument("tables must name a table, and cannot be combined with new_ids");
     FLEXI_TRY(pipeline.reset_tables(label, *names));
     return Reply{.message = "reset; a new snapshot replaces the rows of these tables"};
   }
   FLEXI_TRY(pipeline.reset_source(label, new_ids.value_or(false)));
-  return Reply{.message = new_ids.value_or(false) ? "reset; its messages are read again under new ids"
-                                                  : "reset; its messages are read again under their ids, so a destination that still has an id skips it"};
+  return Reply{
+      .message =
+          new_ids.value_or(false)
+              ? "reset; its messages are read again under new ids"
+              : "reset; its messages are read again under their ids, so a destination that still has an id skips it"};
 }
 
 /// @param change of the endpoints that the parameter `label` names
@@ -127,12 +137,14 @@ constexpr FlowOperation kFlowOperations[] = {
     {"flows.message", without_deadline<show_message>},
     {"flows.replay", without_deadline<replay_messages>}};
 
-Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor, const FlowService::CurrentActions& actions, const core::Request& request,
+Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor,
+                                 const FlowService::CurrentActions& actions, const core::Request& request,
                                  const CallContext& context) {
   const auto* json = request.payload.get_if<core::Json>();
   if (!json) return core::invalid_argument("the parameters of " + request.action + " must be a JSON object");
   FLEXI_TRY(auto params, JsonObject::parse(json->text));
-  if (request.action == "flows.list" || request.action == "flows.history") return read_monitor(monitor, request.action == "flows.history", params);
+  if (request.action == "flows.list" || request.action == "flows.history")
+    return read_monitor(monitor, request.action == "flows.history", params);
   if (request.action == "flows.try") return preview_message(actions(), pipeline, params);
   for (auto& operation : kFlowOperations)
     if (operation.action == request.action) return operation.run(pipeline, params, context);
@@ -142,11 +154,16 @@ Result<Reply> run_flow_operation(Pipeline& pipeline, const FlowMonitor& monitor,
 }  // namespace
 
 core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallContext context) {
-  const bool only_reads = request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
-  auto& pool = request.action == "flows.search" || request.action == "flows.try" ? searches_ : only_reads ? queries_ : changes_;
+  const bool only_reads =
+      request.action.ends_with(".list") || request.action == "flows.history" || request.action == "flows.message";
+  auto& pool = request.action == "flows.search" || request.action == "flows.try" ? searches_
+               : only_reads                                                      ? queries_
+                                                                                 : changes_;
   auto operation = [this, request = std::move(request), context]() -> Result<Reply> {
     // An overview says for itself that the journal is unavailable.
-    if (auto fresh = pipeline_.refresh(); !fresh && !request.action.ends_with(".list") && request.action != "flows.history") return fresh.error();
+    if (auto fresh = pipeline_.refresh();
+        !fresh && !request.action.ends_with(".list") && request.action != "flows.history")
+      return fresh.error();
     auto reply = run_flow_operation(pipeline_, monitor_, actions_, request, context);
     if (reply && buffer_ == Buffer::rabbitmq && request.action == "flows.search")
       return core::conflict("RabbitMQ holds the messages of flows, and only the journal can be searched");
@@ -155,9 +172,11 @@ core::awaitable<Result<Reply>> FlowService::handle(core::Request request, CallCo
   return pool.run(std::move(operation), context);
 }
 
-core::awaitable<Result<core::DeadLetterPage>> FlowService::list(unsigned limit, std::string cursor, CallContext context) {
+core::awaitable<Result<core::DeadLetterPage>> FlowService::list(unsigned limit, std::string cursor,
+                                                                CallContext context) {
   return run_fresh(
-      queries_, [this, limit, cursor = std::move(cursor)] { return pipeline_.list_dead_letters(limit, cursor); }, std::move(context));
+      queries_, [this, limit, cursor = std::move(cursor)] { return pipeline_.list_dead_letters(limit, cursor); },
+      std::move(context));
 }
 
 core::awaitable<Result<core::DeadLetter>> FlowService::get(core::DeadLetterKey key, CallContext context) {
@@ -165,9 +184,11 @@ core::awaitable<Result<core::DeadLetter>> FlowService::get(core::DeadLetterKey k
       queries_, [this, key = std::move(key)] { return pipeline_.get_dead_letter(key); }, std::move(context));
 }
 
-core::awaitable<Result<void>> FlowService::replay(core::DeadLetterKey key, std::optional<std::string> payload, CallContext context) {
+core::awaitable<Result<void>> FlowService::replay(core::DeadLetterKey key, std::optional<std::string> payload,
+                                                  CallContext context) {
   return run_fresh(
-      changes_, [this, key = std::move(key), payload = std::move(payload)] { return pipeline_.replay(key, payload); }, std::move(context));
+      changes_, [this, key = std::move(key), payload = std::move(payload)] { return pipeline_.replay(key, payload); },
+      std::move(context));
 }
 
 core::awaitable<Result<void>> FlowService::discard(core::DeadLetterKey key, CallContext context) {
@@ -177,15 +198,18 @@ core::awaitable<Result<void>> FlowService::discard(core::DeadLetterKey key, Call
 
 core::awaitable<Result<core::DeadLettersSwept>> FlowService::sweep(core::DeadLetterSweep what, CallContext context) {
   return run_fresh(
-      changes_, [this, what = std::move(what), context] { return pipeline_.sweep(what, with_time_to_reply(context)); }, context);
+      changes_, [this, what = std::move(what), context] { return pipeline_.sweep(what, with_time_to_reply(context)); },
+      context);
 }
 
-core::awaitable<Result<std::optional<core::Receipt>>> FlowService::find_receipt(core::MessageId id, CallContext context) {
+core::awaitable<Result<std::optional<core::Receipt>>> FlowService::find_receipt(core::MessageId id,
+                                                                                CallContext context) {
   FLEXI_CO_TRY(auto receipts, co_await find_receipts(std::move(id), std::move(context)));
   co_return receipts.empty() ? std::nullopt : std::optional(std::move(receipts.front()));
 }
 
-core::awaitable<Result<std::vector<core::Receipt>>> FlowService::find_receipts(core::MessageId id, CallContext context) {
+core::awaitable<Result<std::vector<core::Receipt>>> FlowService::find_receipts(core::MessageId id,
+                                                                               CallContext context) {
   return run_fresh(
       queries_, [this, id = std::move(id)] { return pipeline_.find_receipts(id); }, std::move(context));
 }

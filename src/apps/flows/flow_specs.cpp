@@ -34,17 +34,22 @@ constexpr std::chrono::milliseconds kFirstOrderedRetry{200}, kLongestOrderedRetr
 
 constexpr std::chrono::milliseconds kWebhookRetryPeriod = std::chrono::days(3);
 
-/// A number of attempts rather than a deadline, so that time in which the destination is paused or unreachable does not count.
+/// A number of attempts rather than a deadline, so that time in which the destination is paused or unreachable does not
+/// count.
 std::int64_t attempts_lasting(std::chrono::milliseconds period, const runtime::policies::Backoff& backoff) {
-  const auto shortest_delay = [&backoff](std::int64_t failures) { return std::max(backoff.delay(failures, 0), std::chrono::milliseconds(1)); };
+  const auto shortest_delay = [&backoff](std::int64_t failures) {
+    return std::max(backoff.delay(failures, 0), std::chrono::milliseconds(1));
+  };
   constexpr std::int64_t kGrowingAttempts = 64;
   for (std::int64_t failures = 1; failures < kGrowingAttempts; ++failures)
     if ((period -= shortest_delay(failures)).count() <= 0) return failures + 1;
   return kGrowingAttempts + period / shortest_delay(kGrowingAttempts) + 1;
 }
 
-pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& own, const QueueOptions& queue, const pipeline::DestinationSpec& destination) {
-  pipeline::RetryPolicy policy{{queue.retry_delay, queue.max_retry_delay, queue.retry_factor, queue.retry_jitter}, queue.max_attempts};
+pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& own, const QueueOptions& queue,
+                                   const pipeline::DestinationSpec& destination) {
+  pipeline::RetryPolicy policy{{queue.retry_delay, queue.max_retry_delay, queue.retry_factor, queue.retry_jitter},
+                               queue.max_attempts};
   auto& backoff = policy.backoff;
   if (destination.ordered) {
     backoff = {kFirstOrderedRetry, kLongestOrderedRetry, 2, queue.retry_jitter};
@@ -61,7 +66,8 @@ pipeline::RetryPolicy retry_policy(const services::broker::ActionRetryOptions& o
     backoff.longest = own.longest;
     backoff.first = std::min(backoff.first, own.longest);
   }
-  if (destination.identity.kind == "http" && destination.requests && own.attempts == 0 && queue.max_attempts == QueueOptions().max_attempts)
+  if (destination.identity.kind == "http" && destination.requests && own.attempts == 0 &&
+      queue.max_attempts == QueueOptions().max_attempts)
     policy.max_attempts = attempts_lasting(kWebhookRetryPeriod, backoff);
   return policy;
 }
@@ -75,15 +81,18 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
   const bool is_pipe = connector.reads_pipe(endpoint);
   if (connector.position == Position::checkpoint && !is_pipe) spec.reset = Reset::checkpoint;
   if (connector.position == Position::reader_group && group.empty()) spec.reset = Reset::reader;
-  if (connector.reset_table && connector.reads_changes && connector.reads_changes(endpoint)) spec.reset_table = connector.reset_table;
+  if (connector.reset_table && connector.reads_changes && connector.reads_changes(endpoint))
+    spec.reset_table = connector.reset_table;
   spec.describe_position = [&connector, group, is_pipe](const std::string& checkpoint, const std::string& reader) {
     auto text = connector.describe_checkpoint && !is_pipe ? connector.describe_checkpoint(checkpoint) : "";
-    if (text.empty() && connector.position == Position::reader_group) text = "that of the consumer group " + (group.empty() ? reader : group);
+    if (text.empty() && connector.position == Position::reader_group)
+      text = "that of the consumer group " + (group.empty() ? reader : group);
     return text;
   };
 }
 
-Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity, const std::string& reader, bool public_only) {
+Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, core::EndpointIdentity identity,
+                                         const std::string& reader, bool public_only) {
   FLEXI_TRY(auto checked, open_source(entry, public_only));
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(entry.url));
   // A changed schedule has nothing to read again, so it need not wait for a decision on the old one.
@@ -128,8 +137,8 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
           .max_kept_ids = queue.max_kept_ids};
 }
 
-Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const DestinationOptions& options,
-                                 std::function<void(const std::string&)> warn) {
+Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
+                                 const DestinationOptions& options, std::function<void(const std::string&)> warn) {
   spec.origin_names = expressions::Template::origin_names(url);
   for (const auto& text : {options.when, options.shape}) add_origin_names(spec, text);
   if (!options.when.empty() || !options.shape.empty()) {
@@ -142,7 +151,8 @@ Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::str
   return core::ok();
 }
 
-Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const DestinationOptions& options, bool to_queue) {
+Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry,
+                             const DestinationOptions& options, bool to_queue) {
   const auto& url = entry.url;
   const auto& label = spec.identity.label;
   std::erase_if(opened_, [](auto& entry) { return entry.second.ordered.expired() && entry.second.requests.expired(); });
@@ -167,17 +177,20 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
   return core::ok();
 }
 
-Result<connectors::Connector::Placement> FlowSpecs::place(core::EndpointIdentity& identity, const std::string& url) const {
+Result<connectors::Connector::Placement> FlowSpecs::place(core::EndpointIdentity& identity,
+                                                          const std::string& url) const {
   FLEXI_TRY(auto endpoint, drivers::Endpoint::parse(url));
   FLEXI_TRY(const auto placement, placement_of(std::move(endpoint)));
   if (placement == connectors::Connector::Placement::host) identity.host = ports_.host;
   return placement;
 }
 
-Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
-                                                              const CustomActionOptions& inherited) {
+Result<pipeline::DestinationSpec>
+FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity identity,
+                            const runtime::NamedAddress& entry, const CustomActionOptions& inherited) {
   FLEXI_TRY(const auto options, DestinationOptions::of(entry, inherited));
-  pipeline::DestinationSpec spec{.identity = std::move(identity), .renamed_from = canonical_address(entry.renamed_from)};
+  pipeline::DestinationSpec spec{.identity = std::move(identity),
+                                 .renamed_from = canonical_address(entry.renamed_from)};
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
   if (!writes_through() && !entry.url.empty()) {
     FLEXI_TRY(compile_expressions(spec, entry.url, options, std::bind_front(ports_.warn, action)));
@@ -210,7 +223,8 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_destination(const std::string&
 Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& action, const CustomActionOptions& options) {
   auto environment = step_environment(action, std::bind_front(ports_.warn, action));
   environment.service = [this](const std::string& name) {
-    return steps::Environment::Service(std::bind_front(&pipeline::RequestTarget::send, targets_.for_handler(std::bind_front(ports_.service_of, name))));
+    return steps::Environment::Service(std::bind_front(&pipeline::RequestTarget::send,
+                                                       targets_.for_handler(std::bind_front(ports_.service_of, name))));
   };
   environment.concurrency = static_cast<std::size_t>(defaults_.concurrency);
   environment.timeout = defaults_.attempt_timeout;
@@ -223,7 +237,12 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   for (const auto& text : options.steps) digest = drivers::wire::digest_id({digest, text});
   const std::string kind(pipeline::kStepsKind);
   pipeline::DestinationSpec spec{
-      .identity = {.name = kind, .kind = kind, .address = kind + ":" + digest, .base = kind, .display = kind, .label = action + "@" + kind},
+      .identity = {.name = kind,
+                   .kind = kind,
+                   .address = kind + ":" + digest,
+                   .base = kind,
+                   .display = kind,
+                   .label = action + "@" + kind},
       .steps = steps::in_parallel(std::move(chain).value())};
   for (const auto& text : options.steps) add_origin_names(spec, text);
   spec.retry = retry_policy(options.retry, defaults_, spec);
@@ -231,8 +250,10 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
 }
 
 Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const CustomActionOptions& options) {
-  pipeline::FlowSpec flow{
-      .action = action, .renamed_from = options.renamed_from, .retention = {options.retention, options.retention_max_bytes}, .write_through = writes_through()};
+  pipeline::FlowSpec flow{.action = action,
+                          .renamed_from = options.renamed_from,
+                          .retention = {options.retention, options.retention_max_bytes},
+                          .write_through = writes_through()};
   const auto reads = [&options](const char* name) { return std::ranges::count(options.origin_names, name) > 0; };
   flow.origin_names = options.origin_names;
   if (reads("host")) flow.origin_host = ports_.origin_host;
@@ -240,17 +261,27 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader, options.public_only));
     FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
     source.has_group = placement == connectors::Connector::Placement::group;
-    source.origin = {.file = reads("file"), .topic = reads("topic"), .sender = reads("sender"), .host = flow.origin_host, .names = flow.origin_names};
+    source.origin = {.file = reads("file"),
+                     .topic = reads("topic"),
+                     .sender = reads("sender"),
+                     .host = flow.origin_host,
+                     .names = flow.origin_names};
     flow.sources.push_back(std::move(source));
   }
 
-  for (std::size_t i = 0; auto& identity : identities_of(action, options.to, flow.write_through ? Buffer::rabbitmq : Buffer::journal)) {
+  for (std::size_t i = 0;
+       auto& identity : identities_of(action, options.to, flow.write_through ? Buffer::rabbitmq : Buffer::journal)) {
     auto destination = make_destination(action, std::move(identity), options.to[i++], options);
-    if (!destination) return core::invalid_argument("actions." + action + ".to: " + destination.error().message, destination.error().detail);
+    if (!destination)
+      return core::invalid_argument("actions." + action + ".to: " + destination.error().message,
+                                    destination.error().detail);
     flow.destinations.push_back(std::move(destination).value());
   }
   if (options.to.empty()) {
-    FLEXI_TRY(auto service, make_destination(action, {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}, {}, options));
+    FLEXI_TRY(auto service,
+              make_destination(action,
+                               {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}, {},
+                               options));
     flow.destinations.push_back(std::move(service));
   }
   if (!options.steps.empty()) {
@@ -259,13 +290,16 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
   }
   if (std::ranges::any_of(flow.destinations, [](auto& each) { return each.identity.kind == "mail"; }))
     for (std::size_t i = 0; i < flow.sources.size(); ++i) warn_of_mailed_rows(flow.sources[i], options.from[i]);
-  const bool needs_control_events = std::ranges::any_of(flow.destinations, [](auto& each) { return each.ordered && each.ordered->takes_control_events(); });
+  const bool needs_control_events = std::ranges::any_of(flow.destinations, [](auto& each) {
+    return each.ordered && each.ordered->takes_control_events();
+  });
   for (auto& source : flow.sources) {
     source.needs_control_events = needs_control_events;
     if (needs_control_events) source.settings += " with control events";
   }
-  flow.needs_extended_entries = needs_control_events || !options.origin_names.empty() || !options.hook_keep.empty() ||
-                                std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
+  flow.needs_extended_entries =
+      needs_control_events || !options.origin_names.empty() || !options.hook_keep.empty() ||
+      std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }
 

@@ -18,16 +18,18 @@ class OwnServices;
 
 /// Makes the client of a webhook or service in an action's `to`: AllTransports::connect_destination.
 using ConnectDestination =
-    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint, const services::broker::DestinationOptions& options)>;
+    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& endpoint,
+                                                              const services::broker::DestinationOptions& options)>;
 
 pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
 
 /// Sets its `shape` and `target`.
-core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url, const services::broker::DestinationOptions& options,
+core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
+                                       const services::broker::DestinationOptions& options,
                                        std::function<void(const std::string&)> warn);
 
-/// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its connection.
-/// Lifetime/threads: one thread at a time
+/// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its
+/// connection. Lifetime/threads: one thread at a time
 class FlowSpecs {
  public:
   struct Ports {
@@ -37,14 +39,17 @@ class FlowSpecs {
     /// Makes the publisher of one queue, where RabbitMQ is the buffer. Null: the journal is.
     std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
     std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
-    bool pauses_when_gone = true;                                                       ///< RequestPolicy::pauses_when_gone
-    std::string host{};  ///< this machine, where the journal is shared; `queue` then serves only actions with a consumer of their own
+    bool pauses_when_gone = true;  ///< RequestPolicy::pauses_when_gone
+    /// This machine, where the journal is shared; `queue` then serves only actions with a consumer of their own.
+    std::string host{};
     OwnServices* services = nullptr;
     std::string origin_host{};  ///< this machine, for origin()
   };
-  FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets) : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
+  FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets)
+      : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 
-  core::Result<pipeline::FlowSpec> make(const std::string& action, const services::broker::CustomActionOptions& options);
+  core::Result<pipeline::FlowSpec> make(const std::string& action,
+                                        const services::broker::CustomActionOptions& options);
 
  private:
   struct Opened {
@@ -52,12 +57,14 @@ class FlowSpecs {
     std::weak_ptr<pipeline::RequestTarget> requests;
   };
   /// @param entry without a URL: the action's service
-  core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
+  core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity,
+                                                           const runtime::NamedAddress& entry,
                                                            const services::broker::CustomActionOptions& inherited);
-  core::Result<pipeline::DestinationSpec> make_steps(const std::string& action, const services::broker::CustomActionOptions& options);
+  core::Result<pipeline::DestinationSpec> make_steps(const std::string& action,
+                                                     const services::broker::CustomActionOptions& options);
   /// @param to_queue its messages are published to RabbitMQ
-  core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry, const services::broker::DestinationOptions& options,
-                          bool to_queue);
+  core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry,
+                          const services::broker::DestinationOptions& options, bool to_queue);
 
   bool writes_through() const { return ports_.queue && ports_.host.empty(); }
   /// In a cluster, binds the identity to this host if its connector requires that.

@@ -17,7 +17,8 @@ namespace {
 std::string_view without_address(std::string_view failure, std::string_view address) {
   if (!failure.starts_with(address)) return failure;
   const auto rest = failure.substr(address.size());
-  if (!rest.starts_with(": ") && !rest.starts_with(' ')) return failure;  // the name "redis" and the address "redis://…"
+  // The name "redis" and the address "redis://…"
+  if (!rest.starts_with(": ") && !rest.starts_with(' ')) return failure;
   return rest.substr(std::min(rest.find_first_not_of(": "), rest.size()));
 }
 
@@ -37,9 +38,12 @@ const char* source_state_name(pipeline::SourceStatus::State state) {
 
 void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source) {
   json.field("action", source.action).field("source", source.source).field("label", source.label);
-  json.field("taken", source.committed).field("duplicates", source.duplicates).field("state", source_state_name(source.state));
+  json.field("taken", source.committed)
+      .field("duplicates", source.duplicates)
+      .field("state", source_state_name(source.state));
   if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
-  if (!source.last_loss.empty()) json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
+  if (!source.last_loss.empty())
+    json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
   if (!source.position.empty()) json.field("position", source.position);
   if (!source.owner.empty()) json.field("owner", source.owner);
   if (source.retained_bytes) json.field("retained_bytes", *source.retained_bytes);
@@ -48,18 +52,26 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   else if (source.total > 0) json.field("lag_bytes", source.total - std::min(source.done, source.total));
 }
 
-bool is_shown(const pipeline::DestinationStatus& row) { return !row.parked || row.counts.pending + row.counts.delayed + row.counts.dead > 0; }
+bool is_shown(const pipeline::DestinationStatus& row) {
+  return !row.parked || row.counts.pending + row.counts.delayed + row.counts.dead > 0;
+}
 
 void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatus& row) {
   const auto& counts = row.counts;
-  json.field("action", row.action).field("destination", row.destination).field("label", row.label).field("delivered", row.delivered);
+  json.field("action", row.action)
+      .field("destination", row.destination)
+      .field("label", row.label)
+      .field("delivered", row.delivered);
   json.field("pending", counts.pending).field("delayed", counts.delayed).field("dead_letters", counts.dead);
-  if (row.parked) json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
+  if (row.parked)
+    json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
   else if (!row.paused.empty()) json.field("state", "paused").field("because", row.paused);
-  else if (!row.failure.empty()) json.field("state", "failing").field("because", without_address(row.failure, row.destination));
+  else if (!row.failure.empty())
+    json.field("state", "failing").field("because", without_address(row.failure, row.destination));
   else json.field("state", "ok");
   if (!row.last_error.empty())
-    json.field("last_error", without_address(row.last_error, row.destination)).field("last_error_at", core::to_rfc3339(row.last_error_at));
+    json.field("last_error", without_address(row.last_error, row.destination))
+        .field("last_error_at", core::to_rfc3339(row.last_error_at));
   if (!row.owner.empty()) json.field("owner", row.owner);
   if (row.held_until != core::Timestamp{}) json.field("held_until", core::to_rfc3339(row.held_until));
 }
@@ -100,7 +112,12 @@ std::string processes_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();
   for (auto& node : status.nodes)
-    json.begin_object().field("name", node.name).field("self", node.is_self).field("state", node.expired ? "gone" : "ok").field("leases", node.leases).end_object();
+    json.begin_object()
+        .field("name", node.name)
+        .field("self", node.is_self)
+        .field("state", node.expired ? "gone" : "ok")
+        .field("leases", node.leases)
+        .end_object();
   return json.end_array().take();
 }
 

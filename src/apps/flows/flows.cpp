@@ -19,7 +19,8 @@ pipeline::ClusterOptions cluster_options(const Settings& settings) {
   const auto host = settings.journal.host_name();
   std::error_code ignored;
   const auto folder = std::filesystem::absolute(settings.data_dir, ignored).lexically_normal().string();
-  return {host + "/" + std::to_string(::getpid()), host, settings.journal.lease, runtime::murmur64(host + "\n" + folder)};
+  return {host + "/" + std::to_string(::getpid()), host, settings.journal.lease,
+          runtime::murmur64(host + "\n" + folder)};
 }
 
 }  // namespace
@@ -27,12 +28,13 @@ pipeline::ClusterOptions cluster_options(const Settings& settings) {
 Flows::Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process)
     : targets_(process.shards.executor(0), process.log), specs_(std::move(ports), settings.queue, targets_) {}
 
-Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process,
-                                           core::SharedJournal* shared) {
+Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports,
+                                           Process& process, core::SharedJournal* shared) {
   const auto cluster = shared ? cluster_options(settings) : pipeline::ClusterOptions();
   ports.host = cluster.host;
   ports.origin_host = settings.journal.host_name();
-  if (!ports.warn) ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
+  if (!ports.warn)
+    ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_,
             pipeline::Pipeline::open({.journal = journal,
@@ -65,7 +67,8 @@ core::awaitable<Result<std::vector<std::string>>> Flows::configure(std::vector<p
 
 core::awaitable<Result<core::Reply>> Flows::handle(core::Request request, core::CallContext context) {
   auto start = [&](std::shared_ptr<runtime::Completion<core::Reply>> completion) {
-    pipeline_->publish(std::move(request), context, [completion](Result<core::Reply> result) { completion->complete(std::move(result)); });
+    pipeline_->publish(std::move(request), context,
+                       [completion](Result<core::Reply> result) { completion->complete(std::move(result)); });
   };
   auto reply = co_await runtime::wait_for_completion<core::Reply>(start, runtime::cancelled_error(core::Sent::maybe));
   if (reply) reply.value().way = way_;

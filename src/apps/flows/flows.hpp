@@ -17,7 +17,8 @@ namespace flexi::apps {
 class Flows final : public core::Handler {
  public:
   /// @param shared `journal`, if it is that of a cluster
-  static core::Result<std::unique_ptr<Flows>> open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process,
+  static core::Result<std::unique_ptr<Flows>> open(core::Journal& journal, const Settings& settings,
+                                                   FlowSpecs::Ports ports, Process& process,
                                                    core::SharedJournal* shared = nullptr);
 
   pipeline::Pipeline& pipeline() { return *pipeline_; }

@@ -10,7 +10,9 @@ namespace asio = boost::asio;
 
 namespace {
 
-core::awaitable<void> stop_client(std::unique_ptr<core::Client> client) { co_await client->stop({.grace = std::chrono::milliseconds(200)}); }
+core::awaitable<void> stop_client(std::unique_ptr<core::Client> client) {
+  co_await client->stop({.grace = std::chrono::milliseconds(200)});
+}
 
 }  // namespace
 
@@ -29,10 +31,10 @@ class HandlerTargets::Target final : public pipeline::RequestTarget, public std:
   }
 
   void send(core::Request request, core::CallContext context, Done done) override {
-    asio::post(owner_.scope_.executor(),
-               [self = shared_from_this(), request = std::move(request), context = std::move(context), done = std::move(done)]() mutable {
-                 self->owner_.scope_.spawn(self->owner_.call(self, std::move(request), std::move(context), std::move(done)));
-               });
+    asio::post(owner_.scope_.executor(), [self = shared_from_this(), request = std::move(request),
+                                          context = std::move(context), done = std::move(done)]() mutable {
+      self->owner_.scope_.spawn(self->owner_.call(self, std::move(request), std::move(context), std::move(done)));
+    });
   }
 
   core::Handler* handler() const { return client_ ? client_.get() : find_(); }
@@ -51,7 +53,8 @@ std::shared_ptr<pipeline::RequestTarget> HandlerTargets::for_handler(std::functi
   return std::make_shared<Target>(*this, std::move(find), nullptr);
 }
 
-core::awaitable<void> HandlerTargets::call(std::shared_ptr<Target> target, core::Request request, core::CallContext context, pipeline::RequestTarget::Done done) {
+core::awaitable<void> HandlerTargets::call(std::shared_ptr<Target> target, core::Request request,
+                                           core::CallContext context, pipeline::RequestTarget::Done done) {
   auto* handler = stopping_ ? nullptr : target->handler();
   if (!handler) co_return done(core::unavailable("the service is stopping"));
   const auto attempt = *running_.insert(std::make_shared<runtime::Attempt>(scope_.executor())).first;
@@ -63,7 +66,8 @@ core::awaitable<void> HandlerTargets::call(std::shared_ptr<Target> target, core:
 
 core::awaitable<void> HandlerTargets::stop() {
   stopping_ = true;
-  for (const auto& attempt : std::vector(running_.begin(), running_.end())) attempt->cancel();  // a cancelled one may leave the set at once
+  // A cancelled one may leave the set at once.
+  for (const auto& attempt : std::vector(running_.begin(), running_.end())) attempt->cancel();
   while (targets_ > 0 || scope_.running() > 0) {
     co_await scope_.join();
     co_await asio::post(scope_.executor(), asio::use_awaitable);  // runs what the targets' destructors have posted

@@ -16,7 +16,8 @@ namespace flexi::apps {
 /// Lifetime/threads: any thread; stop() after all of its targets are destroyed
 class HandlerTargets {
  public:
-  HandlerTargets(boost::asio::any_io_executor executor, runtime::LogSink& log) : scope_(std::move(executor), "flow requests", log) {}
+  HandlerTargets(boost::asio::any_io_executor executor, runtime::LogSink& log)
+      : scope_(std::move(executor), "flow requests", log) {}
 
   /// The client is stopped once the target is destroyed and its requests have ended.
   std::shared_ptr<pipeline::RequestTarget> for_client(std::unique_ptr<core::Client> client);
@@ -28,7 +29,8 @@ class HandlerTargets {
 
  private:
   class Target;
-  core::awaitable<void> call(std::shared_ptr<Target> target, core::Request request, core::CallContext context, pipeline::RequestTarget::Done done);
+  core::awaitable<void> call(std::shared_ptr<Target> target, core::Request request, core::CallContext context,
+                             pipeline::RequestTarget::Done done);
 
   runtime::TaskScope scope_;
   std::set<std::shared_ptr<runtime::Attempt>> running_;

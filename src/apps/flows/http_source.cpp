@@ -40,14 +40,17 @@ struct HttpSourceOptions {
         for (auto at = value.find("${"); at != value.npos; at = value.find("${", at + 3)) value.insert(at, "$");
       if (name.starts_with(kHeader)) login.headers.emplace_back(name.substr(kHeader.size()), value);
     }
-    std::erase_if(from.options, [kHeader](auto& option) { return option.first.starts_with('?') || option.first.starts_with(kHeader); });
+    std::erase_if(from.options, [kHeader](auto& option) {
+      return option.first.starts_with('?') || option.first.starts_with(kHeader);
+    });
     return from.read_options([this](runtime::OptionVisitor& v) { describe(v); });
   }
 };
 
 Result<void> require_public_address(const std::string& ip) {
   boost::system::error_code failed;
-  if (const auto address = boost::asio::ip::make_address(ip, failed); !failed && transports::http::is_public(address)) return core::ok();
+  if (const auto address = boost::asio::ip::make_address(ip, failed); !failed && transports::http::is_public(address))
+    return core::ok();
   return core::permission_denied(ip + " is not a public address, and the action has public_only");
 }
 
@@ -55,7 +58,9 @@ class GuardedApi final : public connectors::http::Api {
  public:
   GuardedApi(ResolvedWebhook resolved, const HttpSourceOptions& options)
       : resolved_(std::move(resolved)),
-        client_({.tls = options.tls.files, .idle_timeout = options.timeout, .check_address = options.login.public_only ? require_public_address : nullptr}) {
+        client_({.tls = options.tls.files,
+                 .idle_timeout = options.timeout,
+                 .check_address = options.login.public_only ? require_public_address : nullptr}) {
     if (!resolved_.oauth.token_url.empty()) token_.emplace(nullptr, resolved_.oauth);
     auto& headers = resolved_.options.headers;
     if (std::ranges::none_of(headers, [](auto& header) { return runtime::in_lower_case(header.first) == "accept"; }))
@@ -84,8 +89,13 @@ class GuardedApi final : public connectors::http::Api {
   Result<core::Reply> post_form(const std::string& form, const std::function<bool()>& cancelled) {
     auto headers = OAuthToken::headers_for(resolved_.oauth);
     headers.emplace_back("Content-Type", "application/x-www-form-urlencoded");
-    FLEXI_TRY(auto response, client_.send({.method = "POST", .url = resolved_.oauth.token_url, .headers = headers, .body = form, .cancelled = cancelled}));
-    if (!response.ok()) return core::unavailable("its server answered " + std::to_string(response.status), response.body);
+    FLEXI_TRY(auto response, client_.send({.method = "POST",
+                                           .url = resolved_.oauth.token_url,
+                                           .headers = headers,
+                                           .body = form,
+                                           .cancelled = cancelled}));
+    if (!response.ok())
+      return core::unavailable("its server answered " + std::to_string(response.status), response.body);
     return core::Reply{.data = std::move(response.body)};
   }
 
@@ -94,11 +104,14 @@ class GuardedApi final : public connectors::http::Api {
   std::optional<OAuthToken> token_;
 };
 
-Result<std::unique_ptr<connectors::http::Api>> make_guarded_api(const std::string& url, const std::string& scheme, const HttpSourceOptions& options) {
+Result<std::unique_ptr<connectors::http::Api>> make_guarded_api(const std::string& url, const std::string& scheme,
+                                                                const HttpSourceOptions& options) {
   if (options.login.public_only && !(options.tls.files.ca_file + options.tls.files.key_file).empty())
     return core::invalid_argument("with public_only, an address must not name this machine's files");
-  if (const auto problem = options.tls.problem(scheme == "https"); !problem.empty()) return core::invalid_argument(problem);
-  if (const auto& oauth = options.login.oauth; oauth.token_url.empty() != oauth.client_id.empty() || oauth.token_url.empty() != oauth.client_secret.empty())
+  if (const auto problem = options.tls.problem(scheme == "https"); !problem.empty())
+    return core::invalid_argument(problem);
+  if (const auto& oauth = options.login.oauth;
+      oauth.token_url.empty() != oauth.client_id.empty() || oauth.token_url.empty() != oauth.client_secret.empty())
     return core::invalid_argument("oauth requires token_url, client_id and client_secret");
   FLEXI_TRY(auto resolved, resolve_webhook(url, options.login));
   if (resolved.address.url.find('#') != std::string::npos)
@@ -124,16 +137,19 @@ Result<std::unique_ptr<core::Source>> inspect_http_options(const drivers::Endpoi
 const connectors::Guarantee kHttpSourceGuarantee{
     .delivery = "an API: once, if its pages are stable; a hook: once per delivery id",
     .conditions = {
-        "A restart resumes at its page. A poll skips the messages of the previous poll, by content; beyond 20,000 they may repeat, with a warning.",
-        "Items that move between pages during a poll may repeat, or be missed until the next. `id=FIELD` drops repeats, and makes a changed item a dead "
-        "letter.",
-        "A hook answers 200 once the message is on disk. Each repeated `GET` is a new message, unless it has an `Idempotency-Key`.",
+        "A restart resumes at its page. A poll skips the messages of the previous poll, by content; beyond 20,000 they "
+        "may repeat, with a warning.",
+        "Items that move between pages during a poll may repeat, or be missed until the next. `id=FIELD` drops "
+        "repeats, and makes a changed item a dead letter.",
+        "A hook answers 200 once the message is on disk. Each repeated `GET` is a new message, unless it has an "
+        "`Idempotency-Key`.",
     }};
 
 const connectors::Guarantee kHttpDestinationGuarantee{
     .delivery = "at least once, under one id",
     .conditions = {
-        "Messages with the same key are sent one at a time, and others concurrently. With `ordered` or `batch`, all are sent in order.",
+        "Messages with the same key are sent one at a time, and others concurrently. With `ordered` or `batch`, all "
+        "are sent in order.",
     }};
 
 }  // namespace
@@ -151,10 +167,12 @@ const connectors::Connector kHttpConnector{
     .as_source = kHttpSourceGuarantee,
     .as_destination = kHttpDestinationGuarantee};
 
-Result<std::unique_ptr<core::Source>> make_http_source(const runtime::NamedAddress& entry, const drivers::Endpoint& from, bool public_only) {
+Result<std::unique_ptr<core::Source>> make_http_source(const runtime::NamedAddress& entry,
+                                                       const drivers::Endpoint& from, bool public_only) {
   for (const auto& [key, value] : entry.settings)
     if (!key.starts_with("oauth."))
-      return from.wrong(key + " is an unknown key: the keys are name, url, renamed_from, headers and oauth, and options follow a # in the url");
+      return from.wrong(key + " is an unknown key: the keys are name, url, renamed_from, headers and oauth, and "
+                              "options follow a # in the url");
   auto login = services::broker::DestinationOptions::of(entry, {});
   if (!login) return from.wrong(login.error().message);
   HttpSourceOptions options{.login = std::move(login).value()};

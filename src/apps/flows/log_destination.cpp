@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The embedded logger commits a whole batch; any other gets concurrent calls. It stores each id once, so a batch can simply be sent again.
-// Checkpoint: the time, in Unix microseconds, that the last entry without one of its own was given.
+// The embedded logger commits a whole batch; any other gets concurrent calls. It stores each id once, so a batch can
+// simply be sent again. Checkpoint: the time, in Unix microseconds, that the last entry without one of its own was
+// given.
 #include "apps/flows/log_destination.hpp"
 
 #include <algorithm>
@@ -24,8 +25,11 @@ struct LogOptions {
   bool parse = true;
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("name", name, "The name of all entries; by default the service or application that a message names, or else the action");
-    v.field("parse", parse, "Take the severity, time, trace and fields from JSON, logfmt and syslog; with no, each message is kept as text");
+    v.field("name", name,
+            "The name of all entries; by default the service or application that a message names, or else the action");
+    v.field("parse", parse,
+            "Take the severity, time, trace and fields from JSON, logfmt and syslog; with no, each message is kept as "
+            "text");
   }
 };
 
@@ -46,12 +50,15 @@ LogResults call_each(OwnServices& services, std::span<LogCall> calls) {
   const auto answers = std::make_shared<Answers>();
   answers->results.assign(answers->missing = calls.size(), core::unavailable("the logger has not answered in time"));
   for (std::size_t i = 0; i < calls.size(); ++i)
-    services.send(std::move(calls[i].request), std::move(calls[i].context), [answers, i](const Result<core::Reply>& reply) {
-      std::lock_guard lock(answers->mutex);
-      if (reply) answers->results[i] = reply.value().duplicate ? core::Appended::duplicate : core::Appended::stored;
-      else answers->results[i] = reply.error();
-      if (--answers->missing == 0) answers->complete.notify_one();
-    });
+    services.send(std::move(calls[i].request), std::move(calls[i].context),
+                  [answers, i](const Result<core::Reply>& reply) {
+                    std::lock_guard lock(answers->mutex);
+                    if (reply)
+                      answers->results[i] =
+                          reply.value().duplicate ? core::Appended::duplicate : core::Appended::stored;
+                    else answers->results[i] = reply.error();
+                    if (--answers->missing == 0) answers->complete.notify_one();
+                  });
   std::unique_lock lock(answers->mutex);
   answers->complete.wait_for(lock, core::Destination::kTimeout, [&answers] { return answers->missing == 0; });
   return answers->results;
@@ -73,7 +80,8 @@ class LogDestination final : public core::Destination, public drivers::Destinati
   Result<void> deliver(const core::Delivery& delivery) override {
     if (!services_) return core::unavailable("log: is a destination of a server's actions only");
     const bool is_batch = services_->stores_log_batches();
-    const auto records = is_batch ? delivery.records : delivery.records.first(std::min(delivery.records.size(), kMaxConcurrentCalls));
+    const auto records =
+        is_batch ? delivery.records : delivery.records.first(std::min(delivery.records.size(), kMaxConcurrentCalls));
     const auto context = core::CallContext::with_timeout(kTimeout - std::chrono::seconds(1));
     std::vector<LogCall> calls;
     calls.reserve(records.size());
@@ -93,9 +101,12 @@ class LogDestination final : public core::Destination, public drivers::Destinati
     auto id = core::MessageId::parse(outgoing.id);
     const auto text = outgoing.record.value_bytes();
     std::string buffer;
-    auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at) : formats::logs::LogLine{{"", std::string(formats::logs::as_log_text(text, buffer))}};
-    if (!options_.name.empty() && !line.entry.name.empty() && line.entry.name != options_.name) keep_as_field(line.entry);
-    if (!options_.name.empty() || line.entry.name.empty()) line.entry.name = options_.name.empty() ? action : options_.name;
+    auto line = options_.parse ? parser_.parse(text, outgoing.accepted_at)
+                               : formats::logs::LogLine{{"", std::string(formats::logs::as_log_text(text, buffer))}};
+    if (!options_.name.empty() && !line.entry.name.empty() && line.entry.name != options_.name)
+      keep_as_field(line.entry);
+    if (!options_.name.empty() || line.entry.name.empty())
+      line.entry.name = options_.name.empty() ? action : options_.name;
     // Entries are listed by their times, so those of one batch must differ.
     if (!line.time) times_.back() = std::max(outgoing.accepted_at, times_.back() + std::chrono::microseconds(1));
     context.trace.trace_id = line.trace;
@@ -110,9 +121,13 @@ class LogDestination final : public core::Destination, public drivers::Destinati
 
   void check_retention(std::span<const LogCall> calls) {
     if (services_->log_retention().count() == 0) return;
-    const auto limit = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now()) - services_->log_retention();
-    if (std::ranges::any_of(calls, [limit](const LogCall& call) { return std::chrono::floor<std::chrono::milliseconds>(call.request.accepted_at) < limit; }))
-      warn_once("log: gets entries that are older than the retention, which will remove them: raise logs.retention_age or mongo.retention");
+    const auto limit =
+        std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now()) - services_->log_retention();
+    if (std::ranges::any_of(calls, [limit](const LogCall& call) {
+          return std::chrono::floor<std::chrono::milliseconds>(call.request.accepted_at) < limit;
+        }))
+      warn_once("log: gets entries that are older than the retention, which will remove them: raise logs.retention_age "
+                "or mongo.retention");
   }
 
   static void keep_as_field(core::LogEntry& entry) {
@@ -146,7 +161,7 @@ class LogDestination final : public core::Destination, public drivers::Destinati
   const LogOptions options_;
   OwnServices* const services_;
   formats::logs::LogLineParser parser_;
-  core::Timestamp last_time_{};         ///< as of the last stored record, so that a record gets the same time in every attempt
+  core::Timestamp last_time_{};  ///< as of the last stored record, so that a record gets the same time in every attempt
   std::vector<core::Timestamp> times_;  ///< as of each record of this delivery
   std::atomic<std::uint64_t> skipped_records_ = 0;
 };

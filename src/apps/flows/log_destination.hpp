@@ -10,6 +10,7 @@ namespace flexi::apps {
 extern const connectors::Connector kLogConnector;
 
 /// @param services null: it cannot deliver
-core::Result<std::unique_ptr<core::Destination>> make_log_destination(const drivers::Endpoint& to, OwnServices* services);
+core::Result<std::unique_ptr<core::Destination>> make_log_destination(const drivers::Endpoint& to,
+                                                                      OwnServices* services);
 
 }  // namespace flexi::apps

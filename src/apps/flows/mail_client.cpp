@@ -22,7 +22,8 @@ struct MailOptions {
 
   void describe(runtime::OptionVisitor& v) {
     v.field("to", pattern.to,
-            "The recipients. Here and below, {field} or {after.field} is a field of the message. Without it, each message must be a whole mail");
+            "The recipients. Here and below, {field} or {after.field} is a field of the message. Without it, each "
+            "message must be a whole mail");
     v.field("subject", pattern.subject, "The subject; required with to");
     v.field("template", pattern.template_name, "A template of the mail service, whose values are the message's fields");
     v.field("message", pattern.message, "The text; without it and a template, the message itself");
@@ -36,13 +37,15 @@ struct MailOptions {
 Result<MailOptions> read_mail_options(const drivers::Endpoint& to) {
   MailOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (!to.hosts.empty() || !to.path.empty()) return to.wrong("has no host or path: write mail:?to={email}&subject=Welcome");
+  if (!to.hosts.empty() || !to.path.empty())
+    return to.wrong("has no host or path: write mail:?to={email}&subject=Welcome");
   if (options.pattern != core::Mail() && (options.pattern.to.empty() || options.pattern.subject.empty()))
     return to.wrong("needs the options to and subject, or no options and messages that are whole mails");
   return options;
 }
 
-/// @param path "after.email"; a name that contains the dot comes first @return none if there is no such field; null is empty
+/// @param path "after.email"; a name that contains the dot comes first @return none if there is no such field; null is
+/// empty
 std::optional<std::string> field_text(std::string_view object, std::string_view path) {
   runtime::JsonMembers parser;
   if (!parser.parse(object)) return std::nullopt;
@@ -57,12 +60,14 @@ std::optional<std::string> field_text(std::string_view object, std::string_view 
 /// A value is inserted once, and never read as a pattern itself. In an address, it cannot add a recipient.
 Result<std::string> fill_pattern(std::string_view pattern, std::string_view message, bool is_address) {
   std::string text;
-  for (auto open = pattern.find('{'); open != pattern.npos && pattern.find('}', open) != pattern.npos; open = pattern.find('{')) {
+  for (auto open = pattern.find('{'); open != pattern.npos && pattern.find('}', open) != pattern.npos;
+       open = pattern.find('{')) {
     const auto path = pattern.substr(open + 1, pattern.find('}', open) - open - 1);
     const auto value = field_text(message, path);
     if (!value) return core::invalid_argument("the message has no field \"" + std::string(path) + "\"");
     if (is_address && value->find_first_of(",;<>\"\r\n") != value->npos)
-      return core::invalid_argument("the field \"" + std::string(path) + "\" must be one plain address, without commas, quotes or angle brackets");
+      return core::invalid_argument("the field \"" + std::string(path) +
+                                    "\" must be one plain address, without commas, quotes or angle brackets");
     text.append(pattern.substr(0, open)).append(*value);
     pattern.remove_prefix(open + path.size() + 2);
   }
@@ -72,7 +77,8 @@ Result<std::string> fill_pattern(std::string_view pattern, std::string_view mess
 Result<core::Mail> mail_of(const core::Mail& pattern, const std::string& message) {
   if (pattern.to.empty()) {
     auto mail = drivers::wire::read_mail(message);
-    if (!mail) mail.error().message += " (a message for mail: is a mail, unless the address has the options to and subject)";
+    if (!mail)
+      mail.error().message += " (a message for mail: is a mail, unless the address has the options to and subject)";
     return mail;
   }
   auto mail = pattern;
@@ -82,7 +88,9 @@ Result<core::Mail> mail_of(const core::Mail& pattern, const std::string& message
   FLEXI_TRY(mail.subject, fill_pattern(pattern.subject, message, false));
   std::ranges::replace_if(
       mail.subject, [](char c) { return c == '\r' || c == '\n'; }, ' ');
-  FLEXI_TRY(mail.message, pattern.message.empty() && pattern.template_name.empty() ? message : fill_pattern(pattern.message, message, false));
+  FLEXI_TRY(mail.message, pattern.message.empty() && pattern.template_name.empty()
+                              ? message
+                              : fill_pattern(pattern.message, message, false));
   if (!pattern.template_name.empty()) {
     FLEXI_TRY(mail.data, drivers::wire::template_data(message));
   }
@@ -96,8 +104,10 @@ class MailClient final : public core::Client {
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     auto mail = request_for(request);
     // The journal has counted a caller's message, not this mail, so the mail service must count it as accepted too.
-    if (core::counted_by_publisher(context.hops)) context.hops.erase(context.hops.rfind(">amqp"), std::string_view(">amqp").size());
-    return mail ? services_.handle(std::move(mail).value(), std::move(context)) : runtime::policies::refuse(std::move(mail).error());
+    if (core::counted_by_publisher(context.hops))
+      context.hops.erase(context.hops.rfind(">amqp"), std::string_view(">amqp").size());
+    return mail ? services_.handle(std::move(mail).value(), std::move(context))
+                : runtime::policies::refuse(std::move(mail).error());
   }
 
   core::awaitable<void> stop(core::StopOptions) override { co_return; }

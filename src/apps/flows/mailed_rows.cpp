@@ -19,13 +19,15 @@ namespace {
 
 class MailedSource final : public core::Source, public core::CheckpointLineage {
  public:
-  MailedSource(std::unique_ptr<core::Source> source, runtime::NamedAddress entry) : source_(std::move(source)), entry_(std::move(entry)) {}
+  MailedSource(std::unique_ptr<core::Source> source, runtime::NamedAddress entry)
+      : source_(std::move(source)), entry_(std::move(entry)) {}
 
   Result<void> run(core::Intake& intake) override {
     const auto warn = [&](const core::Record&, const core::Origin&) {
       has_warned_ = true;
-      intake.report_notice("warning: this source begins with the rows that its table already has, and each causes a mail unless it is filtered out. "
-                           "`flexiconnect flows pause` stops that. To mail only new rows, read ?changes=TABLE&snapshot=no");
+      intake.report_notice("warning: this source begins with the rows that its table already has, and each causes a "
+                           "mail unless it is filtered out. `flexiconnect flows pause` stops that. To mail only new "
+                           "rows, read ?changes=TABLE&snapshot=no");
       return core::ok();
     };
     // The source itself reports any error.
@@ -52,7 +54,9 @@ class MailedSource final : public core::Source, public core::CheckpointLineage {
 bool follows_from_first_row(const drivers::Endpoint& from) {
   const auto* connector = connector_of(from);
   if (!connector || !connector->open_database || (connector->is_finite && connector->is_finite(from))) return false;
-  const auto is_on = [&from](const char* name) { return from.option(name).empty() || runtime::parse_switch(from.option(name)).value_or(true); };
+  const auto is_on = [&from](const char* name) {
+    return from.option(name).empty() || runtime::parse_switch(from.option(name)).value_or(true);
+  };
   return is_on("snapshot") && is_on("follow");
 }
 

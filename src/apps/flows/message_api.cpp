@@ -20,7 +20,8 @@ using runtime::JsonWriter;
 namespace {
 
 /// In the order of MessageState.
-constexpr std::string_view kMessageStates[] = {"waiting", "delayed", "delivered", "filtered", "dead", "discarded", "expired", "requeued"};
+constexpr std::string_view kMessageStates[] = {"waiting", "delayed",   "delivered", "filtered",
+                                               "dead",    "discarded", "expired",   "requeued"};
 
 std::string_view name_of_state(MessageState state) { return kMessageStates[static_cast<std::size_t>(state)]; }
 
@@ -52,15 +53,18 @@ Result<pipeline::MessageQuery> read_query(JsonObject& params) {
   if (query.since > query.until) return core::invalid_argument("since must not be after until");
   if (!query.field.empty()) {
     const auto equals = query.field.find('='), begin = query.field.starts_with("$.") ? std::size_t{2} : 0;
-    if (equals == query.field.npos || equals == begin) return core::invalid_argument("field must be PATH=VALUE, such as customer.id=17");
-    if (query.field.find('[') < equals) return core::invalid_argument("field cannot reach into an array: search for its value as a word instead");
+    if (equals == query.field.npos || equals == begin)
+      return core::invalid_argument("field must be PATH=VALUE, such as customer.id=17");
+    if (query.field.find('[') < equals)
+      return core::invalid_argument("field cannot reach into an array: search for its value as a word instead");
     query.field_value = query.field.substr(equals + 1);
     query.field = query.field.substr(begin, equals - begin);
   }
   if (state.empty()) return query;
   const auto* named = std::ranges::find(kMessageStates, state);
   if (named == std::end(kMessageStates))
-    return core::invalid_argument("state must be waiting, delayed, delivered, filtered, dead, discarded, expired or requeued");
+    return core::invalid_argument(
+        "state must be waiting, delayed, delivered, filtered, dead, discarded, expired or requeued");
   query.state = static_cast<MessageState>(named - std::begin(kMessageStates));
   return query;
 }
@@ -94,16 +98,22 @@ MessageState state_of_receipt(const core::Receipt& receipt) {
     case State::dead_lettered: return MessageState::dead;
     case State::discarded: return MessageState::discarded;
     case State::expired: return MessageState::expired;
-    default: return receipt.attempts == 0 && receipt.at != core::Timestamp{} ? MessageState::delayed : MessageState::waiting;
+    default:
+      return receipt.attempts == 0 && receipt.at != core::Timestamp{} ? MessageState::delayed : MessageState::waiting;
   }
 }
 
 void write_timeline(JsonWriter& json, const pipeline::MessageDetails::Destination& destination) {
   const auto& receipt = destination.receipt;
   const auto state = state_of_receipt(receipt);
-  json.begin_object().field("label", receipt.action).field("state", name_of_state(state)).field("attempts", receipt.attempts);
+  json.begin_object()
+      .field("label", receipt.action)
+      .field("state", name_of_state(state))
+      .field("attempts", receipt.attempts);
   if (!receipt.reason.empty()) json.field("reason", receipt.reason);
-  const auto begin_event = [&json](std::string_view event, core::Timestamp at) { json.begin_object().field("event", event).field("at", core::to_rfc3339(at)); };
+  const auto begin_event = [&json](std::string_view event, core::Timestamp at) {
+    json.begin_object().field("event", event).field("at", core::to_rfc3339(at));
+  };
   if (!receipt.outputs.empty()) {
     json.key("outputs").begin_array();
     for (const auto& id : receipt.outputs) json.value(id);
@@ -148,19 +158,25 @@ Result<Reply> search_messages(pipeline::Pipeline& pipeline, JsonObject& params) 
   FLEXI_TRY(const auto cursor, params.string("cursor"));
   FLEXI_TRY(const auto after, params.string("after"));
   FLEXI_TRY(params.nothing_unknown());
-  const pipeline::SearchRange range{static_cast<std::size_t>(limit.value_or(50)), cursor.value_or(""), after.value_or("")};
-  if (range.limit < 1 || range.limit > kLargestPage) return core::invalid_argument("limit must be 1 to " + std::to_string(kLargestPage));
-  if (!range.cursor.empty() && !range.after.empty()) return core::invalid_argument("give either cursor, for older messages, or after, for newer ones");
+  const pipeline::SearchRange range{static_cast<std::size_t>(limit.value_or(50)), cursor.value_or(""),
+                                    after.value_or("")};
+  if (range.limit < 1 || range.limit > kLargestPage)
+    return core::invalid_argument("limit must be 1 to " + std::to_string(kLargestPage));
+  if (!range.cursor.empty() && !range.after.empty())
+    return core::invalid_argument("give either cursor, for older messages, or after, for newer ones");
   FLEXI_TRY(const auto page, pipeline.search(query, range));
   JsonWriter json;
   json.begin_object().key("messages").begin_array();
   for (const auto& [message, destinations] : page.rows) {
     write_message_fields(json.begin_object().field("id", message.id).field("action", message.action), message);
     json.key("destinations").begin_array();
-    for (const auto& [label, state] : destinations) json.begin_object().field("label", label).field("state", name_of_state(state)).end_object();
+    for (const auto& [label, state] : destinations)
+      json.begin_object().field("label", label).field("state", name_of_state(state)).end_object();
     json.end_array().end_object();
   }
-  return Reply{.message = "ok", .data = json.end_array().field("tail", page.tail).end_object().take(), .next = page.next};
+  return Reply{.message = "ok",
+               .data = json.end_array().field("tail", page.tail).end_object().take(),
+               .next = page.next};
 }
 
 Result<Reply> show_message(pipeline::Pipeline& pipeline, JsonObject& params) {
@@ -171,14 +187,17 @@ Result<Reply> show_message(pipeline::Pipeline& pipeline, JsonObject& params) {
   FLEXI_TRY(auto found, pipeline.find_messages(id));
   std::erase_if(found, [&action](auto& details) { return !action.value_or("").empty() && details.action != *action; });
   if (found.empty()) return core::not_found("no flow has a message with this id, or retention has deleted it");
-  if (found.size() > 1) return core::conflict("several actions have a message with this id: name one, such as " + found[0].action + " or " + found[1].action);
+  if (found.size() > 1)
+    return core::conflict("several actions have a message with this id: name one, such as " + found[0].action + " or " +
+                          found[1].action);
   const auto& details = found.front();
   JsonWriter json;
   json.begin_object().field("id", text).field("action", details.action);
   if (details.message) write_details(json, *details.message);
   json.key("destinations").begin_array();
   for (const auto& destination : details.destinations) write_timeline(json, destination);
-  return Reply{.message = details.message ? "ok" : "retention has deleted the payload", .data = json.end_array().end_object().take()};
+  return Reply{.message = details.message ? "ok" : "retention has deleted the payload",
+               .data = json.end_array().end_object().take()};
 }
 
 Result<Reply> replay_messages(pipeline::Pipeline& pipeline, JsonObject& params) {
@@ -191,9 +210,14 @@ Result<Reply> replay_messages(pipeline::Pipeline& pipeline, JsonObject& params) 
   const pipeline::ReplayOrder order{to, new_ids.value_or(false), !confirm.value_or(false), cursor.value_or("")};
   FLEXI_TRY(const auto progress, pipeline.replay_messages(std::move(query), order));
   JsonWriter json;
-  json.begin_object().field("messages", progress.messages).field("ids", order.new_ids ? "new" : "kept").field("replayed", !order.count_only);
+  json.begin_object()
+      .field("messages", progress.messages)
+      .field("ids", order.new_ids ? "new" : "kept")
+      .field("replayed", !order.count_only);
   json.field("start", progress.start).field("full", progress.is_full).end_object();
-  return Reply{.message = order.count_only ? "counted; nothing is replayed without confirm" : "replayed", .data = json.take(), .next = progress.cursor};
+  return Reply{.message = order.count_only ? "counted; nothing is replayed without confirm" : "replayed",
+               .data = json.take(),
+               .next = progress.cursor};
 }
 
 }  // namespace flexi::apps

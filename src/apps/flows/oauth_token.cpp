@@ -31,7 +31,8 @@ std::chrono::seconds lifetime_in(std::string_view answer) {
   auto seconds = kDefaultTokenSeconds;
   if (runtime::JsonMembers parser; parser.parse(answer))
     for (const auto& member : parser.members())
-      if (member.name == "expires_in") std::from_chars(member.text.data(), member.text.data() + member.text.size(), seconds);
+      if (member.name == "expires_in")
+        std::from_chars(member.text.data(), member.text.data() + member.text.size(), seconds);
   return std::chrono::seconds(std::clamp<std::int64_t>(seconds, 1, kLongestTokenSeconds));
 }
 
@@ -40,14 +41,18 @@ std::chrono::seconds lifetime_in(std::string_view answer) {
 runtime::NamedAddress::Pairs OAuthToken::headers_for(const services::broker::OAuthOptions& options) {
   runtime::NamedAddress::Pairs headers{{"Accept", "application/json"}};
   if (options.login == "basic")
-    headers.emplace_back("Authorization", drivers::http::basic_authorization(percent_encode(options.client_id), percent_encode(options.client_secret)));
+    headers.emplace_back("Authorization", drivers::http::basic_authorization(percent_encode(options.client_id),
+                                                                             percent_encode(options.client_secret)));
   return headers;
 }
 
-OAuthToken::OAuthToken(std::unique_ptr<core::Client> server, const services::broker::OAuthOptions& options) : server_(std::move(server)) {
+OAuthToken::OAuthToken(std::unique_ptr<core::Client> server, const services::broker::OAuthOptions& options)
+    : server_(std::move(server)) {
   if (!options.scope.empty()) form_ += "&scope=" + percent_encode(options.scope);
   if (!options.audience.empty()) form_ += "&audience=" + percent_encode(options.audience);
-  if (options.login == "body") form_ += "&client_id=" + percent_encode(options.client_id) + "&client_secret=" + percent_encode(options.client_secret);
+  if (options.login == "body")
+    form_ +=
+        "&client_id=" + percent_encode(options.client_id) + "&client_secret=" + percent_encode(options.client_secret);
 }
 
 Result<OAuthToken::Turn> OAuthToken::take_turn() {
@@ -64,9 +69,10 @@ core::awaitable<Result<void>> OAuthToken::refresh(core::CallContext context) {
     FLEXI_CO_TRY(const auto turn, take_turn());
     if (turn == Turn::ready) co_return core::ok();
     if (turn == Turn::fetch) {
-      core::Request request{.id = core::MessageId::generate(),
-                            .action = "oauth",
-                            .payload = drivers::wire::payload_of({.bytes = form_, .type = "application/x-www-form-urlencoded"})};
+      core::Request request{
+          .id = core::MessageId::generate(),
+          .action = "oauth",
+          .payload = drivers::wire::payload_of({.bytes = form_, .type = "application/x-www-form-urlencoded"})};
       co_return adopt(co_await server_->handle(std::move(request), context.limited_to(kTokenFetchTime)));
     }
     pause.expires_after(std::chrono::milliseconds(10));
@@ -95,7 +101,8 @@ Result<void> OAuthToken::adopt(const Result<core::Reply>& reply) {
   fetching_until_ = {};
   if (token.empty()) {
     const auto code = text_at("error");
-    failure_ = no_token((reply ? "its server's answer has no access_token" : reply.error().message) + (code.empty() ? "" : " (" + code + ")"));
+    failure_ = no_token((reply ? "its server's answer has no access_token" : reply.error().message) +
+                        (code.empty() ? "" : " (" + code + ")"));
     valid_until_ = Clock::now() + kTokenFailureHolds;
     return *failure_;
   }

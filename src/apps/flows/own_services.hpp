@@ -11,8 +11,8 @@
 
 namespace flexi::apps {
 
-/// How the destinations `log:` and `mail:` reach the logger and the mail service. Until open(), and after stop(), they are unavailable.
-/// Lifetime/threads: any thread; outlives those destinations; stop() on the executor's thread
+/// How the destinations `log:` and `mail:` reach the logger and the mail service. Until open(), and after stop(), they
+/// are unavailable. Lifetime/threads: any thread; outlives those destinations; stop() on the executor's thread
 class OwnServices final : public core::Handler {
  public:
   OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log, std::chrono::milliseconds log_retention);

@@ -19,17 +19,24 @@ namespace {
 
 void write_record_fields(JsonWriter& json, const core::Record& record) {
   json.field("payload", record.value_bytes());
-  if (!runtime::is_utf8(record.value_bytes())) json.field("payload_base64", runtime::base64_encode(record.value_bytes()));
+  if (!runtime::is_utf8(record.value_bytes()))
+    json.field("payload_base64", runtime::base64_encode(record.value_bytes()));
   if (record.key) json.field("key", *record.key);
   if (!record.content_type.empty()) json.field("type", record.content_type);
   if (record.headers.empty()) return;
   json.key("headers").begin_array();
-  for (const auto& header : record.headers) json.begin_object().field("name", header.name).field("value", header.value.value_or("")).end_object();
+  for (const auto& header : record.headers)
+    json.begin_object().field("name", header.name).field("value", header.value.value_or("")).end_object();
   json.end_array();
 }
 
 void write_step_error(JsonWriter& json, const steps::StepError& error) {
-  json.key("error").begin_object().field("step", error.step).field("column", error.column).field("message", error.message).end_object();
+  json.key("error")
+      .begin_object()
+      .field("step", error.step)
+      .field("column", error.column)
+      .field("message", error.message)
+      .end_object();
 }
 
 void write_texts(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
@@ -40,7 +47,9 @@ void write_texts(JsonWriter& json, std::string_view name, const std::vector<std:
 
 /// As if a service had responded with this body.
 Result<core::Reply> supplied_reply(const std::optional<std::string>& answer) {
-  if (!answer) return core::invalid_argument("a preview calls no service: supply its answer (--answer JSON), or ask for a real call (--call)");
+  if (!answer)
+    return core::invalid_argument(
+        "a preview calls no service: supply its answer (--answer JSON), or ask for a real call (--call)");
   if (!drivers::wire::is_envelope(*answer)) return core::Reply{.data = *answer};
   FLEXI_TRY(const auto envelope, drivers::wire::read_envelope(*answer));
   if (envelope.error) return core::invalid_argument(envelope.message);
@@ -50,14 +59,16 @@ Result<core::Reply> supplied_reply(const std::optional<std::string>& answer) {
 class Preview final : private core::Steps::Sink {
  public:
   Preview(const services::broker::CustomActions& actions, const PreviewRequest& request)
-      : actions_(actions), action_(actions.at(request.action)), request_(request), texts_(request.steps.value_or(action_.steps)) {}
+      : actions_(actions), action_(actions.at(request.action)), request_(request),
+        texts_(request.steps.value_or(action_.steps)) {}
 
   Result<std::string> run() {
     FLEXI_TRY(compile_destinations());
     write_texts(json_.begin_object(), "steps", texts_);
     auto chain = steps::Chain::compile(texts_, environment());
     if (chain) {
-      chain.value()->observe({.applied = std::bind_front(&Preview::write_step, this), .failed = [this](auto& error) { error_ = error; }});
+      chain.value()->observe({.applied = std::bind_front(&Preview::write_step, this),
+                              .failed = [this](auto& error) { error_ = error; }});
       steps_.steps = std::move(chain).value();
     } else {
       write_step_error(json_, chain.error());
@@ -78,7 +89,8 @@ class Preview final : private core::Steps::Sink {
 
   Result<void> compile_destinations() {
     const auto entries = action_.to.empty() ? std::vector<runtime::NamedAddress>(1) : action_.to;
-    for (auto& identity : action_.to.empty() ? std::vector{core::EndpointIdentity{.label = request_.action}} : identities_of(request_.action, entries)) {
+    for (auto& identity : action_.to.empty() ? std::vector{core::EndpointIdentity{.label = request_.action}}
+                                             : identities_of(request_.action, entries)) {
       const auto& entry = entries[destinations_.size()];
       FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action_));
       destinations_.push_back({.identity = std::move(identity)});
@@ -101,9 +113,11 @@ class Preview final : private core::Steps::Sink {
       return core::ok();
     };
     (void)steps::Chain::compile(action_.steps, {.service = environment.service, .read_file = allow});
-    environment.read_file = [allowed, read = environment.read_file](const std::string& path, auto& visit) -> Result<void> {
+    environment.read_file =
+        [allowed, read = environment.read_file](const std::string& path, auto& visit) -> Result<void> {
       if (allowed.contains(path)) return read(path, visit);
-      return core::invalid_argument("a server's preview reads only the files that the action's configured steps look up");
+      return core::invalid_argument(
+          "a server's preview reads only the files that the action's configured steps look up");
     };
     return environment;
   }
@@ -112,7 +126,8 @@ class Preview final : private core::Steps::Sink {
     pipeline::Texts texts;
     outputs_ = {};
     error_.reset();
-    if (const auto unwrapped = pipeline::unwrap(input, texts); !unwrapped) error_ = {.message = unwrapped.error().message};
+    if (const auto unwrapped = pipeline::unwrap(input, texts); !unwrapped)
+      error_ = {.message = unwrapped.error().message};
     write_record_fields(json_.begin_object().key("input").begin_object(), input.record);
     json_.end_object().key("steps").begin_array();
     if (!error_ && texts_.empty()) outputs_.add(input);
@@ -127,7 +142,8 @@ class Preview final : private core::Steps::Sink {
   void write_step(std::size_t step, const steps::Documents& documents) {
     json_.begin_object().field("step", texts_[step]).field("count", documents.size()).key("records").begin_array();
     std::string buffer;
-    for (std::size_t i = 0, bytes = 0; i < std::min(documents.size(), kShownPerStep) && bytes < kShownBytesPerStep; ++i) {
+    for (std::size_t i = 0, bytes = 0; i < std::min(documents.size(), kShownPerStep) && bytes < kShownBytesPerStep;
+         ++i) {
       const auto record = documents[i].result(buffer);
       if (!record) break;
       bytes += record.value().value_bytes().size();
@@ -179,24 +195,30 @@ class Preview final : private core::Steps::Sink {
 };
 
 /// For an output of the action's steps, that is its input.
-Result<std::string> find_retained_input(pipeline::Pipeline& pipeline, const std::string& action, const std::string& text, bool has_steps) {
+Result<std::string> find_retained_input(pipeline::Pipeline& pipeline, const std::string& action,
+                                        const std::string& text, bool has_steps) {
   FLEXI_TRY(const auto id, core::MessageId::parse(text));
   FLEXI_TRY(const auto found, pipeline.find_messages(id));
   const auto own = std::ranges::find(found, action, &pipeline::MessageDetails::action);
-  if (own == found.end() || !own->message) return core::not_found(action + " has no message " + text + ", or retention has deleted it");
+  if (own == found.end() || !own->message)
+    return core::not_found(action + " has no message " + text + ", or retention has deleted it");
   const bool is_input = own->destinations.front().receipt.action == action + "@" + std::string(pipeline::kStepsKind);
-  return !has_steps || is_input || own->message->input_id.empty() ? own->entry : find_retained_input(pipeline, action, own->message->input_id, false);
+  return !has_steps || is_input || own->message->input_id.empty()
+             ? own->entry
+             : find_retained_input(pipeline, action, own->message->input_id, false);
 }
 
 }  // namespace
 
 Result<std::string> preview(const services::broker::CustomActions& actions, const PreviewRequest& request) {
   if (!actions.contains(request.action)) return core::not_found("the settings have no action " + request.action);
-  if (request.answer && !runtime::is_json(*request.answer)) return core::invalid_argument(runtime::with_json_fault("the answer is not JSON", *request.answer));
+  if (request.answer && !runtime::is_json(*request.answer))
+    return core::invalid_argument(runtime::with_json_fault("the answer is not JSON", *request.answer));
   return Preview(actions, request).run();
 }
 
-Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline, runtime::JsonObject& params) {
+Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline,
+                                    runtime::JsonObject& params) {
   PreviewRequest request{.is_remote = true};
   FLEXI_TRY(request.action, params.required_string("action"));
   FLEXI_TRY(request.steps, params.strings("steps"));
@@ -206,9 +228,11 @@ Result<core::Reply> preview_message(const services::broker::CustomActions& actio
   FLEXI_TRY(const auto id, params.string("id"));
   FLEXI_TRY(params.nothing_unknown());
   if (payload && id) return core::invalid_argument("give either payload, or the id of a retained message");
-  if (payload) request.inputs.add({.record = {.value = payload, .key = key}, .accepted_at = std::chrono::system_clock::now()});
+  if (payload)
+    request.inputs.add({.record = {.value = payload, .key = key}, .accepted_at = std::chrono::system_clock::now()});
   if (id && actions.contains(request.action)) {
-    FLEXI_TRY(const auto entry, find_retained_input(pipeline, request.action, *id, !actions.at(request.action).steps.empty()));
+    FLEXI_TRY(const auto entry,
+              find_retained_input(pipeline, request.action, *id, !actions.at(request.action).steps.empty()));
     request.inputs.add_encoded(entry);
   }
   FLEXI_TRY(auto json, preview(actions, request));

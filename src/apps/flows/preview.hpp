@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs messages through an action's steps and its destinations' expressions, with the pipeline's own code, and delivers nothing.
+// Runs messages through an action's steps and its destinations' expressions, with the pipeline's own code, and delivers
+// nothing.
 
 #include "pipeline/pipeline.hpp"
 #include "runtime/text/json.hpp"
@@ -14,15 +15,17 @@ struct PreviewRequest {
   std::string action;
   std::optional<std::vector<std::string>> steps{};  ///< none: the configured ones
   core::Batch inputs{};
-  std::optional<std::string> answer{};                                      ///< JSON that every `call` gets
+  std::optional<std::string> answer{};                                       ///< JSON that every `call` gets
   std::function<steps::Environment::Service(const std::string&)> service{};  ///< makes real calls instead
-  bool is_remote = false;  ///< its steps may read only the files that the configured ones name, and fewer records are shown
+  /// Its steps may read only the files that the configured ones name, and fewer records are shown.
+  bool is_remote = false;
 };
 
 /// @return the JSON of FlowPreview in schemas/openapi.yaml; not_found if there is no such action
 core::Result<std::string> preview(const services::broker::CustomActions& actions, const PreviewRequest& request);
 
 /// The operation flows.try. It blocks.
-core::Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline, runtime::JsonObject& params);
+core::Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline,
+                                          runtime::JsonObject& params);
 
 }  // namespace flexi::apps

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Order: a pipelined publish can fail in any order, so the queue must not spool by itself. Each window is published and awaited; what is
-// unconfirmed then goes to the spool, in order. While the spool holds messages of the label, the queue refuses newer ones.
+// Order: a pipelined publish can fail in any order, so the queue must not spool by itself. Each window is published and
+// awaited; what is unconfirmed then goes to the spool, in order. While the spool holds messages of the label, the queue
+// refuses newer ones.
 #include "apps/flows/queue_destination.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -25,11 +26,14 @@ class QueueDestination final : public core::Destination {
   core::Result<void> deliver(const core::Delivery& delivery) override {
     const auto until = core::CallContext::Clock::now() + kTimeout / 2;
     auto rest = delivery.records;
-    // The first record goes alone: if a connection came up in the middle of a window, later records would overtake the refused ones.
-    for (std::size_t limit = spool_ ? 1 : kWindowRecords; !rest.empty() && core::CallContext::Clock::now() < until; limit = kWindowRecords) {
+    // The first record goes alone: if a connection came up in the middle of a window, later records would overtake the
+    // refused ones.
+    for (std::size_t limit = spool_ ? 1 : kWindowRecords; !rest.empty() && core::CallContext::Clock::now() < until;
+         limit = kWindowRecords) {
       const auto records = window_of(rest, limit);
       auto published = publish(queue_, records);
-      if (!published && spool_ && published.error().kind != core::ErrorKind::overloaded) published = publish(*spool_, records);
+      if (!published && spool_ && published.error().kind != core::ErrorKind::overloaded)
+        published = publish(*spool_, records);
       if (!published) return published;
       rest = rest.subspan(records.size());
     }
@@ -52,13 +56,17 @@ class QueueDestination final : public core::Destination {
 
   static std::span<core::Outgoing> window_of(std::span<core::Outgoing> records, std::size_t limit) {
     std::size_t count = 0;
-    for (std::size_t bytes = 0; count < records.size() && count < limit && bytes < kWindowBytes; ++count) bytes += records[count].record.value_bytes().size();
+    for (std::size_t bytes = 0; count < records.size() && count < limit && bytes < kWindowBytes; ++count)
+      bytes += records[count].record.value_bytes().size();
     return records.first(count);
   }
 
   core::Result<Publication> publication_of(core::Outgoing& record) const {
-    core::Request request{
-        .action = label_, .via = core::Via::amqp, .ack = core::Ack::accepted, .id_from_caller = record.id_from_caller, .accepted_at = record.accepted_at};
+    core::Request request{.action = label_,
+                          .via = core::Via::amqp,
+                          .ack = core::Ack::accepted,
+                          .id_from_caller = record.id_from_caller,
+                          .accepted_at = record.accepted_at};
     FLEXI_TRY(request.id, core::MessageId::parse(record.message_id));
     request.payload = drivers::wire::payload_of(record.record);
     FLEXI_TRY(auto hops, drivers::wire::CellHop::hops_of(record));
@@ -93,7 +101,9 @@ class QueueDestination final : public core::Destination {
     try {
       auto reply = co_await window->target.handle(std::move(publication->request), std::move(context));
       if (reply) record.stored = true;
-      else if (reply.error().kind == core::ErrorKind::invalid_argument || reply.error().kind == core::ErrorKind::conflict) record.reject(reply.error());
+      else if (reply.error().kind == core::ErrorKind::invalid_argument ||
+               reply.error().kind == core::ErrorKind::conflict)
+        record.reject(reply.error());
       else if (!window->failure || reply.error().sent == core::Sent::maybe) window->failure = reply.error();
     } catch (const std::exception& e) {
       window->failure = core::internal("internal error", e.what());
@@ -109,7 +119,8 @@ class QueueDestination final : public core::Destination {
 
 }  // namespace
 
-std::unique_ptr<core::Destination> make_queue_destination(core::Handler& queue, std::string label, boost::asio::any_io_executor executor, core::Handler* spool) {
+std::unique_ptr<core::Destination> make_queue_destination(core::Handler& queue, std::string label,
+                                                          boost::asio::any_io_executor executor, core::Handler* spool) {
   return std::make_unique<QueueDestination>(queue, std::move(label), std::move(executor), spool);
 }
 

@@ -21,7 +21,8 @@ struct QueueDestinationTest : ::testing::Test {
       if (refusals.contains(id)) co_return refusals.at(id);
       most_in_flight = std::max(most_in_flight, ++in_flight);
       // Later calls return first.
-      for (int turns = 'z' - id[0]; turns > 0; --turns) co_await boost::asio::post(co_await boost::asio::this_coro::executor, boost::asio::use_awaitable);
+      for (int turns = 'z' - id[0]; turns > 0; --turns)
+        co_await boost::asio::post(co_await boost::asio::this_coro::executor, boost::asio::use_awaitable);
       --in_flight;
       if (id >= down_from) co_return core::unavailable("connection lost");
       co_return core::Reply{};
@@ -41,7 +42,9 @@ struct QueueDestinationTest : ::testing::Test {
   /// @return the ids of the stored records
   std::string deliver() {
     for (const auto* id : {"a", "b", "c", "d", "e"}) records.push_back({.record = {.value = "1"}, .message_id = id});
-    succeeded = make_queue_destination(queue, "orders@erp", shards.executor(0), &spool)->deliver({.records = records}).has_value();
+    succeeded = make_queue_destination(queue, "orders@erp", shards.executor(0), &spool)
+                    ->deliver({.records = records})
+                    .has_value();
     std::string stored;
     for (auto& record : records)
       if (record.stored) stored += record.message_id;

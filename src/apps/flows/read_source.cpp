@@ -21,7 +21,9 @@ class VisitingIntake final : public core::Intake {
   }
   bool push(std::string_view) override { return !stopping(); }
   std::size_t capacity() const override { return std::min<std::uint64_t>(reading_.limit - count_, kMaxUnacknowledged); }
-  std::optional<std::uint64_t> remaining() const override { return reading_.limit == UINT64_MAX ? std::nullopt : std::optional(reading_.limit - count_); }
+  std::optional<std::uint64_t> remaining() const override {
+    return reading_.limit == UINT64_MAX ? std::nullopt : std::optional(reading_.limit - count_);
+  }
   std::uint64_t committed_count() const override { return count_; }
   bool wait_committed(std::uint64_t, std::chrono::milliseconds) override { return true; }
   bool flush(std::chrono::milliseconds) override { return true; }
@@ -31,7 +33,9 @@ class VisitingIntake final : public core::Intake {
     if (!stopping()) std::this_thread::sleep_for(time);
     return !stopping();
   }
-  bool stopping() const override { return !result || is_drained_ || count_ == reading_.limit || (reading_.stopping && reading_.stopping()); }
+  bool stopping() const override {
+    return !result || is_drained_ || count_ == reading_.limit || (reading_.stopping && reading_.stopping());
+  }
   bool is_draining() const override { return true; }
   void report_connected() override {}
   void report_lost(std::uint64_t, std::string_view) override {}
@@ -41,7 +45,8 @@ class VisitingIntake final : public core::Intake {
   }
   void report_notice(std::string_view text) override {
     constexpr std::string_view kMark = "warning: ";
-    if (const auto at = text.find(kMark); reading_.warn && at != text.npos) reading_.warn(std::string(text).erase(at, kMark.size()));
+    if (const auto at = text.find(kMark); reading_.warn && at != text.npos)
+      reading_.warn(std::string(text).erase(at, kMark.size()));
   }
 
   core::Result<void> result = core::ok();
@@ -57,7 +62,8 @@ class VisitingIntake final : public core::Intake {
 core::Result<void> read_source(const runtime::NamedAddress& entry, const SourceReading& reading) {
   const auto& url = entry.url;
   FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(url));
-  if (const auto* connector = connector_of(endpoint); !connector || !connector->can_peek || connector->reads_pipe(endpoint))
+  if (const auto* connector = connector_of(endpoint);
+      !connector || !connector->can_peek || connector->reads_pipe(endpoint))
     return endpoint.wrong("cannot be peeked: what is read would be taken from other readers");
   FLEXI_TRY(const auto opened, open_source(entry, reading.public_only, "flexiconnect-peek", true));
   VisitingIntake intake(reading);

@@ -15,7 +15,8 @@ std::string SecretValues::hide(std::string text) const {
   constexpr std::size_t kShortestSecret = 4;
   constexpr std::string_view kMask = "***";
   for (const auto& value : values)
-    for (auto at = value.size() < kShortestSecret ? text.npos : text.find(value); at != text.npos; at = text.find(value, at + kMask.size()))
+    for (auto at = value.size() < kShortestSecret ? text.npos : text.find(value); at != text.npos;
+         at = text.find(value, at + kMask.size()))
       text.replace(at, value.size(), kMask);
   return text;
 }

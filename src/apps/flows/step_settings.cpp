@@ -24,13 +24,15 @@ std::set<std::string> own_origin_names(const CustomActionOptions& action) {
   texts.insert(texts.end(), {action.when, action.shape});
   for (const auto& entry : action.to) {
     add(expressions::Template::origin_names(entry.url));
-    if (const auto options = DestinationOptions::of(entry, action)) texts.insert(texts.end(), {options.value().when, options.value().shape});
+    if (const auto options = DestinationOptions::of(entry, action))
+      texts.insert(texts.end(), {options.value().when, options.value().shape});
   }
   for (const auto& text : texts) add(expressions::origin_names(text));
   return names;
 }
 
-std::optional<steps::StepError> find_step_error(const CustomActions& actions, const CustomActionOptions& action, steps::Environment environment) {
+std::optional<steps::StepError> find_step_error(const CustomActions& actions, const CustomActionOptions& action,
+                                                steps::Environment environment) {
   environment.service = [&actions](const std::string& name) -> core::Result<steps::Environment::Service> {
     FLEXI_TRY(check_callable(actions, name));
     return steps::Environment::Service();
@@ -47,9 +49,11 @@ bool check_chains(runtime::Problems& problems, const CustomActions& actions, con
     if (next.empty()) continue;
     has_chain = true;
     if (!actions.contains(next)) problems.push_back({name + ".to", "action:" + next + " is not a configured action"});
-    else if (actions.at(next).to.empty()) problems.push_back({name + ".to", "action:" + next + " has no `to`: name its service's address here instead"});
+    else if (actions.at(next).to.empty())
+      problems.push_back({name + ".to", "action:" + next + " has no `to`: name its service's address here instead"});
     else if (downstream_actions(actions, next).contains(name))
-      problems.push_back({name + ".to", "action:" + next + " leads back to " + name + ", and messages would loop forever"});
+      problems.push_back({name + ".to",
+                          "action:" + next + " leads back to " + name + ", and messages would loop forever"});
   }
   return has_chain;
 }
@@ -57,9 +61,11 @@ bool check_chains(runtime::Problems& problems, const CustomActions& actions, con
 }  // namespace
 
 steps::Environment step_environment(const std::string& action, std::function<void(const std::string&)> warn) {
-  const auto read_file = [warn](const std::string& path, const steps::Environment::RowVisitor& visit) -> core::Result<void> {
+  const auto read_file =
+      [warn](const std::string& path, const steps::Environment::RowVisitor& visit) -> core::Result<void> {
     const auto address = address_of_argument(path);
-    if (path.starts_with("file:") || !file_path_of(address)) return core::invalid_argument("lookup takes the plain path of a file");
+    if (path.starts_with("file:") || !file_path_of(address))
+      return core::invalid_argument("lookup takes the plain path of a file");
     return read_source({.url = address}, {.visit = visit, .warn = warn});
   };
   return {.action = action, .read_file = read_file, .warn = std::move(warn)};
@@ -68,7 +74,9 @@ steps::Environment step_environment(const std::string& action, std::function<voi
 core::Result<void> check_callable(const CustomActions& actions, const std::string& name) {
   const auto found = actions.find(name);
   if (found != actions.end() && !found->second.url.empty() && !found->second.has_own_consumer()) return core::ok();
-  return core::invalid_argument(name + " is not an action whose service answers: the configuration file needs [actions.NAME] with url = [\"http://…\"]");
+  return core::invalid_argument(
+      name +
+      " is not an action whose service answers: the configuration file needs [actions.NAME] with url = [\"http://…\"]");
 }
 
 std::string show_step_error(const steps::StepError& error, std::span<const std::string> texts) {
@@ -98,13 +106,17 @@ runtime::Problems check_steps(const CustomActions& actions, Buffer buffer) {
     const bool has_chain = check_chains(problems, actions, name);
     if (action.steps.empty() && action.origin_names.empty() && !has_chain) continue;
     if (!action.url.empty())
-      problems.push_back({name, "steps and origin() apply only to an action with `to`: write its service's address there instead of in url"});
+      problems.push_back({name, "steps and origin() apply only to an action with `to`: write its service's address "
+                                "there instead of in url"});
     else if (buffer == Buffer::rabbitmq)
-      problems.push_back({name, "steps, origin() and action: need the journal, and amqp.url makes RabbitMQ the buffer: set journal.url"});
+      problems.push_back(
+          {name,
+           "steps, origin() and action: need the journal, and amqp.url makes RabbitMQ the buffer: set journal.url"});
     if (action.steps.empty()) continue;
     if (std::ranges::count(action.to, pipeline::kStepsKind, &runtime::NamedAddress::name) > 0)
       problems.push_back({name + ".to", "the name \"steps\" is that of the action's steps: choose another"});
-    if (const auto error = find_step_error(actions, action, {})) problems.push_back({name + ".steps", show_step_error(*error, action.steps)});
+    if (const auto error = find_step_error(actions, action, {}))
+      problems.push_back({name + ".steps", show_step_error(*error, action.steps)});
   }
   return problems;
 }
@@ -112,7 +124,9 @@ runtime::Problems check_steps(const CustomActions& actions, Buffer buffer) {
 runtime::Problems check_step_files(const CustomActions& actions) {
   runtime::Problems problems;
   for (const auto& [name, action] : actions)
-    if (const auto error = action.steps.empty() ? std::nullopt : find_step_error(actions, action, step_environment(name, {})); error && error->column == 0)
+    if (const auto error =
+            action.steps.empty() ? std::nullopt : find_step_error(actions, action, step_environment(name, {}));
+        error && error->column == 0)
       problems.push_back({name + ".steps", error->text()});
   return problems;
 }
@@ -120,18 +134,23 @@ runtime::Problems check_step_files(const CustomActions& actions) {
 runtime::Problems expression_warnings(const CustomActions& actions) {
   runtime::Problems warnings;
   for (const auto& [name, action] : actions) {
-    const auto warn = [&warnings, path = "actions." + name](const std::string& warning) { warnings.push_back({path, warning}); };
+    const auto warn = [&warnings, path = "actions." + name](const std::string& warning) {
+      warnings.push_back({path, warning});
+    };
     (void)pipeline::Shape::make(action.when, action.shape, warn);
     for (std::size_t i = 0; i < action.to.size(); ++i) {
       const auto options = DestinationOptions::of(action.to[i], action);
       if (!options || (options.value().when == action.when && options.value().shape == action.shape)) continue;
       const auto& own = options.value();
-      (void)pipeline::Shape::make(own.when == action.when ? "" : own.when, own.shape == action.shape ? "" : own.shape, warn);
+      (void)pipeline::Shape::make(own.when == action.when ? "" : own.when, own.shape == action.shape ? "" : own.shape,
+                                  warn);
       const auto destination = "has the destination " + identities_of(name, action.to)[i].display;
       if (!action.shape.empty() && own.shape != action.shape)
-        warn(destination + ", whose own shape replaces the action's and sees the original message: to change it for all destinations, use steps");
+        warn(destination + ", whose own shape replaces the action's and sees the original message: to change it for "
+                           "all destinations, use steps");
       if (!action.when.empty() && own.when != action.when)
-        warn(destination + ", whose own when replaces the action's: to filter for all destinations, use the step `where`");
+        warn(destination +
+             ", whose own when replaces the action's: to filter for all destinations, use the step `where`");
     }
   }
   return warnings;

@@ -10,7 +10,10 @@ namespace flexi::apps {
 
 inline const char* table_state_name(core::TableProgress::State state) {
   using State = core::TableProgress::State;
-  return state == State::waiting ? "waiting" : state == State::copying ? "copying" : state == State::following ? "following" : "failing";
+  return state == State::waiting     ? "waiting"
+         : state == State::copying   ? "copying"
+         : state == State::following ? "following"
+                                     : "failing";
 }
 
 /// The member `tables`, if there are any.
@@ -18,7 +21,10 @@ inline void write_table_progress(runtime::JsonWriter& json, std::span<const core
   if (tables.empty()) return;
   json.key("tables").begin_array();
   for (const auto& table : tables) {
-    json.begin_object().field("name", table.name).field("state", table_state_name(table.state)).field("copied_rows", table.copied_rows);
+    json.begin_object()
+        .field("name", table.name)
+        .field("state", table_state_name(table.state))
+        .field("copied_rows", table.copied_rows);
     json.field("estimated_rows", table.estimated_rows).field("changes", table.changes).end_object();
   }
   json.end_array();

@@ -29,11 +29,14 @@ Result<void> resolve_headers(const DestinationOptions& options, ResolvedWebhook&
     FLEXI_TRY(transports::http::check_webhook_header(name, value));
     resolved.options.headers.emplace_back(name, value);
     logins += runtime::in_lower_case(name) == "authorization";
-    if (const auto last_word = value.substr(value.rfind(' ') + 1); last_word.size() >= 8 && runtime::in_lower_case(name) != "content-type")
+    if (const auto last_word = value.substr(value.rfind(' ') + 1);
+        last_word.size() >= 8 && runtime::in_lower_case(name) != "content-type")
       secrets.push_back(last_word);
   }
-  if (logins > 1) return core::invalid_argument("set only one of a login in the address, an Authorization header and oauth");
-  if (!resolved.address.authorization.empty()) resolved.options.headers.emplace_back("Authorization", resolved.address.authorization);
+  if (logins > 1)
+    return core::invalid_argument("set only one of a login in the address, an Authorization header and oauth");
+  if (!resolved.address.authorization.empty())
+    resolved.options.headers.emplace_back("Authorization", resolved.address.authorization);
   return core::ok();
 }
 
@@ -54,7 +57,8 @@ Result<void> resolve_oauth(ResolvedWebhook& resolved) {
 class WebhookClient final : public core::Client {
  public:
   WebhookClient(std::unique_ptr<core::Client> http, std::shared_ptr<OAuthToken> token, ServiceAddress address)
-      : http_(std::move(http)), token_(std::move(token)), url_(std::move(address.url)), secrets_(std::move(address.secrets)) {}
+      : http_(std::move(http)), token_(std::move(token)), url_(std::move(address.url)),
+        secrets_(std::move(address.secrets)) {}
 
   core::awaitable<Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     if (token_)
@@ -74,7 +78,8 @@ class WebhookClient final : public core::Client {
 
  private:
   core::Error without_secrets(core::Error error, const std::string& token) const {
-    for (auto* text : {&error.message, &error.detail}) *text = SecretValues{{token}}.hide(secrets_.hide(std::move(*text)));
+    for (auto* text : {&error.message, &error.detail})
+      *text = SecretValues{{token}}.hide(secrets_.hide(std::move(*text)));
     return error;
   }
 
@@ -88,9 +93,12 @@ class WebhookClient final : public core::Client {
 
 Result<ResolvedWebhook> resolve_webhook(const std::string& url, const DestinationOptions& options) {
   if (options.public_only && runtime::has_references(sample_address(url)))
-    return core::invalid_argument("with public_only, an address must not have a ${…} reference: whoever sets it could read this machine's secrets");
+    return core::invalid_argument("with public_only, an address must not have a ${…} reference: whoever sets it could "
+                                  "read this machine's secrets");
   FLEXI_TRY(auto address, ServiceAddress::of(url));
-  ResolvedWebhook resolved{std::move(address), {runtime::expand_home(options.secret_file), options.public_only, options.method}, options.oauth};
+  ResolvedWebhook resolved{std::move(address),
+                           {runtime::expand_home(options.secret_file), options.public_only, options.method},
+                           options.oauth};
   for (char& c : resolved.options.method) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   FLEXI_TRY(resolve_headers(options, resolved));
   FLEXI_TRY(resolve_oauth(resolved));
@@ -102,18 +110,22 @@ Result<void> check_webhook(const std::string& url, const DestinationOptions& opt
   return core::ok();
 }
 
-Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url, const DestinationOptions& options, const ConnectWebhook& connect) {
+Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url, const DestinationOptions& options,
+                                                          const ConnectWebhook& connect) {
   FLEXI_TRY(auto resolved, resolve_webhook(url, options));
   std::shared_ptr<OAuthToken> token;
   if (const auto& oauth = resolved.oauth; !oauth.token_url.empty()) {
-    FLEXI_TRY(auto server, connect(oauth.token_url, {.public_only = options.public_only, .headers = OAuthToken::headers_for(oauth)}, false));
+    FLEXI_TRY(auto server,
+              connect(oauth.token_url, {.public_only = options.public_only, .headers = OAuthToken::headers_for(oauth)},
+                      false));
     token = std::make_shared<OAuthToken>(std::move(server), oauth);
     resolved.options.access_token = [token] { return token->value(); };
   }
   const auto name = runtime::name_of_address(sample_address(url));
   const bool hides_host = runtime::has_references(runtime::split_unexpanded_url(name).origin);
   FLEXI_TRY(auto http, connect(resolved.address.url, resolved.options, !hides_host && !name.starts_with("${")));
-  return std::unique_ptr<core::Client>(std::make_unique<WebhookClient>(std::move(http), std::move(token), std::move(resolved.address)));
+  return std::unique_ptr<core::Client>(std::make_unique<WebhookClient>(std::move(http), std::move(token),
+                                                                       std::move(resolved.address)));
 }
 
 std::string connection_key(const runtime::NamedAddress& entry, const DestinationOptions& options) {
@@ -124,8 +136,8 @@ std::string connection_key(const runtime::NamedAddress& entry, const Destination
     const auto expanded = runtime::expand_references(text);
     key += "\n" + (expanded ? expanded.value() : text);
   };
-  for (const auto& text :
-       {entry.url, options.secret_file, options.method, oauth.token_url, oauth.client_id, oauth.client_secret, oauth.scope, oauth.audience, oauth.login})
+  for (const auto& text : {entry.url, options.secret_file, options.method, oauth.token_url, oauth.client_id,
+                           oauth.client_secret, oauth.scope, oauth.audience, oauth.login})
     add(text);
   for (const auto& [name, value] : options.headers) {
     add(name);

@@ -13,8 +13,8 @@
 namespace flexi::apps {
 
 /// @param is_listed whether its host may be shown among the peers
-using ConnectWebhook =
-    std::function<core::Result<std::unique_ptr<core::Client>>(const std::string& url, const transports::http::WebhookOptions& options, bool is_listed)>;
+using ConnectWebhook = std::function<core::Result<std::unique_ptr<core::Client>>(
+    const std::string& url, const transports::http::WebhookOptions& options, bool is_listed)>;
 
 /// An HTTP address and its logins, checked and with their references expanded.
 struct ResolvedWebhook {
@@ -23,13 +23,15 @@ struct ResolvedWebhook {
   services::broker::OAuthOptions oauth{};
 };
 
-core::Result<ResolvedWebhook> resolve_webhook(const std::string& url, const services::broker::DestinationOptions& options);
+core::Result<ResolvedWebhook> resolve_webhook(const std::string& url,
+                                              const services::broker::DestinationOptions& options);
 
 /// Checks what make_webhook_client() needs, without connecting.
 core::Result<void> check_webhook(const std::string& url, const services::broker::DestinationOptions& options);
 
 /// A webhook with its login, headers and OAuth token. Its errors contain none of their values.
-core::Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url, const services::broker::DestinationOptions& options,
+core::Result<std::unique_ptr<core::Client>> make_webhook_client(const std::string& url,
+                                                                const services::broker::DestinationOptions& options,
                                                                 const ConnectWebhook& connect);
 
 /// Changes whenever the destination needs a new client, also through a reference.

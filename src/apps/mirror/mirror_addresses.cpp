@@ -21,7 +21,8 @@ Result<Endpoint> parse_database_address(const std::string& url) {
   if (const auto* connector = connector_of(endpoint); connector && connector->open_database) return endpoint;
   std::string schemes;
   for (const auto* connector : all_connectors())
-    if (connector->open_database) schemes.append(schemes.empty() ? "" : ", ").append(connector->schemes.front()).append(":");
+    if (connector->open_database)
+      schemes.append(schemes.empty() ? "" : ", ").append(connector->schemes.front()).append(":");
   return endpoint.wrong("is not a database, whose address begins with one of " + schemes);
 }
 
@@ -48,13 +49,16 @@ Result<void> add_to_option(std::string& url, const std::string& name, const std:
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
   const auto at = std::min(url.find("?" + name + "="), url.find("&" + name + "="));
   if (at != url.npos) url.insert(at + name.size() + 2, endpoint.option(name).empty() ? list : list + ",");
-  else if (!endpoint.option(name).empty()) return endpoint.wrong("already has the option " + name + ": name the tables either there or with flags");
+  else if (!endpoint.option(name).empty())
+    return endpoint.wrong("already has the option " + name + ": name the tables either there or with flags");
   else url += (url.ends_with('?') ? "" : endpoint.options.empty() ? "?" : "&") + name + "=" + list;
   return core::ok();
 }
 
 std::string shell_word(const std::string& word) {
-  if (std::ranges::all_of(word, [](unsigned char c) { return std::isalnum(c) || std::string_view("-_./:@,").find(static_cast<char>(c)) != std::string::npos; }))
+  if (std::ranges::all_of(word, [](unsigned char c) {
+        return std::isalnum(c) || std::string_view("-_./:@,").find(static_cast<char>(c)) != std::string::npos;
+      }))
     return word;
   std::string quoted = "'";
   for (const char c : word) quoted += c == '\'' ? "'\\''" : std::string(1, c);
@@ -70,14 +74,19 @@ Result<MirrorAddresses> MirrorAddresses::of(const MirrorArguments& arguments) {
   const auto& connector = *connector_of(from);
   FLEXI_TRY(check_option_names(from, connector.source));
   FLEXI_TRY(check_option_names(to, connector_of(to)->destination));
-  const bool names_changes = !from.option("changes").empty() || (connector.reads_changes && connector.source(from) && connector.reads_changes(from));
-  FLEXI_TRY(add_to_option(source, "changes", names_changes || !arguments.include.empty() ? arguments.include : std::vector<std::string>{"*"}));
+  const bool names_changes = !from.option("changes").empty() ||
+                             (connector.reads_changes && connector.source(from) && connector.reads_changes(from));
+  FLEXI_TRY(add_to_option(source, "changes",
+                          names_changes || !arguments.include.empty() ? arguments.include
+                                                                      : std::vector<std::string>{"*"}));
   FLEXI_TRY(add_to_option(source, "exclude", arguments.exclude));
   FLEXI_TRY(to.option("apply").empty() ? add_to_option(destination, "apply", {"changes"}) : core::ok());
   FLEXI_TRY(to.option("create").empty() ? add_to_option(destination, "create", {"yes"}) : core::ok());
   FLEXI_TRY(from, Endpoint::parse(source));
   const auto included = from.option("changes");
-  return MirrorAddresses{.source = source, .destination = destination, .selection = {included.empty() ? "*" : included, from.option("exclude")}};
+  return MirrorAddresses{.source = source,
+                         .destination = destination,
+                         .selection = {included.empty() ? "*" : included, from.option("exclude")}};
 }
 
 Result<void> MirrorAddresses::check() const {
@@ -92,8 +101,8 @@ Result<std::unique_ptr<tables::Database>> open_database(const std::string& url) 
 }
 
 std::string mirror_command(const MirrorArguments& arguments, const std::vector<std::string>& further_words) {
-  auto command = "flexiconnect mirror " + shell_word(runtime::with_password_references(arguments.source, "SOURCE")) + " " +
-                 shell_word(runtime::with_password_references(arguments.destination, "DESTINATION"));
+  auto command = "flexiconnect mirror " + shell_word(runtime::with_password_references(arguments.source, "SOURCE")) +
+                 " " + shell_word(runtime::with_password_references(arguments.destination, "DESTINATION"));
   for (const auto& pattern : arguments.include) command += " --include " + shell_word(pattern);
   for (const auto& pattern : arguments.exclude) command += " --exclude " + shell_word(pattern);
   for (const auto& word : further_words) command += " " + shell_word(word);

@@ -21,7 +21,8 @@ struct MirrorAddresses {
   std::string source, destination;
   tables::Selection selection;
 
-  /// Checks only that both are databases and that their options exist, because `verify` also reads what `mirror` cannot.
+  /// Checks only that both are databases and that their options exist, because `verify` also reads what `mirror`
+  /// cannot.
   static core::Result<MirrorAddresses> of(const MirrorArguments& arguments);
   /// Whether `mirror` can run with them. Connects to nothing.
   core::Result<void> check() const;

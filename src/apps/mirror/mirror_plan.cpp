@@ -49,8 +49,11 @@ Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& sourc
   std::vector<std::string> warnings;
   for (const auto* patterns : {&selection.included(), &selection.excluded()})
     for (const auto& pattern : *patterns)
-      if (std::ranges::none_of(definitions, [&pattern](auto& table) { return tables::Selection::matches(pattern, table.schema, table.table); }))
-        warnings.push_back("no table matches " + pattern + " (names are case-sensitive)" + drivers::suggestion(pattern, names));
+      if (std::ranges::none_of(definitions, [&pattern](auto& table) {
+            return tables::Selection::matches(pattern, table.schema, table.table);
+          }))
+        warnings.push_back("no table matches " + pattern + " (names are case-sensitive)" +
+                           drivers::suggestion(pattern, names));
   return warnings;
 }
 
@@ -59,7 +62,8 @@ Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& add
   FLEXI_TRY(auto warnings, find_unmatched_patterns(*source, addresses.selection));
   FLEXI_TRY(const auto writer, check_destination(addresses.destination));
   constexpr std::string_view kObjection = "but ";
-  if (const auto probed = writer->probe(); probed && probed.value().starts_with(kObjection)) warnings.push_back(probed.value().substr(kObjection.size()));
+  if (const auto probed = writer->probe(); probed && probed.value().starts_with(kObjection))
+    warnings.push_back(probed.value().substr(kObjection.size()));
   return warnings;
 }
 

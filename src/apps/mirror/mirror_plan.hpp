@@ -24,7 +24,8 @@ struct MirrorPlan {
 core::Result<void> check_pairing(const MirrorAddresses& addresses);
 
 /// A warning for each pattern that matches no table.
-core::Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& source, const tables::Selection& selection);
+core::Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& source,
+                                                               const tables::Selection& selection);
 /// Those, and what the destination's probe objects to.
 core::Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& addresses);
 

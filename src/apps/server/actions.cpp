@@ -25,9 +25,10 @@ std::chrono::milliseconds longest_request(const Settings& settings) {
   std::chrono::milliseconds longest{0};
   for (auto& setting : runtime::list_settings([&copy](runtime::OptionVisitor& v) { copy.describe(v); })) {
     const std::string_view key = setting.key;
-    const bool bounds =
-        key.ends_with(".max_timeout") || key.ends_with(".max_request_timeout") || key.ends_with(".attempt_timeout") || key.ends_with(".max_wait");
-    if (const auto time = bounds ? runtime::parse_duration(setting.value) : std::nullopt) longest = std::max(longest, *time);
+    const bool bounds = key.ends_with(".max_timeout") || key.ends_with(".max_request_timeout") ||
+                        key.ends_with(".attempt_timeout") || key.ends_with(".max_wait");
+    if (const auto time = bounds ? runtime::parse_duration(setting.value) : std::nullopt)
+      longest = std::max(longest, *time);
   }
   return longest + std::chrono::seconds(10);
 }
@@ -43,14 +44,19 @@ queues::embedded::EmbeddedQueue::Status gauges_of(const pipeline::Status& status
   return sum;
 }
 
-bool limits_attempts(const queues::embedded::QueueOptions& queue) { return queue.max_attempts != queues::embedded::QueueOptions().max_attempts; }
+bool limits_attempts(const queues::embedded::QueueOptions& queue) {
+  return queue.max_attempts != queues::embedded::QueueOptions().max_attempts;
+}
 
 /// Makes the services in `to` wait out an outage like those of `url`. The journal has its own rule for webhooks.
 ConnectDestination waiting_for_outages(ConnectDestination connect, Buffer buffer) {
-  return [connect = std::move(connect), buffer](const std::string& url, const services::broker::DestinationOptions& options) {
+  return [connect = std::move(connect),
+          buffer](const std::string& url, const services::broker::DestinationOptions& options) {
     auto client = connect(url, options);
     const auto endpoint = drivers::Endpoint::parse(url);
-    if (!client || !endpoint || is_own_service(url) || (buffer == Buffer::journal && endpoint.value().scheme.starts_with("http"))) return client;
+    if (!client || !endpoint || is_own_service(url) ||
+        (buffer == Buffer::journal && endpoint.value().scheme.starts_with("http")))
+      return client;
     client.value() = std::make_unique<OutageClient>(std::move(client.value()), options.retry.attempts > 0);
     return client;
   };
@@ -58,7 +64,9 @@ ConnectDestination waiting_for_outages(ConnectDestination connect, Buffer buffer
 
 }  // namespace
 
-Actions::Actions(Process& process) : process_(process), scope_(process.shards.executor(0), "actions", process.log), tick_(process.shards.executor(0)) {}
+Actions::Actions(Process& process)
+    : process_(process), scope_(process.shards.executor(0), "actions", process.log), tick_(process.shards.executor(0)) {
+}
 
 Actions::~Actions() = default;
 
@@ -70,9 +78,12 @@ Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& 
   longest_request_ = longest_request(settings);
   embedded_queue_ = storage.queue.get();
   if (settings.flows_use_rabbitmq()) buffer_ = Buffer::rabbitmq;
-  answers_.emplace(services::broker::AnswerCache::Limits{.keep = settings.broker.keep_answers,
-                                                         .max_bytes = static_cast<std::size_t>(settings.broker.max_kept_answer_bytes)});
-  counts_attempts_ = limits_attempts(settings.queue) || (settings.has_rabbitmq() && settings.amqp.max_attempts != drivers::amqp::AmqpOptions().max_attempts);
+  answers_.emplace(services::broker::AnswerCache::Limits{
+      .keep = settings.broker.keep_answers,
+      .max_bytes = static_cast<std::size_t>(settings.broker.max_kept_answer_bytes)});
+  counts_attempts_ =
+      limits_attempts(settings.queue) ||
+      (settings.has_rabbitmq() && settings.amqp.max_attempts != drivers::amqp::AmqpOptions().max_attempts);
   if (!counts_attempts_) connect_.destination = waiting_for_outages(std::move(connect_.destination), buffer_);
   FLEXI_TRY(set_, make(settings.actions, nullptr));
   now_ = set_.get();
@@ -80,8 +91,12 @@ Result<void> Actions::open(const Settings& settings, Connect connect, Queueing& 
 }
 
 Result<void> Actions::open_flows(const Settings& settings, Storage& storage) {
-  FlowSpecs::Ports ports{"flexiconnect", connect_.destination, [this](const std::string& action) { return service_of(action); }};
-  if (queueing_->rabbitmq()) ports.queue = [this](const std::string& label) { return queueing_->destination(label, process_.shards.executor(0)); };
+  FlowSpecs::Ports ports{"flexiconnect", connect_.destination,
+                         [this](const std::string& action) { return service_of(action); }};
+  if (queueing_->rabbitmq())
+    ports.queue = [this](const std::string& label) {
+      return queueing_->destination(label, process_.shards.executor(0));
+    };
   ports.services = connect_.own_services;
   auto* shared = storage.shared_journal.get();
   FLEXI_TRY(flows_, Flows::open(shared ? *shared : *storage.journal, settings, std::move(ports), process_, shared));
@@ -120,7 +135,8 @@ core::awaitable<void> Actions::sample_flows() {
     monitor_.sample();
     report_readiness();
     const bool lacks_threads = flows_ && flows_->lacks_threads();
-    if (!std::exchange(lacked_threads, lacks_threads) && lacks_threads) process_.log.error(pipeline::kThreadLimitMessage, {});
+    if (!std::exchange(lacked_threads, lacks_threads) && lacks_threads)
+      process_.log.error(pipeline::kThreadLimitMessage, {});
   }
 }
 
@@ -137,9 +153,14 @@ Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const
   set->open = open_to_other_machines(*settings_, set->options);
   FLEXI_TRY(set->services,
             CustomServices::open(set->options, connect_.service,
-                                 {.circuit = circuit_, .answers = *answers_, .counts_attempts = counts_attempts_, .log = process_.log}, process_.metrics));
-  FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(), connect_.destination, *connect_.own_services, process_,
-                                              *queueing_, before ? before->deliveries.get() : nullptr));
+                                 {.circuit = circuit_,
+                                  .answers = *answers_,
+                                  .counts_attempts = counts_attempts_,
+                                  .log = process_.log},
+                                 process_.metrics));
+  FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(),
+                                              connect_.destination, *connect_.own_services, process_, *queueing_,
+                                              before ? before->deliveries.get() : nullptr));
   return set;
 }
 
@@ -151,7 +172,9 @@ std::vector<services::broker::BrokerAction> Actions::broker_actions() const {
     auto* publisher = buffer_ == Buffer::rabbitmq ? now().deliveries->publisher_of(name) : nullptr;
     auto route = options.route;
     route.ack = "accepted";  // a destination may be down, so a caller waits for it only on request
-    actions.push_back({.name = name, .ways = {{core::Via::amqp, publisher ? *publisher : *flows_}}, .options = std::move(route)});
+    actions.push_back({.name = name,
+                       .ways = {{core::Via::amqp, publisher ? *publisher : *flows_}},
+                       .options = std::move(route)});
   }
   // As JSON, a byte of a hook's body takes at most six. HTTP has already checked the body's own limit.
   constexpr std::size_t kEnvelopeBytes = 64 << 10;
@@ -176,7 +199,8 @@ std::string Actions::access_json() const {
     json.begin_object().field("action", name).key("callers").begin_array();
     for (const auto& word : rule.words()) json.value(word);
     refusals_.write_fields(json.end_array(), name);
-    if (const auto action = set.options.find(name); action != set.options.end() && !action->second.hook.empty()) json.field("hook", action->second.hook);
+    if (const auto action = set.options.find(name); action != set.options.end() && !action->second.hook.empty())
+      json.field("hook", action->second.hook);
     json.end_object();
   }
   return json.end_array().end_object().take();
@@ -186,7 +210,8 @@ core::awaitable<Result<std::vector<std::string>>> Actions::replace(CustomActions
   auto queued = options;
   if (buffer_ == Buffer::journal) std::erase_if(queued, [](auto& entry) { return !entry.second.to.empty(); });
   if (const auto missing = queueing_->missing_queue(queued); !missing.empty())
-    co_return core::invalid_argument("actions." + missing + ": its RabbitMQ queues are declared at start-up: restart the broker and the listener");
+    co_return core::invalid_argument(
+        "actions." + missing + ": its RabbitMQ queues are declared at start-up: restart the broker and the listener");
   FLEXI_CO_TRY(auto next, make(options, set_.get()));
   Result<std::vector<std::string>> notes = std::vector<std::string>();
   if (flows_) {

@@ -20,8 +20,8 @@
 
 namespace flexi::apps {
 
-/// The actions of the user's own, with all that they lead to and come from. They may be replaced while messages are under way: each ends by
-/// the set that it began with, which is kept for as long as a request may take.
+/// The actions of the user's own, with all that they lead to and come from. They may be replaced while messages are
+/// under way: each ends by the set that it began with, which is kept for as long as a request may take.
 /// Lifetime/threads: opened, replaced and stopped one at a time; asked by any thread
 class Actions {
  public:

@@ -35,7 +35,8 @@ core::Request request_of(const alerts::Alert& alert, std::string action, core::P
 double fill_of(const std::string& folder) {
   std::error_code failed;
   const auto space = std::filesystem::space(folder, failed);
-  return failed || space.capacity == 0 ? 0 : 1 - static_cast<double>(space.available) / static_cast<double>(space.capacity);
+  return failed || space.capacity == 0 ? 0
+                                       : 1 - static_cast<double>(space.available) / static_cast<double>(space.capacity);
 }
 
 }  // namespace
@@ -63,7 +64,8 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
       if (!mail) return core::invalid_argument("alerts.to: " + url + ": this process has no mail service");
       auto write = [this, to = url.substr(kMailto.size())](const alerts::Alert& alert) {
         const auto text = alerts::sentence_of(alert, host_);
-        return request_of(alert, std::string(core::actions::kMail), core::Mail{.from = {}, .to = to, .subject = text.substr(0, 200), .message = text});
+        return request_of(alert, std::string(core::actions::kMail),
+                          core::Mail{.from = {}, .to = to, .subject = text.substr(0, 200), .message = text});
       };
       ports.recipients.push_back({url, write, *mail});
       continue;
@@ -72,11 +74,15 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
     auto client = open_destination(url, "alerts", connect, process, nullptr, {.wait_for_outages = false});
     if (!client) return core::invalid_argument("alerts.to: " + client.error().message, client.error().detail);
     const auto form = alerts::form_of(settings_.alerts.form, runtime::expand_address(url).value());
-    auto write = [this, form](const alerts::Alert& alert) { return request_of(alert, "alerts", core::Json{alerts::payload_of(alert, host_, form)}); };
+    auto write = [this, form](const alerts::Alert& alert) {
+      return request_of(alert, "alerts", core::Json{alerts::payload_of(alert, host_, form)});
+    };
     // Of the address the host alone: whoever knows the path of such a URL may write there.
     const auto endpoint = drivers::Endpoint::parse(url).value();
-    ports.recipients.push_back({runtime::has_references(url) ? endpoint.name
-                                                             : endpoint.scheme + "://" + (endpoint.hosts.empty() ? endpoint.path : endpoint.hosts.front()),
+    ports.recipients.push_back({runtime::has_references(url)
+                                    ? endpoint.name
+                                    : endpoint.scheme + "://" +
+                                          (endpoint.hosts.empty() ? endpoint.path : endpoint.hosts.front()),
                                 write, *client.value()});
     clients_.push_back(std::move(client).value());
   }
@@ -94,9 +100,11 @@ runtime::Problems check_alerts(const alerts::AlertOptions& options) {
   runtime::Problems problems;
   for (auto& url : options.to) {
     if (url.starts_with(kMailto)) {
-      if (url.find('@') == url.npos) problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
+      if (url.find('@') == url.npos)
+        problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
     } else if (is_own_service(url)) {
-      problems.push_back({"to", "action:, log: and mail: are destinations of actions: write mailto:you@example.com, or give an action the source events:"});
+      problems.push_back({"to", "action:, log: and mail: are destinations of actions: write mailto:you@example.com, or "
+                                "give an action the source events:"});
     } else if (auto plain = refuse_template(url); !plain) {
       problems.push_back({"to", plain.error().message});
     } else if (auto checked = check_destination(url); !checked) {

@@ -9,9 +9,9 @@
 
 namespace flexi::apps {
 
-/// Sits between a queue and the listener. A message whose action or destination is no longer configured fails as it would in an outage, so the
-/// queue keeps it instead of making it a dead letter.
-/// Lifetime/threads: any thread, after forward_to()
+/// Sits between a queue and the listener. A message whose action or destination is no longer configured fails as it
+/// would in an outage, so the queue keeps it instead of making it a dead letter. Lifetime/threads: any thread, after
+/// forward_to()
 class ConfiguredActions final : public core::Handler {
  public:
   void forward_to(core::Handler& listener) { listener_ = &listener; }
@@ -36,7 +36,8 @@ class ConfiguredActions final : public core::Handler {
     if (contains(name)) {
       auto result = co_await listener_->handle(std::move(request), std::move(context));
       // A reload replaces the listener's routes just before these names.
-      if (result || result.error().answered || result.error().message != "no service handles action " + name) co_return result;
+      if (result || result.error().answered || result.error().message != "no service handles action " + name)
+        co_return result;
     }
     co_return core::unavailable(name + " is not configured; its messages wait until it is added again");
   }

@@ -8,17 +8,19 @@
 
 namespace flexi::apps {
 
-/// Messages for later where RabbitMQ is the queue: until then they wait in an embedded one of the broker's, on its own disk.
-/// Lifetime/threads: any thread; stop() before the queues that it stands between
+/// Messages for later where RabbitMQ is the queue: until then they wait in an embedded one of the broker's, on its own
+/// disk. Lifetime/threads: any thread; stop() before the queues that it stands between
 class DelayedMessages final : public core::Handler, public core::ReceiptSource {
  public:
   /// @param delays  keeps them
   /// @param onwards takes all others, and these when their time has come
-  static core::Result<std::unique_ptr<DelayedMessages>> open(queues::embedded::EmbeddedQueue& delays, core::Handler& onwards);
+  static core::Result<std::unique_ptr<DelayedMessages>> open(queues::embedded::EmbeddedQueue& delays,
+                                                             core::Handler& onwards);
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
   /// Of those that still wait here.
-  core::awaitable<core::Result<std::optional<core::Receipt>>> find_receipt(core::MessageId id, core::CallContext context) override;
+  core::awaitable<core::Result<std::optional<core::Receipt>>> find_receipt(core::MessageId id,
+                                                                           core::CallContext context) override;
   core::awaitable<void> stop(core::StopOptions options);
 
  private:
@@ -34,7 +36,8 @@ class DelayedMessages final : public core::Handler, public core::ReceiptSource {
    private:
     core::Handler& onwards_;
   };
-  DelayedMessages(queues::embedded::EmbeddedQueue& delays, core::Handler& onwards) : delays_(delays), onwards_(onwards), release_(onwards) {}
+  DelayedMessages(queues::embedded::EmbeddedQueue& delays, core::Handler& onwards)
+      : delays_(delays), onwards_(onwards), release_(onwards) {}
 
   queues::embedded::EmbeddedQueue& delays_;
   core::Handler& onwards_;

@@ -16,8 +16,9 @@ using core::Result;
 
 namespace {
 
-/// Marks a message whose `webhook-id` has its action as a prefix. One that an earlier release accepted lacks it, and keeps the id that its
-/// receiver may already have seen. Hops are the only mark that passes through the spool, RabbitMQ and its dead letters.
+/// Marks a message whose `webhook-id` has its action as a prefix. One that an earlier release accepted lacks it, and
+/// keeps the id that its receiver may already have seen. Hops are the only mark that passes through the spool, RabbitMQ
+/// and its dead letters.
 constexpr std::string_view kFlowHop = "flow";
 
 bool has_flow_hop(const core::CallContext& context) {
@@ -46,7 +47,8 @@ class Deliveries::Publisher final : public core::Handler {
 /// Records the results of a destination's client.
 class Deliveries::Watched final : public core::Client {
  public:
-  Watched(std::unique_ptr<core::Client> client, std::string action) : client_(std::move(client)), action_(std::move(action)) {}
+  Watched(std::unique_ptr<core::Client> client, std::string action)
+      : client_(std::move(client)), action_(std::move(action)) {}
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
     if (request.id_from_caller && has_flow_hop(context)) request.id_scope = action_;
@@ -58,7 +60,8 @@ class Deliveries::Watched final : public core::Client {
       result.error().declined = true;
     }
     const bool is_failing =
-        !result && (core::is_transient(result.error().kind) || result.error().kind == core::ErrorKind::internal || status == 404 || status == 405);
+        !result && (core::is_transient(result.error().kind) || result.error().kind == core::ErrorKind::internal ||
+                    status == 404 || status == 405);
     std::lock_guard lock(mutex_);
     delivered_ += result.has_value();
     failure_ = is_failing ? result.error().message : "";
@@ -95,8 +98,9 @@ struct Deliveries::Destination {
 Deliveries::Deliveries() = default;
 Deliveries::~Deliveries() = default;
 
-Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
-                                                     OwnServices& own_services, Process& process, Queueing& queueing, const Deliveries* before) {
+Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::CustomActions& actions,
+                                                     const ConnectDestination& connect, OwnServices& own_services,
+                                                     Process& process, Queueing& queueing, const Deliveries* before) {
   std::unique_ptr<Deliveries> all(new Deliveries);
   for (const auto& [name, action] : actions) {
     std::vector<std::string> labels;
@@ -104,7 +108,9 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
       const auto& entry = action.to[labels.size()];
       const auto& url = entry.url;
       FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action));
-      const auto connect_service = [&connect, &options](const std::string& endpoint) { return connect(endpoint, options); };
+      const auto connect_service = [&connect, &options](const std::string& endpoint) {
+        return connect(endpoint, options);
+      };
       labels.push_back(identity.label);
       const auto settings = options.when + "\n" + options.shape + "\n" + connection_key(entry, options);
       auto& destination = all->destinations_.emplace_back(Destination{name, identity, settings});
@@ -112,11 +118,14 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
         if (former.identity == identity && former.settings == settings) destination = former;
       if (destination.client) continue;
 
-      auto client = open_destination(url, name, connect_service, {process.metrics, process.readiness, process.log, process.shards}, &own_services);
-      if (!client) return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
+      auto client = open_destination(url, name, connect_service,
+                                     {process.metrics, process.readiness, process.log, process.shards}, &own_services);
+      if (!client)
+        return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
-      FLEXI_TRY(destination.client, shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log));
+      FLEXI_TRY(destination.client,
+                shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }
@@ -137,7 +146,9 @@ core::Handler* Deliveries::destination_of(std::string_view label) const {
 void Deliveries::describe(std::vector<pipeline::DestinationStatus>& rows) const {
   for (const auto& destination : destinations_) {
     const auto& identity = destination.identity;
-    auto row = std::find_if(rows.begin(), rows.end(), [&identity](auto& known) { return known.label == identity.label && !known.parked; });
+    auto row = std::find_if(rows.begin(), rows.end(), [&identity](auto& known) {
+      return known.label == identity.label && !known.parked;
+    });
     if (row == rows.end()) row = rows.insert(row, {destination.action, identity.display, identity.label});
     destination.watched->describe(*row);
   }

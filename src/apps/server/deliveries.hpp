@@ -13,13 +13,15 @@
 
 namespace flexi::apps {
 
-/// Actions with `to` where RabbitMQ is their buffer: each destination has a queue, which the broker fills and a listener empties.
-/// Lifetime/threads: any thread; outlives the broker and the listener that use it; stop() before it is destroyed
+/// Actions with `to` where RabbitMQ is their buffer: each destination has a queue, which the broker fills and a
+/// listener empties. Lifetime/threads: any thread; outlives the broker and the listener that use it; stop() before it
+/// is destroyed
 class Deliveries {
  public:
   /// @param before shares the clients of unchanged destinations, so that each has one writer
-  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions, const ConnectDestination& connect,
-                                                        OwnServices& own_services, Process& process, Queueing& queueing, const Deliveries* before);
+  static core::Result<std::unique_ptr<Deliveries>> open(const services::broker::CustomActions& actions,
+                                                        const ConnectDestination& connect, OwnServices& own_services,
+                                                        Process& process, Queueing& queueing, const Deliveries* before);
   ~Deliveries();
 
   /// Takes callers' messages. Null: it is not one of these actions.

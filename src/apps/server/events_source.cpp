@@ -19,7 +19,9 @@ constexpr std::chrono::seconds kEventsPollInterval(2);
 
 struct Options {
   std::string token_file{};
-  void describe(runtime::OptionVisitor& v) { v.field("token_file", token_file, "File with the server's administrator's token"); }
+  void describe(runtime::OptionVisitor& v) {
+    v.field("token_file", token_file, "File with the server's administrator's token");
+  }
 };
 
 class EventsSource final : public core::Source {
@@ -61,10 +63,13 @@ class EventsSource final : public core::Source {
 Result<std::unique_ptr<core::Source>> make_events_source(const drivers::Endpoint& from) {
   Options options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (!from.path.empty() || from.hosts.size() > 1) return from.wrong("write events: for the server on this machine, or events://host:port");
+  if (!from.path.empty() || from.hosts.size() > 1)
+    return from.wrong("write events: for the server on this machine, or events://host:port");
   const char* url = std::getenv("FLEXI_URL");
   cli::Target target;
-  target.url = !from.hosts.empty() ? "http://" + from.hosts_or("", 8080).front() : url && *url ? url : Settings().local_url();
+  target.url = !from.hosts.empty() ? "http://" + from.hosts_or("", 8080).front()
+               : url && *url       ? url
+                                   : Settings().local_url();
   target.token_file = options.token_file;
   return std::unique_ptr<core::Source>(std::make_unique<EventsSource>(std::move(target)));
 }

@@ -13,7 +13,8 @@ namespace flexi::apps {
 class OutageClient final : public core::Client {
  public:
   /// @param counts_attempts the configuration limits the attempts explicitly, so an outage is only reported
-  OutageClient(std::unique_ptr<core::Client> client, bool counts_attempts) : client_(std::move(client)), counts_attempts_(counts_attempts) {}
+  OutageClient(std::unique_ptr<core::Client> client, bool counts_attempts)
+      : client_(std::move(client)), counts_attempts_(counts_attempts) {}
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override {
     auto result = co_await client_->handle(std::move(request), std::move(context));

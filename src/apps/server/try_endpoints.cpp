@@ -63,7 +63,9 @@ Found look_at_destination(const std::string& url, const Settings& settings, mill
   if (destination) return destination->probe();
   FLEXI_TRY(const auto service, Endpoint::parse(url));
   const auto scheme = core::scheme_of(service.scheme + "://");
-  return knock_without_secrets(url, scheme && scheme->secure ? settings.tls_called(scheme->via) : runtime::net::TlsFiles(), patience);
+  return knock_without_secrets(url,
+                               scheme && scheme->secure ? settings.tls_called(scheme->via) : runtime::net::TlsFiles(),
+                               patience);
 }
 
 }  // namespace
@@ -76,16 +78,21 @@ std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience
     for (auto& entry : entries) {
       const auto& url = entry.url;
       const auto endpoint = Endpoint::parse(url);
-      if (!endpoint || (endpoint.value().scheme == "amqp" && endpoint.value().hosts.empty())) continue;  // a consumer of the queue's
+      // A consumer of the queue's.
+      if (!endpoint || (endpoint.value().scheme == "amqp" && endpoint.value().hosts.empty())) continue;
       std::packaged_task<Found()> task([url, look] { return look(url); });
-      all.push_back({path, endpoint.value().name, core::deadline_exceeded(endpoint.value().name + " has not answered in time")});
+      all.push_back({path, endpoint.value().name,
+                     core::deadline_exceeded(endpoint.value().name + " has not answered in time")});
       answers.push_back(task.get_future());
       std::thread(std::move(task)).detach();
     }
   };
-  const auto to_destination = [&settings, patience](const std::string& url) { return look_at_destination(url, settings, patience); };
+  const auto to_destination = [&settings, patience](const std::string& url) {
+    return look_at_destination(url, settings, patience);
+  };
   for (auto& [name, action] : settings.actions) {
-    begin("actions." + name + ".from", action.from, [patience](const std::string& url) { return look_at_source(url, patience); });
+    begin("actions." + name + ".from", action.from,
+          [patience](const std::string& url) { return look_at_source(url, patience); });
     begin("actions." + name + ".to", action.to, to_destination);
     begin("actions." + name + ".url", runtime::unnamed_addresses(action.url), to_destination);
   }

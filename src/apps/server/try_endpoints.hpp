@@ -12,13 +12,14 @@ namespace flexi::apps {
 
 /// What came of a try to reach one address that the settings name.
 struct Tried {
-  std::string path;  ///< "actions.orders.from"
-  std::string name;  ///< the address, without its login
+  std::string path;                 ///< "actions.orders.from"
+  std::string name;                 ///< the address, without its login
   core::Result<std::string> found;  ///< what is there, in a few words or none
 };
 
 /// Tries every source, destination and service of the actions, all at once.
-/// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is to end soon, before `settings` does
+/// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is
+/// to end soon, before `settings` does
 std::vector<Tried> try_endpoints(const Settings& settings, std::chrono::milliseconds patience);
 
 }  // namespace flexi::apps

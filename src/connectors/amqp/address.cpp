@@ -11,7 +11,8 @@
 
 namespace flexi::connectors::amqp {
 
-core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const std::function<void(runtime::OptionVisitor&, Address&)>& describe) {
+core::Result<Address> Address::parse(const drivers::Endpoint& endpoint,
+                                     const std::function<void(runtime::OptionVisitor&, Address&)>& describe) {
   Address address{.name = endpoint.name};
   const bool secure = endpoint.scheme == "amqps";
   drivers::EndpointTls tls;
@@ -38,7 +39,11 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
   for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint))) {
     const auto authority = runtime::net::parse_authority(host, 0);
     if (!authority) return endpoint.wrong(authority.error().message);
-    drivers::amqp::Endpoint server{.host = authority.value().host, .port = authority.value().port, .tls = secure, .user = "guest", .password = "guest"};
+    drivers::amqp::Endpoint server{.host = authority.value().host,
+                                   .port = authority.value().port,
+                                   .tls = secure,
+                                   .user = "guest",
+                                   .password = "guest"};
     if (!endpoint.user.empty()) {
       server.user = endpoint.user;
       server.password = endpoint.password;
@@ -51,7 +56,8 @@ core::Result<Address> Address::parse(const drivers::Endpoint& endpoint, const st
 
 core::Error Address::missing() const {
   const auto what = queue.empty() ? "exchange \"" + exchange : "queue \"" + queue;
-  return core::not_found(name + ": there is no " + what + "\" in the virtual host \"" + servers.front().vhost + "\": declare it as durable");
+  return core::not_found(name + ": there is no " + what + "\" in the virtual host \"" + servers.front().vhost +
+                         "\": declare it as durable");
 }
 
 }  // namespace flexi::connectors::amqp

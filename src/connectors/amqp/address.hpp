@@ -19,7 +19,8 @@ struct Address {
   std::string queue{}, exchange{}, key{};
 
   /// @param describe the options that only the source or only the destination has
-  static core::Result<Address> parse(const drivers::Endpoint& endpoint, const std::function<void(runtime::OptionVisitor&, Address&)>& describe);
+  static core::Result<Address> parse(const drivers::Endpoint& endpoint,
+                                     const std::function<void(runtime::OptionVisitor&, Address&)>& describe);
   /// The error for a queue or exchange that does not exist.
   core::Error missing() const;
 };

@@ -7,10 +7,12 @@ namespace flexi::connectors::amqp {
 
 namespace {
 
-constexpr drivers::TemplateSupport kTemplates{.part = "routing key", .option = "key", .forbidden = "*#", .max_target_bytes = 255};
+constexpr drivers::TemplateSupport kTemplates{
+    .part = "routing key", .option = "key", .forbidden = "*#", .max_target_bytes = 255};
 
 std::string_view after_restore(const drivers::Endpoint&) {
-  return "a queue does not repeat the messages acknowledged since the backup; a stream resumes at the position in the backup";
+  return "a queue does not repeat the messages acknowledged since the backup; a stream resumes at the position in the "
+         "backup";
 }
 
 const Guarantee kSourceGuarantee{
@@ -18,10 +20,10 @@ const Guarantee kSourceGuarantee{
     .conditions = {
         "Without an id, a crash or a lost connection repeats up to `prefetch` messages of a queue.",
         "A second publication with the same `message_id`, headers and body counts as a redelivery.",
-        "Messages that a stream's retention removed while the source was disconnected cause a warning, and are counted in "
-        "`flexi_source_lost_total`.",
-        "A recreated stream is read from its beginning once it has reached the saved offset; until then, the source reports that the offset is "
-        "missing.",
+        "Messages that a stream's retention removed while the source was disconnected cause a warning, and are counted "
+        "in `flexi_source_lost_total`.",
+        "A recreated stream is read from its beginning once it has reached the saved offset; until then, the source "
+        "reports that the offset is missing.",
     }};
 
 const Guarantee kDestinationGuarantee{.delivery = "at least once, under one `message_id`",
@@ -33,7 +35,9 @@ const Guarantee kDestinationGuarantee{.delivery = "at least once, under one `mes
 
 const Connector kConnector{
     .schemes = {"amqp", "amqps"},
-    .addressing = {.default_ports = {5672, 5671}, .default_path = "/", .selectors = {{.option = "exchange"}, {.option = "key"}, {.option = "queue"}}},
+    .addressing = {.default_ports = {5672, 5671},
+                   .default_path = "/",
+                   .selectors = {{.option = "exchange"}, {.option = "key"}, {.option = "queue"}}},
     .source = make_source,
     .destination = make_destination,
     .placement = Connector::Placement::group,

@@ -7,7 +7,8 @@
 
 namespace flexi::connectors::amqp {
 
-/// A queue or exchange of an external RabbitMQ: "amqp://host/vhost?queue=orders", "amqps://host/vhost?exchange=erp&key=orders.new".
+/// A queue or exchange of an external RabbitMQ: "amqp://host/vhost?queue=orders",
+/// "amqps://host/vhost?exchange=erp&key=orders.new".
 extern const Connector kConnector;
 
 core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);

@@ -16,13 +16,18 @@ using testing::HasSubstr;
 TEST(AmqpConnector, IsAQueueOrAnExchange) {
   for (auto* url : {"amqp://host/erp?queue=orders", "amqps://me:secret@one,two:5673?queue=a b&prefetch=1000&verify=no"})
     EXPECT_TRUE(make_source(drivers::Endpoint::parse(url).value())) << url;
-  for (auto* url : {"amqp://host?queue=orders", "amqp://host/?exchange=erp", "amqp://host/%2F?exchange=erp&key=orders.new"})
+  for (auto* url :
+       {"amqp://host?queue=orders", "amqp://host/?exchange=erp", "amqp://host/%2F?exchange=erp&key=orders.new"})
     EXPECT_TRUE(make_destination(drivers::Endpoint::parse(url).value())) << url;
 }
 
 TEST(AmqpConnector, SaysWhatAnAddressLacks) {
-  const auto source = [](const char* url) { return make_source(drivers::Endpoint::parse(url).value()).error().message; };
-  const auto destination = [](const char* url) { return make_destination(drivers::Endpoint::parse(url).value()).error().message; };
+  const auto source = [](const char* url) {
+    return make_source(drivers::Endpoint::parse(url).value()).error().message;
+  };
+  const auto destination = [](const char* url) {
+    return make_destination(drivers::Endpoint::parse(url).value()).error().message;
+  };
   EXPECT_THAT(source("amqp://host/orders"), HasSubstr("names no queue: write amqp://"));
   EXPECT_THAT(source("amqp://host?queue=a&prefetch=1001"), HasSubstr("option prefetch must be 1 to 1000"));
   EXPECT_THAT(source("amqp://host:x?queue=a"), HasSubstr("amqp://host:x"));
@@ -35,7 +40,9 @@ TEST(AmqpConnector, TypedHeadersSurviveARoundTrip) {
   using enum core::HeaderType;
   drivers::amqp::Pool pool;
   std::string buffer;
-  const auto round_trip = [&](const core::Header& header) { return header_of({drivers::amqp::bytes_of(header.name), field_of(header, pool)}, buffer); };
+  const auto round_trip = [&](const core::Header& header) {
+    return header_of({drivers::amqp::bytes_of(header.name), field_of(header, pool)}, buffer);
+  };
   const core::Header headers[] = {
       {"a"},
       {"a", ""},
@@ -46,7 +53,8 @@ TEST(AmqpConnector, TypedHeadersSurviveARoundTrip) {
       {"a", "1700000000", timestamp},
       {"a", R"({"b":[1,2.0,"",null,true,{}]})", json}};
   for (const auto& header : headers) EXPECT_EQ(round_trip(header), header) << header.value.value_or("null");
-  for (const auto type : {integer, boolean, real, timestamp, json}) EXPECT_EQ(round_trip({"a", "1x", type}), (core::Header{"a", "1x"}));
+  for (const auto type : {integer, boolean, real, timestamp, json})
+    EXPECT_EQ(round_trip({"a", "1x", type}), (core::Header{"a", "1x"}));
 }
 
 TEST(AmqpConnector, ConfirmsMayComeOutOfOrderAndAfterAReturn) {
@@ -70,7 +78,8 @@ TEST(AmqpConnector, ReadsAStoredOpaqueHeader) {
 }
 
 TEST(AmqpConnector, StreamPositionFormat) {
-  for (const auto* text : {"2 first", "0 since 1700000000", "1 after 17 18446744073709551615"}) EXPECT_EQ(StreamPosition::parse(text).value().format(), text);
+  for (const auto* text : {"2 first", "0 since 1700000000", "1 after 17 18446744073709551615"})
+    EXPECT_EQ(StreamPosition::parse(text).value().format(), text);
   for (const auto* text : {"", "0", "0 after 17", "0 before 1 2"}) EXPECT_FALSE(StreamPosition::parse(text)) << text;
 }
 

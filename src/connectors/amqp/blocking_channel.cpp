@@ -30,8 +30,8 @@ Result<std::string> BlockingChannel::probe(const Address& address) {
   const bool is_queue = !address.queue.empty();
   amqp_queue_declare_t queue{.queue = bytes_of(address.queue), .passive = 1};
   amqp_exchange_declare_t exchange{.exchange = bytes_of(address.exchange), .type = bytes_of("direct"), .passive = 1};
-  FLEXI_TRY(const auto reply,
-            is_queue ? channel.call(AMQP_QUEUE_DECLARE_METHOD, &queue, in_time) : channel.call(AMQP_EXCHANGE_DECLARE_METHOD, &exchange, in_time));
+  FLEXI_TRY(const auto reply, is_queue ? channel.call(AMQP_QUEUE_DECLARE_METHOD, &queue, in_time)
+                                       : channel.call(AMQP_EXCHANGE_DECLARE_METHOD, &exchange, in_time));
   if (reply.code == AMQP_NOT_FOUND) return address.missing();
   if (reply.refused()) return core::permission_denied(address.name + ": " + reply.text);
   return is_queue ? std::to_string(reply.messages) + " messages" : std::string();
@@ -39,7 +39,8 @@ Result<std::string> BlockingChannel::probe(const Address& address) {
 
 void BlockingChannel::poll(std::chrono::milliseconds timeout) {
   if (loop_.stopped()) loop_.restart();
-  if (loop_.poll() == 0 && loop_.run_one_for(timeout) != 0) loop_.poll();  // run_one_for(0) alone would not check the socket
+  // run_one_for(0) alone would not check the socket.
+  if (loop_.poll() == 0 && loop_.run_one_for(timeout) != 0) loop_.poll();
 }
 
 void BlockingChannel::run(core::awaitable<void> task, const KeepWaiting& keep_waiting) {
@@ -68,7 +69,8 @@ void BlockingChannel::close() {
 }
 
 Result<void> BlockingChannel::connect(const drivers::amqp::Endpoint& server, const KeepWaiting& keep_waiting) {
-  connection_.emplace(loop_.get_executor(), server, address_.connection, runtime::LogSink::none(), "flexiconnect: " + address_.name);
+  connection_.emplace(loop_.get_executor(), server, address_.connection, runtime::LogSink::none(),
+                      "flexiconnect: " + address_.name);
   auto result = result_of(connection_->open(), keep_waiting);
   if (result) return result;
   const auto code = connection_->closed() ? connection_->closed()->code : 0;
@@ -90,7 +92,8 @@ Result<void> BlockingChannel::open(const KeepWaiting& keep_waiting) {
   return result_of(connection_->open_channel(kNumber, &user_), keep_waiting);
 }
 
-Result<MethodReply> BlockingChannel::call(amqp_method_number_t method, void* arguments, const KeepWaiting& keep_waiting) {
+Result<MethodReply> BlockingChannel::call(amqp_method_number_t method, void* arguments,
+                                          const KeepWaiting& keep_waiting) {
   return result_of(connection_->call(kNumber, method, arguments), keep_waiting);
 }
 

@@ -14,8 +14,8 @@ namespace flexi::connectors::amqp {
 
 using Clock = std::chrono::steady_clock;
 
-/// A connection with one channel, for a thread that may block. Its event loop, including heartbeats, runs only during calls.
-/// Lifetime/threads: one thread, except for the constructor; `address` and `user` outlive it
+/// A connection with one channel, for a thread that may block. Its event loop, including heartbeats, runs only during
+/// calls. Lifetime/threads: one thread, except for the constructor; `address` and `user` outlive it
 class BlockingChannel {
  public:
   using KeepWaiting = std::function<bool()>;  ///< polled during a wait; false ends the connection
@@ -31,7 +31,8 @@ class BlockingChannel {
   core::Result<void> open(const KeepWaiting& keep_waiting);
   bool is_open() const { return connection_ && !connection_->over() && connection_->is_open(kNumber); }
   /// @return a reply that is refused() if RabbitMQ closed the channel; unavailable if the connection has ended
-  core::Result<drivers::amqp::MethodReply> call(amqp_method_number_t method, void* arguments, const KeepWaiting& keep_waiting);
+  core::Result<drivers::amqp::MethodReply> call(amqp_method_number_t method, void* arguments,
+                                                const KeepWaiting& keep_waiting);
   /// Handles all events that are ready, waiting only for the first.
   void poll(std::chrono::milliseconds timeout);
   /// Sends what is buffered and closes the connection, within half a second.
@@ -46,7 +47,8 @@ class BlockingChannel {
 
   const Address& address_;
   drivers::amqp::ChannelUser& user_;
-  std::size_t next_server_ = 0;  ///< advances on failure, so that unresponsive servers cannot use up the time of every attempt
+  /// Advances on failure, so that unresponsive servers cannot use up the time of every attempt.
+  std::size_t next_server_ = 0;
   boost::asio::io_context loop_{1};
   std::optional<drivers::amqp::Connection> connection_;
 };

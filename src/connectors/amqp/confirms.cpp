@@ -33,7 +33,8 @@ void Confirms::settle(std::size_t index, Outcome outcome) {
 void Confirms::on_confirm(std::uint64_t tag, bool multiple, bool ack) {
   if (tag < first_tag_ || tag - first_tag_ >= size()) return;
   const std::size_t last = tag - first_tag_;
-  for (auto index = multiple ? first_unanswered_ : last; index <= last; ++index) settle(index, ack ? Outcome::stored : Outcome::refused);
+  for (auto index = multiple ? first_unanswered_ : last; index <= last; ++index)
+    settle(index, ack ? Outcome::stored : Outcome::refused);
 }
 
 // A return has no tag. It precedes the positive confirm of the same message, which is then ignored.

@@ -25,12 +25,15 @@ class Confirms final : public drivers::amqp::ChannelUser {
   std::size_t size() const { return entries_.size(); }
   std::size_t unanswered() const { return unanswered_; }
   Outcome outcome(std::size_t index) const { return entries_[index].outcome; }
-  std::string_view id(std::size_t index) const { return std::string_view(ids_).substr(entries_[index].id_start, entries_[index].id_size); }
+  std::string_view id(std::size_t index) const {
+    return std::string_view(ids_).substr(entries_[index].id_start, entries_[index].id_size);
+  }
   /// Why RabbitMQ closed the channel, if it did.
   const std::optional<drivers::amqp::MethodReply>& refusal() const { return refusal_; }
 
   void on_confirm(std::uint64_t tag, bool multiple, bool ack) override;
-  void on_return(std::uint16_t code, std::string text, std::string routing_key, drivers::amqp::Message message) override;
+  void on_return(std::uint16_t code, std::string text, std::string routing_key,
+                 drivers::amqp::Message message) override;
   void on_channel_closed(const drivers::amqp::MethodReply& why) override { refusal_ = why; }
 
  private:

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Publishes batches with confirms, at least once.
 //
-// Invariants: one round of publications is unconfirmed at a time. A round that outlasts deliver() stays on its connection, and the next call
-//   waits for it instead of publishing it again. On a new channel and after a failure, records go one at a time, so a failure that persists
-//   repeats one record per attempt and lets none overtake it.
-// Recovery: RabbitMQ cannot recognise duplicates. A crash or a lost connection repeats at most one batch, under the same ids.
+// Invariants: one round of publications is unconfirmed at a time. A round that outlasts deliver() stays on its
+// connection, and the next call
+//   waits for it instead of publishing it again. On a new channel and after a failure, records go one at a time, so a
+//   failure that persists repeats one record per attempt and lets none overtake it.
+// Recovery: RabbitMQ cannot recognise duplicates. A crash or a lost connection repeats at most one batch, under the
+// same ids.
 
 #include <algorithm>
 #include <functional>
@@ -30,22 +32,29 @@ using Outcome = Confirms::Outcome;
 namespace {
 
 constexpr std::int64_t kMaxRepeats = 2'048;
-constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(700);  ///< the rest is for closing the connection
+/// The rest is for closing the connection.
+constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(700);
 constexpr std::chrono::seconds kLastRoundStart{2};
-/// There are no heartbeats, so a connection that is silent for this long is replaced: while idle, awaiting confirms, or blocked by an alarm.
+/// There are no heartbeats, so a connection that is silent for this long is replaced: while idle, awaiting confirms, or
+/// blocked by an alarm.
 constexpr std::chrono::seconds kIdleTimeout{60}, kConfirmTimeout{30}, kBlockedTimeout{600};
 constexpr std::size_t kWriteBytes = 32 << 10;
-/// A full queue accepts some publications of a round and refuses others, which reorders them. Rounds resume after this many confirms in a row.
+/// A full queue accepts some publications of a round and refuses others, which reorders them. Rounds resume after this
+/// many confirms in a row.
 constexpr std::size_t kSinglesAfterRefusal = 256;
 /// Each attempt puts another copy into the exchange's other queues.
-constexpr runtime::policies::Backoff kExchangeBackoff{.first = std::chrono::seconds(5), .longest = std::chrono::seconds(60)};
+constexpr runtime::policies::Backoff kExchangeBackoff{.first = std::chrono::seconds(5),
+                                                      .longest = std::chrono::seconds(60)};
 
 core::Error maybe_sent(core::Error error) {
   error.sent = core::Sent::maybe;
   return error;
 }
 
-class ExchangeDestination final : public core::Destination, public core::IdleResources, public drivers::DestinationWarnings {
+class ExchangeDestination final
+    : public core::Destination,
+      public core::IdleResources,
+      public drivers::DestinationWarnings {
  public:
   ExchangeDestination(Address address, std::size_t max_in_flight)
       : address_(std::move(address)), max_in_flight_(max_in_flight), channel_(address_, confirms_) {}
@@ -64,7 +73,8 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
       }
     for (auto rest = delivery.records;;) {
       while (!rest.empty() && rest.front().finished()) rest = rest.subspan(1);
-      if (rest.empty() || (rest.size() < delivery.records.size() && Clock::now() > started + kLastRoundStart)) return core::ok();
+      if (rest.empty() || (rest.size() < delivery.records.size() && Clock::now() > started + kLastRoundStart))
+        return core::ok();
       FLEXI_TRY(connect(deadline));
       publish_round(rest);
       const bool over = wait(deadline);
@@ -120,7 +130,8 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
 
   Result<void> publish(core::Outgoing& outgoing) {
     FLEXI_TRY(auto properties, encoder_.properties_of(outgoing));
-    FLEXI_TRY(channel_.connection().publish(BlockingChannel::kNumber, address_.exchange, routing_key(outgoing), true, properties, outgoing.record.value_bytes()));
+    FLEXI_TRY(channel_.connection().publish(BlockingChannel::kNumber, address_.exchange, routing_key(outgoing), true,
+                                            properties, outgoing.record.value_bytes()));
     confirms_.add(outgoing.id);
     round_.push_back(&outgoing);
     return core::ok();
@@ -145,8 +156,9 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
       outgoing.stored = true;
       safe_body_bytes_ = std::max(safe_body_bytes_, outgoing.record.value_bytes().size());
     } else if (outcome == Outcome::unroutable && address_.queue.empty()) {
-      outgoing.reject(core::not_found(address_.name + ": no queue is bound for the key \"" + std::string(routing_key(outgoing)) +
-                                      "\": bind one to the exchange \"" + address_.exchange + "\", and replay the message"));
+      outgoing.reject(core::not_found(address_.name + ": no queue is bound for the key \"" +
+                                      std::string(routing_key(outgoing)) + "\": bind one to the exchange \"" +
+                                      address_.exchange + "\", and replay the message"));
     }
   }
 
@@ -165,7 +177,9 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
     bool refused = false, unroutable = false;
     for (std::size_t i = 0; i < published; ++i) {
       if (refused && confirms_.outcome(i) == Outcome::stored)
-        warn_once(address_.name + ": later messages have overtaken one that a full queue refused (to keep the order, add max_in_flight=1)");
+        warn_once(
+            address_.name +
+            ": later messages have overtaken one that a full queue refused (to keep the order, add max_in_flight=1)");
       refused |= confirms_.outcome(i) == Outcome::refused;
       unroutable |= confirms_.outcome(i) == Outcome::unroutable;
     }
@@ -189,7 +203,8 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
     const auto& refusal = confirms_.refusal();
     if (!refusal) return maybe_sent(core::unavailable(address_.name + ": the connection to RabbitMQ was lost"));
     if (refusal->code == AMQP_NOT_FOUND) return address_.missing();
-    if (refusal->code == AMQP_ACCESS_REFUSED) return core::permission_denied(address_.name + ": this user has no write permission", refusal->text);
+    if (refusal->code == AMQP_ACCESS_REFUSED)
+      return core::permission_denied(address_.name + ": this user has no write permission", refusal->text);
     if (refusal->code != AMQP_PRECONDITION_FAILED || published == 0)
       return maybe_sent(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + refusal->text));
 
@@ -198,8 +213,9 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
     if (max_bytes) safe_body_bytes_ = *max_bytes;
     else singles_ = std::max(singles_, published);
     if (round_.size() == 1)
-      round_.front()->reject(max_bytes ? drivers::amqp::larger_than(*max_bytes)
-                                       : core::invalid_argument(address_.name + " refuses the message: " + refusal->text));
+      round_.front()->reject(max_bytes
+                                 ? drivers::amqp::larger_than(*max_bytes)
+                                 : core::invalid_argument(address_.name + " refuses the message: " + refusal->text));
     return core::ok();
   }
 
@@ -207,12 +223,14 @@ class ExchangeDestination final : public core::Destination, public core::IdleRes
 
   core::Error not_confirming() {
     return core::unavailable(address_.name +
-                             (is_blocked() ? ": RabbitMQ is not accepting messages: " + channel_.connection().blocked() : " did not confirm in time"));
+                             (is_blocked() ? ": RabbitMQ is not accepting messages: " + channel_.connection().blocked()
+                                           : " did not confirm in time"));
   }
 
   core::Error queue_full() const {
     auto error = core::unavailable(address_.name + ": RabbitMQ refused the message: its queue may be full");
-    if (const auto now = Clock::now(); now < retry_at_) error.retry_after = std::chrono::ceil<std::chrono::milliseconds>(retry_at_ - now);
+    if (const auto now = Clock::now(); now < retry_at_)
+      error.retry_after = std::chrono::ceil<std::chrono::milliseconds>(retry_at_ - now);
     return error;
   }
 
@@ -237,12 +255,16 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
               v.field("queue", parsed.queue, "The queue to publish to");
               v.field("exchange", parsed.exchange, "The exchange to publish to, instead of a queue");
               v.field("key", parsed.key, "The routing key for the exchange; empty: each message's key");
-              v.field("max_in_flight", max_in_flight, "How many messages may be unconfirmed, and repeated after a crash", {.least = 1, .most = kMaxRepeats});
+              v.field("max_in_flight", max_in_flight,
+                      "How many messages may be unconfirmed, and repeated after a crash",
+                      {.least = 1, .most = kMaxRepeats});
             }));
   if (address.queue.empty() == address.exchange.empty() || (!address.queue.empty() && !address.key.empty()))
-    return to.wrong("must name a queue, or an exchange: write amqp://user:password@host/vhost?queue=orders, or ?exchange=erp&key=orders.new");
+    return to.wrong("must name a queue, or an exchange: write amqp://user:password@host/vhost?queue=orders, or "
+                    "?exchange=erp&key=orders.new");
   address.connection.heartbeat = {};  // the event loop does not run between deliveries
-  return std::unique_ptr<core::Destination>(std::make_unique<ExchangeDestination>(std::move(address), static_cast<std::size_t>(max_in_flight)));
+  return std::unique_ptr<core::Destination>(
+      std::make_unique<ExchangeDestination>(std::move(address), static_cast<std::size_t>(max_in_flight)));
 }
 
 }  // namespace flexi::connectors::amqp

@@ -25,7 +25,8 @@ namespace {
 std::optional<double> real_of(const amqp_field_value_t& field) {
   if (field.kind == AMQP_FIELD_KIND_F32) return field.value.f32;
   if (field.kind == AMQP_FIELD_KIND_F64) return field.value.f64;
-  if (field.kind == AMQP_FIELD_KIND_DECIMAL) return static_cast<std::int32_t>(field.value.decimal.value) / std::pow(10.0, field.value.decimal.decimals);
+  if (field.kind == AMQP_FIELD_KIND_DECIMAL)
+    return static_cast<std::int32_t>(field.value.decimal.value) / std::pow(10.0, field.value.decimal.decimals);
   return std::nullopt;
 }
 
@@ -36,17 +37,21 @@ std::string text_of_real(double real) {
   return text.find_first_not_of("-0123456789") == text.npos ? text + ".0" : text;
 }
 
-bool is_string(const amqp_field_value_t& field) { return field.kind == AMQP_FIELD_KIND_UTF8 || field.kind == AMQP_FIELD_KIND_BYTES; }
+bool is_string(const amqp_field_value_t& field) {
+  return field.kind == AMQP_FIELD_KIND_UTF8 || field.kind == AMQP_FIELD_KIND_BYTES;
+}
 
 /// The driver has limited the nesting.
 void write_json(runtime::JsonWriter& json, const amqp_field_value_t& field) {
   if (field.kind == AMQP_FIELD_KIND_TABLE) {
     json.begin_object();
-    for (const auto& entry : std::span(field.value.table.entries, field.value.table.num_entries)) write_json(json.key(view_of(entry.key)), entry.value);
+    for (const auto& entry : std::span(field.value.table.entries, field.value.table.num_entries))
+      write_json(json.key(view_of(entry.key)), entry.value);
     json.end_object();
   } else if (field.kind == AMQP_FIELD_KIND_ARRAY) {
     json.begin_array();
-    for (const auto& element : std::span(field.value.array.entries, field.value.array.num_entries)) write_json(json, element);
+    for (const auto& element : std::span(field.value.array.entries, field.value.array.num_entries))
+      write_json(json, element);
     json.end_array();
   } else if (field.kind == AMQP_FIELD_KIND_BOOLEAN) {
     json.value(field.value.boolean != 0);
@@ -107,7 +112,8 @@ std::optional<amqp_field_value_t> field_of_json(simdjson::dom::element json, Poo
 }
 
 std::optional<amqp_field_value_t> parse_json_field(std::string_view text, Pool& pool) {
-  constexpr std::size_t kMaxJsonBytes = 1 << 20;  // more than fits a frame, and few enough elements for simdjson to count them exactly
+  // More than fits a frame, and few enough elements for simdjson to count them exactly.
+  constexpr std::size_t kMaxJsonBytes = 1 << 20;
   simdjson::dom::parser parser(kMaxJsonBytes);
   simdjson::dom::element json;
   if (text.empty() || parser.parse(text.data(), text.size()).get(json)) return std::nullopt;
@@ -123,7 +129,8 @@ core::Header header_of(const amqp_table_entry_t& entry, std::string& buffer) {
   if (field.kind == AMQP_FIELD_KIND_VOID) return {name};
   if (field.kind == AMQP_FIELD_KIND_BOOLEAN) return {name, field.value.boolean ? "true" : "false", HeaderType::boolean};
   if (const auto integer = drivers::amqp::integer_of(field))
-    return {name, buffer = std::to_string(*integer), field.kind == AMQP_FIELD_KIND_TIMESTAMP ? HeaderType::timestamp : HeaderType::integer};
+    return {name, buffer = std::to_string(*integer),
+            field.kind == AMQP_FIELD_KIND_TIMESTAMP ? HeaderType::timestamp : HeaderType::integer};
   if (const auto real = real_of(field)) return {name, buffer = text_of_real(*real), HeaderType::real};
   runtime::JsonWriter json;
   write_json(json, field);
@@ -132,10 +139,12 @@ core::Header header_of(const amqp_table_entry_t& entry, std::string& buffer) {
 
 bool has_only_utf8(const amqp_field_value_t& field) {
   if (field.kind == AMQP_FIELD_KIND_TABLE)
-    return std::ranges::all_of(std::span(field.value.table.entries, field.value.table.num_entries), [](const auto& entry) {
-      return runtime::is_utf8(view_of(entry.key)) && has_only_utf8(entry.value);
-    });
-  if (field.kind == AMQP_FIELD_KIND_ARRAY) return std::ranges::all_of(std::span(field.value.array.entries, field.value.array.num_entries), has_only_utf8);
+    return std::ranges::all_of(std::span(field.value.table.entries, field.value.table.num_entries),
+                               [](const auto& entry) {
+                                 return runtime::is_utf8(view_of(entry.key)) && has_only_utf8(entry.value);
+                               });
+  if (field.kind == AMQP_FIELD_KIND_ARRAY)
+    return std::ranges::all_of(std::span(field.value.array.entries, field.value.array.num_entries), has_only_utf8);
   return !is_string(field) || runtime::is_utf8(view_of(field.value.bytes));
 }
 
@@ -155,7 +164,8 @@ amqp_field_value_t field_of(const core::Header& header, Pool& pool) {
       if (const auto number = parse_number<std::uint64_t>(text)) return {AMQP_FIELD_KIND_TIMESTAMP, {.u64 = *number}};
       break;
     case HeaderType::real:
-      if (const auto number = parse_number<double>(text); number && std::isfinite(*number)) return {AMQP_FIELD_KIND_F64, {.f64 = *number}};
+      if (const auto number = parse_number<double>(text); number && std::isfinite(*number))
+        return {AMQP_FIELD_KIND_F64, {.f64 = *number}};
       break;
     case HeaderType::json:
       if (const auto field = parse_json_field(text, pool)) return *field;

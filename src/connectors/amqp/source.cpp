@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Consumes a classic queue, a quorum queue or a stream.
 //
-// Invariants: a delivery is acknowledged only after the intake has committed it. Nothing is consumed until the intake has capacity, because
-//   every delivery counts towards a quorum queue's delivery limit. While the intake is full, heartbeats continue and at most one batch is held.
-//   For the same reason, a queue never delivers more than the intake's limit: the last acknowledgements follow the end of the subscription.
+// Invariants: a delivery is acknowledged only after the intake has committed it. Nothing is consumed until the intake
+// has capacity, because
+//   every delivery counts towards a quorum queue's delivery limit. While the intake is full, heartbeats continue and at
+//   most one batch is held. For the same reason, a queue never delivers more than the intake's limit: the last
+//   acknowledgements follow the end of the subscription.
 // Format: the dedup key is the sender's message_id. Only streams have a checkpoint: see stream_position.hpp.
 // Recovery: queues redeliver what was not acknowledged.
 
@@ -28,7 +30,8 @@ using drivers::amqp::MethodReply;
 
 namespace {
 
-constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000}, kSilenceWhenDrained{500};
+constexpr std::chrono::milliseconds kShortestPoll{1}, kLongestPoll{250}, kFlushTimeout{10'000}, kResumeTimeout{10'000},
+    kSilenceWhenDrained{500};
 
 /// RabbitMQ closes a channel that holds a delivery for longer than its consumer_timeout, at least a minute.
 constexpr std::chrono::seconds kMaxWithholding{10};
@@ -43,8 +46,9 @@ struct SourceOptions {
 class Subscription final : private drivers::amqp::ChannelUser {
  public:
   Subscription(const Address& address, const SourceOptions& options, core::Intake& intake)
-      : address_(address), options_(options), intake_(intake), committed_before_(intake.committed_count()), limit_(intake.remaining().value_or(UINT64_MAX)),
-        prefetch_(std::min<std::uint64_t>(options.prefetch, limit_)), decoder_(options.properties == "all"), channel_(address, *this) {}
+      : address_(address), options_(options), intake_(intake), committed_before_(intake.committed_count()),
+        limit_(intake.remaining().value_or(UINT64_MAX)), prefetch_(std::min<std::uint64_t>(options.prefetch, limit_)),
+        decoder_(options.properties == "all"), channel_(address, *this) {}
 
   Result<void> run() {
     if (auto subscribed = subscribe()) {
@@ -68,7 +72,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     auto offset = stream_.value_or(StreamPosition{}).consumer_argument();
     if (!stream_ && options_.begin == "latest") {
       // The offset of "next" is unknown until a message arrives. Until then, a restart resumes by time.
-      stream_ = {.kind = StreamPosition::Kind::since, .value = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now())};
+      stream_ = {.kind = StreamPosition::Kind::since,
+                 .value = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now())};
       offset = {AMQP_FIELD_KIND_UTF8, {.bytes = bytes_of("next")}};
     }
     if (!stream_) stream_.emplace();
@@ -79,10 +84,13 @@ class Subscription final : private drivers::amqp::ChannelUser {
       FLEXI_TRY(reply, consume(amqp_empty_table));
     }
     // Every consumer of a stream gets all of it, so only the first member of a cluster reads it.
-    if (stream_ && !reply.refused() && intake_.member() == core::Intake::Member::additional) return core::unimplemented("a stream can have only one reader");
+    if (stream_ && !reply.refused() && intake_.member() == core::Intake::Member::additional)
+      return core::unimplemented("a stream can have only one reader");
     if (reply.code == AMQP_NOT_FOUND) return address_.missing();
     if (reply.code == AMQP_ACCESS_REFUSED)
-      return core::permission_denied(address_.name + ": this user may not read the queue, or it has an exclusive consumer", reply.text);
+      return core::permission_denied(address_.name +
+                                         ": this user may not read the queue, or it has an exclusive consumer",
+                                     reply.text);
     if (reply.refused()) return core::unavailable(address_.name + " cannot be read: " + reply.text);
     must_push_ = true;
     return core::ok();
@@ -93,7 +101,9 @@ class Subscription final : private drivers::amqp::ChannelUser {
     FLEXI_TRY(channel_.open(running));
     amqp_basic_qos_t qos{0, static_cast<std::uint16_t>(prefetch_), 0};
     FLEXI_TRY(channel_.call(AMQP_BASIC_QOS_METHOD, &qos, running));
-    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .consumer_tag = bytes_of(kConsumerTag), .arguments = arguments};
+    amqp_basic_consume_t request{.queue = bytes_of(address_.queue),
+                                 .consumer_tag = bytes_of(kConsumerTag),
+                                 .arguments = arguments};
     return channel_.call(AMQP_BASIC_CONSUME_METHOD, &request, running);
   }
 
@@ -110,15 +120,20 @@ class Subscription final : private drivers::amqp::ChannelUser {
       if (has_uncommitted()) last_activity = Clock::now();
       if (tags_.empty() || stream_ || acknowledged_ < limit_ - prefetch_) last_settled = Clock::now();
       needs_renewal_ = !has_uncommitted() && Clock::now() > last_settled + kMaxWithholding;
-      if (intake_.is_draining() && Clock::now() > last_activity + kSilenceWhenDrained && is_drained()) intake_.report_caught_up();
+      if (intake_.is_draining() && Clock::now() > last_activity + kSilenceWhenDrained && is_drained())
+        intake_.report_caught_up();
       // RabbitMQ accepts an offset beyond the end of a stream, and silently waits for it.
       if (stream_ && stream_->kind == StreamPosition::Kind::after && !resumed_ && Clock::now() > resume_deadline)
-        end_with(core::not_found(address_.name + " has no message at offset " + std::to_string(stream_->value) +
-                                 ", where reading stopped: if the stream was recreated, start this source afresh with begin=earliest"));
+        end_with(core::not_found(
+            address_.name + " has no message at offset " + std::to_string(stream_->value) +
+            ", where reading stopped: if the stream was recreated, start this source afresh with begin=earliest"));
     }
-    if (const auto& why = channel_.connection().why_over()) end_with(core::unavailable(address_.name + ": " + why->message, why->detail));
-    if (!channel_.is_open()) end_with(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + close_reason_));
-    if (channel_.is_open() && must_push_ && intake_.stopping()) intake_.flush(kFlushTimeout);  // makes room for the last batch
+    if (const auto& why = channel_.connection().why_over())
+      end_with(core::unavailable(address_.name + ": " + why->message, why->detail));
+    if (!channel_.is_open())
+      end_with(core::unavailable(address_.name + ": RabbitMQ closed the channel: " + close_reason_));
+    // Makes room for the last batch.
+    if (channel_.is_open() && must_push_ && intake_.stopping()) intake_.flush(kFlushTimeout);
     if (channel_.is_open()) push();  // otherwise the open batch is redelivered anyway
     intake_.flush(kFlushTimeout);
     if (!channel_.is_open()) return;
@@ -145,7 +160,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     return true;
   }
 
-  /// Each acknowledgement lets the broker send another message. @param up_to how many of this subscription's records may be acknowledged
+  /// Each acknowledgement lets the broker send another message. @param up_to how many of this subscription's records
+  /// may be acknowledged
   bool acknowledge(std::uint64_t up_to) {
     const auto count = std::min(committed_count(), up_to) - acknowledged_;
     if (count == 0) return false;
@@ -159,7 +175,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     const auto& message = delivery.message;
     if (ended_ || intake_.stopping() || (stream_ && intake_.member() == core::Intake::Member::additional)) return;
     if (message.truncated())
-      return end_with(core::invalid_argument(address_.name + " has a message of " + std::to_string(message.body_bytes) + " bytes, more than 64 MiB: remove it"));
+      return end_with(core::invalid_argument(address_.name + " has a message of " + std::to_string(message.body_bytes) +
+                                             " bytes, more than 64 MiB: remove it"));
 
     core::Origin origin{.dedup_key = message.message_id};
     std::string generation, position;
@@ -178,7 +195,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     origin.topic = delivery.routing_key;
     if (!intake_.add(decoder_.record_of(message, key), origin)) channel_.connection().pause_reading(true);
     if (!decoder_.altered_header().empty() && !std::exchange(warned_of_header_, true))
-      intake_.report_notice("warning: " + address_.name + ": bytes that are not UTF-8 become U+FFFD within the header " + decoder_.altered_header() +
+      intake_.report_notice("warning: " + address_.name +
+                            ": bytes that are not UTF-8 become U+FFFD within the header " + decoder_.altered_header() +
                             " (to keep them, publish them outside a table or array)");
     tags_.push_back(delivery.tag);
     must_push_ = true;
@@ -198,7 +216,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
       return false;
     }
     if (const auto lost = offset - stream_->value - 1; lost > 0)
-      intake_.report_lost(static_cast<std::uint64_t>(lost), "the stream now starts at offset " + std::to_string(offset) + ": raise its retention");
+      intake_.report_lost(static_cast<std::uint64_t>(lost),
+                          "the stream now starts at offset " + std::to_string(offset) + ": raise its retention");
     return true;
   }
 
@@ -253,8 +272,11 @@ class QueueSource final : public core::Source, public drivers::QueueReader {
     FLEXI_TRY(channel.open(in_time));
     amqp_basic_qos_t qos{.prefetch_count = 1};
     FLEXI_TRY(channel.call(AMQP_BASIC_QOS_METHOD, &qos, in_time));
-    amqp_table_entry_t offset{.key = bytes_of(kStreamOffset), .value = {.kind = AMQP_FIELD_KIND_UTF8, .value = {.bytes = bytes_of("next")}}};
-    amqp_basic_consume_t request{.queue = bytes_of(address_.queue), .consumer_tag = bytes_of(kConsumerTag), .arguments = {1, &offset}};
+    amqp_table_entry_t offset{.key = bytes_of(kStreamOffset),
+                              .value = {.kind = AMQP_FIELD_KIND_UTF8, .value = {.bytes = bytes_of("next")}}};
+    amqp_basic_consume_t request{.queue = bytes_of(address_.queue),
+                                 .consumer_tag = bytes_of(kConsumerTag),
+                                 .arguments = {1, &offset}};
     FLEXI_TRY(const auto reply, channel.call(AMQP_BASIC_CONSUME_METHOD, &request, in_time));
     return reply.refused();
   }
@@ -270,9 +292,12 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   SourceOptions options;
   FLEXI_TRY(auto address, Address::parse(from, [&options](runtime::OptionVisitor& v, Address& parsed) {
               v.field("queue", parsed.queue, "The queue or stream to read");
-              v.field("prefetch", options.prefetch, "How many messages may be unacknowledged", {.least = 1, .most = 1000});
-              v.field("begin", options.begin, "Where a stream is read from the first time", {.one_of = "earliest, latest"});
-              v.field("properties", options.properties, "With `all`, message_id, app_id, expiration and priority are carried as headers",
+              v.field("prefetch", options.prefetch, "How many messages may be unacknowledged",
+                      {.least = 1, .most = 1000});
+              v.field("begin", options.begin, "Where a stream is read from the first time",
+                      {.one_of = "earliest, latest"});
+              v.field("properties", options.properties,
+                      "With `all`, message_id, app_id, expiration and priority are carried as headers",
                       {.one_of = "common, all"});
             }));
   if (address.queue.empty()) return from.wrong("names no queue: write amqp://user:password@host/vhost?queue=orders");

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The position in a RabbitMQ stream, which the broker does not track for AMQP consumers.
 //
-// Format: "GENERATION first", "GENERATION since UNIX_SECONDS" or "GENERATION after OFFSET CHECKSUM". The generation counts how often the
+// Format: "GENERATION first", "GENERATION since UNIX_SECONDS" or "GENERATION after OFFSET CHECKSUM". The generation
+// counts how often the
 //   stream was found to be recreated, so that equal messages at reused offsets get different ids.
-// Recovery: reading resumes at the last message read, not after it. If that message has changed, the stream is a new one.
+// Recovery: reading resumes at the last message read, not after it. If that message has changed, the stream is a new
+// one.
 #pragma once
 
 #include <cstdint>

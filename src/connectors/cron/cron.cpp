@@ -12,13 +12,15 @@ using core::Result;
 
 namespace {
 
-std::string_view after_restore(const drivers::Endpoint&) { return "may repeat the last scheduled time since the backup, and skips the earlier ones"; }
+std::string_view after_restore(const drivers::Endpoint&) {
+  return "may repeat the last scheduled time since the backup, and skips the earlier ones";
+}
 
-const Guarantee kSourceGuarantee{
-    .delivery = "once",
-    .conditions = {
-        "Of the times missed while the process was down, only the last is emitted. A schedule that has never emitted a message does not catch up.",
-    }};
+const Guarantee kSourceGuarantee{.delivery = "once",
+                                 .conditions = {
+                                     "Of the times missed while the process was down, only the last is emitted. A "
+                                     "schedule that has never emitted a message does not catch up.",
+                                 }};
 
 }  // namespace
 
@@ -26,7 +28,10 @@ const Connector kConnector{
     .schemes = {"cron"},
     .addressing = {.selectors = {{.option = "zone"}}},
     .source = make_source,
-    .warning = [](const drivers::Endpoint& from) { return from.option("zone").empty() ? local_zone_warning() : std::string(); },
+    .warning =
+        [](const drivers::Endpoint& from) {
+          return from.option("zone").empty() ? local_zone_warning() : std::string();
+        },
     .can_peek = true,
     .generates_messages = true,
     .after_restore = after_restore,
@@ -39,7 +44,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kMaxSleep{10'000};  ///< the clock may be set, or the machine suspended
 
-std::string checkpoint_of(const Planned& planned) { return std::to_string(planned.at.time_since_epoch().count()) + " " + std::to_string(planned.minute); }
+std::string checkpoint_of(const Planned& planned) {
+  return std::to_string(planned.at.time_since_epoch().count()) + " " + std::to_string(planned.minute);
+}
 
 std::optional<Planned> planned_of(const std::string& checkpoint) {
   std::istringstream in(checkpoint);
@@ -52,13 +59,17 @@ std::optional<Planned> planned_of(const std::string& checkpoint) {
 
 class CronSource final : public core::Source {
  public:
-  CronSource(Schedule schedule, std::function<core::Timestamp()> now) : schedule_(std::move(schedule)), now_(std::move(now)) {}
+  CronSource(Schedule schedule, std::function<core::Timestamp()> now)
+      : schedule_(std::move(schedule)), now_(std::move(now)) {}
 
   Result<void> run(core::Intake& intake) override {
     intake.report_connected();
-    auto last = planned_of(intake.checkpoint()).value_or(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
+    auto last =
+        planned_of(intake.checkpoint()).value_or(schedule_.moment(std::chrono::floor<std::chrono::seconds>(now_())));
     // In a cluster, a time may fall between two owners even before the first message.
-    if (intake.checkpoint().empty() && intake.member() != core::Intake::Member::only && !intake.push(checkpoint_of(last))) return core::ok();
+    if (intake.checkpoint().empty() && intake.member() != core::Intake::Member::only &&
+        !intake.push(checkpoint_of(last)))
+      return core::ok();
     for (auto next = schedule_.next(last); next && !intake.stopping();) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(next->at - now_());
       if (left.count() > 0) {
@@ -93,7 +104,9 @@ class CronSource final : public core::Source {
 
 struct Options {
   std::string zone{};
-  void describe(runtime::OptionVisitor& v) { v.field("zone", zone, "The time zone, such as Europe/Berlin; by default this machine's"); }
+  void describe(runtime::OptionVisitor& v) {
+    v.field("zone", zone, "The time zone, such as Europe/Berlin; by default this machine's");
+  }
 };
 
 }  // namespace

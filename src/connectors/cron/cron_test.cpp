@@ -54,7 +54,8 @@ using Given = std::vector<std::string>;
 
 TEST_F(CronSourceTest, TellsEachTimeOnce) {
   run("2026-12-21T05:59:59Z", "2026-12-23T06:00:00Z");
-  EXPECT_EQ(intake.given, (Given{R"({"planned":"2026-12-21T07:00:00+01:00"})", R"({"planned":"2026-12-22T07:00:00+01:00"})"}));
+  EXPECT_EQ(intake.given,
+            (Given{R"({"planned":"2026-12-21T07:00:00+01:00"})", R"({"planned":"2026-12-22T07:00:00+01:00"})"}));
   run("2026-12-23T05:00:00Z", "2026-12-23T06:00:01Z");
   EXPECT_EQ(intake.given, (Given{R"({"planned":"2026-12-23T07:00:00+01:00"})"}));
   run("2026-12-23T06:00:02Z", "2026-12-23T07:00:00Z");
@@ -66,7 +67,8 @@ TEST_F(CronSourceTest, MakesUpForTheLastTimeThatWasMissed) {
   EXPECT_EQ(intake.given, Given());  // it is new: nothing was missed
   run("2026-12-22T05:00:00Z", "2026-12-22T07:00:00Z");
   run("2026-12-28T09:00:00Z", "2026-12-29T07:00:00Z");
-  EXPECT_EQ(intake.given, (Given{R"({"planned":"2026-12-28T07:00:00+01:00"})", R"({"planned":"2026-12-29T07:00:00+01:00"})"}));
+  EXPECT_EQ(intake.given,
+            (Given{R"({"planned":"2026-12-28T07:00:00+01:00"})", R"({"planned":"2026-12-29T07:00:00+01:00"})"}));
 }
 
 TEST(CronEndpoint, ReadsItsAddress) {

@@ -21,7 +21,8 @@ namespace {
 
 constexpr std::int64_t kMinutesOfDay = 24 * 60;
 constexpr int kMostDays = 9 * 366;  ///< a 29th of February may be eight years away
-constexpr std::string_view kMonths[] = {"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"};
+constexpr std::string_view kMonths[] = {"jan", "feb", "mar", "apr", "may", "jun",
+                                        "jul", "aug", "sep", "oct", "nov", "dec"};
 constexpr std::string_view kWeekdays[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
 
 struct Field {
@@ -29,7 +30,11 @@ struct Field {
   int least, most;
   std::span<const std::string_view> names{};
 };
-constexpr Field kFields[] = {{"minute", 0, 59}, {"hour", 0, 23}, {"day of the month", 1, 31}, {"month", 1, 12, kMonths}, {"day of the week", 0, 7, kWeekdays}};
+constexpr Field kFields[] = {{"minute", 0, 59},
+                             {"hour", 0, 23},
+                             {"day of the month", 1, 31},
+                             {"month", 1, 12, kMonths},
+                             {"day of the week", 0, 7, kWeekdays}};
 
 constexpr std::pair<std::string_view, std::string_view> kNicknames[] = {
     {"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"}, {"@weekly", "0 0 * * 0"},
@@ -55,9 +60,11 @@ std::optional<int> number_of(const Field& field, std::string_view text) {
 
 core::Error wrong(const Field& field, std::string_view part) {
   std::string names;
-  if (!field.names.empty()) names = ", or " + std::string(field.names.front()) + " to " + std::string(field.names.back());
-  return core::invalid_argument("the " + std::string(field.name) + " \"" + std::string(part) + "\" must be " + std::to_string(field.least) + " to " +
-                                std::to_string(field.most) + names + ", with - , * and /");
+  if (!field.names.empty())
+    names = ", or " + std::string(field.names.front()) + " to " + std::string(field.names.back());
+  return core::invalid_argument("the " + std::string(field.name) + " \"" + std::string(part) + "\" must be " +
+                                std::to_string(field.least) + " to " + std::to_string(field.most) + names +
+                                ", with - , * and /");
 }
 
 /// "1-5", "*/15", "8,12-18/2"
@@ -77,7 +84,8 @@ Result<void> read_field(const Field& field, std::string_view text, std::bitset<s
       if (first && last && !field.names.empty() && field.least == 0 && *last == 0 && *first > 0) last = 7;
     }
     if (slash != part.npos) step = number_of({}, part.substr(slash + 1));
-    if (!first || !last || !step || *first < field.least || *last > field.most || *first > *last || *step < 1) return wrong(field, part);
+    if (!first || !last || !step || *first < field.least || *last > field.most || *first > *last || *step < 1)
+      return wrong(field, part);
     for (int number = *first; number <= *last; number += *step) set.set(static_cast<std::size_t>(number));
   }
   return core::ok();
@@ -107,14 +115,17 @@ std::string local_zone_warning() {
   const auto name = unlisted_zone();
   const bool is_rule = name.find_first_of("0123456789") < name.find('/');
   if (name.empty() || is_rule) return {};
-  return "runs in UTC, because the time zone TZ=" + name + " is unknown: write it like Europe/Berlin, and check that the package tzdata is installed";
+  return "runs in UTC, because the time zone TZ=" + name +
+         " is unknown: write it like Europe/Berlin, and check that the package tzdata is installed";
 }
 
 struct Schedule::Zone {
   cctz::time_zone zone;
   bool is_rule = false;  ///< TZ is a POSIX rule, such as CST-8, which only the C library reads
 
-  cctz::time_zone at(std::chrono::sys_seconds time) const { return is_rule ? cctz::fixed_time_zone(local_offset(time)) : zone; }
+  cctz::time_zone at(std::chrono::sys_seconds time) const {
+    return is_rule ? cctz::fixed_time_zone(local_offset(time)) : zone;
+  }
 
   /// When the clock first shows this minute, or skips it.
   std::chrono::sys_seconds reaches(std::int64_t minute) const {
@@ -123,7 +134,8 @@ struct Schedule::Zone {
       return found.kind == cctz::time_zone::civil_lookup::SKIPPED ? found.trans : found.pre;
     }
     const std::chrono::sys_seconds shown{std::chrono::minutes(minute)};
-    auto time = shown - std::max(local_offset(shown - std::chrono::days(1)), local_offset(shown + std::chrono::days(1)));
+    auto time =
+        shown - std::max(local_offset(shown - std::chrono::days(1)), local_offset(shown + std::chrono::days(1)));
     while (time + local_offset(time) < shown) time += std::chrono::minutes(1);
     return time;
   }
@@ -137,16 +149,17 @@ Result<Schedule> Schedule::parse(std::string_view text, const std::string& zone)
   Schedule schedule;
   if (zone.empty()) *schedule.zone_ = {.zone = cctz::local_time_zone(), .is_rule = !unlisted_zone().empty()};
   else if (!cctz::load_time_zone(zone, &schedule.zone_->zone))
-    return core::invalid_argument("the time zone \"" + zone + "\" is unknown: write it like Europe/Berlin, and check that the package tzdata is installed");
+    return core::invalid_argument(
+        "the time zone \"" + zone +
+        "\" is unknown: write it like Europe/Berlin, and check that the package tzdata is installed");
   text = runtime::trimmed(text);
   for (auto& [nickname, meaning] : kNicknames)
     if (runtime::in_lower_case(text) == nickname) text = meaning;
   auto fields = split(text, " \t");
   std::erase(fields, std::string_view());
   if (fields.size() != std::size(kFields))
-    return core::invalid_argument(
-        "requires five fields (minute, hour, day, month, day of the week), as in cron:0 7 * * 1-5, or one of @yearly, @monthly, @weekly, "
-        "@daily, @hourly");
+    return core::invalid_argument("requires five fields (minute, hour, day, month, day of the week), as in cron:0 7 * "
+                                  "* 1-5, or one of @yearly, @monthly, @weekly, @daily, @hourly");
   FLEXI_TRY(read_field(kFields[0], fields[0], schedule.minutes_));
   FLEXI_TRY(read_field(kFields[1], fields[1], schedule.hours_));
   FLEXI_TRY(read_field(kFields[2], fields[2], schedule.days_));
@@ -163,13 +176,15 @@ bool Schedule::has_day(std::int64_t day) const {
   const auto date = cctz::civil_day() + day;
   if (!months_.test(static_cast<std::size_t>(date.month()))) return false;
   const bool of_month = days_.test(static_cast<std::size_t>(date.day()));
-  const bool of_week = weekdays_.test((static_cast<std::size_t>(cctz::get_weekday(date)) + 1) % 7);  // cctz begins with Monday
+  // Cctz begins with Monday.
+  const bool of_week = weekdays_.test((static_cast<std::size_t>(cctz::get_weekday(date)) + 1) % 7);
   return any_day_ ? of_month && of_week : of_month || of_week;
 }
 
 bool Schedule::has_minute(std::int64_t minute) const {
   const auto day = day_of(minute), left = minute - day * kMinutesOfDay;
-  return minutes_.test(static_cast<std::size_t>(left % 60)) && hours_.test(static_cast<std::size_t>(left / 60)) && has_day(day);
+  return minutes_.test(static_cast<std::size_t>(left % 60)) && hours_.test(static_cast<std::size_t>(left / 60)) &&
+         has_day(day);
 }
 
 /// By the clock's face alone.
@@ -186,7 +201,8 @@ std::optional<std::int64_t> Schedule::next_minute(std::int64_t after) const {
 }
 
 Planned Schedule::moment(std::chrono::sys_seconds at) const {
-  return {at, minute_of(cctz::civil_minute(cctz::convert(at, zone_->at(at)))), cctz::format("%Y-%m-%dT%H:%M:%S%Ez", at, zone_->at(at))};
+  return {at, minute_of(cctz::civil_minute(cctz::convert(at, zone_->at(at)))),
+          cctz::format("%Y-%m-%dT%H:%M:%S%Ez", at, zone_->at(at))};
 }
 
 Planned Schedule::planned(std::int64_t minute) const {
@@ -198,7 +214,8 @@ Planned Schedule::planned(std::int64_t minute) const {
 std::optional<Planned> Schedule::next(const Planned& after) const {
   if (!any_time_) {
     for (auto minute = next_minute(after.minute); minute; minute = next_minute(*minute))
-      if (auto found = planned(*minute); found.at >= after.at) return found;  // else it is one of an hour that is repeated right now
+      if (auto found = planned(*minute); found.at >= after.at)
+        return found;  // else it is one of an hour that is repeated right now
     return std::nullopt;
   }
   // The clock alone counts: it is walked along, with what it skips and repeats. It is changed by quarters of an hour.

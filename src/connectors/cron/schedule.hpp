@@ -15,13 +15,15 @@ namespace flexi::connectors::cron {
 /// A time that a schedule has. Where clocks are put forward, several may come at one moment.
 struct Planned {
   std::chrono::sys_seconds at{};
-  std::int64_t minute = 0;  ///< what the clock shows there, in minutes since 1970; of a time that was skipped, what was planned
-  std::string text{};       ///< "2026-12-21T07:00:00+01:00"
+  /// What the clock shows there, in minutes since 1970; of a time that was skipped, what was planned.
+  std::int64_t minute = 0;
+  std::string text{};  ///< "2026-12-21T07:00:00+01:00"
   friend bool operator==(const Planned& a, const Planned& b) { return a.at == b.at && a.minute == b.minute; }
 };
 
-/// Minutes, hours, days of the month, months and days of the week, as Vixie cron reads them, in one time zone. A time that clocks skip comes when they have;
-/// one that they repeat comes once. With a star for minute or hour the clock alone counts. Source: crontab(5), cron(8)
+/// Minutes, hours, days of the month, months and days of the week, as Vixie cron reads them, in one time zone. A time
+/// that clocks skip comes when they have; one that they repeat comes once. With a star for minute or hour the clock
+/// alone counts. Source: crontab(5), cron(8)
 class Schedule {
  public:
   /// @param zone "Europe/Berlin"; empty: the system's

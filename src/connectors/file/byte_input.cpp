@@ -17,7 +17,8 @@ using formats::kMagicBytes;
 Result<std::size_t> ByteInput::read_raw(std::span<char> output) {
   at_end_ = false;
   if (kind_ == Kind::stream && !is_readable(file_, {})) return std::size_t{0};
-  const auto count = kind_ == Kind::file ? ::pread(file_.fd(), output.data(), output.size(), position_) : ::read(file_.fd(), output.data(), output.size());
+  const auto count = kind_ == Kind::file ? ::pread(file_.fd(), output.data(), output.size(), position_)
+                                         : ::read(file_.fd(), output.data(), output.size());
   if (count < 0 && (errno == EINTR || errno == EAGAIN)) return std::size_t{0};
   if (count < 0) return core::unavailable(std::string("can't be read: ") + std::strerror(errno));
   at_end_ = count == 0;
@@ -63,7 +64,8 @@ Result<std::size_t> ByteInput::read(std::span<char> output) {
 }
 
 Result<void> ByteInput::check_complete() const {
-  if (decompressor_ && !decompressor_->is_complete()) return core::invalid_argument("the compressed data ends too early: the file is incomplete");
+  if (decompressor_ && !decompressor_->is_complete())
+    return core::invalid_argument("the compressed data ends too early: the file is incomplete");
   return core::ok();
 }
 

@@ -11,8 +11,12 @@ namespace {
 
 constexpr std::string_view kCheckpointVersion = "v2 ";
 
-std::uint64_t nanoseconds_of(core::Timestamp time) { return static_cast<std::uint64_t>(std::chrono::nanoseconds(time.time_since_epoch()).count()); }
-core::Timestamp read_nanoseconds(core::ByteReader& in) { return core::Timestamp(std::chrono::nanoseconds(static_cast<std::int64_t>(in.varint()))); }
+std::uint64_t nanoseconds_of(core::Timestamp time) {
+  return static_cast<std::uint64_t>(std::chrono::nanoseconds(time.time_since_epoch()).count());
+}
+core::Timestamp read_nanoseconds(core::ByteReader& in) {
+  return core::Timestamp(std::chrono::nanoseconds(static_cast<std::int64_t>(in.varint())));
+}
 
 Checkpoint decode_single_mark(std::string_view text) {
   Mark mark;
@@ -35,8 +39,8 @@ void Checkpoint::append(std::string& out, const Mark& mark) {
   const auto numbers = [&out](auto... each) { (core::append_varint(out, static_cast<std::uint64_t>(each)), ...); };
   const auto& position = mark.position;
   core::append_sized(out, mark.file);
-  numbers(mark.begun, position.offset, position.tail, position.checksum, position.hash.has_value(), position.hash.value_or(0), position.lines,
-          position.fragment);
+  numbers(mark.begun, position.offset, position.tail, position.checksum, position.hash.has_value(),
+          position.hash.value_or(0), position.lines, position.fragment);
   core::append_sized(out, mark.identity);
   numbers(mark.stamp);
   core::append_sized(out, mark.name);

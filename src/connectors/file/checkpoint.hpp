@@ -42,7 +42,8 @@ struct Mark {
 
 struct Checkpoint {
   std::vector<Mark> marks{};
-  core::Timestamp forgotten_until{};  ///< the last modification of any rotated file that was read and no longer has a mark
+  /// The last modification of any rotated file that was read and no longer has a mark.
+  core::Timestamp forgotten_until{};
 
   /// The marks are appended to this.
   static std::string begin_encoding(core::Timestamp forgotten_until);

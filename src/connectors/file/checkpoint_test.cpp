@@ -8,13 +8,15 @@ namespace {
 
 TEST(FileCheckpoint, ReadsBothVersions) {
   const auto released = Checkpoint::decode("8.1.77.5.6 2 100 9 42").marks.at(0);
-  EXPECT_EQ(std::tuple(released.identity, released.begun, released.position.offset, released.position.hash), std::tuple("8.1.77.5.6", 2U, 100, std::nullopt));
+  EXPECT_EQ(std::tuple(released.identity, released.begun, released.position.offset, released.position.hash),
+            std::tuple("8.1.77.5.6", 2U, 100, std::nullopt));
 
   using namespace std::string_view_literals;
   constexpr auto kStored = "v2 \x05\1f\x02\x64\x09\x2a\x01\x07\x03\x04\1i\x08\2/n\0\x01\x06"sv;
   const auto checkpoint = Checkpoint::decode(kStored);
   const auto& mark = checkpoint.marks.at(0);
-  EXPECT_EQ(std::tuple(mark.file, mark.position.hash, mark.position.lines, mark.position.fragment, mark.name, mark.rotated),
+  EXPECT_EQ(std::tuple(mark.file, mark.position.hash, mark.position.lines, mark.position.fragment, mark.name,
+                       mark.rotated),
             std::tuple("f", 7U, 3U, 4U, "/n", true));
   auto encoded = Checkpoint::begin_encoding(checkpoint.forgotten_until);
   Checkpoint::append(encoded, mark);

@@ -6,7 +6,9 @@
 
 namespace flexi::connectors::file {
 
-std::uint64_t fingerprint(std::string_view bytes, std::uint64_t seed) { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
+std::uint64_t fingerprint(std::string_view bytes, std::uint64_t seed) {
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
+}
 
 struct ContentHash::State {
   XXH3_state_t xxh{};

@@ -50,9 +50,10 @@ std::string day_of(std::time_t time) {
 
 class FileDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
-  FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder, RotationIndex* rotations = nullptr)
-      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)), is_one_of_many_(rotations != nullptr), journal_(path_, rotations),
-        encoder_(std::move(encoder)) {}
+  FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder,
+                  RotationIndex* rotations = nullptr)
+      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)),
+        is_one_of_many_(rotations != nullptr), journal_(path_, rotations), encoder_(std::move(encoder)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     FLEXI_TRY(open());
@@ -77,12 +78,15 @@ class FileDestination final : public core::Destination, public drivers::Destinat
   }
 
   /// Each batch costs two syncs, and a compaction then keeps only one batch.
-  std::size_t max_batch_records() const override { return options_.once && file_ ? Journal::kKeptIds : Destination::max_batch_records(); }
+  std::size_t max_batch_records() const override {
+    return options_.once && file_ ? Journal::kKeptIds : Destination::max_batch_records();
+  }
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
 
   Result<std::string> probe() override {
-    if (const auto status = status_of(path_); status && status->is_folder) return core::unavailable(name_ + " is a folder: name a file in it");
+    if (const auto status = status_of(path_); status && status->is_folder)
+      return core::unavailable(name_ + " is a folder: name a file in it");
     if (path_ == "-") return std::string();
     if (::access(path_.c_str(), W_OK) == 0) {
       FLEXI_TRY(check_foreign_content());
@@ -103,7 +107,8 @@ class FileDestination final : public core::Destination, public drivers::Destinat
   }
 
   Result<void> refuse_database(const OpenFile& file) const {
-    if (bytes_at(file, 0, formats::kSqliteHeader.size()) == formats::kSqliteHeader) return core::unavailable(name_ + " " + formats::kIsSqliteDatabase);
+    if (bytes_at(file, 0, formats::kSqliteHeader.size()) == formats::kSqliteHeader)
+      return core::unavailable(name_ + " " + formats::kIsSqliteDatabase);
     return core::ok();
   }
 
@@ -124,7 +129,8 @@ class FileDestination final : public core::Destination, public drivers::Destinat
     if (stream_ || (file_ && identity_of(path_) == identity_)) return core::ok();
     constexpr int kFlags = O_APPEND | O_CLOEXEC | O_NONBLOCK;
     OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO) : ::open(path_.c_str(), O_RDWR | O_CREAT | kFlags, 0644));
-    if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));  // a write-only pipe or device
+    // A write-only pipe or device.
+    if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));
     struct stat status {};
     if (!file || ::fstat(file.fd(), &status) != 0) return failure();
     if (path_ == "-" || !S_ISREG(status.st_mode)) {
@@ -156,9 +162,11 @@ class FileDestination final : public core::Destination, public drivers::Destinat
   Result<std::int64_t> end_of_records() const {
     const auto size = size_of(file_), trailer_bytes = std::ssize(trailer_);
     if (trailer_.empty() || size == 0) return size;
-    if (size > trailer_bytes && bytes_at(file_, size - trailer_bytes, trailer_.size()) == trailer_) return size - trailer_bytes;
+    if (size > trailer_bytes && bytes_at(file_, size - trailer_bytes, trailer_.size()) == trailer_)
+      return size - trailer_bytes;
     if (options_.once && journal_.ends_at(fingerprint(identity_), size)) return size;  // interrupted
-    return core::unavailable(name_ + " holds a JSON array that another program wrote or that is incomplete: name another file");
+    return core::unavailable(name_ +
+                             " holds a JSON array that another program wrote or that is incomplete: name another file");
   }
 
   Result<void> lock_journal(const core::Delivery& delivery) {
@@ -169,11 +177,13 @@ class FileDestination final : public core::Destination, public drivers::Destinat
         for (std::size_t i = 0; i < ids_.size(); ++i) by_id[ids_[i]] = &delivery.records[i];
         encoder = encoder_;
         const auto head = bytes_at(file_, 0, kHeadBytes);
-        if (compression_of_content(head) == Compression::none && !options_.adopt(head.substr(0, head.rfind('\n') + 1), encoder))
+        if (compression_of_content(head) == Compression::none &&
+            !options_.adopt(head.substr(0, head.rfind('\n') + 1), encoder))
           return std::nullopt;  // without a torn header
       }
       const auto found = by_id.find(id);
-      if (found == by_id.end() || !encoder.append(line, found->second->record.value_bytes(), false)) return std::nullopt;
+      if (found == by_id.end() || !encoder.append(line, found->second->record.value_bytes(), false))
+        return std::nullopt;
       if (encoder.format == Format::json && found->second == &delivery.records.front()) {
         const auto first = "[" + line.substr(1);
         if (first.starts_with(bytes_at(file_, 0, first.size()))) line = first;
@@ -189,13 +199,17 @@ class FileDestination final : public core::Destination, public drivers::Destinat
       FLEXI_TRY(read_head());
     }
     FLEXI_TRY(const auto begin, end_of_records());
-    Intent intent{.file = fingerprint(identity_), .begin = begin, .writer = delivery.writer.empty() ? 0 : fingerprint(delivery.writer), .scope = scope_};
+    Intent intent{.file = fingerprint(identity_),
+                  .begin = begin,
+                  .writer = delivery.writer.empty() ? 0 : fingerprint(delivery.writer),
+                  .scope = scope_};
     encoder_.table.escaped_cells = 0;
     const auto count = encode(delivery.records, intent);
     if (!ends_.empty()) {
       if (compression_ != Compression::none) {
         text_ = compress(text_, compression_);
-        ends_ = {{intent.ids.size(), text_.size(), ends_.back().last_offset}};  // its records are stored together or not at all
+        // Its records are stored together or not at all.
+        ends_ = {{intent.ids.size(), text_.size(), ends_.back().last_offset}};
         intent.preamble.clear();
       }
       if (!trailer_.empty() && ::ftruncate(file_.fd(), begin) != 0) return failure();
@@ -215,12 +229,17 @@ class FileDestination final : public core::Destination, public drivers::Destinat
     return core::ok();
   }
 
-  /// Fills `text_`, `ends_` and the intent's ids with the records that the file lacks. @return how many records it has examined
+  /// Fills `text_`, `ends_` and the intent's ids with the records that the file lacks. @return how many records it has
+  /// examined
   std::size_t encode(std::span<core::Outgoing> records, Intent& intent) {
     const auto stored_offsets = journal_.offsets_without_ids(intent.writer, scope_);
     // A rotation ends the batch, but small limits must not cost a sync every few records.
-    const auto room = options_.max_bytes > 0 ? std::max(static_cast<std::size_t>(options_.max_bytes - intent.begin), kMinBatchBytes) : text_.max_size();
-    if (intent.begin > 0 && compression_ == Compression::none && trailer_.empty() && bytes_at(file_, intent.begin - 1, 1) != "\n") intent.preamble = "\n";
+    const auto room = options_.max_bytes > 0
+                          ? std::max(static_cast<std::size_t>(options_.max_bytes - intent.begin), kMinBatchBytes)
+                          : text_.max_size();
+    if (intent.begin > 0 && compression_ == Compression::none && trailer_.empty() &&
+        bytes_at(file_, intent.begin - 1, 1) != "\n")
+      intent.preamble = "\n";
     text_ = intent.preamble;
     ends_.clear();
     intent.ids.reserve(records.size());
@@ -238,7 +257,8 @@ class FileDestination final : public core::Destination, public drivers::Destinat
       const bool starts_file = intent.begin == 0 && line_begin == 0;
       if (auto encoded = encoder_.append(text_, outgoing.record.value_bytes(), starts_file); !encoded) {
         outgoing.reject(std::move(encoded).error());
-      } else if (stored_offsets.contains(outgoing.offset, accepted_at)) {  // checked after encoding, because the range includes rejected records
+      } else if (stored_offsets.contains(outgoing.offset, accepted_at)) {  // checked after encoding, because the range
+                                                                           // includes rejected records
         text_.resize(line_begin);
       } else {
         if (starts_file) text_.insert(0, intent.preamble = encoder_.header());
@@ -267,14 +287,17 @@ class FileDestination final : public core::Destination, public drivers::Destinat
       FLEXI_TRY(read_head());  // the next file has the same columns
     }
     const auto day = day_of(status.st_mtime);
-    const bool due = (options_.max_bytes > 0 && status.st_size >= options_.max_bytes) || (options_.daily && day != day_of(std::time(nullptr)));
+    const bool due = (options_.max_bytes > 0 && status.st_size >= options_.max_bytes) ||
+                     (options_.daily && day != day_of(std::time(nullptr)));
     if (!due || status.st_size == 0) return core::ok();
     for (int number = 0; number < kMaxFilesPerDay; ++number) {
-      auto renamed = runtime::rename_to_new(path_, path_ + "." + day + (number == 0 ? "" : "." + std::to_string(number)));
+      auto renamed =
+          runtime::rename_to_new(path_, path_ + "." + day + (number == 0 ? "" : "." + std::to_string(number)));
       if (renamed) return open();
       if (renamed.error().kind != core::ErrorKind::conflict) return renamed;
     }
-    return core::unavailable(name_ + " can't be rotated: there are " + std::to_string(kMaxFilesPerDay) + " files of that day");
+    return core::unavailable(name_ + " can't be rotated: there are " + std::to_string(kMaxFilesPerDay) +
+                             " files of that day");
   }
 
   const std::string path_, name_;
@@ -303,16 +326,20 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   if (writes_containers(to)) return make_container_destination(to);
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (to.path.empty() || !to.hosts.empty()) return to.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
+  if (to.path.empty() || !to.hosts.empty())
+    return to.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
   auto encoder = options.make_encoder(to.path);
   if (!encoder) return to.wrong(encoder.error().message);
-  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name, options, std::move(encoder).value()));
+  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(runtime::expand_home(to.path), to.name,
+                                                                              options, std::move(encoder).value()));
 }
 
-Result<std::unique_ptr<core::Destination>> make_target_file(const std::string& path, const WriteOptions& options, RotationIndex& rotations) {
+Result<std::unique_ptr<core::Destination>> make_target_file(const std::string& path, const WriteOptions& options,
+                                                            RotationIndex& rotations) {
   auto encoder = options.make_encoder(path);
   if (!encoder) return core::invalid_argument(path + ": " + encoder.error().message);
-  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(path, "file:" + path, options, std::move(encoder).value(), &rotations));
+  return std::unique_ptr<core::Destination>(std::make_unique<FileDestination>(path, "file:" + path, options,
+                                                                              std::move(encoder).value(), &rotations));
 }
 
 }  // namespace flexi::connectors::file

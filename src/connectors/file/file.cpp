@@ -17,33 +17,40 @@ namespace {
 std::string describe_marks(const std::string& checkpoint) {
   const auto marks = Checkpoint::decode(checkpoint).marks;
   if (marks.empty()) return "the beginning";
-  const auto& last = *std::ranges::max_element(marks.rbegin(), marks.rend(), {}, [](auto& mark) { return std::pair(mark.position.offset > 0, mark.since); });
-  const auto place = "after line " + std::to_string(last.position.lines) + ", byte " + std::to_string(last.position.offset);
+  const auto& last = *std::ranges::max_element(marks.rbegin(), marks.rend(), {}, [](auto& mark) {
+    return std::pair(mark.position.offset > 0, mark.since);
+  });
+  const auto place =
+      "after line " + std::to_string(last.position.lines) + ", byte " + std::to_string(last.position.offset);
   return marks.size() == 1 ? place : place + " of " + std::filesystem::path(last.name).filename().string();
 }
 
 std::string extension_warning(const drivers::Endpoint& endpoint) {
   const auto intended = endpoint.option("format") == "auto" ? formats::intended_extension(endpoint.path) : "";
   if (intended.empty()) return {};
-  return "has an unknown extension, so its name selects no format (did you mean ." + std::string(intended) + "? Otherwise name its ?format=)";
+  return "has an unknown extension, so its name selects no format (did you mean ." + std::string(intended) +
+         "? Otherwise name its ?format=)";
 }
 
 const Guarantee kSourceGuarantee{
     .delivery = "once; a pipe may lose lines",
     .conditions = {
-        "Standard input and pipes cannot be read twice: lines that were read but not yet committed are lost when the process is interrupted.",
+        "Standard input and pipes cannot be read twice: lines that were read but not yet committed are lost when the "
+        "process is interrupted.",
         "If a last line without a line end was delivered and is continued later, the whole line is delivered again.",
     }};
 
 const Guarantee kDestinationGuarantee{
     .delivery = "once; at least once with a pipe, `-` or `once=no`",
     .conditions = {
-        "Each batch is synced before it counts as delivered. The journal `.NAME.flexiconnect` beside the file (about 1 MiB at most) prevents "
-        "duplicates.",
-        "That covers kills, power failures and a full disk, however much other processes append meanwhile. A partial last line is removed.",
-        "If another program has appended to that partial line, nothing is removed, and the message is written again on a new line.",
-        "With a new data folder, or RabbitMQ as the buffer, the last 24,000 messages are recognised (about 6,000 if they arrived one by one), "
-        "unless the action or destination is also renamed.",
+        "Each batch is synced before it counts as delivered. The journal `.NAME.flexiconnect` beside the file (about 1 "
+        "MiB at most) prevents duplicates.",
+        "That covers kills, power failures and a full disk, however much other processes append meanwhile. A partial "
+        "last line is removed.",
+        "If another program has appended to that partial line, nothing is removed, and the message is written again on "
+        "a new line.",
+        "With a new data folder, or RabbitMQ as the buffer, the last 24,000 messages are recognised (about 6,000 if "
+        "they arrived one by one), unless the action or destination is also renamed.",
         "If the file is deleted or emptied, its messages are accepted again after a restart.",
         "With a pipe, `-` or `once=no`, a kill or power failure may repeat the last batch, of at most 16,384 messages.",
         "In a binary format, rows are repeated if a new file is moved away between a kill and the restart.",

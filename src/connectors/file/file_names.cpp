@@ -21,19 +21,22 @@ std::string_view file_name_of(std::string_view path) { return path.substr(path.r
 
 /// "-2026-12-21T07", ".1"
 bool is_rotation_suffix(std::string_view text) {
-  return text.size() >= 2 && std::strchr(".-_", text.front()) && text[1] >= '0' && text[1] <= '9' && text.find_first_not_of("0123456789.-_:TZ") == text.npos;
+  return text.size() >= 2 && std::strchr(".-_", text.front()) && text[1] >= '0' && text[1] <= '9' &&
+         text.find_first_not_of("0123456789.-_:TZ") == text.npos;
 }
 
 std::vector<std::string> entries_of(const fs::path& folder, std::error_code& error) {
   std::vector<std::string> paths;
-  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) paths.push_back(entry->path().string());
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error))
+    paths.push_back(entry->path().string());
   return paths;
 }
 
 std::vector<ListedFile> regular_files(std::vector<std::string> paths, std::string* problem = nullptr) {
   std::vector<ListedFile> files;
   for (auto& path : paths)
-    if (auto status = status_of(path); status && status->is_regular) files.push_back({std::move(path), std::move(*status)});
+    if (auto status = status_of(path); status && status->is_regular)
+      files.push_back({std::move(path), std::move(*status)});
     else if (!status && problem) drivers::note_unreadable(path, errno, *problem);
   return files;
 }
@@ -80,7 +83,8 @@ bool would_read(const std::string& path, const std::string& file) {
   std::error_code ignored;
   const auto source = real_path(path), target = real_path(file);
   if (!names_several(path)) return source == target || fs::equivalent(path, file, ignored);
-  if (fs::is_directory(path, ignored)) return fs::equivalent(path, fs::path(target).parent_path(), ignored) && !file_name_of(target).starts_with('.');
+  if (fs::is_directory(path, ignored))
+    return fs::equivalent(path, fs::path(target).parent_path(), ignored) && !file_name_of(target).starts_with('.');
   return drivers::matches_pattern(source, target);
 }
 
@@ -101,7 +105,9 @@ std::vector<ListedFile> siblings_of(const std::string& path) {
   auto files = regular_files(entries_of(fs::path(absolute_path(path)).parent_path(), ignored));
   // Within one tick of the clock, the higher number is the older file.
   std::ranges::sort(files, [](auto& a, auto& b) {
-    return a.status.modified != b.status.modified ? a.status.modified < b.status.modified : ::strverscmp(a.path.c_str(), b.path.c_str()) > 0;
+    return a.status.modified != b.status.modified
+               ? a.status.modified < b.status.modified
+               : ::strverscmp(a.path.c_str(), b.path.c_str()) > 0;
   });
   return files;
 }
@@ -109,7 +115,8 @@ std::vector<ListedFile> siblings_of(const std::string& path) {
 bool is_rotation_of(std::string_view path, std::string_view other) {
   const auto name = file_name_of(path), rotated = without_compression_extension(file_name_of(other));
   if (rotated == name) return file_name_of(other) != name;
-  if (rotated.starts_with(name)) return is_rotation_suffix(rotated.substr(name.size())) || rotated.substr(name.size()) == ".old";
+  if (rotated.starts_with(name))
+    return is_rotation_suffix(rotated.substr(name.size())) || rotated.substr(name.size()) == ".old";
   const auto stem = name.substr(0, name.rfind('.')), extension = name.substr(stem.size());
   return rotated.size() > name.size() && rotated.starts_with(stem) && rotated.ends_with(extension) &&
          is_rotation_suffix(rotated.substr(stem.size(), rotated.size() - name.size()));
@@ -128,7 +135,9 @@ std::vector<std::string> rotated_from(const std::string& path) {
   const auto name = file_name_of(path);
   std::error_code ignored;
   auto entries = entries_of(fs::path(absolute_path(path)).parent_path(), ignored);
-  std::erase_if(entries, [name](auto& each) { return !file_name_of(each).starts_with(name) || !is_rotation_suffix(file_name_of(each).substr(name.size())); });
+  std::erase_if(entries, [name](auto& each) {
+    return !file_name_of(each).starts_with(name) || !is_rotation_suffix(file_name_of(each).substr(name.size()));
+  });
   auto files = regular_files(std::move(entries));
   std::ranges::sort(files, {}, [](auto& file) { return file.status.modified; });
   std::vector<std::string> paths;

@@ -21,7 +21,8 @@ struct ListedFile {
 bool is_stream(const std::string& path);
 /// Whether the path is a folder, or has wildcards and is not itself the name of a file.
 bool names_several(const std::string& path);
-/// The regular files that a path names, in natural order: "part-2" before "part-10". A folder's hidden files and subfolders are left out.
+/// The regular files that a path names, in natural order: "part-2" before "part-10". A folder's hidden files and
+/// subfolders are left out.
 /// @return not_found if there are none, unless the path is a folder
 core::Result<std::vector<ListedFile>> list_files(const std::string& path);
 /// The same, but leaves out what it may not examine. @param problem names the first such file or folder
@@ -35,7 +36,8 @@ std::string real_path(const std::string& path);
 
 /// The regular files in the folder of `path`, last modified last.
 std::vector<ListedFile> siblings_of(const std::string& path);
-/// Compares the file names. "app.log" may become "app.log.1", "app.log-20261221", "app.2026-12-21.log" or "app.log.old", each also compressed.
+/// Compares the file names. "app.log" may become "app.log.1", "app.log-20261221", "app.2026-12-21.log" or
+/// "app.log.old", each also compressed.
 bool is_rotation_of(std::string_view path, std::string_view other);
 /// Whether two file names differ only in numbers and compression.
 bool has_same_pattern(std::string_view path, std::string_view other);

@@ -9,11 +9,12 @@ namespace {
 TEST(FileEndpoint, WantsAFile) {
   EXPECT_TRUE(make_source(drivers::Endpoint::parse("file:orders.jsonl").value()));
   EXPECT_TRUE(make_source(drivers::Endpoint::parse("-").value()));
-  for (auto* url : {"file:", "file://host/orders.jsonl"}) EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
+  for (auto* url : {"file:", "file://host/orders.jsonl"})
+    EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
   EXPECT_EQ(make_source(drivers::Endpoint::parse("file:x?folow=yes").value()).error().message,
             "file:x: has no option \"folow\": "
-            "the options are follow, format, charset, multiline, delimiter, header, skip, columns, quotes, escape, types, dates, decimal, null; did you mean "
-            "follow?");
+            "the options are follow, format, charset, multiline, delimiter, header, skip, columns, quotes, escape, "
+            "types, dates, decimal, null; did you mean follow?");
 }
 
 TEST(FileEndpoint, KnowsFormatsAndCharsets) {

@@ -25,7 +25,8 @@ namespace {
 class FolderStore final : public formats::ObjectStore {
  public:
   /// @param prefix of each key, which `folder` replaces
-  FolderStore(const std::string& folder, std::string prefix) : folder_(runtime::expand_home(folder)), prefix_(std::move(prefix)) {}
+  FolderStore(const std::string& folder, std::string prefix)
+      : folder_(runtime::expand_home(folder)), prefix_(std::move(prefix)) {}
 
   std::string location() const override { return "file:" + prefix_; }  // the folder may be moved or spelt otherwise
   Result<std::string> probe() override { return probe_folder(folder_.empty() ? "./" : folder_); }
@@ -36,19 +37,26 @@ class FolderStore final : public formats::ObjectStore {
     if (!status && errno != ENOENT) return write_failure(path);
     if (!status || (status->is_regular && status->size == 0)) return Found::nothing;
     if (!status->is_regular) return Found::foreign;
-    if (name.token.empty()) return runtime::sync_folder(std::filesystem::path(path).parent_path()) ? Result<Found>(Found::ours) : write_failure(path);
+    if (name.token.empty())
+      return runtime::sync_folder(std::filesystem::path(path).parent_path())
+                 ? Result<Found>(Found::ours)
+                 : write_failure(path);
     FLEXI_TRY(const auto versions, FileVersions::read(path));
     return versions.includes(name.token) ? Found::ours : Found::foreign;
   }
 
-  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content, const std::atomic<bool>& cancelled) override {
+  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content,
+                      const std::atomic<bool>& cancelled) override {
     const auto path = folder_ + name.key.substr(prefix_.size());
     FLEXI_TRY(prepare_folder(path));
     FLEXI_TRY(auto versions, name.token.empty() ? FileVersions::read(path) : FileVersions::lock(path));
     if (versions.file()) return false;
     PartialFile partial(path);
-    FLEXI_TRY(content.copy_to([&](std::string_view bytes) { return cancelled ? core::cancelled("the destination is stopping") : partial.append(bytes); }));
-    const auto published = name.token.empty() ? partial.publish(PartialFile::Existing::replace) : versions.publish(partial, name.token);
+    FLEXI_TRY(content.copy_to([&](std::string_view bytes) {
+      return cancelled ? core::cancelled("the destination is stopping") : partial.append(bytes);
+    }));
+    const auto published =
+        name.token.empty() ? partial.publish(PartialFile::Existing::replace) : versions.publish(partial, name.token);
     if (!published && published.error().kind != core::ErrorKind::conflict) return published.error();
     return published.has_value();
   }
@@ -56,7 +64,8 @@ class FolderStore final : public formats::ObjectStore {
  private:
   Result<void> prepare_folder(const std::string& path) {
     const std::lock_guard lock(mutex_);  // keeps others out of a new folder until it is synced
-    if (const auto checked = check_target_path(path, folder_.size()); !checked) return core::unavailable(checked.error().message);
+    if (const auto checked = check_target_path(path, folder_.size()); !checked)
+      return core::unavailable(checked.error().message);
     return create_folders(path);
   }
 
@@ -87,12 +96,14 @@ std::string part_suffix(const drivers::Endpoint& to) {
   return std::string(to.path.ends_with('/') ? "0." : "/0.").append(container_of_destination(to)->name);
 }
 
-Result<std::unique_ptr<core::Destination>> make_container_destination(const drivers::Endpoint& to, const std::optional<std::string>& fixed_folder) {
+Result<std::unique_ptr<core::Destination>> make_container_destination(const drivers::Endpoint& to,
+                                                                      const std::optional<std::string>& fixed_folder) {
   formats::ObjectOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   options.encoding.format = container_of_destination(to)->name;
   if (to.path.empty() || !to.hosts.empty() || is_stream(runtime::expand_home(to.path)))
-    return to.wrong("must name a file or a folder, as in orders." + options.encoding.format + " or orders/?format=" + options.encoding.format);
+    return to.wrong("must name a file or a folder, as in orders." + options.encoding.format +
+                    " or orders/?format=" + options.encoding.format);
   const auto path = to.path + (names_folder(to) && !to.path.ends_with('/') ? "/" : "");
   const auto folder = fixed_folder.value_or(path.substr(0, path.rfind('/') + 1));
   const auto key = fixed_folder ? path : path.substr(folder.size());

@@ -18,6 +18,7 @@ bool names_one_container(const drivers::Endpoint& to);
 std::string part_suffix(const drivers::Endpoint& to);
 
 /// Writes files as objects are written to a bucket. @param fixed_folder of a template: the start of each target
-core::Result<std::unique_ptr<core::Destination>> make_container_destination(const drivers::Endpoint& to, const std::optional<std::string>& fixed_folder = {});
+core::Result<std::unique_ptr<core::Destination>>
+make_container_destination(const drivers::Endpoint& to, const std::optional<std::string>& fixed_folder = {});
 
 }  // namespace flexi::connectors::file

@@ -78,15 +78,20 @@ void Intent::seal(std::string_view text, std::span<const Prefix> ends) {
   }
 }
 
-bool Intent::matches(std::string_view text) const { return text.size() == bytes && checksum == (version == 1 ? checksum_of(text) : fingerprint(text)); }
+bool Intent::matches(std::string_view text) const {
+  return text.size() == bytes && checksum == (version == 1 ? checksum_of(text) : fingerprint(text));
+}
 
 std::string Intent::encode() const {
   std::string binary;
-  const auto append = [&binary](auto... numbers) { (core::append_varint(binary, static_cast<std::uint64_t>(numbers)), ...); };
+  const auto append = [&binary](auto... numbers) {
+    (core::append_varint(binary, static_cast<std::uint64_t>(numbers)), ...);
+  };
   append(file, begin, bytes, checksum, writer, scope, first_offset, last_offset, accepted_until);
   core::append_sized(binary, preamble);
   core::append_sized(binary, {reinterpret_cast<const char*>(ids.data()), std::span(ids).size_bytes()});
-  for (auto& block : blocks) append(block.checksum, block.complete.records, block.complete.bytes, block.complete.last_offset);
+  for (auto& block : blocks)
+    append(block.checksum, block.complete.records, block.complete.bytes, block.complete.last_offset);
   std::string line(kVersion2);
   runtime::append_base64(line, binary);
   line += '\n';
@@ -117,14 +122,16 @@ Remains examine(const Intent& intent, std::string_view found, const Redelivered&
     if (complete.records == 0) line.insert(0, intent.preamble);
     const auto rest = found.substr(complete.bytes);
     if (!rest.starts_with(line)) {
-      const bool unknown_preamble = intent.version == 1 && complete.records == 0 && (intent.begin == 0 || rest.starts_with('\n'));
+      const bool unknown_preamble =
+          intent.version == 1 && complete.records == 0 && (intent.begin == 0 || rest.starts_with('\n'));
       if (unknown_preamble) break;
       return {complete, line.starts_with(rest)};
     }
     complete = {complete.records + 1, complete.bytes + line.size(), *offset};
   }
   if (intent.version != 1 || found.size() == intent.bytes) return {complete, false};
-  // Version 1 has no block checksums. Its batch counts as torn if the file ends inside it, in the middle of a line or at a page boundary.
+  // Version 1 has no block checksums. Its batch counts as torn if the file ends inside it, in the middle of a line or
+  // at a page boundary.
   return {complete, !found.ends_with('\n') || block_end(intent, found.size() - 1) == found.size()};
 }
 

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An intent describes one batch of an output file. It is appended to the file's journal (journal.hpp) before the batch is written.
+// An intent describes one batch of an output file. It is appended to the file's journal (journal.hpp) before the batch
+// is written.
 //
 // Format: one line of text per intent.
-//   version 2  "v2 " and the base64 of these varints and sized strings (core/bytes.hpp): file, begin, bytes, checksum, writer, scope,
-//              first_offset, last_offset, accepted_until, preamble, ids (8 bytes each, little-endian), and per block: checksum, records, bytes, last_offset
+//   version 2  "v2 " and the base64 of these varints and sized strings (core/bytes.hpp): file, begin, bytes, checksum,
+//   writer, scope,
+//              first_offset, last_offset, accepted_until, preamble, ids (8 bytes each, little-endian), and per block:
+//              checksum, records, bytes, last_offset
 //   version 1  "FILE BEGIN BYTES CRC32 SCOPE.ID SCOPE.ID …", which is only read
 //
-// Recovery: the kernel interrupts a write only at a page boundary, so an intent has a checksum for each 4 KiB block of the file that the
-// batch completes. These prove which part of an interrupted batch is there. A cut elsewhere is proved by comparing the file with the records
-// that are being delivered again. Bytes that neither proves belong to somebody else.
+// Recovery: the kernel interrupts a write only at a page boundary, so an intent has a checksum for each 4 KiB block of
+// the file that the batch completes. These prove which part of an interrupted batch is there. A cut elsewhere is proved
+// by comparing the file with the records that are being delivered again. Bytes that neither proves belong to somebody
+// else.
 
 #include <cstdint>
 #include <functional>
@@ -65,7 +69,8 @@ struct Remains {
   Prefix complete{};
   bool torn = false;  ///< the rest of the file is provably part of the batch, and may be truncated
 };
-/// Finds out what is left of an interrupted batch. @param found the file's bytes from Intent::begin, at most Intent::bytes
+/// Finds out what is left of an interrupted batch. @param found the file's bytes from Intent::begin, at most
+/// Intent::bytes
 Remains examine(const Intent& intent, std::string_view found, const Redelivered& redelivered);
 
 }  // namespace flexi::connectors::file

@@ -32,7 +32,9 @@ bool sync_name(const std::filesystem::path& file) { return runtime::sync_folder(
 
 }  // namespace
 
-std::string journal_path(const std::filesystem::path& output) { return output.parent_path() / ("." + output.filename().string() + ".flexiconnect"); }
+std::string journal_path(const std::filesystem::path& output) {
+  return output.parent_path() / ("." + output.filename().string() + ".flexiconnect");
+}
 
 Journal::Journal(std::string output_path, RotationIndex* rotations)
     : output_path_(std::move(output_path)), path_(journal_path(output_path_)), rotations_(rotations) {}
@@ -43,7 +45,8 @@ std::vector<std::string> Journal::rotated_files() const {
 }
 
 core::Error Journal::failure() const {
-  return core::unavailable(path_ + ", which prevents duplicates, can't be written: " + std::strerror(errno) + " (to write without it, add ?once=no)");
+  return core::unavailable(path_ + ", which prevents duplicates, can't be written: " + std::strerror(errno) +
+                           " (to write without it, add ?once=no)");
 }
 
 Result<void> Journal::lock(const Redelivered& redelivered) {
@@ -70,12 +73,15 @@ Result<void> Journal::acquire() {
     }
     while (::flock(journal_.fd(), LOCK_EX | LOCK_NB) != 0) {
       if (errno != EWOULDBLOCK && errno != EINTR) return failure();
-      if (std::chrono::steady_clock::now() > deadline) return core::unavailable(output_path_ + " is locked by another process that is writing to it");
+      if (std::chrono::steady_clock::now() > deadline)
+        return core::unavailable(output_path_ + " is locked by another process that is writing to it");
       std::this_thread::sleep_for(kLockPoll);
     }
     if (identity_of(journal_) != identity_of(path_)) continue;  // compacted by another process, or deleted
     // Another process removes our last entry if the output was emptied.
-    if (entries_.empty() || bytes_at(journal_, entries_.back().position, entries_.back().line.size()) == entries_.back().line) return core::ok();
+    if (entries_.empty() ||
+        bytes_at(journal_, entries_.back().position, entries_.back().line.size()) == entries_.back().line)
+      return core::ok();
   }
 }
 
@@ -115,7 +121,9 @@ Result<void> Journal::recover_last(const Redelivered& redelivered) {
   const auto path = std::find_if(candidates.begin(), candidates.end(), is_its_file);
   const OpenFile output(path == candidates.end() ? -1 : ::open(path->c_str(), O_RDONLY | O_CLOEXEC));
   if (!output) return core::ok();
-  const auto output_failure = [&path] { return core::unavailable(*path + " can't be recovered: " + std::strerror(errno)); };
+  const auto output_failure = [&path] {
+    return core::unavailable(*path + " can't be recovered: " + std::strerror(errno));
+  };
 
   // The writer may have been killed before it synced.
   if (::fdatasync(output.fd()) != 0) return output_failure();
@@ -148,12 +156,17 @@ Result<void> Journal::recover_last(const Redelivered& redelivered) {
 /// Deleting or emptying the output allows its records to be written again.
 Result<void> Journal::forget_removed_batches() {
   std::map<std::uint64_t, std::int64_t> sizes;
-  const auto is_in_output = [file = fingerprint(identity_of(output_path_))](const Entry& entry) { return entry.intent.file == file; };
+  const auto is_in_output = [file = fingerprint(identity_of(output_path_))](const Entry& entry) {
+    return entry.intent.file == file;
+  };
   auto paths = std::ranges::all_of(entries_, is_in_output) ? std::vector<std::string>() : rotated_files();
   paths.push_back(output_path_);
   for (auto& path : paths)
-    if (const OpenFile file(::open(path.c_str(), O_PATH | O_CLOEXEC)); file) sizes[fingerprint(identity_of(file))] = size_of(file);
-  if (std::erase_if(entries_, [&sizes](const Entry& entry) { return sizes[entry.intent.file] < entry.intent.end(); }) == 0) return core::ok();
+    if (const OpenFile file(::open(path.c_str(), O_PATH | O_CLOEXEC)); file)
+      sizes[fingerprint(identity_of(file))] = size_of(file);
+  if (std::erase_if(entries_, [&sizes](const Entry& entry) { return sizes[entry.intent.file] < entry.intent.end(); }) ==
+      0)
+    return core::ok();
   return rewrite();
 }
 
@@ -161,7 +174,9 @@ Journal::Offsets Journal::offsets_without_ids(std::uint64_t writer, std::uint32_
   Offsets newest;
   if (const auto scopes = newest_.find(writer); scopes != newest_.end())
     for (auto& [other, offsets] : scopes->second)
-      if (other != scope && std::pair(offsets.accepted_until, offsets.end) > std::pair(newest.accepted_until, newest.end)) newest = offsets;
+      if (other != scope &&
+          std::pair(offsets.accepted_until, offsets.end) > std::pair(newest.accepted_until, newest.end))
+        newest = offsets;
   return newest;
 }
 
@@ -211,7 +226,8 @@ Result<void> Journal::rewrite() {
   const auto temporary = path_ + ".new";
   OpenFile file(::open(temporary.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644));
   // The new journal is locked before other processes can open it.
-  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || write_all(file, text) != text.size() || ::fdatasync(file.fd()) != 0) return failure();
+  if (!file || ::flock(file.fd(), LOCK_EX) != 0 || write_all(file, text) != text.size() || ::fdatasync(file.fd()) != 0)
+    return failure();
   if (::rename(temporary.c_str(), path_.c_str()) != 0 || !sync_name(path_)) return failure();
   journal_ = std::move(file);
   end_ = std::ssize(text);
@@ -222,7 +238,8 @@ Result<void> Journal::rewrite() {
 void Journal::index(const Intent& intent) {
   ids_.insert(intent.ids);
   if (intent.writer != 0)
-    newest_[intent.writer][intent.ids.empty() ? -1 : std::int64_t{intent.scope}] = {intent.first_offset, intent.last_offset + 1, intent.accepted_until};
+    newest_[intent.writer][intent.ids.empty() ? -1 : std::int64_t{intent.scope}] = {
+        intent.first_offset, intent.last_offset + 1, intent.accepted_until};
 }
 
 void Journal::reindex() {

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The journal of "orders.jsonl" is ".orders.jsonl.flexiconnect" in the same folder: the intents (intent.hpp) of its latest batches.
+// The journal of "orders.jsonl" is ".orders.jsonl.flexiconnect" in the same folder: the intents (intent.hpp) of its
+// latest batches.
 //
 // Invariants
 //   1. The output is written only under an exclusive flock() of the journal, after the batch's intent is synced.
 //   2. Every intent but the last describes a batch that is complete and synced.
-//   3. Compaction keeps the newest ids, and the offsets of each writer's newest dropped batch. A writer repeats only its last batch, so
+//   3. Compaction keeps the newest ids, and the offsets of each writer's newest dropped batch. A writer repeats only
+//   its last batch, so
 //      it recognises that batch however much others have written meanwhile.
 //
-// Recovery: whoever takes the lock and finds a last intent that it did not write checks that batch. Complete records stay, a torn tail is
-// truncated, and the intent is shortened to match.
+// Recovery: whoever takes the lock and finds a last intent that it did not write checks that batch. Complete records
+// stay, a torn tail is truncated, and the intent is shortened to match.
 
 #include <cstdint>
 #include <filesystem>
@@ -36,8 +38,11 @@ class Journal {
 
   struct Offsets {
     std::uint64_t first = 0, end = 0;
-    std::int64_t accepted_until = 0;  ///< a data folder that was rolled back reuses offsets, but for records accepted later
-    bool contains(std::uint64_t offset, std::int64_t accepted_at) const { return first <= offset && offset < end && accepted_at <= accepted_until; }
+    /// A data folder that was rolled back reuses offsets, but for records accepted later.
+    std::int64_t accepted_until = 0;
+    bool contains(std::uint64_t offset, std::int64_t accepted_at) const {
+      return first <= offset && offset < end && accepted_at <= accepted_until;
+    }
   };
 
   /// @param rotations outlives it; null: the folder is listed whenever necessary

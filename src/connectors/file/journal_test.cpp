@@ -32,13 +32,16 @@ struct FileDestinationTest : tests::FolderTest {
   std::string options{}, label = "copy@file:out.jsonl";
   core::Timestamp now{};
 
-  std::unique_ptr<core::Destination> open() const { return make_destination(drivers::Endpoint::parse("file://" + path + options).value()).value(); }
+  std::unique_ptr<core::Destination> open() const {
+    return make_destination(drivers::Endpoint::parse("file://" + path + options).value()).value();
+  }
   /// Each number is the value, id and offset of a record.
   void deliver(core::Destination& to, const std::vector<int>& numbers, std::string_view writer = {}) const {
     std::vector<std::string> texts;
     std::vector<core::Outgoing> records;
     for (int number : numbers) texts.push_back(std::to_string(number));
-    for (auto& text : texts) records.push_back({.record = {.value = text}, .id = text, .offset = std::stoul(text), .accepted_at = now});
+    for (auto& text : texts)
+      records.push_back({.record = {.value = text}, .id = text, .offset = std::stoul(text), .accepted_at = now});
     const auto result = to.deliver({.records = records, .label = label, .writer = writer});
     ASSERT_TRUE(result) << result.error().message;
     for (auto& record : records) ASSERT_TRUE(record.stored) << record.id;
@@ -95,7 +98,8 @@ TEST_F(FileDestinationTest, RemembersAWriterThatIsDownWhileAnotherRepairsAndFill
   for (int first = 100'000; first < 300'000; first += 10'000) deliver(*other, range(first, first + 10'000), "up");
   deliver(*open(), range(1000, 2000), "down");
   deliver(*open(), range(2000, 5000), "down");
-  EXPECT_TRUE(text_of(path) == lines_of(range(1000, 2638)) + lines_of(range(100'000, 300'000)) + lines_of(range(2638, 5000)));
+  EXPECT_TRUE(text_of(path) ==
+              lines_of(range(1000, 2638)) + lines_of(range(100'000, 300'000)) + lines_of(range(2638, 5000)));
 }
 
 TEST_F(FileDestinationTest, NeverTruncatesWhatAnotherProgramAppended) {
@@ -106,7 +110,8 @@ TEST_F(FileDestinationTest, NeverTruncatesWhatAnotherProgramAppended) {
       std::filesystem::resize_file(path, ours.size());
       append(theirs);
       deliver(*open(), {1000, 2000, 3000});
-      EXPECT_EQ(text_of(path), ours + theirs + (theirs == "x" ? "\n" : "") + (ours.size() < 5 ? "1000\n" : "") + "2000\n3000\n");
+      EXPECT_EQ(text_of(path),
+                ours + theirs + (theirs == "x" ? "\n" : "") + (ours.size() < 5 ? "1000\n" : "") + "2000\n3000\n");
     }
 }
 
@@ -137,7 +142,8 @@ TEST_F(FileDestinationTest, ReadsAVersion1Journal) {
 }
 
 TEST(FileIntent, ReadsAVersion2Line) {
-  const auto intent = Intent::decode("v2 haqdwo6X+6r6AQAQ6aO29o+Kg4oKrf/y1rnksdIZlY/TmAMAAe/ioNLK7pgDABDcI3P13EiQRMebK7rPUwqF").value();
+  const auto intent =
+      Intent::decode("v2 haqdwo6X+6r6AQAQ6aO29o+Kg4oKrf/y1rnksdIZlY/TmAMAAe/ioNLK7pgDABDcI3P13EiQRMebK7rPUwqF").value();
   EXPECT_TRUE(intent.matches("{\"k\":1}\n{\"k\":2}\n"));
   EXPECT_EQ(intent.last_offset, 1u);
   ASSERT_EQ(intent.ids.size(), 2u);

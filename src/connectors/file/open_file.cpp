@@ -21,14 +21,17 @@ namespace {
 
 constexpr std::uint32_t kNetworkFileSystems[] = {NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC};
 
-core::Timestamp time_of(const statx_timestamp& time) { return core::Timestamp(std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec)); }
+core::Timestamp time_of(const statx_timestamp& time) {
+  return core::Timestamp(std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec));
+}
 
 std::optional<FileStatus> status_at(int folder, const char* path, int flags) {
   struct statx status {};
   if (::statx(folder, path, flags, STATX_BASIC_STATS | STATX_BTIME, &status) != 0) return std::nullopt;
   using std::to_string;
-  return FileStatus{.identity = to_string(status.stx_dev_major) + '.' + to_string(status.stx_dev_minor) + '.' + to_string(status.stx_ino) + '.' +
-                                to_string(status.stx_btime.tv_sec) + '.' + to_string(status.stx_btime.tv_nsec),
+  return FileStatus{.identity = to_string(status.stx_dev_major) + '.' + to_string(status.stx_dev_minor) + '.' +
+                                to_string(status.stx_ino) + '.' + to_string(status.stx_btime.tv_sec) + '.' +
+                                to_string(status.stx_btime.tv_nsec),
                     .size = static_cast<std::int64_t>(status.stx_size),
                     .modified = time_of(status.stx_mtime),
                     .changed = time_of(status.stx_ctime),
@@ -79,7 +82,9 @@ std::uint32_t checksum_of(std::string_view bytes) {
   return crc.checksum();
 }
 
-OpenFile open_to_read(const std::string& path) { return OpenFile(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)); }
+OpenFile open_to_read(const std::string& path) {
+  return OpenFile(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+}
 
 bool is_readable(const OpenFile& file, std::chrono::milliseconds timeout) {
   pollfd readable{.fd = file.fd(), .events = POLLIN, .revents = 0};
@@ -89,8 +94,11 @@ bool is_readable(const OpenFile& file, std::chrono::milliseconds timeout) {
 std::optional<bool> has_writer(const OpenFile& file) {
   // Network file systems refuse leases for reasons of their own.
   struct statfs system {};
-  if (::fstatfs(file.fd(), &system) != 0 || std::ranges::count(kNetworkFileSystems, static_cast<std::uint32_t>(system.f_type)) > 0) return std::nullopt;
-  // The kernel refuses a read lease while the file is open for writing. A writer that arrives now raises a signal; SIGURG is ignored by default.
+  if (::fstatfs(file.fd(), &system) != 0 ||
+      std::ranges::count(kNetworkFileSystems, static_cast<std::uint32_t>(system.f_type)) > 0)
+    return std::nullopt;
+  // The kernel refuses a read lease while the file is open for writing. A writer that arrives now raises a signal;
+  // SIGURG is ignored by default.
   ::fcntl(file.fd(), F_SETSIG, SIGURG);
   if (::fcntl(file.fd(), F_SETLEASE, F_RDLCK) != 0) return errno == EAGAIN ? std::optional(true) : std::nullopt;
   ::fcntl(file.fd(), F_SETLEASE, F_UNLCK);

@@ -30,7 +30,8 @@ class OpenFile {
   int fd_ = -1;
 };
 
-/// What tells a file from every other, also from a later one of the same name or number: device, inode, and when it was born. Renamed it stays the same.
+/// What tells a file from every other, also from a later one of the same name or number: device, inode, and when it was
+/// born. Renamed it stays the same.
 /// @return empty: it is not there
 std::string identity_of(const OpenFile& file);
 std::string identity_of(const std::string& path);

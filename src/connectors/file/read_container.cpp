@@ -23,7 +23,9 @@ class ContainerInput {
   Result<bool> read(const formats::ContainerFormat& format, Position& position, formats::PartitionFolders* folders) {
     FLEXI_TRY(format.check_installed());
     if (position.offset > 0) {
-      FLEXI_TRY(const bool unchanged, TextBuffer(file_, ByteInput::Kind::file).resume(position, [this] { return context_.intake.stopping(); }));
+      FLEXI_TRY(const bool unchanged, TextBuffer(file_, ByteInput::Kind::file).resume(position, [this] {
+        return context_.intake.stopping();
+      }));
       if (!unchanged) return false;
     }
     FLEXI_TRY(auto whole, scan());
@@ -34,7 +36,8 @@ class ContainerInput {
       if (!record) break;
       if (is_first && folders) folders->check(context_.path, record->schema, context_.intake);
       if (is_first) position = whole;
-      if (is_first && position.lines > 0) context_.intake.report_notice(context_.path + ": resuming at row " + std::to_string(position.lines + 1));
+      if (is_first && position.lines > 0)
+        context_.intake.report_notice(context_.path + ": resuming at row " + std::to_string(position.lines + 1));
       if (add(*record, position.lines++)) continue;
       FLEXI_TRY(check_unmodified());
       if (!context_.push() || context_.intake.stopping()) return core::cancelled("the source is stopping");
@@ -49,7 +52,8 @@ class ContainerInput {
   /// @return the position at the end
   Result<Position> scan() {
     constexpr std::chrono::milliseconds kInputWait{200};
-    if (is_stream() || formats::compression_of_content(bytes_at(file_, 0, formats::kMagicBytes)) != formats::Compression::none) {
+    if (is_stream() ||
+        formats::compression_of_content(bytes_at(file_, 0, formats::kMagicBytes)) != formats::Compression::none) {
       FLEXI_TRY(copy_, formats::TemporaryFile::create());
     }
     TextBuffer buffer(file_, is_stream() ? ByteInput::Kind::stream : ByteInput::Kind::file);
@@ -67,19 +71,23 @@ class ContainerInput {
 
   Result<void> check_unmodified() const {
     const auto now = status_of(file_);
-    if (copy_ || (now && opened_ && now->size == opened_->size && now->modified == opened_->modified)) return core::ok();
+    if (copy_ || (now && opened_ && now->size == opened_->size && now->modified == opened_->modified))
+      return core::ok();
     return core::invalid_argument("it was modified while it was being read");
   }
 
   bool add(const formats::ContainerRecord& record, std::uint64_t number) {
-    if (!record.warning.empty()) context_.intake.report_notice(std::string(context_.path).append(": warning: ").append(record.warning));
+    if (!record.warning.empty())
+      context_.intake.report_notice(std::string(context_.path).append(": warning: ").append(record.warning));
     core::Origin origin{.partition = context_.partition,
                         .sequence = is_stream() ? 0 : number,
-                        .location = {.file = context_.names_file ? std::string_view(context_.path) : std::string_view(), .line = number + 1},
+                        .location = {.file = context_.names_file ? std::string_view(context_.path) : std::string_view(),
+                                     .line = number + 1},
                         .defect = record.defect,
                         .file = context_.origin_file,
                         .schema = record.schema};
-    if (!is_stream() && context_.intake.needs_dedup_keys()) origin.dedup_key = dedup_key_ = context_.partition + " " + std::to_string(number);
+    if (!is_stream() && context_.intake.needs_dedup_keys())
+      origin.dedup_key = dedup_key_ = context_.partition + " " + std::to_string(number);
     return context_.intake.add({.value = record.value}, origin);
   }
 
@@ -92,15 +100,19 @@ class ContainerInput {
 
 }  // namespace
 
-const formats::ContainerFormat* container_of(const formats::ReadOptions& options, std::string_view path, const OpenFile& file) {
-  if (const auto* named = formats::container_format(options.format, path); named || (options.format != "auto" && !options.format.empty())) return named;
+const formats::ContainerFormat* container_of(const formats::ReadOptions& options, std::string_view path,
+                                             const OpenFile& file) {
+  if (const auto* named = formats::container_format(options.format, path);
+      named || (options.format != "auto" && !options.format.empty()))
+    return named;
   const auto head = bytes_at(file, 0, 4096);
   for (const auto* format : formats::container_formats())
     if (head.starts_with(format->magic) && head.find('\0') != head.npos) return format;
   return nullptr;
 }
 
-Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file, const RecordReader::Context& context, Position& position,
+Result<bool> read_container(const formats::ContainerFormat& format, const OpenFile& file,
+                            const RecordReader::Context& context, Position& position,
                             formats::PartitionFolders* folders) {
   auto result = ContainerInput(file, context).read(format, position, folders);
   if (!result) result.error().message.insert(0, (context.path == "-" ? "stdin" : context.path) + ": ");

@@ -32,13 +32,18 @@ constexpr std::size_t kMaxRotatedFiles = 64;
 /// A followed file up to this size is compared in full whenever it changes.
 constexpr std::int64_t kMaxComparedBytes = 4 << 20;
 
-std::chrono::nanoseconds idle_time(const FileStatus& status) { return std::chrono::system_clock::now() - status.changed; }
+std::chrono::nanoseconds idle_time(const FileStatus& status) {
+  return std::chrono::system_clock::now() - status.changed;
+}
 
-/// Raises the process's limit. @return the descriptors below which followed files stay open, which leaves half of them to connections
+/// Raises the process's limit. @return the descriptors below which followed files stay open, which leaves half of them
+/// to connections
 int descriptor_budget() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  if (const rlimit raised{.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max}; ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
+  if (const rlimit raised{.rlim_cur = limit.rlim_max, .rlim_max = limit.rlim_max};
+      ::setrlimit(RLIMIT_NOFILE, &raised) == 0)
+    limit = raised;
   return static_cast<int>(std::min<rlim_t>(limit.rlim_cur, 1 << 20) / 2);
 }
 
@@ -70,7 +75,8 @@ class FilesReader {
       intake_.report_caught_up();
       intake_.sleep(kFilePollInterval);
     }
-    if (const auto& problem = files_.listing_problem(); !options_.follow && !problem.empty()) fail(core::not_found(problem));
+    if (const auto& problem = files_.listing_problem(); !options_.follow && !problem.empty())
+      fail(core::not_found(problem));
     if (failure_ && !(refused_ || intake_.stopping())) return *failure_;
     return core::ok();
   }
@@ -107,9 +113,11 @@ class FilesReader {
     if (error.kind == core::ErrorKind::cancelled) return;
     file.close_reader();
     // Invalid content is read again when it has changed, but a failed system call is repeated at the next scan.
-    file.examined_stamp = error.kind == core::ErrorKind::invalid_argument || !options_.follow ? file.status->stamp() : 1;
+    file.examined_stamp =
+        error.kind == core::ErrorKind::invalid_argument || !options_.follow ? file.status->stamp() : 1;
     if (!options_.follow) fail(error);
-    else if (std::exchange(file.failure, error.message) != error.message) intake_.report_notice("warning: " + error.message);
+    else if (std::exchange(file.failure, error.message) != error.message)
+      intake_.report_notice("warning: " + error.message);
   }
 
   void fail(const core::Error& error) {
@@ -121,7 +129,9 @@ class FilesReader {
     auto first = files_.listing_problem();
     std::size_t others = 0;
     for (const auto& file : files_.all()) {
-      if (file.failure.empty() || (file.path.empty() && !(file.mark.rotated && file.status && !file.status->is_deleted))) continue;
+      if (file.failure.empty() ||
+          (file.path.empty() && !(file.mark.rotated && file.status && !file.status->is_deleted)))
+        continue;
       if (first.empty()) first = file.failure;
       else ++others;
     }
@@ -139,14 +149,16 @@ class FilesReader {
       close(file);
       if (!std::exchange(warned_of_budget_, true))
         intake_.report_notice("warning: " + path_ +
-                              ": not all files can be kept open, so one that is moved away or deleted may lose its last lines: raise ulimit -n");
+                              ": not all files can be kept open, so one that is moved away or deleted may lose its "
+                              "last lines: raise ulimit -n");
       return;
     }
   }
 
   void forget_rotated_files() {
     for (auto next = files_.all().begin(); next != files_.all().end();)
-      if (auto& file = *next++; file.mark.rotated && file.status && file.mark.stamp == file.status->stamp() && has_writer(file.file) != true)
+      if (auto& file = *next++;
+          file.mark.rotated && file.status && file.mark.stamp == file.status->stamp() && has_writer(file.file) != true)
         files_.forget(file);
   }
 
@@ -155,14 +167,17 @@ class FilesReader {
   /// Relative if the source's path is, also after a rotation.
   std::string origin_of(const std::filesystem::path& path) const {
     std::error_code ignored;
-    return path.is_absolute() && !path_.starts_with('/') ? path.lexically_proximate(std::filesystem::current_path(ignored)) : path.lexically_normal();
+    return path.is_absolute() && !path_.starts_with('/')
+               ? path.lexically_proximate(std::filesystem::current_path(ignored))
+               : path.lexically_normal();
   }
 
   static Result<void> open(TrackedFile& file) {
     if (file.file) return core::ok();
     auto opened = open_to_read(file.path);
     if (!opened) return core::not_found(shown_path(file) + ": can't be read: " + std::strerror(errno));
-    if (identity_of(opened) != file.mark.identity) return core::unavailable(shown_path(file) + ": it was replaced while it was being opened");
+    if (identity_of(opened) != file.mark.identity)
+      return core::unavailable(shown_path(file) + ": it was replaced while it was being opened");
     file.file = std::move(opened);
     return core::ok();
   }
@@ -185,20 +200,24 @@ class FilesReader {
   Result<bool> read(TrackedFile& file) {
     FLEXI_TRY(open(file));
     const bool is_text = file.reader && file.current_mark().position.offset > 0;
-    if (const auto* format = is_text ? nullptr : container_of(options_, name_of(file), file.file)) return read_whole(file, *format);
+    if (const auto* format = is_text ? nullptr : container_of(options_, name_of(file), file.file))
+      return read_whole(file, *format);
     return options_.follow ? follow(file) : read_to_end(file);
   }
 
   Result<bool> read_whole(TrackedFile& file, const formats::ContainerFormat& format) {
     file.close_reader();
-    const bool is_marker = file.status->size == 0 && files_.names_several() && !formats::container_format("auto", name_of(file));  // such as _SUCCESS
+    // Such as _SUCCESS.
+    const bool is_marker =
+        file.status->size == 0 && files_.names_several() && !formats::container_format("auto", name_of(file));
     const bool may_wait = options_.follow && !intake_.is_draining();
     if (is_marker) file.mark.stamp = file.status->stamp();
     if (is_marker || (may_wait && has_writer(file.file) == true)) return false;
     const auto idle = idle_time(*file.status);
     intake_.report_progress(static_cast<std::uint64_t>(done_), static_cast<std::uint64_t>(total_));
     const auto unchanged = read_container(format, file.file, context_of(file), file.mark.position, &partition_folders_);
-    if (!unchanged) return may_wait && std::chrono::abs(idle) < kFileStallTime ? false : unchanged;  // it may still be arriving
+    // It may still be arriving.
+    if (!unchanged) return may_wait && std::chrono::abs(idle) < kFileStallTime ? false : unchanged;
     if (!unchanged.value()) {
       if (options_.follow || files_.has_rotated_copy(file)) return displace(file);
       files_.restart(file);
@@ -233,15 +252,19 @@ class FilesReader {
     FLEXI_TRY(bool more, reader.fill());
     if (reader.has_unparsed()) report_resumption(file);
     while (more && !refused_ && !intake_.stopping()) {
-      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()), static_cast<std::uint64_t>(total_));
+      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()),
+                              static_cast<std::uint64_t>(total_));
       FLEXI_TRY(reader.parse(More::coming));
       FLEXI_TRY(more, reader.fill());
     }
     if (more) return false;
     const bool may_grow = !reader.input().is_compressed() && (!file.mark.rotated || has_writer(file.file) == true);
-    const auto last = !may_grow || !reader.has_unparsed() ? LastRecord::take : has_writer(file.file) == true ? LastRecord::leave : LastRecord::take_if_valid;
+    const auto last = !may_grow || !reader.has_unparsed() ? LastRecord::take
+                      : has_writer(file.file) == true     ? LastRecord::leave
+                                                          : LastRecord::take_if_valid;
     FLEXI_TRY(reader.parse(More::none, last));
-    if (!refused_ && (file.mark.rotated || idle_time(*file.status) > kClockTick)) file.mark.stamp = file.status->stamp();
+    if (!refused_ && (file.mark.rotated || idle_time(*file.status) > kClockTick))
+      file.mark.stamp = file.status->stamp();
     return false;
   }
 
@@ -261,8 +284,10 @@ class FilesReader {
       if (!reader.input().is_compressed() && !ends_as_before(file, before)) return displace(file);
       FLEXI_TRY(reader.parse(More::coming));
       busy |= more;
-      if (!file.mark.rotated && !reader.input().is_compressed() && reader.input().position() >= file.status->size) break;
-      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()), static_cast<std::uint64_t>(total_));
+      if (!file.mark.rotated && !reader.input().is_compressed() && reader.input().position() >= file.status->size)
+        break;
+      intake_.report_progress(static_cast<std::uint64_t>(done_ + reader.input().position()),
+                              static_cast<std::uint64_t>(total_));
     }
     if (refused_ || intake_.stopping()) return true;
     file.examined_stamp = file.status->stamp();
@@ -275,7 +300,9 @@ class FilesReader {
   Result<bool> is_unchanged(TrackedFile& file) {
     const auto& position = file.current_mark().position;
     const bool has_grown = file.status->size > file.reader->input().position();
-    if (file.status->stamp() == file.examined_stamp || (position.offset > kMaxComparedBytes && (has_grown || file.mark.rotated))) return true;
+    if (file.status->stamp() == file.examined_stamp ||
+        (position.offset > kMaxComparedBytes && (has_grown || file.mark.rotated)))
+      return true;
     return TextBuffer(file.file, ByteInput::Kind::file).resume(position, [this] { return intake_.stopping(); });
   }
 
@@ -291,7 +318,8 @@ class FilesReader {
     return true;
   }
 
-  /// A file that the source's path names alone may get the rest of its last line at any time. Others end when their writer has closed them.
+  /// A file that the source's path names alone may get the rest of its last line at any time. Others end when their
+  /// writer has closed them.
   Result<void> finish_idle(TrackedFile& file) {
     auto& reader = *file.reader;
     const auto idle = idle_time(*file.status);
@@ -301,7 +329,8 @@ class FilesReader {
     }
     if (reader.has_unparsed() && idle > kFileStallTime) {
       const bool has_ended = (file.mark.rotated || files_.names_several()) && has_writer(file.file) != true;
-      FLEXI_TRY(reader.parse(has_ended ? More::none : More::stalled, file.mark.rotated ? LastRecord::take : LastRecord::take_if_valid));
+      FLEXI_TRY(reader.parse(has_ended ? More::none : More::stalled,
+                             file.mark.rotated ? LastRecord::take : LastRecord::take_if_valid));
     }
     if (!reader.has_unparsed() && idle > kClockTick && !refused_) file.mark.stamp = file.status->stamp();
     reader.shrink();
@@ -328,7 +357,8 @@ class FilesReader {
 
   static void close(TrackedFile& file) {
     if (file.mark.rotated) return;
-    if (file.reader && file.mark.stamp != file.status->stamp()) file.examined_stamp = 1;  // examined again, but not announced again
+    // Examined again, but not announced again.
+    if (file.reader && file.mark.stamp != file.status->stamp()) file.examined_stamp = 1;
     file.close_reader();
     file.file = OpenFile();
   }
@@ -353,6 +383,8 @@ class FilesReader {
 
 }  // namespace
 
-Result<void> read_files(const std::string& path, const ReadOptions& options, core::Intake& intake) { return FilesReader(path, options, intake).run(); }
+Result<void> read_files(const std::string& path, const ReadOptions& options, core::Intake& intake) {
+  return FilesReader(path, options, intake).run();
+}
 
 }  // namespace flexi::connectors::file

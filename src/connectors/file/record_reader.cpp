@@ -28,18 +28,22 @@ RecordReader::RecordReader(const OpenFile& file, Context context)
       buffer_(file, context_.partition.empty() ? ByteInput::Kind::stream : ByteInput::Kind::file) {}
 
 core::Error RecordReader::about(core::Error error, std::uint64_t line) const {
-  error.message = (context_.path == "-" ? "stdin" : context_.path) + (line == 0 ? "" : ":" + std::to_string(line)) + ": " + error.message;
+  error.message = (context_.path == "-" ? "stdin" : context_.path) + (line == 0 ? "" : ":" + std::to_string(line)) +
+                  ": " + error.message;
   return error;
 }
 
-void RecordReader::notice(std::string_view text) const { context_.intake.report_notice(about(core::internal(std::string(text))).message); }
+void RecordReader::notice(std::string_view text) const {
+  context_.intake.report_notice(about(core::internal(std::string(text))).message);
+}
 
 Result<bool> RecordReader::resume(const Position& saved) {
   auto unchanged = buffer_.resume(saved, [this] { return context_.intake.stopping(); });
   if (!unchanged) return about(std::move(unchanged).error());
   record_begin_ = buffer_.offset();
   if (unchanged.value() && record_begin_ < saved.offset)
-    notice("warning: line " + std::to_string(saved.lines + 1) + " was incomplete when it was read, and is now read again in full");
+    notice("warning: line " + std::to_string(saved.lines + 1) +
+           " was incomplete when it was read, and is now read again in full");
   return unchanged;
 }
 
@@ -55,7 +59,8 @@ Result<void> RecordReader::start(More more) {
     FLEXI_TRY(head, head_of(file_));
   }
   const auto mark_bytes = static_cast<std::int64_t>(runtime::start_of_text(head).mark_bytes);
-  FLEXI_TRY(choice_, choose_parser(head, more, format_, context_.options, context_.path, record_begin_ > mark_bytes && buffer_.offset() > 0));
+  FLEXI_TRY(choice_, choose_parser(head, more, format_, context_.options, context_.path,
+                                   record_begin_ > mark_bytes && buffer_.offset() > 0));
   if (choice_.parser && !choice_.notice.empty() && buffer_.offset() == 0) notice(choice_.notice);
   return core::ok();
 }
@@ -69,11 +74,12 @@ Result<void> RecordReader::parse(More more, LastRecord last) {
   }
   if (!complete) return about(complete.error());
   // Complete lines wait here only if an earlier one has left a bracket open.
-  if (more == More::stalled && format_ == formats::Format::json && !refused_ && !context_.partition.empty() && choice_.parser &&
-      buffer_.text().find('\n') != std::string_view::npos && has_writer(file_) != true)
+  if (more == More::stalled && format_ == formats::Format::json && !refused_ && !context_.partition.empty() &&
+      choice_.parser && buffer_.text().find('\n') != std::string_view::npos && has_writer(file_) != true)
     return about(core::invalid_argument("the JSON value is not closed: complete or correct it"), buffer_.lines() + 1);
   if (more == More::none && !refused_ && choice_.parser && !choice_.parser->missing_end().empty())
-    return about(core::invalid_argument(std::string(choice_.parser->missing_end()) + ": the file is incomplete"), buffer_.lines() + 1);
+    return about(core::invalid_argument(std::string(choice_.parser->missing_end()) + ": the file is incomplete"),
+                 buffer_.lines() + 1);
   return core::ok();
 }
 
@@ -83,7 +89,8 @@ Result<void> RecordReader::parse_records(More more, LastRecord last) {
     const auto skipped = buffer_.text().substr(0, static_cast<std::size_t>(before_data));
     if (std::ssize(skipped) < before_data) return core::ok();
     std::uint64_t line_ends = 0;
-    for (auto at = form.find_line_end(skipped, 0); at != skipped.npos; at = form.find_line_end(skipped, at)) ++line_ends;
+    for (auto at = form.find_line_end(skipped, 0); at != skipped.npos; at = form.find_line_end(skipped, at))
+      ++line_ends;
     // A header without its line end may not be complete.
     if (is_table(format_) && skipped.size() == buffer_.text().size()) return core::ok();
     buffer_.consume(skipped.size(), line_ends);
@@ -113,7 +120,10 @@ Result<void> RecordReader::parse_records(More more, LastRecord last) {
     if (parsed.is_fatal) return about(core::invalid_argument(std::string(parsed.defect)), line);
     if (parsed.unterminated && !parsed.value.empty() && last != LastRecord::take) {
       const std::string reason(last == LastRecord::leave ? "another process is still writing the file" : parsed.defect);
-      if (!reason.empty()) return about(core::invalid_argument("the last line is incomplete, and is left until it has a line end: " + reason), line);
+      if (!reason.empty())
+        return about(core::invalid_argument("the last line is incomplete, and is left until it has a line end: " +
+                                            reason),
+                     line);
     }
     buffer_.consume(parsed.bytes, parsed.line_ends);
     if (parsed.unterminated && !context_.partition.empty()) buffer_.end_with_fragment(parsed.bytes);
@@ -130,7 +140,9 @@ Result<bool> RecordReader::skip_long_line(More more) {
   const auto problem = std::string(skipped ? "the value" : "the line") + " has more than 64 MiB, which is the limit";
   if (!skipped) {
     const auto end = choice_.form.find_line_end(text, 0);
-    skipped = {.bytes = std::min(end, text.size() - text.size() % choice_.form.unit_bytes()), .line_ends = end != text.npos, .unterminated = end == text.npos};
+    skipped = {.bytes = std::min(end, text.size() - text.size() % choice_.form.unit_bytes()),
+               .line_ends = end != text.npos,
+               .unterminated = end == text.npos};
   }
   const auto line = long_line_->position.lines + 1;
   buffer_.consume(skipped->unterminated && more == More::none ? text.size() : skipped->bytes, skipped->line_ends);
@@ -152,12 +164,14 @@ bool RecordReader::add(std::string_view value, std::string_view defect, std::int
                       .location = {context_.names_file ? std::string_view(context_.path) : std::string_view(), line},
                       .is_csv_row = is_table(format_),
                       .defect = defect};
-  if (needs_dedup_keys_ && !partition.empty()) origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));
+  if (needs_dedup_keys_ && !partition.empty())
+    origin.dedup_key = dedup_key_.assign(partition).append(" ").append(std::to_string(offset));
   origin.file = context_.origin_file;
   headers_.clear();
   origin.cell_format = choice_.cell_format;
   const auto content = defect.empty() ? unwrap(value) : std::nullopt;
-  return context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value}, origin);
+  return context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value},
+                             origin);
 }
 
 void RecordReader::push() {

@@ -11,9 +11,9 @@
 
 namespace flexi::connectors::file {
 
-/// Turns one file or stream into records and adds them to an intake. A record's sequence is the offset at which the previous line or row ends.
-/// Errors begin with the file's name.
-/// Lifetime/threads: the source's thread; the file and what Context refers to outlive it
+/// Turns one file or stream into records and adds them to an intake. A record's sequence is the offset at which the
+/// previous line or row ends. Errors begin with the file's name. Lifetime/threads: the source's thread; the file and
+/// what Context refers to outlive it
 class RecordReader {
  public:
   struct Context {
@@ -23,7 +23,7 @@ class RecordReader {
     std::string partition;       ///< Origin::partition; empty: a stream, which has no positions
     bool names_file;             ///< in each record; otherwise errors take the name from the source's hop
     std::function<bool()> push;  ///< Intake::push() with a checkpoint that includes position()
-    std::string origin_file{};  ///< Origin::file
+    std::string origin_file{};   ///< Origin::file
   };
   /// What becomes of a last record without a line end.
   enum class LastRecord { take, take_if_valid, leave };

@@ -16,7 +16,8 @@ std::vector<std::string> RotationIndex::rotated_from(const std::string& path, co
   if (listing.at < written_at + kFileClockTick) {
     listing = {.at = std::chrono::system_clock::now()};
     std::error_code error;
-    for (std::filesystem::directory_iterator entry(folder + ".", error), end; !error && entry != end; entry.increment(error))
+    for (std::filesystem::directory_iterator entry(folder + ".", error), end; !error && entry != end;
+         entry.increment(error))
       listing.names.insert(entry->path().filename());
   }
   std::vector<std::string> paths;

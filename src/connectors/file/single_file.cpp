@@ -31,7 +31,8 @@ SingleFile::SingleFile(std::string name, formats::EncodeOptions options, const s
     : name_(std::move(name)), path_(real_path(name_)), options_(std::move(options)), staged_(staging_path) {}
 
 Result<void> SingleFile::recover() {
-  if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0 || (::access(path_.c_str(), W_OK) != 0 && errno != ENOENT))
+  if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0 ||
+      (::access(path_.c_str(), W_OK) != 0 && errno != ENOENT))
     return write_failure(name_);
   FLEXI_TRY(const auto versions, FileVersions::read(path_));
   FLEXI_TRY(refuse_foreign(versions));
@@ -41,24 +42,29 @@ Result<void> SingleFile::recover() {
 
 Result<void> SingleFile::refuse_foreign(const FileVersions& versions) const {
   if (!versions.is_foreign()) return core::ok();
-  return core::invalid_argument(
-      name_ + " exists, but was not written by a copy or has changed since, so rows can't be added to it: move it away, or name another file or a folder");
+  return core::invalid_argument(name_ + " exists, but was not written by a copy or has changed since, so rows can't be "
+                                        "added to it: move it away, or name another file or a folder");
 }
 
 Result<void> SingleFile::add_stored(const formats::FileRecord& record) {
   auto added = writer_->add(record);
   if (added || added.error().kind != core::ErrorKind::invalid_argument) return added;
-  return core::unavailable(name_ + " can't keep an earlier row: " + added.error().message + "; use the former options, or move the file away");
+  return core::unavailable(name_ + " can't keep an earlier row: " + added.error().message +
+                           "; use the former options, or move the file away");
 }
 
 Result<void> SingleFile::start_writer(const FileVersions& versions, std::optional<std::uint64_t> resumed_at) {
   FLEXI_TRY(refuse_foreign(versions));
   FLEXI_TRY(early_output_, formats::TemporaryFile::create());
-  const auto sink = [this](std::string_view bytes) { return output_ ? output_->append(bytes) : early_output_->append(bytes); };
+  const auto sink = [this](std::string_view bytes) {
+    return output_ ? output_->append(bytes) : early_output_->append(bytes);
+  };
   FLEXI_TRY(writer_, formats::make_file_writer(options_, name_, sink));
   base_hash_ = versions.hash();
   if (versions.file()) {
-    const auto unreadable = [this](std::string_view reason) { return core::unavailable((name_ + " can't be added to: ").append(reason)); };
+    const auto unreadable = [this](std::string_view reason) {
+      return core::unavailable((name_ + " can't be added to: ").append(reason));
+    };
     const auto reader = formats::container_format(options_.format, name_)->open_reader(versions.file().fd(), 0);
     if (!reader) return unreadable(reader.error().message);
     for (;;) {
@@ -96,7 +102,10 @@ Result<void> SingleFile::stage(const core::Delivery& delivery) {
   last_offset_ = delivery.records.back().offset;
   records_.clear();
   for (const auto& each : delivery.records)
-    records_.push_back({.value = each.record.value_bytes(), .schema = each.schema, .is_csv_row = each.is_csv_row, .cell_format = each.cell_format});
+    records_.push_back({.value = each.record.value_bytes(),
+                        .schema = each.schema,
+                        .is_csv_row = each.is_csv_row,
+                        .cell_format = each.cell_format});
 
   // Rejections are rare, so the sync overlaps the search for them.
   auto appended = std::async(std::launch::async, [this] { return staged_.append(records_, last_offset_); });

@@ -16,11 +16,13 @@
 
 namespace flexi::connectors::file {
 
-/// One file in a binary format, for a flow that ends. A record counts as stored once it is in StagedRows. finish() replaces the file by one
-/// that has its earlier records and the staged ones. Another program's file is refused, because rewriting it would drop its metadata.
+/// One file in a binary format, for a flow that ends. A record counts as stored once it is in StagedRows. finish()
+/// replaces the file by one that has its earlier records and the staged ones. Another program's file is refused,
+/// because rewriting it would drop its metadata.
 class SingleFile final : public core::Destination {
  public:
-  /// @param staging_path the same in each run, and lives as long as the journal @return null if the address means text, or several files
+  /// @param staging_path the same in each run, and lives as long as the journal @return null if the address means text,
+  /// or several files
   static core::Result<std::shared_ptr<SingleFile>> open(const drivers::Endpoint& to, const std::string& staging_path);
   SingleFile(std::string name, formats::EncodeOptions options, const std::string& staging_path);
 
@@ -43,7 +45,7 @@ class SingleFile final : public core::Destination {
   std::unique_ptr<formats::FileWriter> writer_;
   std::optional<std::uint64_t> base_hash_;  ///< of the file with which the writer started
   std::uint64_t new_records_ = 0, last_offset_ = 0;
-  PartialFile* output_ = nullptr;                      ///< during finish()
+  PartialFile* output_ = nullptr;                       ///< during finish()
   std::optional<formats::TemporaryFile> early_output_;  ///< what the writer has produced before that
   std::vector<formats::FileRecord> records_;
 };

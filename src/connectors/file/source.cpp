@@ -23,11 +23,14 @@ namespace {
 
 class FileSource final : public core::Source, public core::CheckpointLineage {
  public:
-  FileSource(std::string path, std::string name, ReadOptions options) : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)) {}
+  FileSource(std::string path, std::string name, ReadOptions options)
+      : path_(std::move(path)), name_(std::move(name)), options_(std::move(options)) {}
 
   Result<void> run(core::Intake& intake) override {
-    while (options_.follow && path_ != "-" && intake.checkpoint().empty() && !status_of(path_) && errno == ENOENT && !names_several(path_)) {
-      if (!std::exchange(announced_, true)) intake.report_notice(path_ + ": can't be read: " + std::strerror(errno) + "; waiting for it");
+    while (options_.follow && path_ != "-" && intake.checkpoint().empty() && !status_of(path_) && errno == ENOENT &&
+           !names_several(path_)) {
+      if (!std::exchange(announced_, true))
+        intake.report_notice(path_ + ": can't be read: " + std::strerror(errno) + "; waiting for it");
       intake.report_caught_up();
       if (!intake.sleep(std::chrono::milliseconds(100))) return core::ok();  // it may turn out to be a pipe
     }
@@ -37,7 +40,9 @@ class FileSource final : public core::Source, public core::CheckpointLineage {
   std::optional<bool> is_same_data(const std::string& one, const std::string& other) const override {
     std::set<std::string> files;
     for (const auto& mark : Checkpoint::decode(one).marks) files.insert(mark.file);
-    return std::ranges::any_of(Checkpoint::decode(other).marks, [&files](const Mark& mark) { return files.contains(mark.file); });
+    return std::ranges::any_of(Checkpoint::decode(other).marks, [&files](const Mark& mark) {
+      return files.contains(mark.file);
+    });
   }
 
   bool redelivers() const override { return false; }
@@ -47,7 +52,8 @@ class FileSource final : public core::Source, public core::CheckpointLineage {
     const auto files = list_files(path_);
     if (!files) return core::unavailable(name_ + " " + files.error().message);
     for (const auto& file : files.value())
-      if (::access(file.path.c_str(), R_OK) != 0) return core::unavailable("file:" + file.path + " can't be read: " + std::strerror(errno));
+      if (::access(file.path.c_str(), R_OK) != 0)
+        return core::unavailable("file:" + file.path + " can't be read: " + std::strerror(errno));
     return std::string();
   }
 
@@ -62,11 +68,13 @@ class FileSource final : public core::Source, public core::CheckpointLineage {
 Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   ReadOptions options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (from.path.empty() || !from.hosts.empty()) return from.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
+  if (from.path.empty() || !from.hosts.empty())
+    return from.wrong("names no file: write file:orders.jsonl, or file:///var/spool/orders.jsonl");
   if (const auto checked = options.check(); !checked) return from.wrong(checked.error().message);
   if (const auto* container = formats::container_format(options.format, from.path))
     if (const auto installed = container->check_installed(); !installed) return from.wrong(installed.error().message);
-  return std::unique_ptr<core::Source>(std::make_unique<FileSource>(runtime::expand_home(from.path), from.name, std::move(options)));
+  return std::unique_ptr<core::Source>(std::make_unique<FileSource>(runtime::expand_home(from.path), from.name,
+                                                                    std::move(options)));
 }
 
 }  // namespace flexi::connectors::file

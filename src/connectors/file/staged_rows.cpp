@@ -31,7 +31,9 @@ struct StagedFrame {
   std::uint64_t checksum = 0, last_offset = 0, stored_bytes = 0, block_bytes = 0;
 };
 
-std::uint64_t checksum_of_frame(std::string_view frame) { return fingerprint(frame.substr(sizeof(StagedFrame::checksum))); }
+std::uint64_t checksum_of_frame(std::string_view frame) {
+  return fingerprint(frame.substr(sizeof(StagedFrame::checksum)));
+}
 
 Result<void> visit_block(std::string_view block, const std::function<Result<void>(const formats::FileRecord&)>& visit) {
   formats::FileRecord record;
@@ -69,10 +71,12 @@ Result<void> StagedRows::truncate(std::int64_t size) const {
   return core::ok();
 }
 
-Result<void> StagedRows::replay(std::optional<std::uint64_t> resumed_at, const std::function<Result<void>(const formats::FileRecord&)>& visit) {
+Result<void> StagedRows::replay(std::optional<std::uint64_t> resumed_at,
+                                const std::function<Result<void>(const formats::FileRecord&)>& visit) {
   const auto damaged = core::unavailable(path_ + " is damaged: repeat the copy with --restart");
   FLEXI_TRY(token());
-  for (std::int64_t position = kStagedTokenBytes, size = file_ ? size_of(file_) : 0; position < size; position += std::ssize(frame_)) {
+  for (std::int64_t position = kStagedTokenBytes, size = file_ ? size_of(file_) : 0; position < size;
+       position += std::ssize(frame_)) {
     StagedFrame header;
     if (::pread(file_.fd(), &header, sizeof header, position) < 0) return write_failure(path_);
     if (resumed_at && (header.last_offset >= *resumed_at || header.stored_bytes == 0)) return truncate(position);
@@ -80,8 +84,8 @@ Result<void> StagedRows::replay(std::optional<std::uint64_t> resumed_at, const s
     frame_ = bytes_at(file_, position, sizeof header + header.stored_bytes);
     if (frame_.size() < sizeof header || checksum_of_frame(frame_) != header.checksum) return damaged;
     block_.resize(header.block_bytes);
-    if (LZ4_decompress_safe(frame_.data() + sizeof header, block_.data(), static_cast<int>(header.stored_bytes), static_cast<int>(block_.size())) !=
-        std::ssize(block_))
+    if (LZ4_decompress_safe(frame_.data() + sizeof header, block_.data(), static_cast<int>(header.stored_bytes),
+                            static_cast<int>(block_.size())) != std::ssize(block_))
       return damaged;
     FLEXI_TRY(visit_block(block_, visit));
   }
@@ -106,7 +110,8 @@ Result<void> StagedRows::append(std::span<const formats::FileRecord> records, st
   StagedFrame header{.last_offset = last_offset, .block_bytes = block_.size()};
   const int size = static_cast<int>(block_.size()), bound = LZ4_compressBound(size);
   frame_.resize(sizeof header + static_cast<std::size_t>(bound));
-  header.stored_bytes = static_cast<std::uint64_t>(LZ4_compress_fast(block_.data(), frame_.data() + sizeof header, size, bound, kAcceleration));
+  header.stored_bytes = static_cast<std::uint64_t>(LZ4_compress_fast(block_.data(), frame_.data() + sizeof header, size,
+                                                                     bound, kAcceleration));
   const std::string_view frame(frame_.data(), sizeof header + header.stored_bytes);
   std::memcpy(frame_.data(), &header, sizeof header);
   header.checksum = checksum_of_frame(frame);
@@ -120,7 +125,8 @@ Result<void> StagedRows::undo_append() { return truncate(last_frame_); }
 
 Result<void> StagedRows::remove() {
   file_ = OpenFile();
-  if (::unlink(path_.c_str()) != 0 || !runtime::sync_folder(std::filesystem::path(path_).parent_path())) return write_failure(path_);
+  if (::unlink(path_.c_str()) != 0 || !runtime::sync_folder(std::filesystem::path(path_).parent_path()))
+    return write_failure(path_);
   return core::ok();
 }
 

@@ -17,7 +17,8 @@ StreamWriter::StreamWriter(OpenFile stream, std::string name, LineEncoder encode
     : stream_(std::move(stream)), name_(std::move(name)), encoder_(std::move(encoder)) {
   // O_NONBLOCK would also affect the other processes that share standard output.
   struct stat status {};
-  if (::fstat(stream_.fd(), &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode))) write_flags_ = RWF_NOWAIT;
+  if (::fstat(stream_.fd(), &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode)))
+    write_flags_ = RWF_NOWAIT;
 }
 
 StreamWriter::~StreamWriter() {
@@ -31,7 +32,8 @@ core::Result<void> StreamWriter::deliver(std::span<core::Outgoing> records) {
   for (auto& outgoing : records) {
     if (!ends.empty() || text_.empty() || outgoing.id != interrupted_id_) {
       const bool first = !started_ && text_.empty();
-      if (auto encoded = encoder_.append(text_, outgoing.record.value_bytes(), first); !encoded) outgoing.reject(std::move(encoded).error());
+      if (auto encoded = encoder_.append(text_, outgoing.record.value_bytes(), first); !encoded)
+        outgoing.reject(std::move(encoded).error());
       else if (first) text_.insert(0, encoder_.header());
     }
     ends.push_back(text_.size());
@@ -65,7 +67,8 @@ core::Result<void> StreamWriter::write(std::string_view& text) {
     } else if (errno == EOPNOTSUPP && write_flags_ != 0) {
       write_flags_ = 0;  // older kernels can only block
     } else if (errno == EAGAIN) {
-      if (std::chrono::steady_clock::now() > deadline) return core::unavailable(name_ + " can't be written: its reader is not reading");
+      if (std::chrono::steady_clock::now() > deadline)
+        return core::unavailable(name_ + " can't be written: its reader is not reading");
       pollfd writable{.fd = stream_.fd(), .events = POLLOUT, .revents = 0};
       ::poll(&writable, 1, kPollMilliseconds);
     } else if (errno != EINTR) {

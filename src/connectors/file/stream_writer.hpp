@@ -10,8 +10,8 @@
 
 namespace flexi::connectors::file {
 
-/// Writes to standard output, a pipe or a device. Nothing can be taken back there, so an interrupted line is completed by the next call.
-/// Lifetime/threads: one thread
+/// Writes to standard output, a pipe or a device. Nothing can be taken back there, so an interrupted line is completed
+/// by the next call. Lifetime/threads: one thread
 class StreamWriter {
  public:
   StreamWriter(OpenFile stream, std::string name, formats::LineEncoder encoder);

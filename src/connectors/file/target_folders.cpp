@@ -17,12 +17,15 @@ using core::Result;
 
 namespace {
 
-core::Error folder_failure(const std::string& folder) { return core::unavailable("the folder " + folder + " can't be written: " + std::strerror(errno)); }
+core::Error folder_failure(const std::string& folder) {
+  return core::unavailable("the folder " + folder + " can't be written: " + std::strerror(errno));
+}
 
 }  // namespace
 
 Result<std::string> probe_folder(const std::string& path) {
-  for (std::filesystem::path folder = absolute_path(path); ::access((folder / ".").c_str(), W_OK) != 0; folder = folder.parent_path())
+  for (std::filesystem::path folder = absolute_path(path); ::access((folder / ".").c_str(), W_OK) != 0;
+       folder = folder.parent_path())
     if (errno != ENOENT || !folder.has_relative_path()) return folder_failure(folder);
   return "as files below " + path;
 }
@@ -33,9 +36,11 @@ Result<bool> check_target_path(const std::string& path, std::size_t fixed_bytes)
     const auto part = path.substr(0, end);
     struct stat status {};
     if (::lstat(part.c_str(), &status) != 0) return false;
-    if (S_ISLNK(status.st_mode)) return core::invalid_argument(part + " is a symbolic link, which a template does not follow");
+    if (S_ISLNK(status.st_mode))
+      return core::invalid_argument(part + " is a symbolic link, which a template does not follow");
     if (end == path.npos ? !S_ISREG(status.st_mode) : !S_ISDIR(status.st_mode))
-      return core::invalid_argument(part + " exists, but is not a " + (end == path.npos ? "regular file" : "folder") + ": move it, and replay the message");
+      return core::invalid_argument(part + " exists, but is not a " + (end == path.npos ? "regular file" : "folder") +
+                                    ": move it, and replay the message");
   }
   return true;
 }
@@ -43,9 +48,12 @@ Result<bool> check_target_path(const std::string& path, std::size_t fixed_bytes)
 Result<void> create_folders(const std::string& path) {
   for (auto end = path.find('/', 1); end != path.npos; end = path.find('/', end + 1)) {
     const std::filesystem::path folder = path.substr(0, end);
-    if (!status_of(folder.string()) && ::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) return folder_failure(folder);
+    if (!status_of(folder.string()) && ::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST)
+      return folder_failure(folder);
     // An empty folder is new, or its creator may have been killed before this sync.
-    if (std::error_code ignored; std::filesystem::is_empty(folder, ignored) && !runtime::sync_folder(folder.parent_path())) return folder_failure(folder);
+    if (std::error_code ignored;
+        std::filesystem::is_empty(folder, ignored) && !runtime::sync_folder(folder.parent_path()))
+      return folder_failure(folder);
   }
   return core::ok();
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes each record to the file that a template gives. Each file has its own journal, so it can be closed after any batch.
+// Writes each record to the file that a template gives. Each file has its own journal, so it can be closed after any
+// batch.
 #include "connectors/file/templated_destination.hpp"
 
 #include <algorithm>
@@ -26,25 +27,29 @@ using core::Result;
 namespace {
 
 constexpr std::size_t kMaxOpenTargets = 32, kMaxSpellings = 4096;
-constexpr std::size_t kConcurrentTargets = 16;  ///< concurrent syncs share the file system's commits
+constexpr std::size_t kConcurrentTargets = 16;    ///< concurrent syncs share the file system's commits
 constexpr std::size_t kMaxTargetNameBytes = 230;  ///< leaves room for the suffixes of the journal and of rotation
 constexpr std::size_t kMaxPartNameBytes = 190;    ///< and for that of a further binary file
 constexpr std::chrono::seconds kLastTargetStart{3};
 
 /// "out/" of "out/eu-{{ … }}.jsonl"
-std::string fixed_folder_of(const drivers::TargetPattern& pattern) { return pattern.literals.front().substr(0, pattern.literals.front().rfind('/') + 1); }
+std::string fixed_folder_of(const drivers::TargetPattern& pattern) {
+  return pattern.literals.front().substr(0, pattern.literals.front().rfind('/') + 1);
+}
 
 class TemplatedDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   TemplatedDestination(const std::string& folder, WriteOptions options)
-      : prefix_bytes_(folder.size()), folder_(folder.empty() ? "./" : runtime::expand_home(folder)), options_(std::move(options)) {}
+      : prefix_bytes_(folder.size()), folder_(folder.empty() ? "./" : runtime::expand_home(folder)),
+        options_(std::move(options)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     ++delivery_number_;
     for (const auto& outgoing : delivery.records)
-      if (const auto found = open_.find(outgoing.target); found != open_.end()) found->second.last_delivery = delivery_number_;
-    auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart, std::bind_front(&TemplatedDestination::write, this),
-                                             kConcurrentTargets);
+      if (const auto found = open_.find(outgoing.target); found != open_.end())
+        found->second.last_delivery = delivery_number_;
+    auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart,
+                                             std::bind_front(&TemplatedDestination::write, this), kConcurrentTargets);
     rotations_.clear();
     for (const auto& warning : std::exchange(file_warnings_, {})) warn_once(warning);
     return result;
@@ -97,7 +102,8 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
     const std::lock_guard lock(mutex_);
     check_case(target);
     open_.emplace(target, Target{.file = std::move(file), .last_delivery = delivery_number_ - 1});
-    if (open_.size() > kMaxOpenTargets) open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
+    if (open_.size() > kMaxOpenTargets)
+      open_.erase(std::ranges::min_element(open_, {}, [](const auto& entry) { return entry.second.last_delivery; }));
   }
 
   void check_case(const std::string& target) {
@@ -105,7 +111,8 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
     const auto name = target.substr(prefix_bytes_);
     const auto& first = spellings_.try_emplace(runtime::in_lower_case(name), name).first->second;
     if (std::error_code ignored; first != name && std::filesystem::equivalent(folder_ + first, folder_ + name, ignored))
-      warn_once(folder_ + ": the file system ignores case, so values that differ only in case share a file (if that is intended, use lower() in the template)");
+      warn_once(folder_ + ": the file system ignores case, so values that differ only in case share a file (if that is "
+                          "intended, use lower() in the template)");
   }
 
   const std::size_t prefix_bytes_;  ///< of each target, which `folder_` replaces
@@ -120,17 +127,21 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
   std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 };
 
-Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern) {
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to,
+                                                                      const drivers::TargetPattern& pattern) {
   const auto folder = fixed_folder_of(pattern);
   if (("/" + to.path.substr(folder.size())).find("/.") != std::string::npos)
-    return to.wrong("has a name that starts with a dot, which is allowed only in the folders before the first expression");
+    return to
+        .wrong("has a name that starts with a dot, which is allowed only in the folders before the first expression");
   if (part_suffix(to).starts_with('/')) return to.wrong("must end with a slash, or with a file's extension");
   if (writes_containers(to)) return make_container_destination(to, folder);
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (!to.hosts.empty() || to.path.ends_with('/')) return to.wrong("names no file: write file:out/{{ $.country }}.jsonl");
+  if (!to.hosts.empty() || to.path.ends_with('/'))
+    return to.wrong("names no file: write file:out/{{ $.country }}.jsonl");
   if (const auto encoder = options.make_encoder(to.path); !encoder) return to.wrong(encoder.error().message);
-  if ((options.daily || options.max_bytes > 0) && pattern.literals.back().find_first_not_of("0123456789.-") == std::string::npos)
+  if ((options.daily || options.max_bytes > 0) &&
+      pattern.literals.back().find_first_not_of("0123456789.-") == std::string::npos)
     return to.wrong("could rotate a file to the name of another value: end the path with an extension");
   return std::unique_ptr<core::Destination>(std::make_unique<TemplatedDestination>(folder, std::move(options)));
 }
@@ -138,8 +149,9 @@ Result<std::unique_ptr<core::Destination>> make_templated_destination(const driv
 std::string target_path_problem(std::string_view path) {
   for (std::size_t begin = 0, end = 0; end < path.size(); begin = end + 1) {
     end = std::min(path.find('/', begin), path.size());
-    const auto limit =
-        end == path.size() && end - begin > kMaxPartNameBytes && formats::container_format("auto", path) ? kMaxPartNameBytes : kMaxTargetNameBytes;
+    const auto limit = end == path.size() && end - begin > kMaxPartNameBytes && formats::container_format("auto", path)
+                           ? kMaxPartNameBytes
+                           : kMaxTargetNameBytes;
     if (end - begin > limit) return "has a name of more than " + std::to_string(limit) + " bytes";
   }
   return {};
@@ -155,7 +167,8 @@ bool reads_targets(const drivers::Endpoint& from, const drivers::TargetPattern& 
   const auto path = runtime::expand_home(from.path), folder = fixed_folder_of(pattern);
   if (is_stream(path)) return false;
   auto targets = pattern;
-  targets.literals.front().replace(0, folder.size(), std::filesystem::path(real_path(runtime::expand_home(folder) + ".")) / "");
+  targets.literals.front().replace(0, folder.size(),
+                                   std::filesystem::path(real_path(runtime::expand_home(folder) + ".")) / "");
   auto glob = real_path(path);
   const auto status = status_of(path);
   if (status ? status->is_folder : path.ends_with('/')) glob = std::filesystem::path(glob) / "*";

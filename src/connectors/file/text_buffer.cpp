@@ -24,7 +24,9 @@ Result<bool> TextBuffer::resume(const Position& saved, const std::function<bool(
     consume(part.size(), saved.hash ? 0 : static_cast<std::uint64_t>(std::ranges::count(part, '\n')));
   }
   hash_consumed();
-  if (!saved.hash) return saved.tail <= tail_.size() && checksum_of(std::string_view(tail_).substr(tail_.size() - saved.tail)) == saved.checksum;
+  if (!saved.hash)
+    return saved.tail <= tail_.size() &&
+           checksum_of(std::string_view(tail_).substr(tail_.size() - saved.tail)) == saved.checksum;
 
   lines_ = saved.lines;
   for (bool more = saved.fragment > 0; more && text().size() < saved.fragment + 2;) {
@@ -32,7 +34,8 @@ Result<bool> TextBuffer::resume(const Position& saved, const std::function<bool(
   }
   if (text().size() < saved.fragment || hash_.digest(text().substr(0, saved.fragment)) != *saved.hash) return false;
   const auto next = text().substr(saved.fragment, 2);
-  const bool ends_line = next.starts_with('\n') || next.starts_with('\r') || next == std::string_view("\0\n", 2) || next == std::string_view("\0\r", 2);
+  const bool ends_line = next.starts_with('\n') || next.starts_with('\r') || next == std::string_view("\0\n", 2) ||
+                         next == std::string_view("\0\r", 2);
   if (next.empty()) fragment_ = saved.fragment;
   if (next.empty() || ends_line) consume(saved.fragment, 0);
   return true;
@@ -77,7 +80,12 @@ void TextBuffer::hash_consumed() {
 
 Position TextBuffer::position() {
   hash_consumed();
-  return {.offset = offset_, .tail = tail_.size(), .checksum = checksum_of(tail_), .hash = hash_.digest(), .lines = lines_, .fragment = fragment_};
+  return {.offset = offset_,
+          .tail = tail_.size(),
+          .checksum = checksum_of(tail_),
+          .hash = hash_.digest(),
+          .lines = lines_,
+          .fragment = fragment_};
 }
 
 }  // namespace flexi::connectors::file

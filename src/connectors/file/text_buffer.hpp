@@ -29,7 +29,8 @@ class TextBuffer {
     offset_ += static_cast<std::int64_t>(bytes);
     lines_ += line_ends;
   }
-  /// The last bytes consumed were a record without its end. Only resume() can tell what further bytes mean, so fill() reads none.
+  /// The last bytes consumed were a record without its end. Only resume() can tell what further bytes mean, so fill()
+  /// reads none.
   void end_with_fragment(std::size_t bytes) { fragment_ = bytes; }
   /// Frees the memory while nothing arrives.
   void shrink();

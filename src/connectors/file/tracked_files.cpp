@@ -29,7 +29,9 @@ constexpr std::size_t kMaxSearchedEntries = 1'000'000;
 /// The output of `copy app.log app.log.gz` has the name and the content of a rotated file.
 bool is_own_output(const std::string& path) { return status_of(journal_path(path)).has_value(); }
 
-bool is_quiet(const FileStatus& status, std::chrono::milliseconds time) { return std::chrono::abs(std::chrono::system_clock::now() - status.changed) > time; }
+bool is_quiet(const FileStatus& status, std::chrono::milliseconds time) {
+  return std::chrono::abs(std::chrono::system_clock::now() - status.changed) > time;
+}
 std::string folder_of(const std::string& path) { return std::filesystem::path(path).parent_path().string(); }
 
 }  // namespace
@@ -44,7 +46,8 @@ void TrackedFile::close_reader() {
   reader.reset();
 }
 
-TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake) : path_(std::move(path)), follow_(follow), intake_(intake) {
+TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake)
+    : path_(std::move(path)), follow_(follow), intake_(intake) {
   auto saved = Checkpoint::decode(intake.checkpoint());
   forgotten_until_ = saved.forgotten_until;
   for (auto& mark : saved.marks) {
@@ -68,7 +71,9 @@ Result<void> TrackedFiles::scan() {
   if (several_) match_rotated_copies(unknown);
 
   // A file that has been compressed in place is its own successor.
-  const auto key_of = [this](const std::string& path) { return several_ ? absolute_path(std::string(without_compression_extension(path))) : ""; };
+  const auto key_of = [this](const std::string& path) {
+    return several_ ? absolute_path(std::string(without_compression_extension(path))) : "";
+  };
   std::map<std::string, const ListedFile*> successors;
   for (const auto& file : unknown) successors.emplace(key_of(file.path), &file);
   std::set<const ListedFile*> not_new;
@@ -85,16 +90,21 @@ Result<void> TrackedFiles::scan() {
   for (const auto& file : files_)
     if (!unknown.empty()) identities.insert(file.mark.identity);
   for (const auto& file : unknown) {
-    if (not_new.contains(&file) || may_be_rotation_in_progress(file) || !identities.insert(file.status.identity).second) continue;
+    if (not_new.contains(&file) || may_be_rotation_in_progress(file) || !identities.insert(file.status.identity).second)
+      continue;
     files_.push_back({new_mark(absolute_path(file.path), file.status)});
     bind(files_.back(), file, true);
   }
   // Lines may have been written to an empty log and rotated away between two scans.
   for (auto file = files_.begin(); !several_ && file != files_.end(); ++file)
-    if (!file->path.empty() && !file->mark.rotated && file->current_mark().position.offset == 0 && file->mark.since != core::Timestamp{})
+    if (!file->path.empty() && !file->mark.rotated && file->current_mark().position.offset == 0 &&
+        file->mark.since != core::Timestamp{})
       add_missed_rotations(file, file->mark, file->mark.since, file->mark.name);
   forget_vanished();
-  if (!follow_) files_.sort([](auto& a, auto& b) { return !b.mark.rotated && (a.mark.rotated || ::strverscmp(a.path.c_str(), b.path.c_str()) < 0); });
+  if (!follow_)
+    files_.sort([](auto& a, auto& b) {
+      return !b.mark.rotated && (a.mark.rotated || ::strverscmp(a.path.c_str(), b.path.c_str()) < 0);
+    });
   if (!listed) return listed.error();
   return core::ok();
 }
@@ -125,7 +135,8 @@ void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
     if (file.searched || file.mark.identity.empty() || (is_listed && file.status->stamp() == file.mark.stamp)) continue;
     const auto& name = file.mark.name;
     const auto is_candidate = [&](const ListedFile& each) {
-      const bool newly_compressed = compression_of_path(name) == Compression::none && compression_of_path(each.path) != Compression::none;
+      const bool newly_compressed =
+          compression_of_path(name) == Compression::none && compression_of_path(each.path) != Compression::none;
       return is_rotation_of(name, each.path) || (newly_compressed && has_same_pattern(name, each.path));
     };
     const auto offset = file.current_mark().position.offset;
@@ -135,7 +146,9 @@ void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
     }
     if (offset == 0 || std::ranges::none_of(unknown, is_candidate)) continue;
     if (is_listed ? has_content_of(file, file.path) : file.status && !file.status->is_deleted) continue;
-    const auto copy = std::ranges::find_if(unknown, [&](auto& each) { return is_candidate(each) && has_content_of(file, each.path); });
+    const auto copy = std::ranges::find_if(unknown, [&](auto& each) {
+      return is_candidate(each) && has_content_of(file, each.path);
+    });
     if (copy == unknown.end()) continue;
     const auto found = *copy;
     if (is_listed) *copy = {file.path, *file.status};  // truncated, so it is new
@@ -147,9 +160,12 @@ void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
 bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* successor) {
   auto& file = *displaced;
   auto& mark = file.mark;
-  // Editors and rsync replace a file at once. A name that stays vacant will get a new log, even if that starts with the same line.
-  if (!successor && follow_ && file.status && file.status->is_deleted && is_quiet(*file.status, kVacancyTime)) mark.rotated = true;
-  if (!successor && ((file.file && !mark.identity.empty()) || file.searched || (!follow_ && !mark.rotated))) return true;
+  // Editors and rsync replace a file at once. A name that stays vacant will get a new log, even if that starts with the
+  // same line.
+  if (!successor && follow_ && file.status && file.status->is_deleted && is_quiet(*file.status, kVacancyTime))
+    mark.rotated = true;
+  if (!successor && ((file.file && !mark.identity.empty()) || file.searched || (!follow_ && !mark.rotated)))
+    return true;
   // A new export that extends the former one continues it, even if that was kept under a dated name.
   if (!follow_ && successor && mark.position.offset > 0 && has_content_of(file, successor->path)) {
     bind(file, *successor, true);
@@ -159,8 +175,8 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
   const bool searches = may_search(file);
   auto rotated = searches ? find_by_identity(file) : std::nullopt;
   if (rotated && !follow_ && !is_rotation_of(mark.name, rotated->path)) rotated.reset();
-  const bool is_backup =
-      rotated && folder_of(rotated->path) == folder_of(mark.name) && !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
+  const bool is_backup = rotated && folder_of(rotated->path) == folder_of(mark.name) &&
+                         !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
   if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) {
     bind(file, *successor, true);
     return false;
@@ -175,7 +191,8 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
     const bool was_current = !std::exchange(mark.rotated, true);
     bind(file, *rotated, false);
     if (!file.file) file.file = open_to_read(rotated->path);
-    if (was_current && is_rotation_of(mark.name, rotated->path)) add_missed_rotations(files_.end(), mark, rotated->status.modified, rotated->path);
+    if (was_current && is_rotation_of(mark.name, rotated->path))
+      add_missed_rotations(files_.end(), mark, rotated->status.modified, rotated->path);
   } else if (file.file && !mark.identity.empty()) {
     mark.rotated = true;  // deleted or moved far away, but still open
   } else if (successor) {
@@ -194,12 +211,15 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
 void TrackedFiles::warn_if_unfinished(TrackedFile& file) {
   if (file.mark.stamp != 0) return;
   file.mark.stamp = 1;  // the mark is kept, and must not warn at each start
-  intake_.report_notice(file.mark.name + ": warning: it was moved or deleted before it was read to its end, so anything after line " +
-                        std::to_string(file.current_mark().position.lines) + " is not read (keep rotated files in their folder)");
+  intake_.report_notice(file.mark.name +
+                        ": warning: it was moved or deleted before it was read to its end, so anything after line " +
+                        std::to_string(file.current_mark().position.lines) +
+                        " is not read (keep rotated files in their folder)");
 }
 
 bool TrackedFiles::may_search(const TrackedFile& file) {
-  return (several_ || file.mark.name == absolute_path(path_)) && (follow_ || file.mark.rotated || ++searches_ * files_.size() <= kMaxSearchedEntries);
+  return (several_ || file.mark.name == absolute_path(path_)) &&
+         (follow_ || file.mark.rotated || ++searches_ * files_.size() <= kMaxSearchedEntries);
 }
 
 std::optional<ListedFile> TrackedFiles::find_by_identity(const TrackedFile& file) const {
@@ -207,7 +227,8 @@ std::optional<ListedFile> TrackedFiles::find_by_identity(const TrackedFile& file
   for (const auto& near : {file.mark.name, file.mark.target})
     for (auto& sibling : near.empty() ? std::vector<ListedFile>() : siblings_of(near))
       if (sibling.status.identity == file.mark.identity) return sibling;
-  if (file.file && file.status) return ListedFile{real_path("/proc/self/fd/" + std::to_string(file.file.fd())), *file.status};
+  if (file.file && file.status)
+    return ListedFile{real_path("/proc/self/fd/" + std::to_string(file.file.fd())), *file.status};
   return std::nullopt;
 }
 
@@ -216,15 +237,20 @@ std::optional<ListedFile> TrackedFiles::find_by_content(TrackedFile& file) const
   for (const auto& near : {file.mark.name, file.mark.target}) {
     const auto siblings = near.empty() ? std::vector<ListedFile>() : siblings_of(near);
     for (auto each = siblings.rbegin(); each != siblings.rend(); ++each)
-      if (is_rotation_of(near, each->path) && !is_tracked(*each) && !is_own_output(each->path) && has_content_of(file, each->path)) return *each;
+      if (is_rotation_of(near, each->path) && !is_tracked(*each) && !is_own_output(each->path) &&
+          has_content_of(file, each->path))
+        return *each;
   }
   return std::nullopt;
 }
 
-void TrackedFiles::add_missed_rotations(Iterator before, const Mark& of, core::Timestamp after, std::string_view pattern) {
+void TrackedFiles::add_missed_rotations(Iterator before, const Mark& of, core::Timestamp after,
+                                        std::string_view pattern) {
   for (const auto& sibling : siblings_of(of.name)) {
     const auto& [path, status] = sibling;
-    if (status.modified < after || status.modified <= forgotten_until_ || !is_rotation_of(of.name, path) || !has_same_pattern(pattern, path)) continue;
+    if (status.modified < after || status.modified <= forgotten_until_ || !is_rotation_of(of.name, path) ||
+        !has_same_pattern(pattern, path))
+      continue;
     if (is_tracked(sibling) || is_own_output(path) || (several_ && would_read(path_, path))) continue;
     if (!follow_ && status.identity == identity_of(of.name)) continue;  // the link's current target
     const auto uncompressed = std::string(without_compression_extension(path));
@@ -255,8 +281,12 @@ bool TrackedFiles::is_tracked(const ListedFile& file) const {
 
 bool TrackedFiles::may_be_rotation_in_progress(const ListedFile& file) const {
   if (!follow_ || !several_) return false;
-  if (const auto uncompressed = std::string(without_compression_extension(file.path)); uncompressed != file.path && status_of(uncompressed)) return true;
-  const auto is_its_original = [&](auto& each) { return each.file && !each.mark.rotated && is_rotation_of(each.mark.name, file.path); };
+  if (const auto uncompressed = std::string(without_compression_extension(file.path));
+      uncompressed != file.path && status_of(uncompressed))
+    return true;
+  const auto is_its_original = [&](auto& each) {
+    return each.file && !each.mark.rotated && is_rotation_of(each.mark.name, file.path);
+  };
   if (is_quiet(file.status, kMaxSettleTime)) return false;
   const auto original = std::ranges::find_if(files_, is_its_original);
   if (original == files_.end()) return false;
@@ -266,7 +296,8 @@ bool TrackedFiles::may_be_rotation_in_progress(const ListedFile& file) const {
 }
 
 Mark TrackedFiles::new_mark(const std::string& name, const FileStatus& status) const {
-  Mark mark{.file = status.identity, .identity = status.identity, .name = name, .since = std::chrono::system_clock::now()};
+  Mark mark{
+      .file = status.identity, .identity = status.identity, .name = name, .since = std::chrono::system_clock::now()};
   for (const auto& file : files_)
     if (!several_ || file.mark.file == mark.file) mark.begun = std::max(mark.begun, file.mark.begun + 1);
   return mark;
@@ -295,10 +326,13 @@ void TrackedFiles::bind(TrackedFile& file, const ListedFile& to, bool listed) co
 void TrackedFiles::restart(TrackedFile& file) {
   file.close_reader();
   if (file.mark.position.offset > 0)
-    intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file; unchanged records are read again too");
+    intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file; "
+                                      "unchanged records are read again too");
   if (file.mark.position.offset > 0)
-    intake_.report_notice(file.path + ": warning: its former content was not found in a rotated file, so anything added to that after line " +
-                          std::to_string(file.mark.position.lines) + " is not read");
+    intake_.report_notice(
+        file.path +
+        ": warning: its former content was not found in a rotated file, so anything added to that after line " +
+        std::to_string(file.mark.position.lines) + " is not read");
   auto mark = new_mark(file.mark.name, *file.status);
   mark.begun = std::max(mark.begun, file.mark.begun + 1);
   mark.target = file.mark.target;

@@ -61,9 +61,11 @@ class TrackedFiles {
   using Iterator = std::list<TrackedFile>::iterator;
   /// @return the listed files that no mark has by its identity
   std::vector<ListedFile> match_by_identity(std::vector<ListedFile> listed);
-  /// A pattern or folder also lists what rotation has copied or compressed. Such a file takes over the mark of its original.
+  /// A pattern or folder also lists what rotation has copied or compressed. Such a file takes over the mark of its
+  /// original.
   void match_rotated_copies(std::vector<ListedFile>& unknown);
-  /// @param successor the file that has taken its name; null: none @return whether the successor is a new file that can be read now
+  /// @param successor the file that has taken its name; null: none @return whether the successor is a new file that can
+  /// be read now
   bool resolve_displaced(Iterator displaced, const ListedFile* successor);
   void warn_if_unfinished(TrackedFile& file);
   bool may_search(const TrackedFile& file);

@@ -28,7 +28,9 @@ std::string version_prefix(std::uint64_t hash) { return kVersionTag + std::to_st
 
 bool sync_name_of(const std::filesystem::path& file) { return runtime::sync_folder(file.parent_path()); }
 
-std::string partial_path_of(const std::filesystem::path& path) { return path.parent_path() / ("." + path.filename().string() + ".partial"); }
+std::string partial_path_of(const std::filesystem::path& path) {
+  return path.parent_path() / ("." + path.filename().string() + ".partial");
+}
 
 std::optional<std::uint64_t> hash_of_file(const OpenFile& file) {
   ContentHash hash;
@@ -63,18 +65,21 @@ Result<void> PartialFile::append(std::string_view bytes) {
   if (!file_) {
     ::unlink(partial_path_.c_str());
     file_ = OpenFile(::open(partial_path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-    if (struct stat former{}; file_ && ::stat(path_.c_str(), &former) == 0) ::fchmod(file_.fd(), former.st_mode & ACCESSPERMS);
+    if (struct stat former{}; file_ && ::stat(path_.c_str(), &former) == 0)
+      ::fchmod(file_.fd(), former.st_mode & ACCESSPERMS);
   }
   if (!file_ || write_all(file_, bytes) != bytes.size()) return write_failure(path_);
   constexpr std::size_t kBulkBytes = 256 << 10;
-  if (bytes.size() >= kBulkBytes) ::sync_file_range(file_.fd(), 0, 0, SYNC_FILE_RANGE_WRITE);  // leaves less for the final sync
+  // Leaves less for the final sync.
+  if (bytes.size() >= kBulkBytes) ::sync_file_range(file_.fd(), 0, 0, SYNC_FILE_RANGE_WRITE);
   hash_.add(bytes);
   return core::ok();
 }
 
 Result<void> PartialFile::publish(Existing existing) {
   if (existing == Existing::keep) return runtime::publish_file(partial_path_, path_);
-  if (::fsync(file_.fd()) != 0 || std::rename(partial_path_.c_str(), path_.c_str()) != 0 || !sync_name_of(path_)) return write_failure(path_);
+  if (::fsync(file_.fd()) != 0 || std::rename(partial_path_.c_str(), path_.c_str()) != 0 || !sync_name_of(path_))
+    return write_failure(path_);
   return core::ok();
 }
 
@@ -98,7 +103,8 @@ Result<FileVersions> FileVersions::load(const std::string& path, OpenFile journa
   if (!opened && errno != ENOENT) return write_failure(journal_path(path));
   if (!opened) return versions;
   versions.hash_ = hash_of_file(versions.file_);
-  if (!versions.hash_ || !sync_name_of(path)) return write_failure(path);  // its writer may have been killed before this sync
+  // Its writer may have been killed before this sync.
+  if (!versions.hash_ || !sync_name_of(path)) return write_failure(path);
   auto lines = "\n" + bytes_at(opened, 0, static_cast<std::size_t>(size_of(opened)));
   lines.erase(lines.rfind('\n') + 1);
   if (const auto match = lines.rfind("\n" + version_prefix(*versions.hash_)); match != lines.npos)
@@ -108,9 +114,11 @@ Result<FileVersions> FileVersions::load(const std::string& path, OpenFile journa
 
 Result<void> FileVersions::publish(PartialFile& version, const std::string& token) {
   const auto status = status_of(path_);
-  if (status && status->size > 0 && (!file_ || status->identity != identity_of(file_))) return core::conflict("another program has just written " + path_);
+  if (status && status->size > 0 && (!file_ || status->identity != identity_of(file_)))
+    return core::conflict("another program has just written " + path_);
   const auto line = version_prefix(version.hash()) + token + "\n";
-  if (::ftruncate(journal_.fd(), std::ssize(lines_)) != 0 || write_all(journal_, line) != line.size() || ::fdatasync(journal_.fd()) != 0 || !sync_name_of(path_))
+  if (::ftruncate(journal_.fd(), std::ssize(lines_)) != 0 || write_all(journal_, line) != line.size() ||
+      ::fdatasync(journal_.fd()) != 0 || !sync_name_of(path_))
     return write_failure(journal_path(path_));
   return version.publish(status ? PartialFile::Existing::replace : PartialFile::Existing::keep);
 }

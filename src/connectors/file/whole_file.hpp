@@ -3,10 +3,11 @@
 
 // Files that are written whole, and take their name when they are complete.
 //
-// If a name is not unique, its journal (".out.parquet.flexiconnect") tells whose records the file holds. It has a line "whole HASH TOKEN" for each
-// version, which includes the records of the earlier ones. HASH is the fingerprint of the content, in decimal.
-// Invariant: a version's line is synced before the rename, and both happen under flock() of the journal.
-// Recovery: the lines after the last one that matches the file are void. A file that matches none is someone else's.
+// If a name is not unique, its journal (".out.parquet.flexiconnect") tells whose records the file holds. It has a line
+// "whole HASH TOKEN" for each version, which includes the records of the earlier ones. HASH is the fingerprint of the
+// content, in decimal. Invariant: a version's line is synced before the rename, and both happen under flock() of the
+// journal. Recovery: the lines after the last one that matches the file are void. A file that matches none is someone
+// else's.
 
 #include <cstdint>
 #include <optional>

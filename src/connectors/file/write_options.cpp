@@ -25,13 +25,15 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
 
 Result<void> WriteOptions::adopt(std::string_view head, LineEncoder& encoder) const {
   const auto form = TextForm::of(head);
-  if (form.start.encoding != runtime::Encoding::utf8) return core::unavailable("is UTF-16, but messages are written as UTF-8: name another file");
+  if (form.start.encoding != runtime::Encoding::utf8)
+    return core::unavailable("is UTF-16, but messages are written as UTF-8: name another file");
   if (encoder.format == Format::json && !head.empty() && !head.starts_with('['))
     return core::unavailable("holds something other than a JSON array: name another file, or add ?format=jsonl");
   if (is_table(encoder.format) && !runtime::is_utf8(head.substr(0, head.rfind('\n') + 1)))
     return core::unavailable("is not UTF-8, but messages are written as UTF-8: name another file");
   if (!is_table(encoder.format) || !header) return core::ok();
-  const auto layout = detect_layout(head, head.size() < kHeadBytes ? More::none : More::coming, form, encoder.format, {.delimiter = delimiter, .skip = 0});
+  const auto layout = detect_layout(head, head.size() < kHeadBytes ? More::none : More::coming, form, encoder.format,
+                                    {.delimiter = delimiter, .skip = 0});
   if (!layout) return core::unavailable("can't be appended to: " + layout.error().message);
   auto names = layout.value().names;
   if (names.empty()) return core::ok();

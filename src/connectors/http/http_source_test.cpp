@@ -9,19 +9,23 @@ namespace flexi::connectors::http {
 namespace {
 
 TEST(HttpLinks, FindsTheNextPage) {
-  EXPECT_EQ(next_link(R"(<a>; title="x\", <b>; rel=next"; rel=prev, </c?d=1,2;3> ; REL = "last Next")").value(), "/c?d=1,2;3");
+  EXPECT_EQ(next_link(R"(<a>; title="x\", <b>; rel=next"; rel=prev, </c?d=1,2;3> ; REL = "last Next")").value(),
+            "/c?d=1,2;3");
   EXPECT_EQ(next_link("<a>;rel=next").value(), "a");
   EXPECT_EQ(next_link("<a>; rel=next-archive").value(), "");
   EXPECT_FALSE(next_link("<a; rel=next"));
 }
 
 TEST(HttpLinks, StaysOnItsServer) {
-  const auto resolve = [](const char* reference) { return resolve_target("https://api.test/v1/orders?a=/1", reference); };
+  const auto resolve = [](const char* reference) {
+    return resolve_target("https://api.test/v1/orders?a=/1", reference);
+  };
   EXPECT_EQ(resolve("?p=a:b c#top").value(), "/v1/orders?p=a:b%20c");
   EXPECT_EQ(resolve("more").value(), "/v1/more");
   EXPECT_EQ(resolve("../../v2/./x?y=/../").value(), "/v2/x?y=/../");
   EXPECT_EQ(resolve("HTTPS://API.test:443?p=%2f").value(), "/?p=%2f");
-  for (const char* other : {"http://api.test/", "//other.test/", "https://api.test:8443/", "https://api.test@other.test/", "mailto:a"})
+  for (const char* other :
+       {"http://api.test/", "//other.test/", "https://api.test:8443/", "https://api.test@other.test/", "mailto:a"})
     EXPECT_FALSE(resolve(other)) << other;
 }
 
@@ -44,7 +48,8 @@ TEST(HttpPosition, KeepsItsStoredFormat) {
   EXPECT_EQ(position.str(), stored);
   EXPECT_EQ(Position::parse(stored).value().str(), stored);
   EXPECT_FALSE(Position::parse(stored.substr(0, 24)));
-  EXPECT_EQ(Page::parse({.status = 200, .body = R"([{"a": 1.0}, 2])"}, "http://api.test/", {}).value().digest, 16995042363027690398u);
+  EXPECT_EQ(Page::parse({.status = 200, .body = R"([{"a": 1.0}, 2])"}, "http://api.test/", {}).value().digest,
+            16995042363027690398u);
 }
 
 }  // namespace

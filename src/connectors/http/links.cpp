@@ -32,7 +32,8 @@ core::Result<std::string> next_link(std::string_view header) {
     const auto reference = take_until(link, ';');
     if (reference.empty()) continue;
     if (!reference.starts_with('<') || !reference.ends_with('>'))
-      return core::invalid_argument("the Link header is malformed, so the next page is unknown (to ignore it, set cursor, page_param or offset_param)");
+      return core::invalid_argument("the Link header is malformed, so the next page is unknown (to ignore it, set "
+                                    "cursor, page_param or offset_param)");
     while (!link.empty()) {
       auto value = take_until(link, ';');
       if (runtime::in_lower_case(take_until(value, '=')) != "rel") continue;

@@ -22,7 +22,8 @@ struct Page {
   std::vector<Item> records{};
   std::string content_type{}, cell_format{};
   bool has_csv_rows = false;
-  /// How many entries it lists, and their digest. If it is one record, these describe its only array; none: it has no such array.
+  /// How many entries it lists, and their digest. If it is one record, these describe its only array; none: it has no
+  /// such array.
   std::optional<std::size_t> size = 0;
   std::uint64_t digest = 0;
   std::string next{};  ///< the next page's cursor or target; empty: it names none
@@ -30,7 +31,8 @@ struct Page {
   std::string warning{};  ///< why further pages may be missed, if this is the first
 
   /// @return invalid_argument
-  static core::Result<Page> parse(const drivers::http::Response& response, std::string_view url, const Options& options);
+  static core::Result<Page> parse(const drivers::http::Response& response, std::string_view url,
+                                  const Options& options);
   /// Of the first records. Digests are stored.
   std::uint64_t digest_of_first(std::size_t count) const;
 };

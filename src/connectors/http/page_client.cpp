@@ -24,7 +24,8 @@ Result<std::string> PageClient::first_page() const {
 
 std::string PageClient::url_of(const std::string& page) const {
   // Without a number, an API that counts from 0 would skip its second page.
-  if (page.empty() && !options_.page_param.empty() && !runtime::find_parameter(api_.url(), options_.page_param)) return url_of("1");
+  if (page.empty() && !options_.page_param.empty() && !runtime::find_parameter(api_.url(), options_.page_param))
+    return url_of("1");
   if (page.empty()) return api_.url();
   return options_.parameter().empty() ? std::string(runtime::split_url(api_.url()).origin) + page
                                       : runtime::with_parameter(api_.url(), options_.parameter(), page);
@@ -32,7 +33,8 @@ std::string PageClient::url_of(const std::string& page) const {
 
 Result<Response> PageClient::get(core::Intake& intake, const std::string& url, const std::string& etag) {
   using Clock = std::chrono::steady_clock;
-  if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(not_before_ - Clock::now()); wait.count() > 0) intake.sleep(wait);
+  if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(not_before_ - Clock::now()); wait.count() > 0)
+    intake.sleep(wait);
   auto response =
       api_.send({.url = url,
                  .headers = etag.empty() ? drivers::http::Headers() : drivers::http::Headers{{"If-None-Match", etag}},
@@ -71,7 +73,8 @@ Result<std::optional<Page>> PageClient::fetch(core::Intake& intake, const std::s
       url = std::string(runtime::split_url(url).origin) + target;
       continue;
     }
-    if (!response.ok() || response.status == 202) return failure_of(response, page.empty());  // 202: the result is not ready yet
+    // 202: the result is not ready yet.
+    if (!response.ok() || response.status == 202) return failure_of(response, page.empty());
     has_succeeded_ = true;
     FLEXI_TRY(auto parsed, Page::parse(response, url, options_));
     return std::optional(std::move(parsed));

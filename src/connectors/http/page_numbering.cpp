@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// An API that counts from 1 may answer page 0 with an error, nothing, its first page, its last one, or everything. So page 0 counts only if it
-// does not begin with page 1, and is also the answer to a request without a number.
+// An API that counts from 1 may answer page 0 with an error, nothing, its first page, its last one, or everything. So
+// page 0 counts only if it does not begin with page 1, and is also the answer to a request without a number.
 #include <optional>
 #include <string>
 
@@ -22,7 +22,8 @@ core::Result<PageClient::Numbering> PageClient::detect_numbering(core::Intake& i
   FLEXI_TRY(const auto zero, probe(intake, "0"));
   if (zero && zero->size == 0u) return Numbering::from_first_page;
   FLEXI_TRY(const auto one, fetch(intake, "1"));
-  if (zero && one->size > 0u && (zero->digest == one->digest || zero->digest_of_first(*one->size) == one->digest)) return Numbering::from_first_page;
+  if (zero && one->size > 0u && (zero->digest == one->digest || zero->digest_of_first(*one->size) == one->digest))
+    return Numbering::from_first_page;
 
   FLEXI_TRY(const auto response, get(intake, api_.url(), {}));
   if (response.status == 429 || response.status > 500) return failure_of(response, true);

@@ -10,8 +10,9 @@ namespace {
 
 constexpr std::uint64_t kVersion = 1;
 constexpr std::string Position::*kTexts[] = {&Position::page, &Position::parameter, &Position::etag};
-constexpr std::uint64_t Position::*kNumbers[] = {&Position::pages_before,    &Position::sequence,     &Position::taken,           &Position::taken_digest,
-                                                 &Position::previous_digest, &Position::looping_next, &Position::unmodified_polls};
+constexpr std::uint64_t Position::*kNumbers[] = {
+    &Position::pages_before,    &Position::sequence,     &Position::taken,           &Position::taken_digest,
+    &Position::previous_digest, &Position::looping_next, &Position::unmodified_polls};
 
 }  // namespace
 
@@ -39,7 +40,8 @@ core::Result<Position> Position::parse(std::string_view checkpoint) {
   position.finished = reader.varint() != 0;
   for (auto* list : {&position.known, &position.seen})
     for (auto count = reader.varint(); count > 0 && !reader.failed(); --count) list->push_back(reader.varint());
-  if (version != kVersion || reader.failed()) return core::invalid_argument("the stored position cannot be read: use `copy --restart` or `sources reset`");
+  if (version != kVersion || reader.failed())
+    return core::invalid_argument("the stored position cannot be read: use `copy --restart` or `sources reset`");
   return position;
 }
 

@@ -10,19 +10,20 @@
 
 namespace flexi::connectors::http {
 
-/// The checkpoint: base64 of the version 1 and these fields in order, as in core/bytes.hpp. A list begins with its length.
+/// The checkpoint: base64 of the version 1 and these fields in order, as in core/bytes.hpp. A list begins with its
+/// length.
 struct Position {
   std::string page{};       ///< the cursor, number or target of the page to read; empty: the first
   std::string parameter{};  ///< Options::parameter(), which gives `page` its meaning
   std::string etag{};       ///< of that page, if a poll both starts and ends there
 
   std::uint64_t pages_before = 0;
-  std::uint64_t sequence = 0;                  ///< of the last record
-  std::uint64_t taken = 0, taken_digest = 0;   ///< the records at the start of this page that have been read
-  std::uint64_t previous_digest = 0;           ///< Page::digest of the page before
-  std::uint64_t looping_next = 0;              ///< the digest of a cursor that leads back to an earlier page
-  std::uint64_t unmodified_polls = 0;          ///< in a row
-  bool finished = false;                       ///< it was read once, to its end
+  std::uint64_t sequence = 0;                 ///< of the last record
+  std::uint64_t taken = 0, taken_digest = 0;  ///< the records at the start of this page that have been read
+  std::uint64_t previous_digest = 0;          ///< Page::digest of the page before
+  std::uint64_t looping_next = 0;             ///< the digest of a cursor that leads back to an earlier page
+  std::uint64_t unmodified_polls = 0;         ///< in a row
+  bool finished = false;                      ///< it was read once, to its end
 
   /// Digests of the records that are skipped if they come again, once for each entry.
   std::vector<std::uint64_t> known{};

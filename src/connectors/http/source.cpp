@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads an API page by page. A page's last records are committed together with the position of the next page, so a kill repeats no page.
-// A page that is read again (it was interrupted, or is polled) may have changed, so its records are recognised by their digests: any number
-// of them if its start is unchanged, and otherwise kMaxRemembered in any order.
+// Reads an API page by page. A page's last records are committed together with the position of the next page, so a kill
+// repeats no page. A page that is read again (it was interrupted, or is polled) may have changed, so its records are
+// recognised by their digests: any number of them if its start is unchanged, and otherwise kMaxRemembered in any order.
 #include "connectors/http/source.hpp"
 
 #include <algorithm>
@@ -28,7 +28,8 @@ constexpr std::uint64_t kMaxUnmodifiedPolls = 9;
 
 class PagedSource final : public core::Source {
  public:
-  PagedSource(std::string name, Options options, std::unique_ptr<Api> api) : name_(std::move(name)), options_(std::move(options)), api_(std::move(api)) {}
+  PagedSource(std::string name, Options options, std::unique_ptr<Api> api)
+      : name_(std::move(name)), options_(std::move(options)), api_(std::move(api)) {}
 
   bool redelivers() const override { return false; }
 
@@ -46,11 +47,13 @@ class PagedSource final : public core::Source {
     FLEXI_TRY(position_, Position::parse(intake_->checkpoint()));
     FLEXI_TRY(first_page_, pages_.first_page());
     if (position_.finished && !options_.polls()) {
-      intake_->report_notice(name_ + " has already been read (to read it again, use `copy --restart` or `sources reset`; to poll it, add #every=1m)");
+      intake_->report_notice(name_ + " has already been read (to read it again, use `copy --restart` or `sources "
+                                     "reset`; to poll it, add #every=1m)");
       return core::ok();
     }
     if (std::exchange(position_.parameter, options_.parameter()) != options_.parameter() && !position_.page.empty())
-      return core::invalid_argument("the stored position belongs to other paging options: restore them, or use `copy --restart` or `sources reset`");
+      return core::invalid_argument("the stored position belongs to other paging options: restore them, or use `copy "
+                                    "--restart` or `sources reset`");
     position_.finished = false;
     warn_of_misplaced_options();
     count_unmatched();
@@ -65,7 +68,8 @@ class PagedSource final : public core::Source {
     visited_.clear();
     FLEXI_TRY(position_.page.empty() && !knows_first_page_ ? detect_first_page() : core::ok());
     for (std::int64_t empty_pages = 0; empty_pages < options_.max_empty_pages;) {
-      FLEXI_TRY(auto page, pages_.fetch(*intake_, requested_page(), position_.unmodified_polls < kMaxUnmodifiedPolls ? position_.etag : ""));
+      FLEXI_TRY(auto page, pages_.fetch(*intake_, requested_page(),
+                                        position_.unmodified_polls < kMaxUnmodifiedPolls ? position_.etag : ""));
       position_.unmodified_polls = page ? 0 : position_.unmodified_polls + 1;
       FLEXI_TRY(const bool has_next, page ? take_page(*page) : Result<bool>(false));
       intake_->report_connected();
@@ -73,14 +77,16 @@ class PagedSource final : public core::Source {
       empty_pages = page->size == 0u ? empty_pages + 1 : 0;
     }
     if (!options_.polls_last_page())
-      warn("stopped after " + std::to_string(options_.max_empty_pages) + " empty pages, and resumes there next time (to read on, raise max_empty_pages)");
+      warn("stopped after " + std::to_string(options_.max_empty_pages) +
+           " empty pages, and resumes there next time (to read on, raise max_empty_pages)");
     return push();
   }
 
   Result<void> detect_first_page() {
     FLEXI_TRY(const auto numbering, pages_.detect_numbering(*intake_));
     if (numbering == PageClient::Numbering::unclear)
-      warn("reading starts at page 1, but the API may count from 0 (add " + options_.page_param + "=0 or " + options_.page_param + "=1 to the query)");
+      warn("reading starts at page 1, but the API may count from 0 (add " + options_.page_param + "=0 or " +
+           options_.page_param + "=1 to the query)");
     if (numbering == PageClient::Numbering::from_zero) detected_first_page_ = "0";
     return core::ok();
   }
@@ -112,9 +118,12 @@ class PagedSource final : public core::Source {
 
   /// Some APIs answer with their last page again when asked for a later one.
   bool repeats_previous(const Page& page) {
-    if (page.size == 0u || page.digest != position_.previous_digest || !(options_.is_numbered() || page.next == position_.page)) return false;
+    if (page.size == 0u || page.digest != position_.previous_digest ||
+        !(options_.is_numbered() || page.next == position_.page))
+      return false;
     if (position_.pages_before == 1 && !options_.parameter().empty())
-      warn("the second page equals the first: if there should be more, check that the API takes the parameter " + options_.parameter());
+      warn("the second page equals the first: if there should be more, check that the API takes the parameter " +
+           options_.parameter());
     return true;
   }
 
@@ -142,7 +151,8 @@ class PagedSource final : public core::Source {
     if (!visited_.contains(digest) && digest != position_.looping_next) return core::ok();
     position_.looping_next = digest;
     FLEXI_TRY(push());
-    return core::invalid_argument("its next page has already been read, so the API's pages form a loop: check the paging options");
+    return core::invalid_argument(
+        "its next page has already been read, so the API's pages form a loop: check the paging options");
   }
 
   Result<void> add_new_records(const Page& page) {
@@ -161,7 +171,9 @@ class PagedSource final : public core::Source {
                                 .is_csv_row = page.has_csv_rows,
                                 .defect = item.defect,
                                 .cell_format = page.cell_format};
-      if (intake_->add({.value = item.value, .content_type = page.content_type}, origin) || count == page.records.size()) continue;
+      if (intake_->add({.value = item.value, .content_type = page.content_type}, origin) ||
+          count == page.records.size())
+        continue;
       mark_taken(page, count);
       FLEXI_TRY(push());
     }
@@ -174,15 +186,18 @@ class PagedSource final : public core::Source {
     position_.taken_digest = page.digest_of_first(count);
   }
 
-  /// A cursor such as $.items[-1].updated is often inclusive. Elsewhere, equal records on different pages are different records.
+  /// A cursor such as $.items[-1].updated is often inclusive. Elsewhere, equal records on different pages are different
+  /// records.
   bool pages_may_overlap() const {
-    return options_.cursor_path && std::ranges::any_of(options_.cursor_path->segments, [](auto& segment) { return segment.index.has_value(); });
+    return options_.cursor_path &&
+           std::ranges::any_of(options_.cursor_path->segments, [](auto& segment) { return segment.index.has_value(); });
   }
 
   /// An inclusive cursor cannot pass more equal values than fit on a page.
   void warn_if_stuck(const Page& page) {
     if (page.next == position_.page && full_page_size_ > 1 && page.size >= full_page_size_)
-      warn("a whole page has the same " + options_.cursor + ", so later items may be out of reach (ask for larger pages)");
+      warn("a whole page has the same " + options_.cursor +
+           ", so later items may be out of reach (ask for larger pages)");
     full_page_size_ = std::max(full_page_size_, page.size.value_or(0));
   }
 
@@ -250,7 +265,8 @@ class PagedSource final : public core::Source {
   }
 
   void warn_of_repeats() {
-    warn("only " + std::to_string(kMaxRemembered) + " records are remembered, so further ones are read again (to drop them, set id or poll=last)");
+    warn("only " + std::to_string(kMaxRemembered) +
+         " records are remembered, so further ones are read again (to drop them, set id or poll=last)");
   }
 
   const std::string name_;

@@ -19,16 +19,21 @@ constexpr std::string_view kPassThrough = "rdkafka.";
 
 /// Properties that cannot be passed through, with their aliases, and the reason.
 constexpr std::pair<std::string_view, std::string_view> kReserved[] = {
-    {" acks request.required.acks enable.idempotence enable.gapless.guarantee retries message.send.max.retries message.timeout.ms delivery.timeout.ms"
-     " transactional.id delivery.report.only.error queuing.strategy partitioner queue.buffering.max.messages queue.buffering.max.kbytes"
-     " enable.auto.commit auto.commit.enable enable.auto.offset.store auto.offset.reset offset.store.method enable.partition.eof enabled_events"
+    {" acks request.required.acks enable.idempotence enable.gapless.guarantee retries message.send.max.retries "
+     "message.timeout.ms delivery.timeout.ms"
+     " transactional.id delivery.report.only.error queuing.strategy partitioner queue.buffering.max.messages "
+     "queue.buffering.max.kbytes"
+     " enable.auto.commit auto.commit.enable enable.auto.offset.store auto.offset.reset offset.store.method "
+     "enable.partition.eof enabled_events"
      " group.protocol ",
      "the delivery guarantees depend on it"},
-    {" bootstrap.servers metadata.broker.list security.protocol sasl.username sasl.password ", "it is taken from the address"},
+    {" bootstrap.servers metadata.broker.list security.protocol sasl.username sasl.password ",
+     "it is taken from the address"},
     {" group.id ", "use the option `group`"},
     {" sasl.mechanism sasl.mechanisms ", "use the option `sasl`"},
     {" compression.codec compression.type ", "use the option `compression`"},
-    {" plugin.library.paths sasl.kerberos.kinit.cmd ssl.engine.location ssl.providers ", "an address must not load or run code"}};
+    {" plugin.library.paths sasl.kerberos.kinit.cmd ssl.engine.location ssl.providers ",
+     "an address must not load or run code"}};
 
 /// Removes the pass-through options from the endpoint.
 Result<Address::Properties> extract_properties(drivers::Endpoint& endpoint) {
@@ -39,7 +44,8 @@ Result<Address::Properties> extract_properties(drivers::Endpoint& endpoint) {
     // librdkafka also accepts topic properties with this prefix.
     const auto word = " " + name.substr(name.starts_with("topic.") ? 6 : 0) + " ";
     for (const auto& [names, reason] : kReserved)
-      if (names.find(word) != names.npos) return endpoint.wrong("option " + option + " cannot be set: " + std::string(reason));
+      if (names.find(word) != names.npos)
+        return endpoint.wrong("option " + option + " cannot be set: " + std::string(reason));
     if (name == "partition.assignment.strategy" && value.find("cooperative") != value.npos)
       return endpoint.wrong("option " + option + " must be range or roundrobin");
     if (name == "linger.ms") name = "queue.buffering.max.ms";  // the alias under which the producer sets its default
@@ -49,21 +55,28 @@ Result<Address::Properties> extract_properties(drivers::Endpoint& endpoint) {
   return properties;
 }
 
-Address::Properties connection_properties(const drivers::Endpoint& endpoint, std::string mechanism, const drivers::EndpointTls& tls) {
-  Address::Properties properties{{"client.id", "flexiconnect"}, {"socket.nagle.disable", "true"}, {"reconnect.backoff.max.ms", "1000"}};
+Address::Properties connection_properties(const drivers::Endpoint& endpoint, std::string mechanism,
+                                          const drivers::EndpointTls& tls) {
+  Address::Properties properties{{"client.id", "flexiconnect"},
+                                 {"socket.nagle.disable", "true"},
+                                 {"reconnect.backoff.max.ms", "1000"}};
   auto& servers = properties["bootstrap.servers"];
-  for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint))) servers.append(servers.empty() ? "" : ",").append(host);
+  for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint)))
+    servers.append(servers.empty() ? "" : ",").append(host);
 
-  std::transform(mechanism.begin(), mechanism.end(), mechanism.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  std::transform(mechanism.begin(), mechanism.end(), mechanism.begin(),
+                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   const bool secure = endpoint.scheme == "kafkas", sasl = !endpoint.user.empty() || mechanism == "OAUTHBEARER";
   properties["security.protocol"] = std::string(sasl ? "sasl_" : "") + (secure ? "ssl" : "plaintext");
   if (sasl) properties["sasl.mechanism"] = mechanism;
-  if (!endpoint.user.empty()) properties.insert({{"sasl.username", endpoint.user}, {"sasl.password", endpoint.password}});
+  if (!endpoint.user.empty())
+    properties.insert({{"sasl.username", endpoint.user}, {"sasl.password", endpoint.password}});
   if (!secure) return properties;
 
   const auto& files = tls.files;
   if (!files.ca_file.empty()) properties["ssl.ca.location"] = files.ca_file;
-  if (!files.certificate_file.empty()) properties.insert({{"ssl.certificate.location", files.certificate_file}, {"ssl.key.location", files.key_file}});
+  if (!files.certificate_file.empty())
+    properties.insert({{"ssl.certificate.location", files.certificate_file}, {"ssl.key.location", files.key_file}});
   properties["enable.ssl.certificate.verification"] = files.verify ? "true" : "false";
   return properties;
 }
@@ -80,9 +93,12 @@ Result<Address> Address::parse(drivers::Endpoint endpoint, const runtime::Descri
     describe(v);
   }));
   auto topic = endpoint.path.substr(endpoint.path.starts_with('/') ? 1 : 0);  // "kafka:///orders" means localhost
-  if (topic.empty() || topic.find('/') != topic.npos) return endpoint.wrong("names no topic: write " + endpoint.scheme + "://localhost:9092/orders");
+  if (topic.empty() || topic.find('/') != topic.npos)
+    return endpoint.wrong("names no topic: write " + endpoint.scheme + "://localhost:9092/orders");
   if (auto problem = tls.problem(endpoint.scheme == "kafkas"); !problem.empty()) return endpoint.wrong(problem);
-  if (!librdkafka.is_there()) return core::unimplemented(endpoint.name + ": Kafka requires librdkafka, which is not installed: apt install librdkafka1");
+  if (!librdkafka.is_there())
+    return core::unimplemented(endpoint.name +
+                               ": Kafka requires librdkafka, which is not installed: apt install librdkafka1");
 
   properties.merge(connection_properties(endpoint, mechanism, tls));
   Address address{.name = endpoint.name, .topic = std::move(topic), .properties = std::move(properties)};

@@ -17,8 +17,8 @@ core::Error about_key(core::Error error) {
 }  // namespace
 
 AvroIntake::AvroIntake(const RecordFormat& format, const std::string& topic, core::Intake& intake)
-    : format_(format), intake_(intake), registry_(format.registry, [&intake] { return intake.stopping(); }), values_(registry_, format.value_schema(topic)),
-      keys_(registry_, {}) {}
+    : format_(format), intake_(intake), registry_(format.registry, [&intake] { return intake.stopping(); }),
+      values_(registry_, format.value_schema(topic)), keys_(registry_, {}) {}
 
 Result<core::Record> AvroIntake::decode(core::Record record, core::Origin& origin) {
   if (format_.has_avro_keys && record.key) {
@@ -41,7 +41,8 @@ Result<bool> AvroIntake::add(const core::Record& record, core::Origin origin) {
   const auto decoded = decode(record, origin);
   if (decoded) return intake_.add(decoded.value(), origin);
   if (decoded.error().kind != core::ErrorKind::invalid_argument) return format_.named(decoded.error());
-  const auto defect = "partition " + std::string(origin.partition) + ", offset " + std::to_string(origin.sequence) + ": " + decoded.error().message;
+  const auto defect = "partition " + std::string(origin.partition) + ", offset " + std::to_string(origin.sequence) +
+                      ": " + decoded.error().message;
   origin.defect = defect;
   return intake_.add(record, origin);
 }
@@ -67,7 +68,10 @@ Result<void> AvroEncoder::encode_part(Part part, const formats::avro::SchemaChoi
     targets.push_back(outgoing);
     if (is_key) inputs.push_back({.value = original.key_bytes()});
     else
-      inputs.push_back({.value = original.value_bytes(), .schema = outgoing->schema, .is_csv_row = outgoing->is_csv_row, .cell_format = outgoing->cell_format});
+      inputs.push_back({.value = original.value_bytes(),
+                        .schema = outgoing->schema,
+                        .is_csv_row = outgoing->is_csv_row,
+                        .cell_format = outgoing->cell_format});
   }
   auto written = writers_.try_emplace(choice.subject, registry_, choice).first->second.write(inputs);
   if (!written) return format_.named(written.error());

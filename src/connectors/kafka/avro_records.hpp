@@ -21,7 +21,8 @@ namespace flexi::connectors::kafka {
 class AvroIntake {
  public:
   AvroIntake(const RecordFormat& format, const std::string& topic, core::Intake& intake);
-  /// Intake::add() of the decoded record. One that can't be decoded is added as it is, with a defect. @return an Error of the registry
+  /// Intake::add() of the decoded record. One that can't be decoded is added as it is, with a defect. @return an Error
+  /// of the registry
   core::Result<bool> add(const core::Record& record, core::Origin origin);
 
  private:

@@ -19,7 +19,8 @@ using core::Result;
 
 namespace {
 
-constexpr std::chrono::milliseconds kMetadataTimeout{500}, kTopicCreation{1'500}, kProbeTimeout{4'000}, kCloseTimeout{2'000};
+constexpr std::chrono::milliseconds kMetadataTimeout{500}, kTopicCreation{1'500}, kProbeTimeout{4'000},
+    kCloseTimeout{2'000};
 constexpr int kVersionWithScramFix = 0x02060100;
 
 /// Unsent data is dropped when the socket closes, so it cannot arrive after the recovery scan of the next producer.
@@ -44,7 +45,8 @@ std::string suggest_topic(rd_kafka_t* handle, const std::string& typed) {
 }  // namespace
 
 int milliseconds_until(Clock::time_point deadline) {
-  return static_cast<int>(std::max<std::int64_t>(std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count(), 0));
+  return static_cast<
+      int>(std::max<std::int64_t>(std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count(), 0));
 }
 
 /// The target of librdkafka's callbacks. It lives as long as the handle, which may outlive the Client.
@@ -61,7 +63,8 @@ struct Client::Events {
 
   static void on_error(rd_kafka_t*, int code, const char* reason, void* opaque) {
     auto& self = *static_cast<Events*>(opaque);
-    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED) self.login_refused = true;
+    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION || code == RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED)
+      self.login_refused = true;
     if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) self.disconnected = true;
     else self.last_reason = reason;
   }
@@ -70,7 +73,8 @@ struct Client::Events {
     if (const auto& delivered = static_cast<Events*>(opaque)->callbacks.delivered) delivered(*message);
   }
 
-  static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* partitions, void* opaque) {
+  static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event, rd_kafka_topic_partition_list_t* partitions,
+                           void* opaque) {
     const auto& rebalanced = static_cast<Events*>(opaque)->callbacks.rebalanced;
     if (rebalanced) rebalanced(event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS ? partitions : nullptr);
     else rd_kafka_assign(handle, nullptr);
@@ -79,12 +83,13 @@ struct Client::Events {
 
 Client::Client(Address address) : address_(std::move(address)), events_(std::make_unique<Events>()) {}
 
-// rd_kafka_destroy() has no timeout and cannot be cancelled: it waits for a frozen coordinator or a name lookup. It therefore runs on a thread
-// that owns all it needs, and is left to finish in the background if it takes too long.
+// rd_kafka_destroy() has no timeout and cannot be cancelled: it waits for a frozen coordinator or a name lookup. It
+// therefore runs on a thread that owns all it needs, and is left to finish in the background if it takes too long.
 Client::~Client() {
   if (!handle_) return;
   const bool in_group = events_->callbacks.rebalanced != nullptr;
-  if (events_->callbacks.delivered) rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT | RD_KAFKA_PURGE_F_NON_BLOCKING);
+  if (events_->callbacks.delivered)
+    rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT | RD_KAFKA_PURGE_F_NON_BLOCKING);
   events_->callbacks = {};
   topics_.clear();
   std::packaged_task<void()> close([handle = handle_, in_group, events = std::move(events_)] {
@@ -108,7 +113,8 @@ Result<std::string> Client::probe(const Address& address, rd_kafka_type_t type) 
   const auto deadline = Clock::now() + kProbeTimeout;
   auto found = client.partition_count(Clock::now() + kTopicCreation);
   // Waiting longer does not help with a certificate.
-  if (!found && found.error().kind == core::ErrorKind::unavailable && found.error().detail.find("certificate") == std::string::npos)
+  if (!found && found.error().kind == core::ErrorKind::unavailable &&
+      found.error().detail.find("certificate") == std::string::npos)
     found = client.partition_count(deadline);
   FLEXI_TRY(const auto count, std::move(found));
   return std::to_string(count) + (count == 1 ? " partition" : " partitions");
@@ -117,7 +123,8 @@ Result<std::string> Client::probe(const Address& address, rd_kafka_type_t type) 
 Result<void> Client::open(rd_kafka_type_t type, Callbacks callbacks) {
   FLEXI_TRY(auto conf, address_.configuration());
   rd_kafka_conf_set_opaque(conf.get(), events_.get());
-  rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});  // failures also reach on_error
+  // Failures also reach on_error.
+  rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});
   rd_kafka_conf_set_error_cb(conf.get(), Events::on_error);
   if (type == RD_KAFKA_PRODUCER) rd_kafka_conf_set_socket_cb(conf.get(), Events::on_socket);
   if (callbacks.delivered) rd_kafka_conf_set_dr_msg_cb(conf.get(), Events::on_delivery);
@@ -196,7 +203,8 @@ bool Client::was_disconnected() {
 
 Owned<rd_kafka_topic_partition_list_t> Client::list_of(const Offsets& offsets) const {
   Owned<rd_kafka_topic_partition_list_t> list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
-  for (const auto& [partition, offset] : offsets) rd_kafka_topic_partition_list_add(list.get(), address_.topic.c_str(), partition)->offset = offset;
+  for (const auto& [partition, offset] : offsets)
+    rd_kafka_topic_partition_list_add(list.get(), address_.topic.c_str(), partition)->offset = offset;
   return list;
 }
 
@@ -211,8 +219,11 @@ Result<Offsets> Client::offsets_of(const rd_kafka_topic_partition_list_t& list) 
 
 std::string Client::login_advice() const {
   const auto mechanism = address_.properties.find("sasl.mechanism");
-  if (mechanism == address_.properties.end() || !mechanism->second.starts_with("SCRAM") || rd_kafka_version() >= kVersionWithScramFix) return {};
-  return std::string(": check the password; SCRAM on Kafka 4 also requires librdkafka 2.6.1 or later, and this is ") + rd_kafka_version_str();
+  if (mechanism == address_.properties.end() || !mechanism->second.starts_with("SCRAM") ||
+      rd_kafka_version() >= kVersionWithScramFix)
+    return {};
+  return std::string(": check the password; SCRAM on Kafka 4 also requires librdkafka 2.6.1 or later, and this is ") +
+         rd_kafka_version_str();
 }
 
 core::Error Client::error_of(rd_kafka_resp_err_t code) const {
@@ -220,22 +231,32 @@ core::Error Client::error_of(rd_kafka_resp_err_t code) const {
   auto detail = std::string(rd_kafka_err2str(code)) + (events_->last_reason.empty() ? "" : "; " + events_->last_reason);
   switch (code) {
     case RD_KAFKA_RESP_ERR__AUTHENTICATION:
-    case RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED: return core::permission_denied(name + " refuses the login" + login_advice(), detail);
-    case RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM: return core::permission_denied(name + " does not offer this mechanism: try another `sasl`", detail);
+    case RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED:
+      return core::permission_denied(name + " refuses the login" + login_advice(), detail);
+    case RD_KAFKA_RESP_ERR_UNSUPPORTED_SASL_MECHANISM:
+      return core::permission_denied(name + " does not offer this mechanism: try another `sasl`", detail);
     case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
     case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
     case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
-      return core::permission_denied(name + " denies access: grant this login the topic and, for a source, its consumer group", detail);
+      return core::permission_denied(
+          name + " denies access: grant this login the topic and, for a source, its consumer group", detail);
     case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
     case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
-    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION: return core::not_found(name + ": there is no such topic; create it with kafka-topics.sh --create", detail);
-    case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION: return core::invalid_argument(name + ": the topic name is not valid", detail);
+    case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
+      return core::not_found(name + ": there is no such topic; create it with kafka-topics.sh --create", detail);
+    case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION:
+      return core::invalid_argument(name + ": the topic name is not valid", detail);
     case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
-      return core::invalid_argument(name + " does not accept a message of this size: see the topic's max.message.bytes", detail);
-    case RD_KAFKA_RESP_ERR_INVALID_RECORD: return core::invalid_argument(name + " refuses the message: a compacted topic requires a key", detail);
-    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP: return core::unavailable(name + " refuses the current time as a timestamp: check the clocks", detail);
-    default: return events_->login_refused ? error_of(RD_KAFKA_RESP_ERR__AUTHENTICATION) : core::unavailable(name + " does not answer", detail);
+      return core::invalid_argument(name + " does not accept a message of this size: see the topic's max.message.bytes",
+                                    detail);
+    case RD_KAFKA_RESP_ERR_INVALID_RECORD:
+      return core::invalid_argument(name + " refuses the message: a compacted topic requires a key", detail);
+    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP:
+      return core::unavailable(name + " refuses the current time as a timestamp: check the clocks", detail);
+    default:
+      return events_->login_refused ? error_of(RD_KAFKA_RESP_ERR__AUTHENTICATION)
+                                    : core::unavailable(name + " does not answer", detail);
   }
 }
 

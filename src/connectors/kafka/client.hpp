@@ -43,7 +43,8 @@ class Client {
   static core::Result<std::string> probe(const Address& address, rd_kafka_type_t type = RD_KAFKA_CONSUMER);
 
   core::Result<void> open(rd_kafka_type_t type, Callbacks callbacks);
-  /// Later calls concern this topic. The handles of earlier ones are kept, because they hold a producer's sequence numbers.
+  /// Later calls concern this topic. The handles of earlier ones are kept, because they hold a producer's sequence
+  /// numbers.
   core::Result<void> select_topic(const Address& address);
   rd_kafka_t* handle() const { return handle_; }
   rd_kafka_topic_t* topic() const { return topic_; }

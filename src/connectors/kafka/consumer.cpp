@@ -15,8 +15,9 @@ constexpr std::size_t kFetchBytes = 256 << 10;  ///< estimated from the first re
 bool has_fetch_queue_backoff() { return rd_kafka_version() >= 0x02020000; }
 
 Address::Properties consumer_defaults() {
-  Address::Properties properties{{"auto.offset.reset", "earliest"}, {"enable.auto.commit", "false"},  {"enable.auto.offset.store", "false"},
-                                 {"enable.partition.eof", "true"},  {"queued.min.messages", "32768"}, {"queued.max.messages.kbytes", "16384"}};
+  Address::Properties properties{{"auto.offset.reset", "earliest"},     {"enable.auto.commit", "false"},
+                                 {"enable.auto.offset.store", "false"}, {"enable.partition.eof", "true"},
+                                 {"queued.min.messages", "32768"},      {"queued.max.messages.kbytes", "16384"}};
   if (has_fetch_queue_backoff()) properties["fetch.queue.backoff.ms"] = "10";
   return properties;
 }
@@ -54,12 +55,13 @@ std::span<rd_kafka_message_t* const> Consumer::fetch(std::size_t max_records, st
 }
 
 void Consumer::take(std::size_t max_records, std::chrono::milliseconds timeout) {
-  const auto taken = rd_kafka_consume_batch_queue(queue_.get(), static_cast<int>(timeout.count()), messages_.data() + count_, max_records);
+  const auto taken = rd_kafka_consume_batch_queue(queue_.get(), static_cast<int>(timeout.count()),
+                                                  messages_.data() + count_, max_records);
   if (taken > 0) count_ += static_cast<std::size_t>(taken);
 }
 
-// Before librdkafka 2.2, a broker thread that finds the read-ahead queue full sleeps for up to a second, however soon the queue drains.
-// Any request wakes it, so this sends a cheap one to each leader and ignores the answer.
+// Before librdkafka 2.2, a broker thread that finds the read-ahead queue full sleeps for up to a second, however soon
+// the queue drains. Any request wakes it, so this sends a cheap one to each leader and ignores the answer.
 void Consumer::wake_fetchers() {
   records_since_wake_ += count_;
   for (std::size_t i = 0; i < count_; ++i) bytes_since_wake_ += messages_[i]->len;

@@ -24,7 +24,8 @@ class Consumer {
   core::Result<void> assign(const Offsets& start);
   void unassign();
 
-  /// Waits for the first message only. The result includes errors and end-of-partition events, and is valid until the next call.
+  /// Waits for the first message only. The result includes errors and end-of-partition events, and is valid until the
+  /// next call.
   std::span<rd_kafka_message_t* const> fetch(std::size_t max_records, std::chrono::milliseconds timeout);
   /// Makes fetch() return; for callbacks.
   void interrupt() { rd_kafka_queue_yield(queue_.get()); }

@@ -22,11 +22,14 @@ class KafkaDestination final
       public drivers::DestinationWarnings {
  public:
   explicit KafkaDestination(TopicWriter::Options options)
-      : writer_(std::move(options), [this](const std::string& warning) { warn_once(writer_.address().name + ": " + warning); }) {}
+      : writer_(std::move(options),
+                [this](const std::string& warning) { warn_once(writer_.address().name + ": " + warning); }) {}
 
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }
-  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override { return writer_.is_at_fault(record); }
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override {
+    return writer_.is_at_fault(record);
+  }
   void release() override { writer_.release(); }
 
   Result<void> resume(std::string_view checkpoint) override {

@@ -37,7 +37,8 @@ void GroupOffsets::stage(Offsets offsets, std::uint64_t count) {
 }
 
 Result<void> GroupOffsets::commit(std::uint64_t intake_count, Clock::time_point deadline) {
-  // Kafka deletes a group's offsets with the topic. Committing our position in the old topic would skip the start of the new one.
+  // Kafka deletes a group's offsets with the topic. Committing our position in the old topic would skip the start of
+  // the new one.
   FLEXI_TRY(const auto current, query(committed_, deadline));
   if (std::any_of(current.begin(), current.end(), has_no_offset))
     return core::not_found(client_.address().name + " has been recreated, and is read from its beginning");
@@ -57,16 +58,20 @@ Result<void> GroupOffsets::commit(std::uint64_t intake_count, Clock::time_point 
 Result<Offsets> GroupOffsets::query(const Offsets& partitions, Clock::time_point deadline) {
   if (partitions.empty()) return partitions;
   const auto list = client_.list_of(partitions);
-  if (auto code = rd_kafka_committed(client_.handle(), list.get(), milliseconds_until(deadline))) return client_.error_of(code);
+  if (auto code = rd_kafka_committed(client_.handle(), list.get(), milliseconds_until(deadline)))
+    return client_.error_of(code);
   return client_.offsets_of(*list);
 }
 
 // A synchronous rd_kafka_commit() has no timeout.
 Result<void> GroupOffsets::send(const Offsets& offsets, Clock::time_point deadline) {
   const Owned<rd_kafka_queue_t> replies(rd_kafka_queue_new(client_.handle()));
-  if (auto code = rd_kafka_commit_queue(client_.handle(), client_.list_of(offsets).get(), replies.get(), nullptr, nullptr)) return client_.error_of(code);
+  if (auto code =
+          rd_kafka_commit_queue(client_.handle(), client_.list_of(offsets).get(), replies.get(), nullptr, nullptr))
+    return client_.error_of(code);
   const Owned<rd_kafka_event_t> reply(rd_kafka_queue_poll(replies.get(), milliseconds_until(deadline)));
-  if (auto code = reply ? rd_kafka_event_error(reply.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT) return client_.error_of(code);
+  if (auto code = reply ? rd_kafka_event_error(reply.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT)
+    return client_.error_of(code);
   if (const auto* outcomes = rd_kafka_event_topic_partition_list(reply.get())) {
     FLEXI_TRY(client_.offsets_of(*outcomes));
   }

@@ -9,8 +9,8 @@
 
 namespace flexi::connectors::kafka {
 
-/// A consumer group's offsets in the partitions assigned to this member. An offset is committed to Kafka only after the intake has
-/// committed all records before it. Counts are numbers of records added to the intake during this run.
+/// A consumer group's offsets in the partitions assigned to this member. An offset is committed to Kafka only after the
+/// intake has committed all records before it. Counts are numbers of records added to the intake during this run.
 /// Lifetime/threads: one thread; `client` outlives it
 class GroupOffsets {
  public:
@@ -24,7 +24,8 @@ class GroupOffsets {
   /// `offsets` may be committed once the intake has committed `count` records.
   void stage(Offsets offsets, std::uint64_t count);
   bool has_staged() const { return !staged_.empty(); }
-  /// @return not_found if the topic has been deleted, which requires release(); after other errors, the next call tries again
+  /// @return not_found if the topic has been deleted, which requires release(); after other errors, the next call tries
+  /// again
   core::Result<void> commit(std::uint64_t intake_count, Clock::time_point deadline);
   std::uint64_t acknowledged_count() const { return acknowledged_count_; }
 

@@ -20,11 +20,13 @@ Address scanning_address(Address address) {
 
 }  // namespace
 
-IdScanner::IdScanner(const Address& address) : consumer_(scanning_address(address)), skips_aborted_(address.properties.contains("transactional.id")) {}
+IdScanner::IdScanner(const Address& address)
+    : consumer_(scanning_address(address)), skips_aborted_(address.properties.contains("transactional.id")) {}
 
 Offsets limit_to_newest(Offsets starts, const Offsets& ends, std::int64_t budget) {
   std::vector<std::pair<std::int64_t, std::int32_t>> lengths;
-  for (const auto& [partition, start] : starts) lengths.emplace_back(std::max<std::int64_t>(ends.at(partition) - start, 0), partition);
+  for (const auto& [partition, start] : starts)
+    lengths.emplace_back(std::max<std::int64_t>(ends.at(partition) - start, 0), partition);
   std::sort(lengths.begin(), lengths.end());
   auto remaining = std::ssize(lengths);
   for (const auto& [length, partition] : lengths) {
@@ -54,7 +56,9 @@ Result<bool> IdScanner::read(const std::function<void(std::string_view id)>& fou
       if (message->err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return true;
       if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
         // Another producer's open transaction hides what follows it, until it ends.
-        if (const auto end = ends_.find(message->partition); end != ends_.end() && (!skips_aborted_ || message->offset >= end->second)) ends_.erase(end);
+        if (const auto end = ends_.find(message->partition);
+            end != ends_.end() && (!skips_aborted_ || message->offset >= end->second))
+          ends_.erase(end);
       } else if (message->err) {
         if (auto error = client.error_of(message->err); error.kind == core::ErrorKind::not_found) return error;
       } else if (const auto end = ends_.find(message->partition); end != ends_.end()) {

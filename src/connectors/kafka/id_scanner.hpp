@@ -10,7 +10,8 @@
 
 namespace flexi::connectors::kafka {
 
-/// Raises the start offsets so that at most `budget` records lie before `ends`. Short partitions leave their share to the long ones.
+/// Raises the start offsets so that at most `budget` records lie before `ends`. Short partitions leave their share to
+/// the long ones.
 Offsets limit_to_newest(Offsets starts, const Offsets& ends, std::int64_t budget);
 
 /// Reads the id headers in a range of a topic, because Kafka cannot be asked whether it has a record.

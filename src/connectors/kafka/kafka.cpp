@@ -31,17 +31,17 @@ const Guarantee kSourceGuarantee{.delivery = "once",
 const Guarantee kDestinationGuarantee{
     .delivery = "once",
     .conditions = {
-        "A record is delivered once all in-sync replicas have it. After a crash, the topic is read from the saved offsets, and the ids found are "
-        "skipped.",
-        "A record may appear twice, under one id, if the login may not read the topic, or if the leader had not yet replicated it when the topic "
-        "was read.",
-        "It may also appear twice without saved offsets (RabbitMQ is the buffer, or the address has changed), if more than 500,000 records were "
-        "written after it.",
-        "It may also appear twice if several processes share a RabbitMQ buffer or a source's `group`, and one takes over from another that was "
-        "killed.",
+        "A record is delivered once all in-sync replicas have it. After a crash, the topic is read from the saved "
+        "offsets, and the ids found are skipped.",
+        "A record may appear twice, under one id, if the login may not read the topic, or if the leader had not yet "
+        "replicated it when the topic was read.",
+        "It may also appear twice without saved offsets (RabbitMQ is the buffer, or the address has changed), if more "
+        "than 500,000 records were written after it.",
+        "It may also appear twice if several processes share a RabbitMQ buffer or a source's `group`, and one takes "
+        "over from another that was killed.",
         "In these cases, a crash repeats at most 16,384 records, or 65,536 for a shared group.",
-        "Reading a source again with a new data folder writes its records again. With RabbitMQ as the buffer, the last 4,096 of a partition are "
-        "recognised.",
+        "Reading a source again with a new data folder writes its records again. With RabbitMQ as the buffer, the last "
+        "4,096 of a partition are recognised.",
     }};
 
 }  // namespace

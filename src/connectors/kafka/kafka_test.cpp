@@ -43,7 +43,8 @@ TEST(KafkaEndpoint, SaysWhatIsWrong) {
   EXPECT_EQ(refusal("kafka://one/a/b"), "kafka://one/a/b: names no topic: write kafka://localhost:9092/orders");
   EXPECT_THAT(refusal("kafka://one/orders?sasl=gssapi"), testing::HasSubstr("plain, scram-sha-256 or scram-sha-512"));
   EXPECT_THAT(refusal("kafka://one/orders?ca_file=/ca.pem"), testing::HasSubstr("TLS"));
-  EXPECT_THAT(make_destination(Endpoint::parse("kafka://one/orders?group=erp").value()).error().message, testing::HasSubstr("has no option \"group\""));
+  EXPECT_THAT(make_destination(Endpoint::parse("kafka://one/orders?group=erp").value()).error().message,
+              testing::HasSubstr("has no option \"group\""));
 }
 
 TEST(KafkaEndpoint, RefusesWhatCanNeverWork) {
@@ -62,9 +63,11 @@ TEST(KafkaEndpoint, RefusesWhatCanNeverWork) {
 TEST(KafkaEndpoint, PassesPropertiesThroughUnlessTheyBreakAGuarantee) {
   EXPECT_EQ(setting("kafka://one/orders?rdkafka.client.id=erp", "client.id"), "erp");
   EXPECT_EQ(setting("kafkas://one/orders?sasl=oauthbearer", "security.protocol"), "sasl_ssl");
-  for (const std::string property : {"acks=1", "topic.request.required.acks=0", "enable.auto.commit=true", "group.id=erp"})
+  for (const std::string property :
+       {"acks=1", "topic.request.required.acks=0", "enable.auto.commit=true", "group.id=erp"})
     EXPECT_THAT(refusal("kafka://one/orders?rdkafka." + property), testing::HasSubstr("cannot be set"));
-  EXPECT_THAT(refusal("kafka://one/orders?rdkafka.partition.assignment.strategy=cooperative-sticky"), testing::HasSubstr("range or roundrobin"));
+  EXPECT_THAT(refusal("kafka://one/orders?rdkafka.partition.assignment.strategy=cooperative-sticky"),
+              testing::HasSubstr("range or roundrobin"));
   EXPECT_THAT(refusal("kafka://one/orders?rdkafka.lingr.ms=5"), testing::HasSubstr("lingr.ms"));
 }
 
@@ -77,7 +80,8 @@ TEST(KafkaRecovery, CheckpointFormat) {
 
 TEST(KafkaRecovery, CheckpointFormatOfATemplate) {
   constexpr std::string_view kStored = "orders.de 0:17 1:4\norders.fr 0:0\n";
-  const auto destination = make_templated_destination(drivers::Endpoint::parse("kafka://one/orders.x").value(), {{"orders.", ""}});
+  const auto destination =
+      make_templated_destination(drivers::Endpoint::parse("kafka://one/orders.x").value(), {{"orders.", ""}});
   ASSERT_TRUE(destination.value()->resume(kStored));
   EXPECT_EQ(destination.value()->checkpoint(), kStored);
 }

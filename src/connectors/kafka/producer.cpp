@@ -17,7 +17,9 @@ namespace {
 constexpr std::size_t kRecordOverhead = 36, kHeaderOverhead = 10;
 
 /// librdkafka takes a null pointer for a null value, which an empty view may have too.
-char* pointer_of(std::optional<std::string_view> bytes) { return bytes ? const_cast<char*>(bytes->empty() ? "" : bytes->data()) : nullptr; }
+char* pointer_of(std::optional<std::string_view> bytes) {
+  return bytes ? const_cast<char*>(bytes->empty() ? "" : bytes->data()) : nullptr;
+}
 
 }  // namespace
 
@@ -30,7 +32,8 @@ Producer::Producer(const Address& address)
       round_number_(std::random_device()()) {}
 
 Result<void> Producer::open() {
-  return client_.open(RD_KAFKA_PRODUCER, {.delivered = [this](const rd_kafka_message_t& message) { on_delivery(message); }});
+  return client_.open(RD_KAFKA_PRODUCER,
+                      {.delivered = [this](const rd_kafka_message_t& message) { on_delivery(message); }});
 }
 
 Result<void> Producer::select_topic(const Address& address) {
@@ -49,7 +52,8 @@ Result<void> Producer::init_transactions(Clock::time_point deadline) {
     return core::unimplemented("no transactions");
   if (code != RD_KAFKA_RESP_ERR__TIMED_OUT) return client_.error_of(code);
   return core::deadline_exceeded(client_.address().name +
-                                 " has no transaction coordinator yet: if that lasts, check transaction.state.log.replication.factor, or add ?transactions=no");
+                                 " has no transaction coordinator yet: if that lasts, check "
+                                 "transaction.state.log.replication.factor, or add ?transactions=no");
 }
 
 Result<Offsets> Producer::refresh(Clock::time_point deadline) {
@@ -64,13 +68,16 @@ bool Producer::add(const core::Outgoing& outgoing, core::Timestamp timestamp) {
   if (in_flight_ < reports_.size()) return false;  // librdkafka refused the previous record
   const auto& key = outgoing.record.key;
   const auto count = static_cast<std::int32_t>(partitions_.size());
-  const auto partition = key ? rd_kafka_msg_partitioner_murmur2(client_.topic(), pointer_of(key), key->size(), count, nullptr, nullptr)
-                             : static_cast<std::int32_t>(round_number_ % partitions_.size());
-  // A partition accepts any sequence number from a producer that it does not know yet. If it refused the first request, it would store the second.
+  const auto partition =
+      key ? rd_kafka_msg_partitioner_murmur2(client_.topic(), pointer_of(key), key->size(), count, nullptr, nullptr)
+          : static_cast<std::int32_t>(round_number_ % partitions_.size());
+  // A partition accepts any sequence number from a producer that it does not know yet. If it refused the first request,
+  // it would store the second.
   auto& sequence = partitions_[static_cast<std::size_t>(partition)];
   if (sequence == Sequence::first_in_flight && !in_transaction_) return false;
   // If it cannot begin, librdkafka refuses the record.
-  if (reports_.empty() && is_transactional()) in_transaction_ = !Owned<rd_kafka_error_t>(rd_kafka_begin_transaction(client_.handle()));
+  if (reports_.empty() && is_transactional())
+    in_transaction_ = !Owned<rd_kafka_error_t>(rd_kafka_begin_transaction(client_.handle()));
 
   Report report{.id = digest_of(outgoing.id), .partition = partition};
   if (const auto code = produce(outgoing, timestamp, report)) {
@@ -128,7 +135,8 @@ bool Producer::wait(Clock::time_point deadline) {
   while (in_flight_ > 0 && Clock::now() < deadline) {
     rd_kafka_flush(handle, std::min(milliseconds_until(deadline), 50));
     // After a fatal error, records that were queued for a retry are neither sent nor reported.
-    if (in_flight_ > 0 && rd_kafka_fatal_error(handle, reason, sizeof reason)) rd_kafka_purge(handle, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
+    if (in_flight_ > 0 && rd_kafka_fatal_error(handle, reason, sizeof reason))
+      rd_kafka_purge(handle, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
   }
   return in_flight_ == 0 && (!in_transaction_ || end_transaction(deadline));
 }
@@ -136,9 +144,11 @@ bool Producer::wait(Clock::time_point deadline) {
 /// A transaction that is not committed is aborted by the next producer.
 bool Producer::end_transaction(Clock::time_point deadline) {
   auto code = RD_KAFKA_RESP_ERR__PURGE_QUEUE;
-  const bool commits = std::ranges::none_of(reports_, [](auto& report) { return report.error != RD_KAFKA_RESP_ERR_NO_ERROR; });
+  const bool commits =
+      std::ranges::none_of(reports_, [](auto& report) { return report.error != RD_KAFKA_RESP_ERR_NO_ERROR; });
   if (commits) {
-    const Owned<rd_kafka_error_t> error(rd_kafka_commit_transaction(client_.handle(), std::max(milliseconds_until(deadline), 1)));
+    const Owned<rd_kafka_error_t> error(rd_kafka_commit_transaction(client_.handle(),
+                                                                    std::max(milliseconds_until(deadline), 1)));
     if (error && rd_kafka_error_is_retriable(error.get())) return false;
     code = error ? rd_kafka_error_code(error.get()) : RD_KAFKA_RESP_ERR_NO_ERROR;
   }

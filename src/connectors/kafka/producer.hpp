@@ -14,9 +14,9 @@
 
 namespace flexi::connectors::kafka {
 
-/// An idempotent producer that sends records in rounds. In each partition, Kafka stores a prefix of a round: librdkafka retries without a
-/// time limit, and stops for good at the first request that a broker refuses. After that the producer must be replaced.
-/// With a `transactional.id`, a round is one transaction, which stores all of it or nothing.
+/// An idempotent producer that sends records in rounds. In each partition, Kafka stores a prefix of a round: librdkafka
+/// retries without a time limit, and stops for good at the first request that a broker refuses. After that the producer
+/// must be replaced. With a `transactional.id`, a round is one transaction, which stores all of it or nothing.
 /// Lifetime/threads: one thread
 class Producer {
  public:
@@ -39,7 +39,8 @@ class Producer {
   bool knows_partitions() const { return !partitions_.empty(); }
   Client& client() { return client_; }
   bool is_transactional() const { return client_.address().properties.contains("transactional.id"); }
-  /// Fences earlier producers with the same id, and settles their open transaction. Required before refresh(); a call that times out can be repeated.
+  /// Fences earlier producers with the same id, and settles their open transaction. Required before refresh(); a call
+  /// that times out can be repeated.
   /// @return unimplemented if the login or the cluster allows no transactions
   core::Result<void> init_transactions(Clock::time_point deadline);
   /// Looks up the partitions; required before the first round. @return their end offsets

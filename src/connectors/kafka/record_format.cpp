@@ -11,11 +11,13 @@ namespace flexi::connectors::kafka {
 namespace avro = formats::avro;
 
 void RecordFormat::Options::describe(runtime::OptionVisitor& v) {
-  v.field("format", format, "avro: values are converted from or to JSON, with the schemas of a registry", {.one_of = "bytes, avro"});
+  v.field("format", format, "avro: values are converted from or to JSON, with the schemas of a registry",
+          {.one_of = "bytes, avro"});
   v.field("key_format", key_format, "The same for keys", {.one_of = "bytes, avro"});
   v.field("registry", registry, "Avro: the schema registry, as in https://user:password@host:8081");
   v.field("subject", subject, "Avro: the subject of the values; by default TOPIC-value");
-  v.field("schema", schema, "Avro: the schema of the values; auto (each message's own), latest (of the subject), or the name of a file");
+  v.field("schema", schema,
+          "Avro: the schema of the values; auto (each message's own), latest (of the subject), or the name of a file");
   v.field("registry_ca_file", tls.ca_file, "Avro: ca_file for the registry");
   v.field("registry_certificate_file", tls.certificate_file, "Avro: certificate_file for the registry");
   v.field("registry_key_file", tls.key_file, "Avro: key_file for the registry");
@@ -26,13 +28,16 @@ core::Result<RecordFormat> RecordFormat::of(const drivers::Endpoint& endpoint, c
                       .has_avro_values = options.format == "avro",
                       .has_avro_keys = options.key_format == "avro",
                       .values = {.subject = options.subject, .is_latest = options.schema == "latest"}};
-  if ((!format.has_avro_values && (!options.subject.empty() || options.schema != "auto")) || (format.is_plain() && !options.registry.empty()))
+  if ((!format.has_avro_values && (!options.subject.empty() || options.schema != "auto")) ||
+      (format.is_plain() && !options.registry.empty()))
     return endpoint.wrong("the options registry, subject and schema require format=avro");
-  if (const auto problem = drivers::EndpointTls{.files = options.tls}.problem(options.registry.starts_with("https:")); !problem.empty())
+  if (const auto problem = drivers::EndpointTls{.files = options.tls}.problem(options.registry.starts_with("https:"));
+      !problem.empty())
     return endpoint.wrong("for the registry, " + problem);
   if (format.is_plain()) return format;
   auto registry = avro::RegistryAddress::parse(options.registry, options.tls);
-  if (!registry) return endpoint.wrong("Avro requires the address of one schema registry, as in registry=http://localhost:8081");
+  if (!registry)
+    return endpoint.wrong("Avro requires the address of one schema registry, as in registry=http://localhost:8081");
   format.registry = std::move(*registry);
   if (options.schema == "auto" || format.values.is_latest) return format;
   const auto text = runtime::read_text_file(options.schema, avro::kMaxSchemaBytes);
@@ -55,7 +60,8 @@ core::Result<void> RecordFormat::probe(const std::string& topic) const {
   const auto subject = has_avro_values ? value_schema(topic).subject : topic + "-key";
   const bool needs_subject = values.is_latest && !(topic + values.subject).empty();
   const auto latest = client.latest(subject);
-  if (!latest && (needs_subject || latest.error().kind != core::ErrorKind::permission_denied)) return named(latest.error());
+  if (!latest && (needs_subject || latest.error().kind != core::ErrorKind::permission_denied))
+    return named(latest.error());
   if (needs_subject && !latest.value().schema) return named(client.missing(subject));
   return core::ok();
 }

@@ -27,11 +27,14 @@ Timestamp earliest_timestamp(const core::Outgoing& outgoing) {
 }
 
 /// Raises `starts` past the records that are older than `since`.
-Result<Offsets> skip_older(Client& client, Offsets starts, const Offsets& ends, Timestamp since, Clock::time_point deadline) {
-  FLEXI_TRY(const auto found, client.offsets_at(starts, std::max<std::int64_t>(milliseconds_of(since - kClockSkew), 0), deadline));
+Result<Offsets> skip_older(Client& client, Offsets starts, const Offsets& ends, Timestamp since,
+                           Clock::time_point deadline) {
+  FLEXI_TRY(const auto found,
+            client.offsets_at(starts, std::max<std::int64_t>(milliseconds_of(since - kClockSkew), 0), deadline));
   // A server without a time index answers as if there were no newer record, so the tail is read in that case.
   const auto tail = limit_to_newest(starts, ends, kTailRecords);
-  for (const auto& [partition, offset] : found) starts[partition] = offset < 0 ? tail.at(partition) : std::max(starts[partition], offset);
+  for (const auto& [partition, offset] : found)
+    starts[partition] = offset < 0 ? tail.at(partition) : std::max(starts[partition], offset);
   return starts;
 }
 
@@ -117,21 +120,25 @@ Result<void> Recovery::mark_stored(std::span<core::Outgoing> records, Producer& 
     if (outgoing.finished()) continue;
     const auto digest = digest_of(outgoing.id);
     if (stored_.contains(digest)) outgoing.stored = matched_ = true;
-    else if (!outgoing.id_from_caller && (newest_.contains(digest) || before_newest_.contains(digest))) outgoing.stored = true;
+    else if (!outgoing.id_from_caller && (newest_.contains(digest) || before_newest_.contains(digest)))
+      outgoing.stored = true;
   }
   return core::ok();
 }
 
-Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Producer& producer, Clock::time_point deadline) {
+Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Producer& producer,
+                                 Clock::time_point deadline) {
   Scan scan{.scanner = nullptr, .checkpoint_since = kNever, .tail_since = kNever};
   for (const auto& outgoing : records) {
     if (held_since_) scan.checkpoint_since = std::min(scan.checkpoint_since, earliest_timestamp(outgoing));
     // Event times are in no particular order, so one scan of the whole tail serves them all.
     if ((outgoing.by_id || !had_checkpoint_) && outgoing.accepted_at < created_at_)
-      scan.tail_since = std::min(scan.tail_since, outgoing.record.event_time > Timestamp{} ? Timestamp{} : outgoing.accepted_at);
+      scan.tail_since =
+          std::min(scan.tail_since, outgoing.record.event_time > Timestamp{} ? Timestamp{} : outgoing.accepted_at);
   }
   const bool wants_newest = expects_repeats_ && !newest_scanned_;
-  if (!wants_newest && scan.checkpoint_since >= checkpoint_known_since_ && scan.tail_since >= tail_known_since_) return core::ok();
+  if (!wants_newest && scan.checkpoint_since >= checkpoint_known_since_ && scan.tail_since >= tail_known_since_)
+    return core::ok();
 
   auto& client = producer.client();
   FLEXI_TRY(const auto ends, producer.refresh(deadline));
@@ -151,12 +158,14 @@ Result<void> Recovery::plan_scan(std::span<const core::Outgoing> records, Produc
   }
   if (scan.tail_since != kNever) {
     FLEXI_TRY(const auto recent, skip_older(client, firsts, ends, scan.tail_since, deadline));
-    for (const auto& [partition, start] : limit_to_newest(recent, ends, kTailRecords)) starts[partition] = std::min(starts[partition], start);
+    for (const auto& [partition, start] : limit_to_newest(recent, ends, kTailRecords))
+      starts[partition] = std::min(starts[partition], start);
   }
   if (wants_newest) {
     auto recent = firsts;
     for (auto& [partition, start] : recent) start = std::max(start, ends.at(partition) - kNewestPerPartition);
-    for (const auto& [partition, start] : limit_to_newest(recent, ends, kNewestRecords)) starts[partition] = std::min(starts[partition], start);
+    for (const auto& [partition, start] : limit_to_newest(recent, ends, kNewestRecords))
+      starts[partition] = std::min(starts[partition], start);
   }
   std::erase_if(starts, [&ends](const auto& entry) { return entry.second >= ends.at(entry.first); });
   if (!starts.empty()) {
@@ -177,7 +186,8 @@ Result<void> Recovery::run_scan(const std::string& name, Clock::time_point deadl
     else scan_->overflowed = true;
   };
   const auto complete = scan_->scanner ? scan_->scanner->read(remember, deadline) : Result<bool>(true);
-  if (complete && !complete.value()) return core::unavailable(name + " is being scanned for messages that it already holds");
+  if (complete && !complete.value())
+    return core::unavailable(name + " is being scanned for messages that it already holds");
   if (complete && !scan_->overflowed) {
     checkpoint_known_since_ = std::min(checkpoint_known_since_, scan_->checkpoint_since);
     tail_known_since_ = std::min(tail_known_since_, scan_->tail_since);

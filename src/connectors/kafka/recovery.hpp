@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the records that a topic already holds. An idempotent producer recognises its own retries, but not those of an earlier producer.
+// Finds the records that a topic already holds. An idempotent producer recognises its own retries, but not those of an
+// earlier producer.
 //
-// Invariant: every record that is stored in Kafka but may be delivered again is at or after the checkpoint's offset for its partition. The
-//   checkpoint therefore stays where it is until delivery has passed an interrupted batch, however that batch is divided the second time.
+// Invariant: every record that is stored in Kafka but may be delivered again is at or after the checkpoint's offset for
+// its partition. The
+//   checkpoint therefore stays where it is until delivery has passed an interrupted batch, however that batch is
+//   divided the second time.
 // Format: "PARTITION:OFFSET", separated by spaces. A partition that is not listed starts at 0.
-// Recovery: after a restart or an unknown outcome, the topic is scanned from the checkpoint for id headers. Records that the checkpoint does
-//   not cover (Outgoing::by_id, or there was no checkpoint) and that are older than this object are looked for in the tail of the topic.
-//   Without a journal, a restarted source queues its last records again, with a new time of acceptance. The newest ids are kept for those.
+// Recovery: after a restart or an unknown outcome, the topic is scanned from the checkpoint for id headers. Records
+// that the checkpoint does
+//   not cover (Outgoing::by_id, or there was no checkpoint) and that are older than this object are looked for in the
+//   tail of the topic. Without a journal, a restarted source queues its last records again, with a new time of
+//   acceptance. The newest ids are kept for those.
 #pragma once
 
 #include <memory>
@@ -74,7 +79,8 @@ class Recovery {
   bool matched_ = false;  ///< the current batch had a record in `stored_`
 
   IdSet stored_;
-  /// `stored_` has the ids of all records with these timestamps or later ones, after the checkpoint and in the tail respectively.
+  /// `stored_` has the ids of all records with these timestamps or later ones, after the checkpoint and in the tail
+  /// respectively.
   core::Timestamp checkpoint_known_since_ = core::Timestamp::min(), tail_known_since_ = core::Timestamp::max();
   std::optional<Scan> scan_;
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A member of a consumer group.
 //
-// Invariants: Kafka holds the position, and is at most Intake::kMaxUnacknowledged records behind the intake. Rebalances are handled between
+// Invariants: Kafka holds the position, and is at most Intake::kMaxUnacknowledged records behind the intake. Rebalances
+// are handled between
 //   batches, so no record is added after its partition was given up.
 // Format: the dedup key is "PARTITION OFFSET TIMESTAMP"; the timestamp distinguishes the records of a recreated topic.
-//   With begin=latest, the checkpoint is "begun" once the group has offsets. Partitions that lack one after that are read from their start.
+//   With begin=latest, the checkpoint is "begun" once the group has offsets. Partitions that lack one after that are
+//   read from their start.
 // Recovery: reading resumes at the group's offsets, and the intake drops the redeliveries.
 
 #include <algorithm>
@@ -26,16 +28,20 @@ using core::Result;
 
 namespace {
 
-constexpr std::chrono::milliseconds kCommitInterval{250}, kTopicCheckInterval{5'000}, kJoinTimeout{5'000}, kGroupTimeout{3'000};
+constexpr std::chrono::milliseconds kCommitInterval{250}, kTopicCheckInterval{5'000}, kJoinTimeout{5'000},
+    kGroupTimeout{3'000};
 constexpr std::string_view kBegun = "begun";
 
 /// One run of the source.
 class GroupMember {
  public:
-  /// @param latest_below partitions with a lower number start at their end if the group has no offset for them; kept from run to run
+  /// @param latest_below partitions with a lower number start at their end if the group has no offset for them; kept
+  /// from run to run
   /// @param peek it reads all partitions from the group's offsets, but neither joins the group nor commits
-  GroupMember(const Address& address, const RecordFormat& format, core::Intake& intake, std::int32_t& latest_below, bool peek)
-      : intake_(intake), latest_below_(latest_below), peek_(peek), consumer_(address), client_(consumer_.client()), group_(client_) {
+  GroupMember(const Address& address, const RecordFormat& format, core::Intake& intake, std::int32_t& latest_below,
+              bool peek)
+      : intake_(intake), latest_below_(latest_below), peek_(peek), consumer_(address), client_(consumer_.client()),
+        group_(client_) {
     if (!format.is_plain()) avro_.emplace(format, address.topic, intake);
   }
 
@@ -71,7 +77,8 @@ class GroupMember {
         latest_below_ = std::min(latest_below_, count.value());  // partitions added later hold only new records
         return core::ok();
       }
-      if (count.error().kind != core::ErrorKind::unavailable || intake_.stopping() || Clock::now() >= deadline) return count.error();
+      if (count.error().kind != core::ErrorKind::unavailable || intake_.stopping() || Clock::now() >= deadline)
+        return count.error();
     }
   }
 
@@ -100,7 +107,8 @@ class GroupMember {
   void report_lag() {
     std::int64_t lag = 0;
     for (const auto& [partition, next] : next_)
-      if (std::int64_t start = 0, end = 0; !rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end))
+      if (std::int64_t start = 0, end = 0;
+          !rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end))
         lag += std::max<std::int64_t>(end - std::max(next, start), 0);
     if (!next_.empty()) intake_.report_lag(static_cast<std::uint64_t>(lag));
   }
@@ -120,7 +128,8 @@ class GroupMember {
         FLEXI_TRY(const bool has_room, add(*message));
         full |= !has_room;
         // Decoded records may be far larger than what was fetched.
-        if (!has_room && avro_ && message != messages.back() && !intake_.stopping() && !intake_.push()) return core::ok();
+        if (!has_room && avro_ && message != messages.back() && !intake_.stopping() && !intake_.push())
+          return core::ok();
       }
     }
     if (added_ + limit == end || intake_.push()) group_.stage(std::exchange(advanced_, {}), added_);
@@ -131,11 +140,15 @@ class GroupMember {
     advance(message.partition, message.offset, message.offset + 1);
     const auto partition = std::to_string(message.partition);
     std::string dedup_key;
-    if (needs_dedup_keys_) dedup_key = partition + " " + std::to_string(message.offset) + " " + std::to_string(rd_kafka_message_timestamp(&message, nullptr));
+    if (needs_dedup_keys_)
+      dedup_key = partition + " " + std::to_string(message.offset) + " " +
+                  std::to_string(rd_kafka_message_timestamp(&message, nullptr));
     ++added_;
     const auto record = record_of(message, headers_);
-    const core::Origin origin{
-        .partition = partition, .sequence = static_cast<std::uint64_t>(message.offset), .dedup_key = dedup_key, .topic = client_.address().topic};
+    const core::Origin origin{.partition = partition,
+                              .sequence = static_cast<std::uint64_t>(message.offset),
+                              .dedup_key = dedup_key,
+                              .topic = client_.address().topic};
     return avro_ ? avro_->add(record, origin) : intake_.add(record, origin);
   }
 
@@ -154,26 +167,34 @@ class GroupMember {
   void advance(std::int32_t partition, std::int64_t reached, std::int64_t next) {
     const auto expected = std::exchange(next_[partition], next);
     advanced_[partition] = next;
-    if (const auto end = unread_ ? unread_->find(partition) : Offsets::iterator(); unread_ && end != unread_->end() && next >= end->second) unread_->erase(end);
+    if (const auto end = unread_ ? unread_->find(partition) : Offsets::iterator();
+        unread_ && end != unread_->end() && next >= end->second)
+      unread_->erase(end);
     if (reached <= expected) return;
     // Compaction and transactions leave gaps too, but do not move the start of the log.
     std::int64_t start = 0, end = 0;
-    if (rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end) || start <= expected) return;
+    if (rd_kafka_get_watermark_offsets(client_.handle(), client_.address().topic.c_str(), partition, &start, &end) ||
+        start <= expected)
+      return;
     const auto resumed = std::min(start, reached);
     intake_.report_lost(static_cast<std::uint64_t>(resumed - expected),
-                        "Kafka removed offsets " + std::to_string(expected) + " to " + std::to_string(resumed - 1) + " of partition " +
-                            std::to_string(partition) + ": raise the topic's retention");
+                        "Kafka removed offsets " + std::to_string(expected) + " to " + std::to_string(resumed - 1) +
+                            " of partition " + std::to_string(partition) + ": raise the topic's retention");
   }
 
   std::size_t unacknowledged() const { return peek_ ? 0 : added_ - group_.acknowledged_count(); }
 
   Result<void> commit_if_due() {
     const bool urgent = unacknowledged() >= core::Intake::kMaxUnacknowledged * 3 / 4;
-    if (!urgent && Clock::now() - committed_at_ < (group_.has_staged() ? kCommitInterval : kTopicCheckInterval)) return core::ok();
+    if (!urgent && Clock::now() - committed_at_ < (group_.has_staged() ? kCommitInterval : kTopicCheckInterval))
+      return core::ok();
     auto result = commit();
     if (result && !next_.empty() && latest_below_ > 0 && !peek_ && intake_.push(kBegun)) latest_below_ = 0;
-    // Reading continues through a change of coordinator or a rebalance, as long as the redeliveries would be recognised.
-    if (!result && result.error().kind == core::ErrorKind::unavailable && unacknowledged() < core::Intake::kMaxUnacknowledged) return core::ok();
+    // Reading continues through a change of coordinator or a rebalance, as long as the redeliveries would be
+    // recognised.
+    if (!result && result.error().kind == core::ErrorKind::unavailable &&
+        unacknowledged() < core::Intake::kMaxUnacknowledged)
+      return core::ok();
     return result;
   }
 
@@ -197,7 +218,8 @@ class GroupMember {
     assignment_.reset();
     if (assigned) {
       assignment_.emplace();
-      for (const auto& element : elements_of(*assigned)) assignment_->emplace(element.partition, RD_KAFKA_OFFSET_INVALID);
+      for (const auto& element : elements_of(*assigned))
+        assignment_->emplace(element.partition, RD_KAFKA_OFFSET_INVALID);
     }
     consumer_.interrupt();
   }
@@ -213,7 +235,8 @@ class GroupMember {
     return core::ok();
   }
 
-  /// A new group commits its starting offsets at once, so that they survive a crash and a recreated topic can be detected.
+  /// A new group commits its starting offsets at once, so that they survive a crash and a recreated topic can be
+  /// detected.
   Result<void> take_partitions(const Offsets& partitions) {
     const auto deadline = Clock::now() + kJoinTimeout;
     FLEXI_TRY(auto stored, group_.load(partitions, deadline));
@@ -250,8 +273,8 @@ class GroupMember {
   GroupOffsets group_;
   std::optional<Offsets> assignment_;  ///< offered by the group and not yet taken
   bool revoked_ = false;
-  Offsets next_;      ///< the next offset to read in each assigned partition
-  Offsets advanced_;  ///< the entries of `next_` that the open batch has changed
+  Offsets next_;                   ///< the next offset to read in each assigned partition
+  Offsets advanced_;               ///< the entries of `next_` that the open batch has changed
   std::optional<Offsets> unread_;  ///< while draining: the end of each assigned partition that has not been reached
   std::uint64_t added_ = 0;
   Clock::time_point committed_at_{};
@@ -263,8 +286,8 @@ class GroupMember {
 class KafkaSource final : public core::Source, public drivers::QueueReader {
  public:
   KafkaSource(Address address, RecordFormat format, std::string_view begin, bool peek)
-      : address_(std::move(address)), format_(std::move(format)), peek_(peek), latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {
-  }
+      : address_(std::move(address)), format_(std::move(format)), peek_(peek),
+        latest_below_(begin == "latest" ? std::numeric_limits<std::int32_t>::max() : 0) {}
 
   Result<void> run(core::Intake& intake) override {
     if (intake.checkpoint() == kBegun) latest_below_ = 0;
@@ -292,16 +315,20 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   std::string group = from.reader, begin = "earliest";
   RecordFormat::Options format_options;
   FLEXI_TRY(auto address, Address::parse(from, [&](runtime::OptionVisitor& v) {
-              v.field("group", group, "The consumer group: each message goes to one of its members", {.never_empty = true});
+              v.field("group", group, "The consumer group: each message goes to one of its members",
+                      {.never_empty = true});
               v.field("begin", begin, "Where a group without offsets starts", {.one_of = "earliest, latest"});
               format_options.describe(v);
             }));
   FLEXI_TRY(auto format, RecordFormat::of(from, format_options));
-  // A killed member keeps its partitions until its session expires. This is the shortest timeout that brokers allow by default.
-  address = address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
+  // A killed member keeps its partitions until its session expires. This is the shortest timeout that brokers allow by
+  // default.
+  address =
+      address.with_defaults({{"group.id", group}, {"session.timeout.ms", "6000"}, {"heartbeat.interval.ms", "2000"}});
   // librdkafka retries a commit for a deleted topic twice. The retries must not reach a new topic of the same name.
   address = address.with_defaults({{"retry.backoff.ms", "2"}});
-  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), std::move(format), begin, from.peek));
+  return std::unique_ptr<core::Source>(std::make_unique<KafkaSource>(std::move(address), std::move(format), begin,
+                                                                     from.peek));
 }
 
 }  // namespace flexi::connectors::kafka

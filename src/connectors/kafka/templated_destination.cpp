@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes each record to the topic that a template gives, over one producer.
 //
-// Invariant: records are written only up to the first one whose topic is not in the committed checkpoint. All records in doubt therefore precede
+// Invariant: records are written only up to the first one whose topic is not in the committed checkpoint. All records
+// in doubt therefore precede
 //   that one, and a topic that has no record before it can be dropped from the checkpoint.
 // Format: a line "TOPIC PARTITION:OFFSET …" for each open topic.
 // Recovery: for each topic as in recovery.hpp, when its first record arrives.
@@ -25,14 +26,20 @@ namespace {
 
 constexpr std::size_t kMaxRefusedTopics = 4'096, kMaxIdsOfOtherTopics = 800'000;
 
-bool has_code(const core::Error& error, rd_kafka_resp_err_t code) { return error.detail.starts_with(rd_kafka_err2str(code)); }
+bool has_code(const core::Error& error, rd_kafka_resp_err_t code) {
+  return error.detail.starts_with(rd_kafka_err2str(code));
+}
 
 bool concerns_topic(const core::Error& error) {
   return error.kind == core::ErrorKind::not_found || has_code(error, RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION) ||
          has_code(error, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
 }
 
-class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::DestinationWarnings {
+class TemplatedDestination final
+    : public core::Destination,
+      public core::RecordDiagnosis,
+      public core::IdleResources,
+      public drivers::DestinationWarnings {
  public:
   explicit TemplatedDestination(TopicWriter::Options options)
       : sample_(options.address), max_topics_(options.max_topics),
@@ -40,7 +47,9 @@ class TemplatedDestination final : public core::Destination, public core::Record
 
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }
-  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override { return writer_.is_at_fault(record); }
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override {
+    return writer_.is_at_fault(record);
+  }
   void release() override { writer_.release(); }
   std::size_t max_batch_records() const override { return kMaxBatchRecords; }
 
@@ -48,14 +57,16 @@ class TemplatedDestination final : public core::Destination, public core::Record
     std::istringstream lines{std::string(checkpoint)};
     topics_.clear();
     for (std::string name, text; std::getline(lines, name, ' ') && std::getline(lines, text);)
-      if (auto offsets = parse_checkpoint(text)) (topics_[name] = std::make_shared<Topic>(created_at_))->recovery.resume(std::move(*offsets));
+      if (auto offsets = parse_checkpoint(text))
+        (topics_[name] = std::make_shared<Topic>(created_at_))->recovery.resume(std::move(*offsets));
     is_covered_ = !topics_.empty();
     return core::ok();
   }
 
   std::string checkpoint() const override {
     std::string text;
-    for (const auto& [name, topic] : topics_) text.append(name).append(" ").append(format_checkpoint(topic->recovery.checkpoint())).append("\n");
+    for (const auto& [name, topic] : topics_)
+      text.append(name).append(" ").append(format_checkpoint(topic->recovery.checkpoint())).append("\n");
     return text;
   }
 
@@ -70,20 +81,23 @@ class TemplatedDestination final : public core::Destination, public core::Record
     FLEXI_TRY(writer_.finish_late_round(started + TopicWriter::kDeliveryTimeout));
     auto writable = delivery;
     FLEXI_TRY(writable.records, open_topics(delivery.records, started));
-    return drivers::deliver_by_target(writable, started + TopicWriter::kLastRoundStart, [&](const std::string& name, const core::Delivery& part) -> Result<void> {
-      limit_known_ids(name);
-      select(name, topics_.at(name));
-      auto result = writer_.deliver(part, started);
-      if (result || !is_refused(result.error())) return result;
-      drivers::reject_unfinished(part.records, result.error());
-      return core::ok();
-    });
+    return drivers::deliver_by_target(writable, started + TopicWriter::kLastRoundStart,
+                                      [&](const std::string& name, const core::Delivery& part) -> Result<void> {
+                                        limit_known_ids(name);
+                                        select(name, topics_.at(name));
+                                        auto result = writer_.deliver(part, started);
+                                        if (result || !is_refused(result.error())) return result;
+                                        drivers::reject_unfinished(part.records, result.error());
+                                        return core::ok();
+                                      });
   }
 
  private:
   using Topic = TopicWriter::Topic;
 
-  void select(const std::string& name, std::shared_ptr<Topic> topic) { writer_.select(name, sample_.name + " (topic " + name + ")", std::move(topic)); }
+  void select(const std::string& name, std::shared_ptr<Topic> topic) {
+    writer_.select(name, sample_.name + " (topic " + name + ")", std::move(topic));
+  }
 
   /// Only the metadata proves that a topic is missing: the leader of a new one may not know it yet.
   bool is_refused(const core::Error& error) {
@@ -115,7 +129,8 @@ class TemplatedDestination final : public core::Destination, public core::Record
     return records.first(changed ? 0 : count);
   }
 
-  Result<void> open_topic(const std::string& name, const std::set<std::string_view>& needed, Clock::time_point deadline) {
+  Result<void> open_topic(const std::string& name, const std::set<std::string_view>& needed,
+                          Clock::time_point deadline) {
     auto topic = std::make_shared<Topic>(created_at_);
     if (is_covered_) topic->recovery.set_covered();
     select(name, topic);
@@ -135,7 +150,8 @@ class TemplatedDestination final : public core::Destination, public core::Record
   }
 
   void warn_of_limit() {
-    warn_once(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) + " topics, which is slow: raise the option max_topics");
+    warn_once(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) +
+              " topics, which is slow: raise the option max_topics");
   }
 
   void limit_known_ids(const std::string& current) {
@@ -159,7 +175,8 @@ class TemplatedDestination final : public core::Destination, public core::Record
 
 }  // namespace
 
-Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern&) {
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to,
+                                                                      const drivers::TargetPattern&) {
   FLEXI_TRY(auto options, TopicWriter::Options::of(to));
   return std::unique_ptr<core::Destination>(std::make_unique<TemplatedDestination>(std::move(options)));
 }

@@ -15,12 +15,14 @@ constexpr std::size_t kMaxClosedTopics = 1'024;
 constexpr std::chrono::seconds kRefreshInterval{30}, kRefreshTimeout{1};
 constexpr std::size_t kLowestRequestLimit = 16 << 10;  ///< a smaller request is not closed for its size
 
-bool is_too_large(rd_kafka_resp_err_t code) { return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE; }
+bool is_too_large(rd_kafka_resp_err_t code) {
+  return code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || code == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
+}
 
 /// Whether the record failed only because another request had.
 bool is_consequence(rd_kafka_resp_err_t code) {
-  return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT || code == RD_KAFKA_RESP_ERR__FATAL ||
-         code == RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
+  return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT ||
+         code == RD_KAFKA_RESP_ERR__FATAL || code == RD_KAFKA_RESP_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER;
 }
 
 std::size_t bytes_of(std::span<const Producer::Report> reports) {
@@ -37,15 +39,21 @@ Result<TopicWriter::Options> TopicWriter::Options::of(const drivers::Endpoint& t
   std::int64_t max_topics = 1'024;
   RecordFormat::Options format_options;
   FLEXI_TRY(auto address, Address::parse(to, [&](runtime::OptionVisitor& v) {
-              v.field("compression", compression, "How requests are compressed", {.one_of = "none, gzip, snappy, lz4, zstd"});
-              v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source", {.one_of = "source, now"});
-              v.field("transactions", transactions, "In a cluster, write in transactions where the login permits them, which fences a former owner");
-              v.field("max_topics", max_topics, "With a template, how many topics stay open; each checkpoint lists them all", {.least = 1, .most = 16'384});
+              v.field("compression", compression, "How requests are compressed",
+                      {.one_of = "none, gzip, snappy, lz4, zstd"});
+              v.field("timestamp", timestamp, "Whether a record keeps the timestamp that it had at its source",
+                      {.one_of = "source, now"});
+              v.field("transactions", transactions,
+                      "In a cluster, write in transactions where the login permits them, which fences a former owner");
+              v.field("max_topics", max_topics,
+                      "With a template, how many topics stay open; each checkpoint lists them all",
+                      {.least = 1, .most = 16'384});
               format_options.describe(v);
             }));
   FLEXI_TRY(auto format, RecordFormat::of(to, format_options));
   address.properties["compression.codec"] = compression;
-  address.properties["isolation.level"] = "read_uncommitted";  // our records may follow another producer's open transaction
+  // Our records may follow another producer's open transaction.
+  address.properties["isolation.level"] = "read_uncommitted";
   return Options{.address = std::move(address),
                  .keep_event_times = timestamp == "source",
                  .may_use_transactions = transactions,
@@ -55,7 +63,8 @@ Result<TopicWriter::Options> TopicWriter::Options::of(const drivers::Endpoint& t
 
 TopicWriter::TopicWriter(Options options, std::function<void(const std::string&)> warn)
     : warn_(std::move(warn)), address_(std::move(options.address)), keep_event_times_(options.keep_event_times),
-      may_use_transactions_(options.may_use_transactions), max_producer_topics_(options.max_topics + kMaxClosedTopics), encoder_(std::move(options.format)) {}
+      may_use_transactions_(options.may_use_transactions), max_producer_topics_(options.max_topics + kMaxClosedTopics),
+      encoder_(std::move(options.format)) {}
 
 void TopicWriter::set_fence(std::string_view writer) {
   if (may_use_transactions_) address_.properties["transactional.id"] = "flexiconnect-" + std::string(writer);
@@ -65,7 +74,8 @@ void TopicWriter::select(std::string topic, std::string name, std::shared_ptr<To
   address_.topic = std::move(topic);
   address_.name = std::move(name);
   topic_ = std::move(state);
-  if (producer_ && (producer_->topic_count() >= max_producer_topics_ || !producer_->select_topic(address_))) producer_.reset();
+  if (producer_ && (producer_->topic_count() >= max_producer_topics_ || !producer_->select_topic(address_)))
+    producer_.reset();
 }
 
 Result<void> TopicWriter::check_topic() {
@@ -119,7 +129,8 @@ Result<void> TopicWriter::connect(Clock::time_point deadline) {
   } else if (Clock::now() - topic_->refreshed_at < kRefreshInterval) {
     return core::ok();
   } else if (auto ends = producer_->refresh(std::min(deadline, Clock::now() + kRefreshTimeout))) {
-    topic_->ends = std::move(ends).value();  // finds new partitions, and keeps the checkpoint recent in those that we do not write to
+    // Finds new partitions, and keeps the checkpoint recent in those that we do not write to.
+    topic_->ends = std::move(ends).value();
   }
   topic_->connected = true;
   topic_->refreshed_at = Clock::now();
@@ -147,12 +158,15 @@ Result<void> TopicWriter::send_round(std::span<core::Outgoing> records, Clock::t
   const auto now = std::chrono::system_clock::now();
   for (auto& outgoing : records) {
     if (outgoing.finished()) continue;
-    if (round_.size() == round_limit_ || !producer_->add(outgoing, sends_event_time(outgoing) ? outgoing.record.event_time : now)) break;
+    if (round_.size() == round_limit_ ||
+        !producer_->add(outgoing, sends_event_time(outgoing) ? outgoing.record.event_time : now))
+      break;
     round_.push_back(&outgoing);
   }
   const bool complete = producer_->wait(deadline);
   const auto reports = producer_->reports();
-  for (std::size_t i = 0; i < reports.size(); ++i) round_[i]->stored = !reports[i].error && (complete || !producer_->is_transactional());
+  for (std::size_t i = 0; i < reports.size(); ++i)
+    round_[i]->stored = !reports[i].error && (complete || !producer_->is_transactional());
   if (complete) return end_round();
   auto error = producer_->client().error_of(RD_KAFKA_RESP_ERR__TIMED_OUT);
   error.sent = core::Sent::maybe;
@@ -181,7 +195,8 @@ bool TopicWriter::leaders_answer() const {
   return other.open() && other.refresh(Clock::now() + kRefreshTimeout);
 }
 
-/// A broker or proxy closes the connection on a request above its limit, and librdkafka would repeat that request for ever.
+/// A broker or proxy closes the connection on a request above its limit, and librdkafka would repeat that request for
+/// ever.
 core::Error TopicWriter::abandon_round() {
   if (const auto reports = producer_->reports(); reports.size() > 1) {
     const auto request_bytes = std::min(producer_->client().number("batch.size"), bytes_of(reports));
@@ -190,13 +205,18 @@ core::Error TopicWriter::abandon_round() {
   producer_.reset();
   topic_->recovery.on_unknown_outcome();
   is_round_abandoned_ = true;
-  return core::unavailable(address_.name + " closes the connection on each attempt: see the broker's socket.request.max.bytes, and the limit of any proxy");
+  return core::unavailable(
+      address_.name +
+      " closes the connection on each attempt: see the broker's socket.request.max.bytes, and the limit of any proxy");
 }
 
 bool TopicWriter::is_at_fault(const core::Outgoing& record) {
   const auto deadline = Clock::now() + kDeliveryTimeout;
-  core::Outgoing copy{
-      .record = record.record, .id = record.id, .by_id = record.by_id, .id_from_caller = record.id_from_caller, .accepted_at = record.accepted_at};
+  core::Outgoing copy{.record = record.record,
+                      .id = record.id,
+                      .by_id = record.by_id,
+                      .id_from_caller = record.id_from_caller,
+                      .accepted_at = record.accepted_at};
   return connect(deadline) && topic_->recovery.mark_stored({&copy, 1}, *producer_, deadline) && !copy.stored;
 }
 
@@ -233,11 +253,12 @@ Result<void> TopicWriter::handle_failure(const Producer::Report& cause) {
   auto& client = producer_->client();
   if (cause.error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP && !std::exchange(event_times_refused_, true)) {
     if (keep_event_times_)
-      warn_("the topic refuses a message's timestamp, so the rest of such a batch gets the current time (raise the topic's message.timestamp limits, or add "
-            "?timestamp=now)");
+      warn_("the topic refuses a message's timestamp, so the rest of such a batch gets the current time (raise the "
+            "topic's message.timestamp limits, or add ?timestamp=now)");
     return core::ok();
   }
-  if (!is_too_large(cause.error) && cause.error != RD_KAFKA_RESP_ERR_INVALID_RECORD) return client.error_of(cause.error);
+  if (!is_too_large(cause.error) && cause.error != RD_KAFKA_RESP_ERR_INVALID_RECORD)
+    return client.error_of(cause.error);
 
   const auto reports = producer_->reports();
   const auto request_limit = client.number("batch.size");
@@ -247,9 +268,11 @@ Result<void> TopicWriter::handle_failure(const Producer::Report& cause) {
     bytes += report.bytes;
     if (++refused > 1 && bytes <= request_limit) shared_request_bytes = bytes;
   }
-  if (refused == 1 && !round_.empty()) round_[static_cast<std::size_t>(&cause - reports.data())]->reject(client.error_of(cause.error));
+  if (refused == 1 && !round_.empty())
+    round_[static_cast<std::size_t>(&cause - reports.data())]->reject(client.error_of(cause.error));
   // The topic's limit is learnt by trial, because reading its configuration requires a further permission.
-  if (is_too_large(cause.error) && shared_request_bytes > 0) address_.properties["batch.size"] = std::to_string(shared_request_bytes / 2);
+  if (is_too_large(cause.error) && shared_request_bytes > 0)
+    address_.properties["batch.size"] = std::to_string(shared_request_bytes / 2);
   else round_limit_ = 1;
   return core::ok();
 }

@@ -3,9 +3,11 @@
 
 // Writes batches to a topic, once and in order per key.
 //
-// Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone can retry it without
-//   duplicates; the next call waits for it, unless the broker keeps closing the connection. A record is rejected only if Kafka refused it in a request of its
-//   own. In a cluster, each round is a transaction whose id names the destination, so that a new owner fences the former one.
+// Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone
+// can retry it without
+//   duplicates; the next call waits for it, unless the broker keeps closing the connection. A record is rejected only
+//   if Kafka refused it in a request of its own. In a cluster, each round is a transaction whose id names the
+//   destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
 #include <functional>
@@ -23,7 +25,8 @@ namespace flexi::connectors::kafka {
 /// Lifetime/threads: one thread, except for the constructor
 class TopicWriter {
  public:
-  static constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(1'000);  ///< the rest is for a last metadata request
+  /// The rest is for a last metadata request.
+  static constexpr auto kDeliveryTimeout = core::Destination::kTimeout - std::chrono::milliseconds(1'000);
   static constexpr std::chrono::seconds kLastRoundStart{2};
 
   struct Options {
@@ -81,9 +84,10 @@ class TopicWriter {
   const bool keep_event_times_, may_use_transactions_;
   const std::size_t max_producer_topics_;  ///< librdkafka frees closed topics only with their producer
   AvroEncoder encoder_;
-  std::shared_ptr<Topic> topic_ = std::make_shared<Topic>(std::chrono::system_clock::now());  ///< shared, because the caller may close it at any time
+  /// Shared, because the caller may close it at any time.
+  std::shared_ptr<Topic> topic_ = std::make_shared<Topic>(std::chrono::system_clock::now());
   std::unique_ptr<Producer> producer_;
-  bool is_fencing_ = false;  ///< it has initialised its transactions
+  bool is_fencing_ = false;             ///< it has initialised its transactions
   std::vector<core::Outgoing*> round_;  ///< parallel to Producer::reports(); empty for a round of an earlier call
   std::size_t round_limit_ = kMaxBatchRecords;
   bool is_round_abandoned_ = false;

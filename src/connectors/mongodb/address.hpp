@@ -12,7 +12,9 @@ struct Address {
   std::string hosts{};  ///< sorted, with their ports
 
   /// For messages about one of its collections.
-  std::string name_of(const std::string& member) const { return collection.empty() ? name + (name.ends_with('/') ? "" : "/") + member : name; }
+  std::string name_of(const std::string& member) const {
+    return collection.empty() ? name + (name.ends_with('/') ? "" : "/") + member : name;
+  }
 
   /// Reads our options, and passes those of a MongoDB connection string on to the driver. The collection may be empty.
   /// @param describe null: our options are ignored

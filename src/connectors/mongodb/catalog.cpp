@@ -25,7 +25,9 @@ tables::NativeObject native_object(std::string kind, std::string_view name, cons
 bool is_internal_collection(std::string_view name) {
   if (!name.starts_with("tmp")) return name.starts_with("system.");
   constexpr const char* kPatterns[] = {"tmp.agg_out.*", "tmp.mr.*", "tmp?????.rename*", "tmp?????.convertToCapped.*"};
-  return std::ranges::any_of(kPatterns, [text = std::string(name)](const char* pattern) { return ::fnmatch(pattern, text.c_str(), 0) == 0; });
+  return std::ranges::any_of(kPatterns, [text = std::string(name)](const char* pattern) {
+    return ::fnmatch(pattern, text.c_str(), 0) == 0;
+  });
 }
 
 Result<Collections> list_collections(Connection& connection, const std::string& name) {
@@ -56,7 +58,8 @@ Result<std::vector<tables::NativeObject>> list_indexes(Connection& connection, c
     if (index["name"].bytes() == "_id_" || index["clustered"]) return;
     Document definition;
     for (auto field = index.first(); field; field.next())
-      if (field.name() != "v" && field.name() != "ns" && field.name() != "background") definition.copy(field.name(), field);
+      if (field.name() != "v" && field.name() != "ns" && field.name() != "background")
+        definition.copy(field.name(), field);
     // It would otherwise inherit the collection's.
     if (!index["collation"]) definition.document("collation", Document().text("locale", "simple"));
     indexes.push_back(native_object("index", index["name"].bytes(), definition));
@@ -74,18 +77,22 @@ Result<std::uint64_t> estimate_documents(Connection& connection, const std::stri
 tables::Schema collection_schema(const std::string& name) {
   return {.engine = "mongodb",
           .table = name,
-          .columns = {{.name = "_id", .type = tables::Type::text, .is_required = true}, {.name = "document", .type = tables::Type::json}},
+          .columns = {{.name = "_id", .type = tables::Type::text, .is_required = true},
+                      {.name = "document", .type = tables::Type::json}},
           .key = {"_id"},
           .document = "document"};
 }
 
-Result<std::vector<tables::NativeObject>> native_objects(Connection& connection, const std::string& name, const CollectionInfo& info) {
-  if (!info.has_details) return core::unavailable("to copy the options and indexes of " + name + ", the user needs the role `read` on its database");
+Result<std::vector<tables::NativeObject>> native_objects(Connection& connection, const std::string& name,
+                                                         const CollectionInfo& info) {
+  if (!info.has_details)
+    return core::unavailable("to copy the options and indexes of " + name +
+                             ", the user needs the role `read` on its database");
   FLEXI_TRY(auto objects, list_indexes(connection, name));
   // A capped mirror would evict other documents than its source does, because the snapshot has another order.
   Document options;
-  for (const auto* option :
-       {"collation", "clusteredIndex", "expireAfterSeconds", "validator", "validationLevel", "validationAction", "changeStreamPreAndPostImages"})
+  for (const auto* option : {"collation", "clusteredIndex", "expireAfterSeconds", "validator", "validationLevel",
+                             "validationAction", "changeStreamPreAndPostImages"})
     options.copy(option, info.options.view()[option]);
   objects.push_back(native_object("options", name, options));
   return objects;

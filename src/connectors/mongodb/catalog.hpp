@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The collections of a database. A definition's native objects are Extended JSON: one of the kind "options", and an "index" for each but that of _id.
+// The collections of a database. A definition's native objects are Extended JSON: one of the kind "options", and an
+// "index" for each but that of _id.
 
 #include <map>
 #include <optional>
@@ -30,7 +31,8 @@ core::Result<std::uint64_t> estimate_documents(Connection& connection, const std
 
 /// Without an origin and native objects.
 tables::Schema collection_schema(const std::string& name);
-core::Result<std::vector<tables::NativeObject>> native_objects(Connection& connection, const std::string& name, const CollectionInfo& info);
+core::Result<std::vector<tables::NativeObject>> native_objects(Connection& connection, const std::string& name,
+                                                               const CollectionInfo& info);
 /// The collection that mirrors a source's table.
 std::string mirror_name(const Address& address, const std::string& schema, const std::string& table);
 

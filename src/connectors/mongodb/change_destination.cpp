@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the same state.
-// Consecutive changes of one kind and collection are one command. In a replica set, only the last command of a delivery waits for the majority.
-// Checkpoint: a JSON object that has, for each collection, the fields that its _id is made of, and under "$cursor" that of MirrorCursor.
+// Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the
+// same state. Consecutive changes of one kind and collection are one command. In a replica set, only the last command
+// of a delivery waits for the majority. Checkpoint: a JSON object that has, for each collection, the fields that its
+// _id is made of, and under "$cursor" that of MirrorCursor.
 //   "$uuid:COLLECTION" has that collection's UUID.
 #include <map>
 #include <set>
@@ -24,8 +25,8 @@ constexpr std::string_view kUuidPrefix = "$uuid:";
 class ChangeDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   ChangeDestination(Address address, WriteOptions options)
-      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_, change_warnings_), cursor_(address_, options_.create),
-        long_commands_(address_) {}
+      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_, change_warnings_),
+        cursor_(address_, options_.create), long_commands_(address_) {}
 
   bool takes_control_events() const override { return options_.create; }
   bool overwrites_by_key() const override { return true; }
@@ -35,7 +36,8 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     if (!saved.parse(checkpoint)) return core::ok();
     for (const auto& member : saved.members()) {
       if (member.name == "$cursor") cursor_.resume(member.text);
-      else if (member.name.starts_with(kUuidPrefix)) uuids_[std::string(member.name.substr(kUuidPrefix.size()))] = member.text;
+      else if (member.name.starts_with(kUuidPrefix))
+        uuids_[std::string(member.name.substr(kUuidPrefix.size()))] = member.text;
       else builder_.keys()[std::string(member.name)] = member.text;
     }
     return core::ok();
@@ -57,9 +59,11 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     auto result = store(delivery);
     if (long_commands_.is_running()) return core::ok();
     long_commands_.forget();
-    if (const auto& warning = builder_.converter().warning(); !warning.empty()) warn_once(address_.name + ": " + warning);
+    if (const auto& warning = builder_.converter().warning(); !warning.empty())
+      warn_once(address_.name + ": " + warning);
     if (cursor_.is_denied())
-      warn_once(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update on flexiconnect_cursors");
+      warn_once(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update "
+                                "on flexiconnect_cursors");
     if (result) return result;
     checked_sources_.clear();
     mirrors_.reset();
@@ -133,10 +137,13 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
   core::Error impossible_change(const core::Outgoing& outgoing, const core::Error& cause) const {
     const auto value = outgoing.record.value_bytes();
     const auto row = runtime::is_json(value) && value.starts_with('{')
-                         ? " with the key " + runtime::text_of_field(value, "key") + " from " + runtime::text_of_field(value, "source")
+                         ? " with the key " + runtime::text_of_field(value, "key") + " from " +
+                               runtime::text_of_field(value, "source")
                          : "";
-    return core::unavailable(address_.name + " cannot apply the change " + std::string(outgoing.id) + row + ": " + cause.message +
-                             ". Changes wait until `when` or `shape` leaves it out or corrects it, or you correct the source and use `--restart`");
+    return core::unavailable(address_.name + " cannot apply the change " + std::string(outgoing.id) + row + ": " +
+                             cause.message +
+                             ". Changes wait until `when` or `shape` leaves it out or corrects it, or you correct the "
+                             "source and use `--restart`");
   }
 
   Result<void> apply(std::span<Operation> operations) {
@@ -145,7 +152,8 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     std::optional<core::Error> refusal;
     std::set<const MirroredTable*> checked;
     while (!refusal && done < operations.size() && (done == 0 || std::chrono::steady_clock::now() < deadline)) {
-      FLEXI_TRY(checked.insert(operations[done].table).second ? mirrors_->check_exists(*operations[done].table) : core::ok());
+      FLEXI_TRY(checked.insert(operations[done].table).second ? mirrors_->check_exists(*operations[done].table)
+                                                              : core::ok());
       FLEXI_TRY(check_source(operations[done]));
       FLEXI_TRY(const auto written, write(operations.subspan(done)));
       done += written.count;
@@ -167,12 +175,15 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     for (const auto& operation : written) {
       if (!operation.table->definition.columns.empty() || !checked.insert(operation.table).second) continue;
       if (operation.mark.snapshot != 0) uuids_.erase(operation.table->collection);
-      if (const auto found = mirrors_->check_identity(*operation.table); !found && !connection_->is_denied()) return found.error();
+      if (const auto found = mirrors_->check_identity(*operation.table); !found && !connection_->is_denied())
+        return found.error();
     }
     return core::ok();
   }
 
-  bool has_new_source(const Operation& operation) const { return !options_.create && !checked_sources_.contains({operation.table, operation.mark}); }
+  bool has_new_source(const Operation& operation) const {
+    return !options_.create && !checked_sources_.contains({operation.table, operation.mark});
+  }
 
   Result<void> check_source(const Operation& operation) {
     constexpr std::size_t kMaxCheckedSources = 65'536;
@@ -191,21 +202,27 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     FLEXI_TRY(const auto limit, upserter_->max_entries(collection));
     std::vector<View> entries;
     for (const auto& operation : operations) {
-      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit || has_new_source(operation)) break;
+      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit ||
+          has_new_source(operation))
+        break;
       entries.push_back(operation.entry.view());
     }
     if (first.kind == Operation::Kind::upsert) {
       auto written = upserter_->write(collection, entries, {.bypasses_validation = unvalidated_.contains(collection)});
       if (written || !connection_->is_denied() || unvalidated_.erase(collection) == 0) return written;
-      return core::unavailable(address_.name_of(collection) + ": a document of the source fails the validator. Changes wait until you grant the role dbAdmin");
+      return core::unavailable(
+          address_.name_of(collection) +
+          ": a document of the source fails the validator. Changes wait until you grant the role dbAdmin");
     }
     FLEXI_TRY(const auto reply, connection_->write(write_command("delete", collection, entries), false));
     return WriteResult::of(reply, entries.size());
   }
 
-  /// A source may have documents from before its validator. Bypassing it needs a privilege, so that is not the first attempt.
+  /// A source may have documents from before its validator. Bypassing it needs a privilege, so that is not the first
+  /// attempt.
   Result<bool> remove_obstacle(MirroredTable& table, View failure) {
-    if (failure["code"].integer() == codes::kValidationFailed) return table.definition.engine == "mongodb" && unvalidated_.insert(table.collection).second;
+    if (failure["code"].integer() == codes::kValidationFailed)
+      return table.definition.engine == "mongodb" && unvalidated_.insert(table.collection).second;
     return mirrors_->suspend_index(table, failure);
   }
 
@@ -214,23 +231,32 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     auto error = write_error(address_, failure);
     const auto code = failure["code"].integer();
     // Parallel arrays, invalid coordinates and a key that is too long are refused by an index.
-    if (code == codes::kValidationFailed || code == codes::kDuplicateKey || code == 171 || code == 16755 || code == 17280)
-      return core::unavailable(address_.name_of(operation.table->collection) + ": " + error.message + ". Changes wait until you " +
-                               (code == codes::kValidationFailed ? "relax its validator with collMod" : "drop that index"));
-    return options_.create && error.kind == core::ErrorKind::invalid_argument ? impossible_change(*operation.outgoing, error) : error;
+    if (code == codes::kValidationFailed || code == codes::kDuplicateKey || code == 171 || code == 16755 ||
+        code == 17280)
+      return core::unavailable(address_.name_of(operation.table->collection) + ": " + error.message +
+                               ". Changes wait until you " +
+                               (code == codes::kValidationFailed ? "relax its validator with collMod"
+                                                                 : "drop that index"));
+    return options_.create && error.kind == core::ErrorKind::invalid_argument
+               ? impossible_change(*operation.outgoing, error)
+               : error;
   }
 
   /// Without a cursor, a write that changes nothing waits for the earlier ones.
   Result<void> confirm(const Operation& last) {
     FLEXI_TRY(cursor_.advance(*connection_, last.outgoing->offset));
     if (!connection_->has_unconfirmed_writes()) return core::ok();
-    FLEXI_TRY(connection_->write(delete_command(last.table->collection, Document().document("_id", Document().array("$in", {}))), true));
+    FLEXI_TRY(connection_->write(delete_command(last.table->collection,
+                                                Document().document("_id", Document().array("$in", {}))),
+                                 true));
     return core::ok();
   }
 
   const Address address_;
   const WriteOptions options_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address_.name + ": " + warning); }};
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
+    warn_once(address_.name + ": " + warning);
+  }};
   std::set<std::pair<const MirroredTable*, drivers::changes::SourceMark>> checked_sources_;
   OperationBuilder builder_;
   MirrorCursor cursor_;

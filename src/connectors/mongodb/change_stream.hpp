@@ -8,7 +8,8 @@
 
 namespace flexi::connectors::mongodb {
 
-/// Opens the stream of the address's collection, or else of its database. @param stage follows $changeStream, unless it is empty
+/// Opens the stream of the address's collection, or else of its database. @param stage follows $changeStream, unless it
+/// is empty
 inline Document watch_command(const Address& address, const Document& options, const Document& stage = {}) {
   Document pipeline, command;
   pipeline.document("0", Document().document("$changeStream", options));
@@ -18,12 +19,14 @@ inline Document watch_command(const Address& address, const Document& options, c
   return command;
 }
 
-/// The cluster time that a resume token begins with, after the type byte 0x82. 0: a compatible server has another format.
+/// The cluster time that a resume token begins with, after the type byte 0x82. 0: a compatible server has another
+/// format.
 inline std::uint64_t token_time(View token) {
   constexpr std::size_t kEnd = 18;
   const auto digits = token["_data"].bytes();
   std::uint64_t time = 0;
-  if (digits.starts_with("82") && digits.size() > kEnd) std::from_chars(digits.data() + 2, digits.data() + kEnd, time, 16);
+  if (digits.starts_with("82") && digits.size() > kEnd)
+    std::from_chars(digits.data() + 2, digits.data() + kEnd, time, 16);
   return time;
 }
 

@@ -20,11 +20,16 @@ constexpr std::int32_t kBatchDocuments = 4096;
 core::Error driver_error(const std::string& name, const bson_error_t& error) {
   const std::string words = error.message;
   if (words.find("uthentication failed") != words.npos || error.domain == MONGOC_ERROR_SCRAM)
-    return core::permission_denied(name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin", words);
-  if (error.domain == MONGOC_ERROR_SERVER_SELECTION) return core::unavailable(name + " can't be reached, or has no primary", words);
-  auto failure =
-      error.domain == MONGOC_ERROR_STREAM ? core::unavailable(name + ": the connection broke or timed out", words) : core::unavailable(name + ": " + words);
-  if (error.domain == MONGOC_ERROR_SERVER && error.code == codes::kUnauthorized) failure.kind = core::ErrorKind::permission_denied;
+    return core::permission_denied(
+        name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin",
+        words);
+  if (error.domain == MONGOC_ERROR_SERVER_SELECTION)
+    return core::unavailable(name + " can't be reached, or has no primary", words);
+  auto failure = error.domain == MONGOC_ERROR_STREAM
+                     ? core::unavailable(name + ": the connection broke or timed out", words)
+                     : core::unavailable(name + ": " + words);
+  if (error.domain == MONGOC_ERROR_SERVER && error.code == codes::kUnauthorized)
+    failure.kind = core::ErrorKind::permission_denied;
   failure.sent = core::Sent::maybe;
   return failure;
 }
@@ -36,7 +41,7 @@ struct Connection::Impl {
   milliseconds timeout;
   std::unique_ptr<mongoc_client_t, Destroy<mongoc_client_destroy>> client{};
   std::unique_ptr<mongoc_client_session_t, Destroy<mongoc_client_session_destroy>> session{};
-  Document options{};  ///< the session and the server, which a cursor requires to stay the same
+  Document options{};      ///< the session and the server, which a cursor requires to stay the same
   std::string election{};  ///< the primary's electionId at the last write; empty: unknown, or the server has none
   bool has_unconfirmed = false;
   std::int64_t transaction = 0;
@@ -48,11 +53,15 @@ Connection::~Connection() = default;
 Result<std::unique_ptr<Connection>> Connection::open(const Address& address, milliseconds timeout) {
   start_driver();
   bson_error_t error{};
-  const std::unique_ptr<mongoc_uri_t, Destroy<mongoc_uri_destroy>> uri(mongoc_uri_new_with_error(address.uri.c_str(), nullptr));
-  if (!uri) return core::invalid_argument(address.name + ": a host or a connection option is not valid");  // the driver's words may contain the password
-  for (const auto& [option, time] :
-       {std::pair(MONGOC_URI_SOCKETTIMEOUTMS, timeout), {MONGOC_URI_CONNECTTIMEOUTMS, kConnectTimeout}, {MONGOC_URI_SERVERSELECTIONTIMEOUTMS, kConnectTimeout}})
-    if (!mongoc_uri_has_option(uri.get(), option)) mongoc_uri_set_option_as_int32(uri.get(), option, static_cast<std::int32_t>(time.count()));
+  const std::unique_ptr<mongoc_uri_t, Destroy<mongoc_uri_destroy>> uri(mongoc_uri_new_with_error(address.uri.c_str(),
+                                                                                                 nullptr));
+  // The driver's words may contain the password.
+  if (!uri) return core::invalid_argument(address.name + ": a host or a connection option is not valid");
+  for (const auto& [option, time] : {std::pair(MONGOC_URI_SOCKETTIMEOUTMS, timeout),
+                                     {MONGOC_URI_CONNECTTIMEOUTMS, kConnectTimeout},
+                                     {MONGOC_URI_SERVERSELECTIONTIMEOUTMS, kConnectTimeout}})
+    if (!mongoc_uri_has_option(uri.get(), option))
+      mongoc_uri_set_option_as_int32(uri.get(), option, static_cast<std::int32_t>(time.count()));
   if (!mongoc_uri_has_option(uri.get(), MONGOC_URI_APPNAME)) mongoc_uri_set_appname(uri.get(), "flexiconnect");
 
   auto impl = std::make_unique<Impl>(Impl{address.name, address.database, mongoc_uri_get_appname(uri.get()), timeout});
@@ -75,7 +84,8 @@ Result<Document> Connection::run(const Document& command) { return run_on(impl_-
 Result<Document> Connection::run_on(const char* database, const Document& command) {
   bson_t reply;
   bson_error_t error{};
-  const bool done = mongoc_client_command_with_opts(impl_->client.get(), database, command.get(), nullptr, impl_->options.get(), &reply, &error);
+  const bool done = mongoc_client_command_with_opts(impl_->client.get(), database, command.get(), nullptr,
+                                                    impl_->options.get(), &reply, &error);
   Document copy(View{{reinterpret_cast<const char*>(bson_get_data(&reply)), reply.len}});
   bson_destroy(&reply);
   code_ = !done && error.domain == MONGOC_ERROR_SERVER ? static_cast<int>(error.code) : 0;
@@ -84,18 +94,20 @@ Result<Document> Connection::run_on(const char* database, const Document& comman
 }
 
 Result<Document> Connection::write(Document command, bool durable) {
-  // The driver reconnects silently, and mongos hides a failover. Only an unchanged electionId shows that earlier writes were not rolled back.
+  // The driver reconnects silently, and mongos hides a failover. Only an unchanged electionId shows that earlier writes
+  // were not rolled back.
   durable = durable || impl_->election.empty();
   Document concern;
-  durable ? concern.text("w", "majority").boolean("j", true).int64("wtimeout", impl_->timeout.count() * 3 / 4) : concern.int32("w", 1);
+  durable ? concern.text("w", "majority").boolean("j", true).int64("wtimeout", impl_->timeout.count() * 3 / 4)
+          : concern.int32("w", 1);
   FLEXI_TRY(auto reply, run(command.document("writeConcern", concern)));
   const auto id = reply.view()["electionId"];
   const auto election = id ? id_bytes(id) : std::string();
   const bool is_new_primary = std::exchange(impl_->election, election) != election;
   const bool may_have_lost = std::exchange(impl_->has_unconfirmed, !durable) && is_new_primary;
   if (!may_have_lost && !reply.view()["writeConcernError"]) return reply;
-  auto error = core::unavailable(impl_->name +
-                                 (may_have_lost ? ": an election may have rolled back the last writes" : ": the majority has not confirmed the write in time"));
+  auto error = core::unavailable(impl_->name + (may_have_lost ? ": an election may have rolled back the last writes"
+                                                              : ": the majority has not confirmed the write in time"));
   error.sent = core::Sent::maybe;
   return error;
 }
@@ -120,14 +132,16 @@ Result<Document> Connection::write_atomically(std::span<Document> commands) {
   Document commit;
   commit.int32("commitTransaction", 1).document("writeConcern", Document().text("w", "majority").boolean("j", true));
   FLEXI_TRY(auto reply, run_on("admin", in_transaction(commit)));
-  if (reply.view()["writeConcernError"]) return core::unavailable(impl_->name + ": the majority has not confirmed the transaction");
+  if (reply.view()["writeConcernError"])
+    return core::unavailable(impl_->name + ": the majority has not confirmed the transaction");
   return reply;
 }
 
 bool Connection::has_unconfirmed_writes() const { return impl_->has_unconfirmed; }
 
 Cursor::~Cursor() {
-  if (id_ != 0) (void)connection_.run(Document().text("killCursors", collection_).array("cursors", Document().int64("0", id_)));
+  if (id_ != 0)
+    (void)connection_.run(Document().text("killCursors", collection_).array("cursors", Document().int64("0", id_)));
 }
 
 Result<void> Cursor::take(const Document& command) {
@@ -148,7 +162,9 @@ Result<void> Cursor::fetch(milliseconds wait) {
   return take(command);
 }
 
-std::vector<View> Cursor::batch() const { return (state()["nextBatch"] ? state()["nextBatch"] : state()["firstBatch"]).view().documents(); }
+std::vector<View> Cursor::batch() const {
+  return (state()["nextBatch"] ? state()["nextBatch"] : state()["firstBatch"]).view().documents();
+}
 
 Result<ServerInfo> describe_server(Connection& connection) {
   FLEXI_TRY(const auto reply, connection.run(Document().int32("isMaster", 1)));
@@ -165,7 +181,8 @@ Result<std::uint64_t> cluster_time(Connection& connection) {
   return reply.view()["operationTime"].timestamp();
 }
 
-Result<void> read_all(Connection& connection, const Document& command, const std::function<void(View document)>& on_document) {
+Result<void> read_all(Connection& connection, const Document& command,
+                      const std::function<void(View document)>& on_document) {
   Cursor cursor(connection);
   FLEXI_TRY(cursor.open(command));
   for (;;) {
@@ -175,9 +192,14 @@ Result<void> read_all(Connection& connection, const Document& command, const std
   }
 }
 
-Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter, const Document& projection) {
+Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter,
+                          const Document& projection) {
   Document command;
-  command.text("find", collection).document("filter", filter).document("projection", projection).int32("limit", 1).boolean("singleBatch", true);
+  command.text("find", collection)
+      .document("filter", filter)
+      .document("projection", projection)
+      .int32("limit", 1)
+      .boolean("singleBatch", true);
   // A server's default may be `majority`, which would hide our own unconfirmed writes.
   FLEXI_TRY(const auto reply, connection.run(command.document("readConcern", Document().text("level", "local"))));
   return Document(reply.view()["cursor"]["firstBatch"]["0"].view());
@@ -193,23 +215,32 @@ Document update_command(const std::string& collection, const Document& entry) {
 }
 
 Document delete_command(const std::string& collection, const Document& filter) {
-  return std::move(Document().text("delete", collection).array("deletes", Document().document("0", Document().document("q", filter).int32("limit", 0))));
+  return std::move(Document()
+                       .text("delete", collection)
+                       .array("deletes", Document().document("0", Document().document("q", filter).int32("limit", 0))));
 }
 
-Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,
+Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids,
+                         std::uint64_t after_time,
                          const std::function<void(std::string id, View document)>& on_document) {
   if (ids.count() == 0) return core::ok();
   Document command;
-  command.text("find", collection).document("filter", Document().document("_id", Document().array("$in", ids))).int32("batchSize", kBatchDocuments);
-  if (after_time != 0) command.document("readConcern", Document().text("level", "majority").timestamp("afterClusterTime", after_time));
-  return read_all(connection, command, [&on_document](View document) { on_document(id_bytes(document["_id"]), document); });
+  command.text("find", collection)
+      .document("filter", Document().document("_id", Document().array("$in", ids)))
+      .int32("batchSize", kBatchDocuments);
+  if (after_time != 0)
+    command.document("readConcern", Document().text("level", "majority").timestamp("afterClusterTime", after_time));
+  return read_all(connection, command,
+                  [&on_document](View document) { on_document(id_bytes(document["_id"]), document); });
 }
 
 core::Error write_error(const Address& address, View entry) {
   // Bad values and names, validation, an immutable or invalid _id, duplicate or unindexable keys, and sizes.
-  constexpr int kDocumentCodes[] = {2, 9, 14, 15, 22, 28, 40, 52, 53, 54, 56, 57, 61, 66, 121, 171, 10334, 11000, 16755, 17280, 17419, 17420};
+  constexpr int kDocumentCodes[] = {2,  9,  14, 15,  22,  28,    40,    52,    53,    54,    56,
+                                    57, 61, 66, 121, 171, 10334, 11000, 16755, 17280, 17419, 17420};
   const std::string words(entry["errmsg"].bytes());
-  if (std::ranges::count(kDocumentCodes, entry["code"].integer()) > 0) return core::invalid_argument("the collection refuses the document: " + words);
+  if (std::ranges::count(kDocumentCodes, entry["code"].integer()) > 0)
+    return core::invalid_argument("the collection refuses the document: " + words);
   return core::unavailable(address.name + ": " + words);
 }
 

@@ -13,12 +13,13 @@ namespace flexi::connectors::mongodb {
 
 /// Source: MongoDB manual, "Error Codes"
 namespace codes {
-inline constexpr int kUnauthorized = 13, kDuplicateKey = 11000, kHistoryLost = 286, kStreamFatal = 280, kUnknownStage = 40324;
+inline constexpr int kUnauthorized = 13, kDuplicateKey = 11000, kHistoryLost = 286, kStreamFatal = 280,
+                     kUnknownStage = 40324;
 inline constexpr int kNoCollection = 26, kNoIndex = 27, kValidationFailed = 121, kAtlasError = 8000;
-}// namespace codes
+}  // namespace codes
 
-/// One session with one server, the primary or a router. After an error that is not the server's answer, it must be opened again.
-/// Lifetime/threads: one thread, which it blocks
+/// One session with one server, the primary or a router. After an error that is not the server's answer, it must be
+/// opened again. Lifetime/threads: one thread, which it blocks
 class Connection {
  public:
   /// @param timeout of each command, unless the address has socketTimeoutMS
@@ -38,7 +39,8 @@ class Connection {
   /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
   /// @return the reply, which may have writeErrors
   core::Result<Document> write(Document command, bool durable);
-  /// Runs write commands in one transaction, and waits for the majority. @return the reply that has writeErrors, or else the last
+  /// Runs write commands in one transaction, and waits for the majority. @return the reply that has writeErrors, or
+  /// else the last
   core::Result<Document> write_atomically(std::span<Document> commands);
   /// As a durable write(), but writeErrors are failures too.
   core::Result<Document> write_all(Document command);
@@ -88,18 +90,23 @@ core::Result<ServerInfo> describe_server(Connection& connection);
 core::Result<std::uint64_t> cluster_time(Connection& connection);
 
 /// Runs a command that returns a cursor.
-core::Result<void> read_all(Connection& connection, const Document& command, const std::function<void(View document)>& on_document);
+core::Result<void> read_all(Connection& connection, const Document& command,
+                            const std::function<void(View document)>& on_document);
 /// @return without elements if nothing matches
-core::Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter, const Document& projection = {});
+core::Result<Document> find_one(Connection& connection, const std::string& collection, const Document& filter,
+                                const Document& projection = {});
 /// {"_id": …} of a document that matches.
-core::Result<std::optional<Document>> find_id(Connection& connection, const std::string& collection, const Document& filter);
+core::Result<std::optional<Document>> find_id(Connection& connection, const std::string& collection,
+                                              const Document& filter);
 
 /// Each has one entry.
 Document update_command(const std::string& collection, const Document& entry);
 Document delete_command(const std::string& collection, const Document& filter);
 
-/// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is committed up to this cluster time; 0: no condition
-core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids, std::uint64_t after_time,
+/// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is
+/// committed up to this cluster time; 0: no condition
+core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids,
+                               std::uint64_t after_time,
                                const std::function<void(std::string id, View document)>& on_document);
 
 /// The error of one entry of writeErrors: invalid_argument if it concerns the document, otherwise unavailable.

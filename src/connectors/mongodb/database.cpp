@@ -16,11 +16,13 @@ namespace {
 
 class MongodbDatabase final : public tables::Database {
  public:
-  MongodbDatabase(Address address, std::unique_ptr<Connection> connection) : address_(std::move(address)), connection_(std::move(connection)) {}
+  MongodbDatabase(Address address, std::unique_ptr<Connection> connection)
+      : address_(std::move(address)), connection_(std::move(connection)) {}
 
   Result<std::string> identity() override {
     FLEXI_TRY(const auto server, describe_server(*connection_));
-    return "mongodb " + (server.process.empty() ? address_.hosts : runtime::to_hex(server.process)) + " " + address_.database;
+    return "mongodb " + (server.process.empty() ? address_.hosts : runtime::to_hex(server.process)) + " " +
+           address_.database;
   }
 
   bool names_table() const override { return !address_.collection.empty(); }
@@ -39,7 +41,8 @@ class MongodbDatabase final : public tables::Database {
     return listed.empty() ? std::nullopt : std::optional(collection_schema(name));
   }
 
-  Result<void> read(const tables::Schema& table, std::span<const std::string> /*keys*/, const RowHandler& handle) override {
+  Result<void> read(const tables::Schema& table, std::span<const std::string> /*keys*/,
+                    const RowHandler& handle) override {
     // `keys` may come from another engine, where an ObjectId is text, so a query for them could miss documents.
     Cursor cursor(*connection_);
     FLEXI_TRY(cursor.open(Document().text("find", table.table)));
@@ -69,7 +72,8 @@ class MongodbDatabase final : public tables::Database {
 Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {
   FLEXI_TRY(auto address, Address::of(endpoint, nullptr));
   FLEXI_TRY(auto connection, Connection::open(address, std::chrono::minutes(1)));
-  return std::unique_ptr<tables::Database>(std::make_unique<MongodbDatabase>(std::move(address), std::move(connection)));
+  return std::unique_ptr<tables::Database>(std::make_unique<MongodbDatabase>(std::move(address),
+                                                                             std::move(connection)));
 }
 
 }  // namespace flexi::connectors::mongodb

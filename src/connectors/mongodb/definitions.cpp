@@ -8,7 +8,9 @@ using core::Result;
 
 namespace {
 
-std::string definition_digest(const std::string& text) { return text.empty() ? "" : std::to_string(runtime::name_hash(text)); }
+std::string definition_digest(const std::string& text) {
+  return text.empty() ? "" : std::to_string(runtime::name_hash(text));
+}
 
 std::string expiry_digest(const tables::Schema& definition) {
   std::string rules;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stores messages as documents, in order. The delivery state is their _id: after a crash or an unknown outcome, they are written again, and those
-// that the collection already has are recognised.
+// Stores messages as documents, in order. The delivery state is their _id: after a crash or an unknown outcome, they
+// are written again, and those that the collection already has are recognised.
 #include <map>
 
 #include "connectors/mongodb/catalog.hpp"
@@ -24,24 +24,33 @@ namespace {
 Result<void> check_collection(Connection& connection, const Address& address) {
   // In this form, listing needs a login but no privilege.
   if (address.collection.empty())
-    return Cursor(connection).open(Document().int32("listCollections", 1).boolean("nameOnly", true).boolean("authorizedCollections", true));
+    return Cursor(connection)
+        .open(Document().int32("listCollections", 1).boolean("nameOnly", true).boolean("authorizedCollections", true));
   FLEXI_TRY(const auto listed, list_collections(connection, address.collection));
   for (const auto& [name, info] : listed)
     if (info.type == "timeseries" || info.type == "view")
-      return core::invalid_argument(address.name + " is a " + info.type + ", which has no unique _id to prevent duplicates: name an ordinary collection");
+      return core::invalid_argument(address.name + " is a " + info.type +
+                                    ", which has no unique _id to prevent duplicates: name an ordinary collection");
   return core::ok();
 }
 
-/// Codes from 10000 on mostly name one check of a value, such as that of a text, hashed or geospatial index. The others concern the server.
+/// Codes from 10000 on mostly name one check of a value, such as that of a text, hashed or geospatial index. The others
+/// concern the server.
 bool may_concern_document(std::int64_t code) {
-  constexpr int kServerCodes[] = {10058, 10107, 11600, 11601, 11602, 12501, 12586, 12587, 13297, 13388, 13435, 13436, 14031, 46841, 50915};
+  constexpr int kServerCodes[] = {10058, 10107, 11600, 11601, 11602, 12501, 12586, 12587,
+                                  13297, 13388, 13435, 13436, 14031, 46841, 50915};
   return code >= 10'000 && std::ranges::count(kServerCodes, code) == 0;
 }
 
-class CollectionDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources, public drivers::DestinationWarnings {
+class CollectionDestination final
+    : public core::Destination,
+      public core::RecordDiagnosis,
+      public core::IdleResources,
+      public drivers::DestinationWarnings {
  public:
   CollectionDestination(Address address, WriteOptions options)
-      : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)), converter_(options_.fractions == "decimal") {}
+      : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)),
+        converter_(options_.fractions == "decimal") {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     has_unknown_refusal_ = has_unknown_outcome_ = false;
@@ -72,7 +81,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
   bool overwrites_by_key() const override { return options_.upsert; }
 
   Result<void> connect(std::string_view flow) {
-    FLEXI_TRY(connection_, options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
+    FLEXI_TRY(connection_,
+              options_.upsert ? open_after_earlier_writes(address_) : Connection::open(address_, kWriteTimeout));
     upserter_.emplace(*connection_);
     FLEXI_TRY(check_collection(*connection_, address_));
     return note_other_writer(*connection_, address_.collection, flow);
@@ -102,7 +112,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
       return document;
     }
     if (!parser_.parse(outgoing.record.value_bytes()))
-      return core::invalid_argument("a document must be a JSON object; to store other messages, name a field for them with ?payload=");
+      return core::invalid_argument(
+          "a document must be a JSON object; to store other messages, name a field for them with ?payload=");
     const auto& fields = parser_.members();
     const bool has_id = std::ranges::count(fields, "_id", &runtime::JsonMember::name) > 0;
     if (has_id && !key_.empty() && !std::ranges::equal(key_, kOwnId))
@@ -118,7 +129,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
     std::vector<Document> updates;
     std::vector<View> entries;
     for (const auto& [outgoing, document] : pending.first(std::min(pending.size(), limit))) {
-      if (options_.upsert) updates.emplace_back().document("q", id_filter(document)).document("u", document).boolean("upsert", true);
+      if (options_.upsert)
+        updates.emplace_back().document("q", id_filter(document)).document("u", document).boolean("upsert", true);
       entries.push_back(options_.upsert ? updates.back().view() : document.view());
     }
     if (options_.upsert) return upserter_->write(address_.collection, entries, {.durable = true});
@@ -128,10 +140,12 @@ class CollectionDestination final : public core::Destination, public core::Recor
 
   Result<void> store(std::vector<Pending> pending) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-    for (bool is_first = true; !pending.empty() && (is_first || std::chrono::steady_clock::now() < deadline); is_first = false) {
+    for (bool is_first = true; !pending.empty() && (is_first || std::chrono::steady_clock::now() < deadline);
+         is_first = false) {
       FLEXI_TRY(const auto written, write(pending));
       for (auto& each : std::span(pending).first(written.count)) each.outgoing->stored = true;
-      FLEXI_TRY(written.failure ? settle(std::span(pending).subspan(written.count), written.failure->view()) : core::ok());
+      FLEXI_TRY(written.failure ? settle(std::span(pending).subspan(written.count), written.failure->view())
+                                : core::ok());
       std::erase_if(pending, [](auto& each) { return each.outgoing->finished(); });
     }
     return core::ok();
@@ -140,7 +154,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
   /// Finishes the first record, whose write has failed, and the known ones that follow it.
   Result<void> settle(std::span<Pending> rest, View failure) {
     auto error = write_error(address_, failure);
-    has_unknown_refusal_ = error.kind != core::ErrorKind::invalid_argument && may_concern_document(failure["code"].integer());
+    has_unknown_refusal_ =
+        error.kind != core::ErrorKind::invalid_argument && may_concern_document(failure["code"].integer());
     if (error.kind != core::ErrorKind::invalid_argument) return error;
     if (failure["code"].integer() == codes::kDuplicateKey && !options_.upsert) {
       FLEXI_TRY(recognise(rest));
@@ -154,7 +169,9 @@ class CollectionDestination final : public core::Destination, public core::Recor
     for (const auto& each : rest) ids.copy(ids.next_index(), each.document.view()["_id"]);
     std::map<std::string, std::size_t> digests;
     const std::hash<std::string_view> digest;
-    FLEXI_TRY(find_by_ids(*connection_, address_.collection, ids, 0, [&](std::string id, View document) { digests[std::move(id)] = digest(document.bytes); }));
+    FLEXI_TRY(find_by_ids(*connection_, address_.collection, ids, 0, [&](std::string id, View document) {
+      digests[std::move(id)] = digest(document.bytes);
+    }));
     for (auto& [outgoing, document] : rest) {
       const auto id = document.view()["_id"];
       const auto known = digests.find(id_bytes(id));
@@ -164,7 +181,8 @@ class CollectionDestination final : public core::Destination, public core::Recor
         outgoing->stored = true;
         ++skipped_records_;
       } else {
-        outgoing->reject(core::conflict("the collection has another document with this _id (to replace it, add ?upsert=yes)"));
+        outgoing->reject(
+            core::conflict("the collection has another document with this _id (to replace it, add ?upsert=yes)"));
       }
     }
     return core::ok();
@@ -195,9 +213,12 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   if (!options.payload.empty() && (!options.key.empty() || options.apply == "changes" || options.payload == "_id"))
     return to.wrong("option payload must not be _id, and excludes key and apply=changes");
   if (options.apply == "changes") return make_change_destination(std::move(address), options);
-  if (!to.option("events").empty()) return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
-  if (address.collection.empty()) return to.wrong("names no collection: write mongodb://user:password@host/database/collection");
-  return std::unique_ptr<core::Destination>(std::make_unique<CollectionDestination>(std::move(address), std::move(options)));
+  if (!to.option("events").empty())
+    return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
+  if (address.collection.empty())
+    return to.wrong("names no collection: write mongodb://user:password@host/database/collection");
+  return std::unique_ptr<core::Destination>(std::make_unique<CollectionDestination>(std::move(address),
+                                                                                    std::move(options)));
 }
 
 }  // namespace flexi::connectors::mongodb

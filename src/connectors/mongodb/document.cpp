@@ -53,7 +53,8 @@ std::uint64_t Element::timestamp() const {
   return std::uint64_t{seconds} << 32 | increment;
 }
 
-Document::Document(View copied) : bson_(copied ? bson_new_from_data(bytes_of(copied), copied.bytes.size()) : bson_new()) {}
+Document::Document(View copied)
+    : bson_(copied ? bson_new_from_data(bytes_of(copied), copied.bytes.size()) : bson_new()) {}
 
 Document& Document::text(std::string_view name, std::string_view value) {
   bson_append_utf8(get(), data_of(name), length_of(name), data_of(value), length_of(value));
@@ -76,7 +77,8 @@ Document& Document::boolean(std::string_view name, bool value) {
 }
 
 Document& Document::timestamp(std::string_view name, std::uint64_t value) {
-  bson_append_timestamp(get(), data_of(name), length_of(name), static_cast<std::uint32_t>(value >> 32), static_cast<std::uint32_t>(value));
+  bson_append_timestamp(get(), data_of(name), length_of(name), static_cast<std::uint32_t>(value >> 32),
+                        static_cast<std::uint32_t>(value));
   return *this;
 }
 

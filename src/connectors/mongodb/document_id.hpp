@@ -8,8 +8,10 @@
 
 namespace flexi::connectors::mongodb {
 
-/// Appends `_id`: the value of a single field, or a document of several. @return invalid_argument if one of them has no value
-inline core::Result<void> append_id(Document& to, JsonConverter& converter, std::span<const std::string> names, std::span<const runtime::JsonMember> fields) {
+/// Appends `_id`: the value of a single field, or a document of several. @return invalid_argument if one of them has no
+/// value
+inline core::Result<void> append_id(Document& to, JsonConverter& converter, std::span<const std::string> names,
+                                    std::span<const runtime::JsonMember> fields) {
   Document compound;
   for (const auto& name : names) {
     const auto field = std::ranges::find(fields, name, &runtime::JsonMember::name);
@@ -31,18 +33,25 @@ inline Document id_filter(const Document& document) {
 /// An update that sets these fields. Unlike $set, it does not read a dot in a name as a path.
 inline Document merge_pipeline(const Document& fields) {
   Document stage;
-  stage.document("$replaceWith", Document().array("$mergeObjects", Document().text("0", "$$ROOT").document("1", Document().document("$literal", fields))));
+  stage.document("$replaceWith",
+                 Document()
+                     .array("$mergeObjects",
+                            Document().text("0", "$$ROOT").document("1", Document().document("$literal", fields))));
   return std::move(Document().document("0", stage));
 }
 
-inline View merged_fields(View pipeline) { return pipeline["0"]["$replaceWith"]["$mergeObjects"]["1"]["$literal"].view(); }
+inline View merged_fields(View pipeline) {
+  return pipeline["0"]["$replaceWith"]["$mergeObjects"]["1"]["$literal"].view();
+}
 
 /// Appends all but `_id`. @return invalid_argument also if the document has become too large
-inline core::Result<void> append_fields(Document& to, JsonConverter& converter, std::span<const runtime::JsonMember> fields) {
+inline core::Result<void> append_fields(Document& to, JsonConverter& converter,
+                                        std::span<const runtime::JsonMember> fields) {
   for (const auto& field : fields) {
     FLEXI_TRY(field.name == "_id" ? core::ok() : converter.append(to, field.name, field));
   }
-  if (to.view().bytes.size() > kMaxDocumentBytes) return core::invalid_argument("the document has more than 16 MiB, which is MongoDB's limit");
+  if (to.view().bytes.size() > kMaxDocumentBytes)
+    return core::invalid_argument("the document has more than 16 MiB, which is MongoDB's limit");
   return core::ok();
 }
 

@@ -25,7 +25,8 @@ Document current_operations(const std::string& application) {
 /// The server shows a write command's current entry, or else the command itself.
 bool is_write_at(const Address& address, View operation) {
   const auto kind = operation["op"].bytes(), name = operation["ns"].bytes();
-  if (kind != "update" && kind != "remove" && !operation["command"]["update"] && !operation["command"]["delete"]) return false;
+  if (kind != "update" && kind != "remove" && !operation["command"]["update"] && !operation["command"]["delete"])
+    return false;
   if (!name.starts_with(address.database + ".")) return false;
   const auto collection = name.substr(address.database.size() + 1);
   return address.collection.empty() || collection == address.collection || collection == "$cmd";
@@ -35,7 +36,8 @@ bool is_write_at(const Address& address, View operation) {
 Result<std::set<std::string>> running_writes(Connection& connection, const Address& address) {
   std::set<std::string> ids;
   const auto reply = connection.run_on("admin", current_operations(connection.application()));
-  // Hosted and compatible servers refuse it with codes of their own. A server that is failing also refuses the next write.
+  // Hosted and compatible servers refuse it with codes of their own. A server that is failing also refuses the next
+  // write.
   if (!reply && connection.code() != 0) return ids;
   if (!reply) return reply.error();
   for (const auto operation : reply.value().view()["cursor"]["firstBatch"].view().documents())
@@ -50,7 +52,8 @@ Result<std::unique_ptr<Connection>> open_after_earlier_writes(const Address& add
   FLEXI_TRY(auto connection, Connection::open(address, kWriteTimeout));
   FLEXI_TRY(auto earlier, running_writes(*connection, address));
   while (!earlier.empty()) {
-    if (std::chrono::steady_clock::now() > deadline) return core::unavailable(address.name + ": an earlier write is still running on the server");
+    if (std::chrono::steady_clock::now() > deadline)
+      return core::unavailable(address.name + ": an earlier write is still running on the server");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     FLEXI_TRY(const auto running, running_writes(*connection, address));
     std::erase_if(earlier, [&running](auto& id) { return !running.contains(id); });

@@ -9,14 +9,20 @@ namespace flexi::connectors::mongodb {
 
 namespace {
 
-constexpr std::string_view kInvalidText = "Extended JSON cannot express the document: a string is not UTF-8, or a field has a name such as $oid";
+constexpr std::string_view kInvalidText =
+    "Extended JSON cannot express the document: a string is not UTF-8, or a field has a name such as $oid";
 
 }  // namespace
 
 EventWriter::EventWriter(core::Intake& intake, Position& position, const Address& address, std::string payload_field,
                          const drivers::changes::WrittenFormat& format)
     : intake_(intake), position_(position), payload_field_(std::move(payload_field)),
-      source_(runtime::JsonWriter().begin_object().field("connector", "mongodb").field("db", address.database).key("collection").take()),
+      source_(runtime::JsonWriter()
+                  .begin_object()
+                  .field("connector", "mongodb")
+                  .field("db", address.database)
+                  .key("collection")
+                  .take()),
       is_debezium_(format.is_debezium()) {}
 
 bool EventWriter::add(const DocumentEvent& event) {
@@ -27,7 +33,11 @@ bool EventWriter::add(const DocumentEvent& event) {
   if (!payload_field_.empty()) return (event.op != 'r' && event.op != 'c') || add_payload(event.after);
   bool is_valid = append_extended_json(key_.assign("{\"_id\":"), event.id);
   key_ += '}';
-  value_.assign("{\"op\":\"").append(1, event.op).append("\",\"key\":").append(event.id ? key_ : "null").append(",\"before\":");
+  value_.assign("{\"op\":\"")
+      .append(1, event.op)
+      .append("\",\"key\":")
+      .append(event.id ? key_ : "null")
+      .append(",\"before\":");
   if (event.op == 'd' && !event.before) value_ += key_;
   else is_valid &= append_extended_json(value_, event.before);
   is_valid &= append_extended_json(value_.append(",\"after\":"), event.after);
@@ -40,7 +50,8 @@ bool EventWriter::add(const DocumentEvent& event) {
       .append(std::to_string(event.cluster_time & 0xffff'ffff));
   value_ += event.is_looked_up ? ",\"lookup\":true}}" : "}}";
   if (is_debezium_ && is_valid) return add_debezium(event.op);
-  return add_record({.value = value_, .key = event.id ? std::optional<std::string_view>(key_) : std::nullopt}, is_valid ? "" : kInvalidText);
+  return add_record({.value = value_, .key = event.id ? std::optional<std::string_view>(key_) : std::nullopt},
+                    is_valid ? "" : kInvalidText);
 }
 
 /// It has no number, so that the ids of changes do not depend on the destinations.
@@ -52,7 +63,8 @@ void EventWriter::add_control(const tables::ControlEvent& event) {
 
 void EventWriter::add_settled() {
   if (sends_control_events() && !position_.is_settled)
-    add_control({.kind = tables::ControlEvent::Kind::settled, .definition = {.engine = "mongodb", .origin = position_.origin}});
+    add_control({.kind = tables::ControlEvent::Kind::settled,
+                 .definition = {.engine = "mongodb", .origin = position_.origin}});
 }
 
 bool EventWriter::push() {
@@ -63,7 +75,9 @@ bool EventWriter::push() {
     if (collection.state == CollectionPosition::State::absent) continue;
     auto& table = report.emplace_back(progress_[name]);
     table.name = name;
-    table.state = collection.state == CollectionPosition::State::copying ? Shown::copying : collection.needs_snapshot() ? Shown::waiting : Shown::following;
+    table.state = collection.state == CollectionPosition::State::copying ? Shown::copying
+                  : collection.needs_snapshot()                          ? Shown::waiting
+                                                                         : Shown::following;
   }
   if (wants_updates()) intake_.report_tables(report);
   return intake_.push(position_.str());
@@ -87,13 +101,15 @@ bool EventWriter::add_payload(View document) {
   const bool is_valid = field.type() == BSON_TYPE_UTF8 || append_extended_json(value_.erase(), field);
   const auto text = field.type() == BSON_TYPE_UTF8 ? field.bytes() : value_;
   if (text.find("$message") != text.npos)
-    if (const auto content = drivers::wire::content_of(core::Json{std::string(text)})) return add_record(drivers::wire::view_of(content.value(), headers_), {});
+    if (const auto content = drivers::wire::content_of(core::Json{std::string(text)}))
+      return add_record(drivers::wire::view_of(content.value(), headers_), {});
   return add_record({.value = text}, is_valid ? "" : kInvalidText);
 }
 
 bool EventWriter::add_record(const core::Record& record, std::string_view defect, std::string_view topic) {
   core::Origin origin{.partition = position_.run, .sequence = ++position_.count, .defect = defect, .topic = topic};
-  if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(position_.run).append(" ").append(std::to_string(position_.count));
+  if (intake_.needs_dedup_keys())
+    origin.dedup_key = dedup_key_.assign(position_.run).append(" ").append(std::to_string(position_.count));
   return intake_.add(record, origin);
 }
 

@@ -25,7 +25,8 @@ struct DocumentEvent {
 class EventWriter {
  public:
   /// @param payload_field if set, a record is this field of each new document, and other events are left out
-  EventWriter(core::Intake& intake, Position& position, const Address& address, std::string payload_field, const drivers::changes::WrittenFormat& format);
+  EventWriter(core::Intake& intake, Position& position, const Address& address, std::string payload_field,
+              const drivers::changes::WrittenFormat& format);
 
   bool wants_updates() const { return payload_field_.empty(); }
   /// @return as Intake::add()
@@ -36,7 +37,9 @@ class EventWriter {
   void add_settled();
   /// Pushes the records with the position, and reports each collection's progress. @return as Intake::push()
   bool push();
-  void set_estimate(const std::string& collection, std::uint64_t documents) { progress_[collection].estimated_rows = documents; }
+  void set_estimate(const std::string& collection, std::uint64_t documents) {
+    progress_[collection].estimated_rows = documents;
+  }
 
  private:
   /// A delete and its tombstone join the same batch, so they are committed together.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// BSON as relaxed Extended JSON, and back, with no value or type changed. libbson alone would turn a small int64 into an int32, round long
-// numbers, and read a user's "$regex" or "$type" field as a legacy wrapper, so it converts only the wrappers of version 2.
+// BSON as relaxed Extended JSON, and back, with no value or type changed. libbson alone would turn a small int64 into
+// an int32, round long numbers, and read a user's "$regex" or "$type" field as a legacy wrapper, so it converts only
+// the wrappers of version 2.
 
 #include "connectors/mongodb/document.hpp"
 #include "core/result.hpp"
@@ -13,7 +14,8 @@ namespace flexi::connectors::mongodb {
 /// "$oid" and the like.
 bool is_wrapper_name(std::string_view name);
 
-/// A missing document is null. @return false: it would be read back changed, because a string is not UTF-8 or a field is named like a wrapper
+/// A missing document is null. @return false: it would be read back changed, because a string is not UTF-8 or a field
+/// is named like a wrapper
 bool append_extended_json(std::string& out, View document);
 bool append_extended_json(std::string& out, const Element& value);
 

@@ -12,12 +12,15 @@ namespace {
 
 /// Unlike $rename, it keeps the field's place, and does not read a dot as a path.
 core::Result<Document> rename_step(const std::string& old_name, const std::string& new_name) {
-  const auto literal = [](const std::string& name) { return runtime::JsonWriter().begin_object().field("$literal", name).end_object().take(); };
+  const auto literal = [](const std::string& name) {
+    return runtime::JsonWriter().begin_object().field("$literal", name).end_object().take();
+  };
   const std::string from = literal(old_name), to = literal(new_name), fields = R"({"$objectToArray":"$$ROOT"})";
   const auto has_field = R"({"$expr":{"$in":[)" + from + R"(,{"$map":{"input":)" + fields + R"(,"in":"$$this.k"}}]}})";
   const auto others = R"({"$filter":{"input":)" + fields + R"(,"cond":{"$ne":["$$this.k",)" + to + "]}}}";
   const auto renamed = R"({"k":{"$cond":[{"$eq":["$$this.k",)" + from + "]}," + to + R"(,"$$this.k"]},"v":"$$this.v"})";
-  const auto pipeline = R"([{"$replaceWith":{"$arrayToObject":{"$map":{"input":)" + others + R"(,"in":)" + renamed + "}}}}]";
+  const auto pipeline =
+      R"([{"$replaceWith":{"$arrayToObject":{"$map":{"input":)" + others + R"(,"in":)" + renamed + "}}}}]";
   return parse_document(R"({"q":)" + has_field + R"(,"u":)" + pipeline + R"(,"multi":true})");
 }
 
@@ -49,7 +52,8 @@ core::Result<std::vector<Document>> migration_steps(const tables::Schema& former
   for (const auto& [from, to] : renames) {
     FLEXI_TRY(steps.emplace_back(), rename_step(from, to));
   }
-  if (added.view().first()) steps.emplace_back().document("q", {}).array("u", merge_pipeline(added)).boolean("multi", true);
+  if (added.view().first())
+    steps.emplace_back().document("q", {}).array("u", merge_pipeline(added)).boolean("multi", true);
   return steps;
 }
 

@@ -12,8 +12,8 @@ namespace flexi::connectors::mongodb {
 /// What a column was in the former definition, by its number or else its name. Null: it is new.
 const tables::Column* former_column(const tables::Schema& former, const tables::Column& column);
 
-/// The entries of update commands that rename the documents' fields, and add new ones as null. A dropped column's field stays, unless its name is reused.
-/// They must run in order. Each can be repeated until the next has begun.
+/// The entries of update commands that rename the documents' fields, and add new ones as null. A dropped column's field
+/// stays, unless its name is reused. They must run in order. Each can be repeated until the next has begun.
 core::Result<std::vector<Document>> migration_steps(const tables::Schema& former, const tables::Schema& next);
 
 }  // namespace flexi::connectors::mongodb

@@ -57,8 +57,10 @@ struct JsonConverter::Impl {
 
   /// The JSON is valid, so simdjson throws nothing.
   Result<void> append(Document& to, const std::string& name, ondemand::value value, int depth) {
-    if (name.find('\0') != name.npos) return core::invalid_argument("a field's name contains NUL, which MongoDB does not allow");
-    if (depth > kMaxNesting) return core::invalid_argument("it is nested more than 100 levels deep, which is MongoDB's limit");
+    if (name.find('\0') != name.npos)
+      return core::invalid_argument("a field's name contains NUL, which MongoDB does not allow");
+    if (depth > kMaxNesting)
+      return core::invalid_argument("it is nested more than 100 levels deep, which is MongoDB's limit");
     const auto token = runtime::trimmed(value.raw_json_token());
     Document nested;
     if (token.starts_with('"')) {
@@ -72,7 +74,8 @@ struct JsonConverter::Impl {
       const std::string_view wrapper = simdjson::to_json_string(value).value();
       FLEXI_TRY(append_wrapped(to, name, wrapper));
       if (warning.empty() && has_submilliseconds(wrapper))
-        warning = "the date in the field \"" + name + "\" is truncated to milliseconds (to keep all digits, store it as a string)";
+        warning = "the date in the field \"" + name +
+                  "\" is truncated to milliseconds (to keep all digits, store it as a string)";
     } else if (token.starts_with('{')) {
       for (auto field : value.get_object()) {
         const std::string field_name(field.unescaped_key().value());
@@ -110,7 +113,8 @@ Result<void> JsonConverter::append(Document& to, std::string_view name, const ru
   using Kind = runtime::JsonMember::Kind;
   if (value.kind == Kind::array || value.kind == Kind::object || name.find('\0') != name.npos)
     return append(to, name, value.kind == Kind::string ? "null" : value.text);
-  value.kind == Kind::string ? void(to.text(name, value.text)) : impl_->append_literal(to, std::string(name), value.text);
+  value.kind == Kind::string ? void(to.text(name, value.text))
+                             : impl_->append_literal(to, std::string(name), value.text);
   return core::ok();
 }
 

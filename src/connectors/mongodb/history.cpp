@@ -20,18 +20,24 @@ Result<Evidence> find_last_event(Capture& capture) {
   while (read && cursor.has_more() && !capture.intake.stopping()) {
     read = cursor.fetch(std::chrono::milliseconds(400));
     if (!read) break;
-    if (const auto events = cursor.batch(); !events.empty()) return token_time(events.front()["_id"].view()) == time ? Evidence::present : Evidence::missing;
+    if (const auto events = cursor.batch(); !events.empty())
+      return token_time(events.front()["_id"].view()) == time ? Evidence::present : Evidence::missing;
     if (token_time(cursor.state()["postBatchResumeToken"].view()) > time) return Evidence::missing;
   }
-  if (!read && capture.connection.code() != codes::kHistoryLost && capture.connection.code() != codes::kStreamFatal) return read.error();
+  if (!read && capture.connection.code() != codes::kHistoryLost && capture.connection.code() != codes::kStreamFatal)
+    return read.error();
   return Evidence::unknown;
 }
 
 /// 0: there is none, or the server refuses to show its oplog.
 Result<std::uint64_t> first_oplog_time(Connection& connection, std::uint64_t from) {
   Document command;
-  command.text("find", "oplog.rs").document("filter", Document().document("ts", Document().timestamp("$gte", from))).boolean("oplogReplay", true);
-  const auto reply = connection.run_on("local", command.document("projection", Document().int32("ts", 1)).int32("limit", 1).boolean("singleBatch", true));
+  command.text("find", "oplog.rs")
+      .document("filter", Document().document("ts", Document().timestamp("$gte", from)))
+      .boolean("oplogReplay", true);
+  const auto reply = connection.run_on("local", command.document("projection", Document().int32("ts", 1))
+                                                    .int32("limit", 1)
+                                                    .boolean("singleBatch", true));
   if (!reply && connection.code() == 0) return reply.error();
   return reply ? reply.value().view()["cursor"]["firstBatch"]["0"]["ts"].timestamp() : 0;
 }
@@ -58,7 +64,9 @@ Result<void> check_history(Capture& capture) {
   if (evidence != Evidence::unknown) position.has_diverged = evidence == Evidence::missing;
   if (!position.has_diverged) return core::ok();
   capture.intake.push(position.str());
-  return core::invalid_argument(capture.address.name + ": the server lacks changes that were already read, so it was restored or replaced. " + kResetAdvice);
+  return core::invalid_argument(capture.address.name +
+                                ": the server lacks changes that were already read, so it was restored or replaced. " +
+                                kResetAdvice);
 }
 
 }  // namespace flexi::connectors::mongodb

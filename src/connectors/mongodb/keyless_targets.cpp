@@ -26,7 +26,8 @@ Result<Document> find_targets(Connection& connection, std::span<const Operation>
   for (const auto& operation : operations.first(std::min(operations.size(), kMaxTargets))) {
     if (!operation.match || (taken.count() > 0 && std::chrono::steady_clock::now() > deadline)) break;
     Document filter(operation.match->view());
-    FLEXI_TRY(const auto found, find_id(connection, operation.table->collection, filter.document("_id", Document().array("$nin", taken))));
+    FLEXI_TRY(const auto found, find_id(connection, operation.table->collection,
+                                        filter.document("_id", Document().array("$nin", taken))));
     if (!found) break;
     taken.copy(taken.next_index(), found->view()["_id"]);
     targets.copy(target_name(operation), found->view()["_id"]);
@@ -36,14 +37,17 @@ Result<Document> find_targets(Connection& connection, std::span<const Operation>
 
 }  // namespace
 
-Result<std::size_t> choose_targets(Connection& connection, const Address& address, MirrorCursor& cursor, std::span<Operation> operations) {
+Result<std::size_t> choose_targets(Connection& connection, const Address& address, MirrorCursor& cursor,
+                                   std::span<Operation> operations) {
   const auto& first = operations.front();
   Document targets(cursor.targets());
   if (first.match && !targets.view()[target_name(first).c_str()]) {
     FLEXI_TRY(targets, find_targets(connection, operations));
     if (!targets.view().first())
-      return core::unavailable(address.name_of(first.table->collection) + " has no document that equals `before` in the change " +
-                               std::string(first.outgoing->id) + drivers::changes::with_restart_advice(", whose table has no key: insert that document, or"));
+      return core::unavailable(
+          address.name_of(first.table->collection) + " has no document that equals `before` in the change " +
+          std::string(first.outgoing->id) +
+          drivers::changes::with_restart_advice(", whose table has no key: insert that document, or"));
     FLEXI_TRY(cursor.save_targets(connection, targets));
   }
   std::size_t ready = 0;

@@ -5,13 +5,15 @@
 
 namespace flexi::connectors::mongodb {
 
-LongCommands::Outcome LongCommands::execute(const Address& address, std::unique_ptr<Connection> connection, Document command) {
+LongCommands::Outcome LongCommands::execute(const Address& address, std::unique_ptr<Connection> connection,
+                                            Document command) {
   if (!connection) {
     auto opened = Connection::open(address, std::chrono::hours(24));
     if (!opened) return {.error = opened.error()};
     connection = std::move(opened).value();
   }
-  if (const auto reply = connection->write_all(std::move(command)); !reply) return {.error = reply.error(), .code = connection->code()};
+  if (const auto reply = connection->write_all(std::move(command)); !reply)
+    return {.error = reply.error(), .code = connection->code()};
   return {.connection = std::move(connection)};
 }
 

@@ -11,7 +11,8 @@ namespace flexi::connectors::mongodb {
 
 /// Runs commands that may take longer than a delivery, such as index builds, on a thread and a connection of their own.
 /// The caller repeats its steps in the next delivery, and gets the results of the commands that have ended.
-/// Lifetime/threads: one thread. The server finishes these commands even without their client, so destruction does not wait for one
+/// Lifetime/threads: one thread. The server finishes these commands even without their client, so destruction does not
+/// wait for one
 class LongCommands {
  public:
   explicit LongCommands(const Address& address) : address_(address) {}

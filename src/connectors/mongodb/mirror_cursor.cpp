@@ -19,11 +19,13 @@ void MirrorCursor::resume(std::string_view checkpoint) {
 }
 
 core::Error MirrorCursor::lost_changes() const {
-  return core::unavailable(address_.name + ": the mirror has lost changes that were applied: it was restored or dropped. " +
+  return core::unavailable(address_.name +
+                           ": the mirror has lost changes that were applied: it was restored or dropped. " +
                            (is_required_ ? "Use" : "Empty its collections and use") +
-                           " `--restart`. In a server, first let the backlog drain, then use `flexiconnect sources reset`. To let it drain, run: db." +
-                           kCursorCollection + R"(.updateOne({"_id": ")" + writer_ + R"("}, {"$set": {"last_offset": )" + std::to_string(offset_) +
-                           R"(}}, {"upsert": true}))");
+                           " `--restart`. In a server, first let the backlog drain, then use `flexiconnect sources "
+                           "reset`. To let it drain, run: db." +
+                           kCursorCollection + R"(.updateOne({"_id": ")" + writer_ +
+                           R"("}, {"$set": {"last_offset": )" + std::to_string(offset_) + R"(}}, {"upsert": true}))");
 }
 
 Result<void> MirrorCursor::tolerate(const Connection& connection, core::Error error) {
@@ -38,7 +40,8 @@ Result<void> MirrorCursor::check(Connection& connection, std::string_view writer
   auto found = find_one(connection, kCursorCollection, Document().text("_id", writer_.empty() ? writer : writer_));
   if (!found) return tolerate(connection, found.error());
   stored_ = std::move(found).value();
-  if (const auto last = stored_.view()["last_offset"]; !writer_.empty() && (!last || last.integer() < offset_)) return lost_changes();
+  if (const auto last = stored_.view()["last_offset"]; !writer_.empty() && (!last || last.integer() < offset_))
+    return lost_changes();
   if (writer_.empty() || writer_ == writer) return core::ok();
   FLEXI_TRY(stored_, find_one(connection, kCursorCollection, Document().text("_id", writer)));
   return core::ok();
@@ -48,7 +51,9 @@ Result<Document> MirrorCursor::set(Connection& connection, const Document& field
   Document filter, entry;
   filter.text("_id", next_writer_);
   if (writer_ == next_writer_) filter.document("last_offset", Document().int64("$gte", offset_));
-  entry.document("q", filter).document("u", Document().document("$set", fields)).boolean("upsert", writer_ != next_writer_);
+  entry.document("q", filter)
+      .document("u", Document().document("$set", fields))
+      .boolean("upsert", writer_ != next_writer_);
   FLEXI_TRY(auto reply, connection.write_all(update_command(kCursorCollection, entry)));
   if (reply.view()["n"].integer() == 0) return lost_changes();
   return reply;
@@ -63,20 +68,24 @@ Result<void> MirrorCursor::advance(Connection& connection, std::uint64_t offset)
   return core::ok();
 }
 
-Result<void> MirrorCursor::check_source(Connection& connection, const std::string& collection, drivers::changes::SourceMark mark,
+Result<void> MirrorCursor::check_source(Connection& connection, const std::string& collection,
+                                        drivers::changes::SourceMark mark,
                                         const drivers::changes::ChangeWarnings& warnings) const {
   if (next_writer_.empty() || is_denied_) return core::ok();
   Document filter, entry;
   filter.text("_id", drivers::changes::mark_name(collection));
   FLEXI_TRY(const auto found, find_one(connection, kCursorCollection, filter));
-  const drivers::changes::SourceMark stored{.source = found.view()["source"].integer(), .snapshot = found.view()["snapshot"].integer()};
+  const drivers::changes::SourceMark stored{.source = found.view()["source"].integer(),
+                                            .snapshot = found.view()["snapshot"].integer()};
   const auto has_rows = [&]() -> Result<bool> {
     FLEXI_TRY(const auto any, find_id(connection, collection, {}));
     return any.has_value();
   };
   FLEXI_TRY(const auto next, warnings.check_source(collection, stored, mark, has_rows));
   if (!next) return core::ok();
-  entry.document("q", filter).document("u", Document().int64("source", next->source).int64("snapshot", next->snapshot)).boolean("upsert", true);
+  entry.document("q", filter)
+      .document("u", Document().int64("source", next->source).int64("snapshot", next->snapshot))
+      .boolean("upsert", true);
   FLEXI_TRY(connection.write_all(update_command(kCursorCollection, entry)));
   return core::ok();
 }

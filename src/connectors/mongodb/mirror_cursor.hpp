@@ -3,9 +3,10 @@
 
 // How far a mirror has been written, stored both in the mirror and in the destination's checkpoint.
 //
-// Invariant: the document is written after the changes, and before the checkpoint. If it is behind, the database has lost writes.
-// Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, targets}. In the checkpoint: "OFFSET WRITER".
-// Recovery: changes are applied again. An update or delete without a key would then hit another equal document, so the _id that it has chosen is
+// Invariant: the document is written after the changes, and before the checkpoint. If it is behind, the database has
+// lost writes. Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, targets}. In the checkpoint:
+// "OFFSET WRITER". Recovery: changes are applied again. An update or delete without a key would then hit another equal
+// document, so the _id that it has chosen is
 //   first stored in `targets`, under its record's offset and the hash of its id.
 
 #include "connectors/mongodb/connection.hpp"
@@ -24,13 +25,15 @@ class MirrorCursor {
   const std::string& writer() const { return writer_; }
   bool is_denied() const { return is_denied_; }
 
-  /// Before each delivery, because a dump can be restored while the connection stays open. @return unavailable, with the remedy, if changes are lost
+  /// Before each delivery, because a dump can be restored while the connection stays open. @return unavailable, with
+  /// the remedy, if changes are lost
   core::Result<void> check(Connection& connection, std::string_view writer);
   /// Waits for the majority, unless there is no cursor.
   core::Result<void> advance(Connection& connection, std::uint64_t offset);
 
   /// Before the first change with this mark. It is stored as {_id: mark_name(), source, snapshot}.
-  core::Result<void> check_source(Connection& connection, const std::string& collection, drivers::changes::SourceMark mark,
+  core::Result<void> check_source(Connection& connection, const std::string& collection,
+                                  drivers::changes::SourceMark mark,
                                   const drivers::changes::ChangeWarnings& warnings) const;
 
   /// As of check().

@@ -16,12 +16,16 @@ using tables::ControlEvent;
 namespace {
 
 /// Where the documents differ from the source's rows. @param former the definition that the existing documents follow
-void warn_of_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next, const drivers::WarningReporter::Warn& warn) {
+void warn_of_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next,
+                     const drivers::WarningReporter::Warn& warn) {
   for (const auto& column : next.columns)
     if (!column.generated.empty()) warn(drivers::changes::omitted_column_warning(collection, column.name));
   for (const auto& column : former.columns) {
-    const auto succeeds = [&](auto& other) { return other.name == column.name || former_column(former, other) == &column; };
-    if (column.generated.empty() && std::ranges::none_of(next.columns, succeeds)) warn(drivers::changes::dropped_column_warning(collection, column.name));
+    const auto succeeds = [&](auto& other) {
+      return other.name == column.name || former_column(former, other) == &column;
+    };
+    if (column.generated.empty() && std::ranges::none_of(next.columns, succeeds))
+      warn(drivers::changes::dropped_column_warning(collection, column.name));
   }
 }
 
@@ -31,7 +35,8 @@ Result<void> Mirrors::load(const std::string& former_writer) {
   if (!context_.options.create) return core::ok();
   FLEXI_TRY(const auto stored, load_tables(context_.connection, context_.writer, former_writer));
   for (const auto& table : stored)
-    if (const auto& source = table.definition; table.collection == mirror_name(context_.address, source.schema, source.table))
+    if (const auto& source = table.definition;
+        table.collection == mirror_name(context_.address, source.schema, source.table))
       tables_[tables::display_name(source.schema, source.table)] = table;
   return core::ok();
 }
@@ -40,9 +45,13 @@ Result<MirroredTable*> Mirrors::find(const std::string& schema, const std::strin
   const auto shown = tables::display_name(schema, name);
   if (const auto known = tables_.find(shown); known != tables_.end()) return &known->second;
   MirroredTable table{.collection = mirror_name(context_.address, schema, name),
-                      .flow = tables::owner_name(context_.action, {.origin = "change events", .schema = schema, .table = name})};
-  if (table.collection.empty()) return core::invalid_argument("the change names no table or collection, and neither does the destination's address");
-  FLEXI_TRY(context_.options.create ? claim_if_empty(table) : note_other_writer(context_.connection, table.collection, table.flow));
+                      .flow = tables::owner_name(context_.action,
+                                                 {.origin = "change events", .schema = schema, .table = name})};
+  if (table.collection.empty())
+    return core::invalid_argument(
+        "the change names no table or collection, and neither does the destination's address");
+  FLEXI_TRY(context_.options.create ? claim_if_empty(table)
+                                    : note_other_writer(context_.connection, table.collection, table.flow));
   return &(tables_[shown] = std::move(table));
 }
 
@@ -62,8 +71,9 @@ Result<bool> Mirrors::check_identity(const MirroredTable& table) {
   const auto& uuid = listed.begin()->second.uuid;
   const auto former = std::exchange(context_.uuids[table.collection], uuid);
   if (!former.empty() && !uuid.empty() && former != uuid)
-    context_.warn(context_.address.name_of(table.collection) +
-                  " was restored or replaced in the mirror, and may lack earlier changes. Compare it with `flexiconnect verify`");
+    context_.warn(
+        context_.address.name_of(table.collection) +
+        " was restored or replaced in the mirror, and may lack earlier changes. Compare it with `flexiconnect verify`");
   return true;
 }
 
@@ -72,8 +82,8 @@ Result<void> Mirrors::check_exists(const MirroredTable& table) {
   FLEXI_TRY(const bool exists, check_identity(table));
   if (exists) return core::ok();
   return core::unavailable(context_.address.name_of(table.collection) +
-                           " was dropped or renamed in the mirror. Changes wait until you rename it back, or create it and take a new snapshot "
-                           "(`mirror --snapshot` or `sources reset --table`)");
+                           " was dropped or renamed in the mirror. Changes wait until you rename it back, or create it "
+                           "and take a new snapshot (`mirror --snapshot` or `sources reset --table`)");
 }
 
 Result<void> Mirrors::clear(const MirroredTable& table) {
@@ -81,7 +91,8 @@ Result<void> Mirrors::clear(const MirroredTable& table) {
   FLEXI_TRY(const auto any, find_id(context_.connection, table.collection, {}));
   FLEXI_TRY(const auto ownership, load_ownership(context_.connection, table.collection));
   auto claimed = ownership;
-  FLEXI_TRY(const bool clears, tables::claim_table(context_.address.name_of(table.collection), table.flow, !any, context_.options.clearing, claimed));
+  FLEXI_TRY(const bool clears, tables::claim_table(context_.address.name_of(table.collection), table.flow, !any,
+                                                   context_.options.clearing, claimed));
   FLEXI_TRY(save_ownership(context_.connection, table.collection, ownership, claimed));
   // Dropping it would lose its shard key, and the indexes that only the mirror has.
   return clears ? context_.long_commands.run(delete_command(table.collection, {})) : core::ok();
@@ -107,12 +118,16 @@ Result<void> Mirrors::apply(const ControlEvent& event) {
 
 Result<void> Mirrors::define(const ControlEvent& event) {
   const auto& next = event.definition;
-  FLEXI_TRY(auto table, load_table(context_.connection, mirror_name(context_.address, next.schema, next.table), tables::owner_name(context_.action, next)));
+  FLEXI_TRY(auto table, load_table(context_.connection, mirror_name(context_.address, next.schema, next.table),
+                                   tables::owner_name(context_.action, next)));
   FLEXI_TRY(event.kind == ControlEvent::Kind::alter ? check_exists(table) : core::ok());
   FLEXI_TRY(create_collection(context_, table.collection, event));
   FLEXI_TRY(event.kind == ControlEvent::Kind::snapshot ? clear(table) : claim_if_empty(table));
   FLEXI_TRY(const auto any, find_id(context_.connection, table.collection, {}));
-  MirroredTable defined{.collection = table.collection, .flow = table.flow, .definition = next, .needs_indexes = !indexes_of(next).empty()};
+  MirroredTable defined{.collection = table.collection,
+                        .flow = table.flow,
+                        .definition = next,
+                        .needs_indexes = !indexes_of(next).empty()};
   if (any && !table.definition.columns.empty()) {
     FLEXI_TRY(defined.id_names, kept_id_names(table, event));
     // At a snapshot the table may be another, whose column numbers mean something else.
@@ -120,24 +135,29 @@ Result<void> Mirrors::define(const ControlEvent& event) {
   }
   FLEXI_TRY(alter_collection(context_, table, next));
   FLEXI_TRY(save_table(context_.connection, defined, context_.writer));
-  warn_of_columns(context_.address.name_of(table.collection), any ? table.definition : tables::Schema(), next, context_.warn);
+  warn_of_columns(context_.address.name_of(table.collection), any ? table.definition : tables::Schema(), next,
+                  context_.warn);
   tables_[tables::display_name(next.schema, next.table)] = std::move(defined);
   return core::ok();
 }
 
-Result<std::map<std::string, std::string>> Mirrors::kept_id_names(const MirroredTable& table, const ControlEvent& event) const {
+Result<std::map<std::string, std::string>> Mirrors::kept_id_names(const MirroredTable& table,
+                                                                  const ControlEvent& event) const {
   const auto& next = event.definition;
   const auto refuse = [&](const std::string& cause) {
-    return core::unavailable(context_.address.name_of(table.collection) + ": " + cause + ", so its rows would be stored twice. Changes wait until you empty it" +
+    return core::unavailable(context_.address.name_of(table.collection) + ": " + cause +
+                             ", so its rows would be stored twice. Changes wait until you empty it" +
                              (event.kind == ControlEvent::Kind::snapshot ? "" : "; then take a new snapshot"));
   };
-  if (next.key.empty() && event.kind == ControlEvent::Kind::snapshot) return refuse("a new snapshot begins, and the source's table has no key");
+  if (next.key.empty() && event.kind == ControlEvent::Kind::snapshot)
+    return refuse("a new snapshot begins, and the source's table has no key");
   std::map<std::string, std::string> names;
   if (!context_.options.key.empty()) return names;
   std::vector<std::string> former_key;
   for (const auto& name : next.key) {
     const auto* column = next.find(name);
-    const auto* former = column && event.kind == ControlEvent::Kind::alter ? former_column(table.definition, *column) : nullptr;
+    const auto* former =
+        column && event.kind == ControlEvent::Kind::alter ? former_column(table.definition, *column) : nullptr;
     const auto& former_name = former_key.emplace_back(former ? former->name : name);
     names[name] = table.id_names.contains(former_name) ? table.id_names.at(former_name) : former_name;
   }
@@ -150,11 +170,13 @@ Result<void> Mirrors::migrate(MirroredTable& table, const tables::Schema& next) 
   if (steps.empty()) return core::ok();
   FLEXI_TRY(const bool has_foreign_documents, is_shared(table));
   if (has_foreign_documents) {
-    context_.warn(context_.address.name_of(table.collection) + " may have documents from elsewhere, so renamed and new columns apply only to later changes");
+    context_.warn(context_.address.name_of(table.collection) +
+                  " may have documents from elsewhere, so renamed and new columns apply only to later changes");
     return core::ok();
   }
   while (table.steps_done < std::ssize(steps)) {
-    FLEXI_TRY(context_.long_commands.run(update_command(table.collection, steps[static_cast<std::size_t>(table.steps_done)])));
+    FLEXI_TRY(context_.long_commands.run(update_command(table.collection,
+                                                        steps[static_cast<std::size_t>(table.steps_done)])));
     ++table.steps_done;
     FLEXI_TRY(save_table(context_.connection, table, context_.writer));
   }
@@ -164,7 +186,9 @@ Result<void> Mirrors::migrate(MirroredTable& table, const tables::Schema& next) 
 Result<bool> Mirrors::suspend_index(MirroredTable& table, View failure) {
   const auto indexes = indexes_of(table.definition);
   const auto words = failure["errmsg"].bytes();
-  const auto violated = std::ranges::find_if(indexes, [words](auto& index) { return words.find(" index: " + index.name + " ") < words.find(" dup key: "); });
+  const auto violated = std::ranges::find_if(indexes, [words](auto& index) {
+    return words.find(" index: " + index.name + " ") < words.find(" dup key: ");
+  });
   if (failure["code"].integer() != codes::kDuplicateKey || violated == indexes.end()) return false;
   FLEXI_TRY(const bool has_foreign_documents, is_shared(table));
   if (has_foreign_documents) return false;

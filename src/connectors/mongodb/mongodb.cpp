@@ -11,12 +11,14 @@ namespace {
 std::string describe_position(const std::string& checkpoint) {
   const auto position = Position::parse(checkpoint);
   if (position.run.empty()) return "the beginning";
-  return (position.in_snapshot ? "in the snapshot, after " : "in the change stream, after ") + std::to_string(position.count) + " records";
+  return (position.in_snapshot ? "in the snapshot, after " : "in the change stream, after ") +
+         std::to_string(position.count) + " records";
 }
 
 core::Result<std::string> reset_collection(const std::string& checkpoint, const std::string& name) {
   auto position = Position::parse(checkpoint);
-  if (!position.collections.contains(name)) return core::not_found("the source has read no collection \"" + name + "\"");
+  if (!position.collections.contains(name))
+    return core::not_found("the source has read no collection \"" + name + "\"");
   position.request_snapshot(name, CollectionPosition::State::stale);
   return position.str();
 }
@@ -27,23 +29,26 @@ bool names_collections(const drivers::Endpoint& from) {
 }
 
 std::string_view after_restore(const drivers::Endpoint&) {
-  return "reads the changes since the backup again if the oplog still has them; otherwise it stops until `flexiconnect sources reset`";
+  return "reads the changes since the backup again if the oplog still has them; otherwise it stops until `flexiconnect "
+         "sources reset`";
 }
 
 const Guarantee kSourceGuarantee{
     .delivery = "each change once; a resumed or long snapshot overlaps with the changes after it",
     .conditions = {
-        "On MongoDB 5.0 and later, a collection's snapshot that ends within five minutes (`minSnapshotHistoryWindowInSeconds`) shows exactly one "
-        "moment.",
-        "Otherwise, the stream repeats changes that some documents already show. An outbox then warns of duplicates, which `id=` drops.",
-        "The oplog must reach back to the source's position, and outlast each snapshot. If it does not, the source stops until it is reset.",
+        "On MongoDB 5.0 and later, a collection's snapshot that ends within five minutes "
+        "(`minSnapshotHistoryWindowInSeconds`) shows exactly one moment.",
+        "Otherwise, the stream repeats changes that some documents already show. An outbox then warns of duplicates, "
+        "which `id=` drops.",
+        "The oplog must reach back to the source's position, and outlast each snapshot. If it does not, the source "
+        "stops until it is reset.",
     }};
 
-const Guarantee kDestinationGuarantee{
-    .delivery = "once, by `_id` or the upsert key",
-    .conditions = {
-        "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a restored or dropped database, and a replaced collection.",
-    }};
+const Guarantee kDestinationGuarantee{.delivery = "once, by `_id` or the upsert key",
+                                      .conditions = {
+                                          "`apply=changes` keeps its position in `flexiconnect_cursors`. It detects a "
+                                          "restored or dropped database, and a replaced collection.",
+                                      }};
 
 }  // namespace
 

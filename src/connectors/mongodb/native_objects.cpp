@@ -21,8 +21,9 @@ Result<std::optional<Document>> options_of(const tables::Schema& definition) {
 }
 
 Result<void> alter_options(const Mirrors::Context& context, const std::string& collection, View former, View next) {
-  FLEXI_TRY(const auto defaults, parse_document(R"({"validator":{},"validationLevel":"strict","validationAction":"error",)"
-                                                R"("changeStreamPreAndPostImages":{"enabled":false},"expireAfterSeconds":"off"})"));
+  FLEXI_TRY(const auto defaults,
+            parse_document(R"({"validator":{},"validationLevel":"strict","validationAction":"error",)"
+                           R"("changeStreamPreAndPostImages":{"enabled":false},"expireAfterSeconds":"off"})"));
   FLEXI_TRY(auto listed, list_collections(context.connection, collection));
   Document command;
   const auto plain_size = command.text("collMod", collection).view().bytes.size();
@@ -30,23 +31,27 @@ Result<void> alter_options(const Mirrors::Context& context, const std::string& c
     const std::string name(option.name());
     const auto value_in = [&](View options) { return options[name.c_str()] ? options[name.c_str()] : option; };
     const auto wanted = id_bytes(value_in(next));
-    if (wanted != id_bytes(value_in(former)) && wanted != id_bytes(value_in(listed[collection].options.view()))) command.copy(name, value_in(next));
+    if (wanted != id_bytes(value_in(former)) && wanted != id_bytes(value_in(listed[collection].options.view())))
+      command.copy(name, value_in(next));
   }
   if (command.view().bytes.size() == plain_size) return core::ok();
   std::string text;
   append_extended_json(text, command.view());
   const auto altered = context.connection.write_all(std::move(command));
   if (!altered && context.connection.is_denied())
-    return core::unavailable(context.address.name_of(collection) + ": the source's options have changed. Grant the role dbAdmin, or run: db.runCommand(" +
+    return core::unavailable(context.address.name_of(collection) +
+                             ": the source's options have changed. Grant the role dbAdmin, or run: db.runCommand(" +
                              text + ")");
   if (!altered) return altered.error();
   return core::ok();
 }
 
 Result<void> build_indexes(const Mirrors::Context& context, const std::string& collection, const Document& indexes) {
-  auto built = context.long_commands.run(std::move(Document().text("createIndexes", collection).array("indexes", indexes)));
+  auto built =
+      context.long_commands.run(std::move(Document().text("createIndexes", collection).array("indexes", indexes)));
   if (!built && context.long_commands.code() != 0)
-    built.error().message += ". Changes wait until this index of " + collection + " can be created, or you create another with its name";
+    built.error().message +=
+        ". Changes wait until this index of " + collection + " can be created, or you create another with its name";
   return built;
 }
 
@@ -54,11 +59,13 @@ Result<void> build_indexes(const Mirrors::Context& context, const std::string& c
 
 std::vector<tables::NativeObject> indexes_of(const tables::Schema& definition) {
   auto indexes = definition.objects;
-  std::erase_if(indexes, [&definition](auto& object) { return definition.engine != "mongodb" || object.kind != "index"; });
+  std::erase_if(indexes,
+                [&definition](auto& object) { return definition.engine != "mongodb" || object.kind != "index"; });
   return indexes;
 }
 
-Result<void> create_collection(const Mirrors::Context& context, const std::string& collection, const tables::ControlEvent& event) {
+Result<void> create_collection(const Mirrors::Context& context, const std::string& collection,
+                               const tables::ControlEvent& event) {
   FLEXI_TRY(const auto options, options_of(event.definition));
   FLEXI_TRY(const auto listed, list_collections(context.connection, collection));
   if (listed.empty()) {
@@ -70,7 +77,8 @@ Result<void> create_collection(const Mirrors::Context& context, const std::strin
   }
   const auto& info = listed.begin()->second;
   const auto refuse = [&](const std::string& cause) {
-    return core::unavailable(context.address.name_of(collection) + cause + ". Changes wait until you drop or rename it");
+    return core::unavailable(context.address.name_of(collection) + cause +
+                             ". Changes wait until you drop or rename it");
   };
   if (!info.is_ordinary()) return refuse(" is a " + info.type);
   if (event.kind != tables::ControlEvent::Kind::snapshot) return core::ok();
@@ -89,7 +97,9 @@ Result<void> drop_index(Connection& connection, const std::string& collection, c
 
 Result<void> alter_collection(const Mirrors::Context& context, const MirroredTable& table, const tables::Schema& next) {
   for (const auto& index : indexes_of(table.definition)) {
-    FLEXI_TRY(std::ranges::count(next.objects, index) > 0 ? core::ok() : drop_index(context.connection, table.collection, index.name));
+    FLEXI_TRY(std::ranges::count(next.objects, index) > 0
+                  ? core::ok()
+                  : drop_index(context.connection, table.collection, index.name));
   }
   FLEXI_TRY(const auto former, options_of(table.definition));
   FLEXI_TRY(const auto options, options_of(next));
@@ -102,13 +112,17 @@ Result<bool> create_indexes(const Mirrors::Context& context, const MirroredTable
   bool is_complete = true;
   for (const auto& index : indexes_of(table.definition)) {
     // An equal one may still be in the making, which the command waits for.
-    if (const auto found = std::ranges::find(existing, index.name, &tables::NativeObject::name); found != existing.end() && *found != index) continue;
+    if (const auto found = std::ranges::find(existing, index.name, &tables::NativeObject::name);
+        found != existing.end() && *found != index)
+      continue;
     FLEXI_TRY(const auto definition, parse_document(index.definition));
     if (definition.view()["unique"].integer() == 0) {
       together.document(together.next_index(), definition);
-    } else if (const auto built = build_indexes(context, table.collection, Document().document("0", definition)); !built) {
+    } else if (const auto built = build_indexes(context, table.collection, Document().document("0", definition));
+               !built) {
       if (context.long_commands.code() != codes::kDuplicateKey) return built.error();
-      context.warn(context.address.name_of(table.collection) + " lacks the unique index " + index.name + " until later changes remove its duplicates");
+      context.warn(context.address.name_of(table.collection) + " lacks the unique index " + index.name +
+                   " until later changes remove its duplicates");
       is_complete = false;
     }
   }

@@ -26,23 +26,31 @@ Document equality_filter(const Document& row) {
     else operands.document("0", Document().document("$getField", Document().text("$literal", field.name())));
     operands.document("1", Document().copy("$literal", field));
     // A missing field sorts before null.
-    conditions.document(conditions.next_index(), Document().array(field.type() == BSON_TYPE_NULL ? "$lte" : "$eq", operands));
+    conditions.document(conditions.next_index(),
+                        Document().array(field.type() == BSON_TYPE_NULL ? "$lte" : "$eq", operands));
   }
   return std::move(Document().document("$expr", Document().array("$and", conditions)));
 }
 
 }  // namespace
 
-OperationBuilder::OperationBuilder(const Address& address, const WriteOptions& options, const drivers::changes::ChangeWarnings& warnings)
-    : address_(address), options_(options), warnings_(warnings), key_(runtime::parse_list(options.key)), converter_(options.fractions == "decimal"),
-      parser_(options.events) {}
+OperationBuilder::OperationBuilder(const Address& address, const WriteOptions& options,
+                                   const drivers::changes::ChangeWarnings& warnings)
+    : address_(address), options_(options), warnings_(warnings), key_(runtime::parse_list(options.key)),
+      converter_(options.fractions == "decimal"), parser_(options.events) {}
 
 Result<Operation> OperationBuilder::build(core::Outgoing& outgoing, Mirrors& mirrors) {
   Operation operation{.outgoing = &outgoing};
   FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record, options_.create));
   const auto* keyless = parsed.keyless;
-  const auto& event = !keyless ? *parsed.event : keyless->after.kind == ChangeEvent::Kind::none ? keyless->before : keyless->after;
-  if (event.kind == ChangeEvent::Kind::none || (event.kind == ChangeEvent::Kind::truncate && options_.clearing.never_clears())) return operation;
+  const auto& event =
+      !keyless ? *parsed.event
+      : keyless->after.kind == ChangeEvent::Kind::none
+          ? keyless->before
+          : keyless->after;
+  if (event.kind == ChangeEvent::Kind::none ||
+      (event.kind == ChangeEvent::Kind::truncate && options_.clearing.never_clears()))
+    return operation;
   warnings_.note(event);
   operation.mark = event.mark;
   FLEXI_TRY(operation.table, mirrors.find(event.schema, event.table));
@@ -98,17 +106,22 @@ Result<Document> OperationBuilder::id_of(const ChangeEvent& event, const Mirrore
   if (key_.empty()) {
     std::string list;
     for (auto& field : fields) {
-      if (const auto first = table.id_names.find(std::string(field.name)); first != table.id_names.end()) field.name = first->second;
+      if (const auto first = table.id_names.find(std::string(field.name)); first != table.id_names.end())
+        field.name = first->second;
       list.append(list.empty() ? "" : ",").append(names.emplace_back(field.name));
     }
     // Under another key, each row would get a second document.
-    if (const auto& known = table.definition.columns.empty() ? keys_.try_emplace(table.collection, list).first->second : list; known != list)
-      return core::unavailable(address_.name + ": the key of " + table.collection + " has changed from (" + known + ") to (" + list +
-                               "). Empty the collection, add ?key=" + list + " and reset the source");
+    if (const auto& known =
+            table.definition.columns.empty() ? keys_.try_emplace(table.collection, list).first->second : list;
+        known != list)
+      return core::unavailable(address_.name + ": the key of " + table.collection + " has changed from (" + known +
+                               ") to (" + list + "). Empty the collection, add ?key=" + list + " and reset the source");
   }
   Document document;
   FLEXI_TRY(append_id(document, converter_, names, fields));
-  FLEXI_TRY(event.kind == ChangeEvent::Kind::remove || (names.size() == 1 && names.front() == "_id") ? core::ok() : refuse_id_column(event.after));
+  FLEXI_TRY(event.kind == ChangeEvent::Kind::remove || (names.size() == 1 && names.front() == "_id")
+                ? core::ok()
+                : refuse_id_column(event.after));
   return document;
 }
 

@@ -16,14 +16,16 @@ struct Operation {
   MirroredTable* table = nullptr;
   drivers::changes::SourceMark mark{};
   Document entry{};
-  /// Of an update or delete without a key: the filter for documents that equal the former row. Its entry has no `q` yet.
+  /// Of an update or delete without a key: the filter for documents that equal the former row. Its entry has no `q`
+  /// yet.
   std::optional<Document> match{};
 };
 
 /// Lifetime/threads: one thread
 class OperationBuilder {
  public:
-  OperationBuilder(const Address& address, const WriteOptions& options, const drivers::changes::ChangeWarnings& warnings);
+  OperationBuilder(const Address& address, const WriteOptions& options,
+                   const drivers::changes::ChangeWarnings& warnings);
 
   /// @return invalid_argument if the record cannot be applied, whatever the destination's state
   core::Result<Operation> build(core::Outgoing& outgoing, Mirrors& mirrors);

@@ -33,7 +33,8 @@ core::Result<Position> read_position(std::string_view checkpoint) {
   FLEXI_TRY(const auto json, runtime::JsonObject::parse(checkpoint));
   FLEXI_TRY(const auto id, json.required_string("last_id"));
   FLEXI_TRY(const auto token, json.required_string("resume_token"));
-  Position position{.last_id = runtime::base64_decode(id).value_or(""), .resume_token = runtime::base64_decode(token).value_or("")};
+  Position position{.last_id = runtime::base64_decode(id).value_or(""),
+                    .resume_token = runtime::base64_decode(token).value_or("")};
   FLEXI_TRY(position.run, json.required_string("run"));
   FLEXI_TRY(position.count, stored_number(json, "count"));
   FLEXI_TRY(position.in_snapshot, stored_flag(json, "in_snapshot"));
@@ -67,14 +68,22 @@ Position Position::parse(std::string_view checkpoint) {
 
 std::string Position::str() const {
   runtime::JsonWriter json;
-  json.begin_object().field("run", run).field("count", count).field("in_snapshot", in_snapshot).field("snapshot_time", static_cast<std::int64_t>(snapshot_time));
+  json.begin_object()
+      .field("run", run)
+      .field("count", count)
+      .field("in_snapshot", in_snapshot)
+      .field("snapshot_time", static_cast<std::int64_t>(snapshot_time));
   json.field("last_id", runtime::base64_encode(last_id)).field("resume_token", runtime::base64_encode(resume_token));
   if (origin.empty()) return json.end_object().take();
   json.field("origin", origin).field("changes", changes).field("exclude", exclude).field("is_settled", is_settled);
-  json.field("event_time", static_cast<std::int64_t>(event_time)).field("oplog_time", static_cast<std::int64_t>(oplog_time));
+  json.field("event_time", static_cast<std::int64_t>(event_time))
+      .field("oplog_time", static_cast<std::int64_t>(oplog_time));
   json.field("has_diverged", has_diverged).key("collections").begin_object();
   for (const auto& [name, each] : collections) {
-    json.key(name).begin_object().field("state", static_cast<int>(each.state)).field("time", static_cast<std::int64_t>(each.time));
+    json.key(name)
+        .begin_object()
+        .field("state", static_cast<int>(each.state))
+        .field("time", static_cast<std::int64_t>(each.time));
     json.field("definition", each.definition).field("expiry", each.expiry).end_object();
   }
   return json.end_object().end_object().take();

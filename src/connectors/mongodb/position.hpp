@@ -23,8 +23,9 @@ struct CollectionPosition {
 };
 
 struct Position {
-  std::string run{};        ///< the collection's UUID or the time at the start, which is part of the records' ids; empty: it has not begun
-  std::uint64_t count = 0;  ///< records so far, without control events
+  /// The collection's UUID or the time at the start, which is part of the records' ids; empty: it has not begun.
+  std::string run{};
+  std::uint64_t count = 0;          ///< records so far, without control events
   bool in_snapshot = false;         ///< some collection needs its snapshot
   std::uint64_t snapshot_time = 0;  ///< the cluster time after which the stream begins; 0: the server has none
   std::string last_id{};            ///< {"_id": …} of the last document of the collection that is being copied
@@ -33,9 +34,10 @@ struct Position {
   std::string origin{};              ///< tables::Schema::origin; empty in a checkpoint of 0.2.0
   std::string changes{}, exclude{};  ///< the options that selected `collections`
   std::map<std::string, CollectionPosition, std::less<>> collections{};
-  bool is_settled = false;                      ///< nothing has followed the last `settled` event
-  std::uint64_t event_time = 0, oplog_time = 0;  ///< of the last event, and of an oplog entry after the last snapshot; see check_history()
-  bool has_diverged = false;                    ///< the server lacked one of those
+  bool is_settled = false;  ///< nothing has followed the last `settled` event
+  /// Of the last event, and of an oplog entry after the last snapshot; see check_history().
+  std::uint64_t event_time = 0, oplog_time = 0;
+  bool has_diverged = false;  ///< the server lacked one of those
 
   void request_snapshot(const std::string& collection, CollectionPosition::State state);
   /// Anything but a checkpoint is the beginning.

@@ -20,7 +20,8 @@ Result<MirroredTable> read_mirrored_table(View stored) {
                       .steps_done = stored["steps_done"].integer(),
                       .needs_indexes = stored["needs_indexes"].integer() != 0};
   FLEXI_TRY(table.definition, tables::Schema::parse(stored["definition"].bytes()));
-  for (const auto pair : stored["id_names"].view().documents()) table.id_names.emplace(pair["column"].bytes(), pair["field"].bytes());
+  for (const auto pair : stored["id_names"].view().documents())
+    table.id_names.emplace(pair["column"].bytes(), pair["field"].bytes());
   return table;
 }
 
@@ -32,16 +33,20 @@ Result<MirroredTable> load_table(Connection& connection, const std::string& coll
   return read_mirrored_table(stored.view());
 }
 
-Result<std::vector<MirroredTable>> load_tables(Connection& connection, const std::string& writer, const std::string& former_writer) {
+Result<std::vector<MirroredTable>> load_tables(Connection& connection, const std::string& writer,
+                                               const std::string& former_writer) {
   Document own;
   own.text("writer", writer);
   if (!former_writer.empty() && former_writer != writer) {
     Document entry;
-    entry.document("q", Document().text("writer", former_writer)).document("u", Document().document("$set", own)).boolean("multi", true);
+    entry.document("q", Document().text("writer", former_writer))
+        .document("u", Document().document("$set", own))
+        .boolean("multi", true);
     FLEXI_TRY(connection.write_all(update_command(kDefinitionCollection, entry)));
   }
   std::vector<Document> stored;
-  FLEXI_TRY(read_all(connection, Document().text("find", kDefinitionCollection).document("filter", own), [&stored](View each) { stored.emplace_back(each); }));
+  FLEXI_TRY(read_all(connection, Document().text("find", kDefinitionCollection).document("filter", own),
+                     [&stored](View each) { stored.emplace_back(each); }));
   std::vector<MirroredTable> all;
   for (const auto& each : stored) {
     FLEXI_TRY(all.emplace_back(), read_mirrored_table(each.view()));
@@ -51,7 +56,8 @@ Result<std::vector<MirroredTable>> load_tables(Connection& connection, const std
 
 Result<void> save_table(Connection& connection, const MirroredTable& table, const std::string& writer) {
   Document names, stored, entry;
-  for (const auto& [column, field] : table.id_names) names.document(names.next_index(), Document().text("column", column).text("field", field));
+  for (const auto& [column, field] : table.id_names)
+    names.document(names.next_index(), Document().text("column", column).text("field", field));
   stored.text("writer", writer).text("definition", table.definition.str()).array("id_names", names);
   stored.int64("steps_done", table.steps_done).boolean("needs_indexes", table.needs_indexes);
   entry.document("q", definition_filter(table.collection, table.flow)).document("u", stored).boolean("upsert", true);
@@ -61,15 +67,18 @@ Result<void> save_table(Connection& connection, const MirroredTable& table, cons
 
 Result<tables::Ownership> load_ownership(Connection& connection, const std::string& collection) {
   FLEXI_TRY(const auto stored, find_one(connection, kOwnerCollection, Document().text("_id", collection)));
-  return tables::Ownership{.owner = std::string(stored.view()["owner"].bytes()), .other_writer = std::string(stored.view()["other_writer"].bytes())};
+  return tables::Ownership{.owner = std::string(stored.view()["owner"].bytes()),
+                           .other_writer = std::string(stored.view()["other_writer"].bytes())};
 }
 
-Result<void> save_ownership(Connection& connection, const std::string& collection, const tables::Ownership& loaded, const tables::Ownership& ownership) {
+Result<void> save_ownership(Connection& connection, const std::string& collection, const tables::Ownership& loaded,
+                            const tables::Ownership& ownership) {
   Document changed, entry;
   if (ownership.owner != loaded.owner) changed.text("owner", ownership.owner);
   if (ownership.other_writer != loaded.other_writer) changed.text("other_writer", ownership.other_writer);
   if (!changed.view().first()) return core::ok();
-  entry.document("q", Document().text("_id", collection).text("owner", loaded.owner)).document("u", Document().document("$set", changed));
+  entry.document("q", Document().text("_id", collection).text("owner", loaded.owner))
+      .document("u", Document().document("$set", changed));
   FLEXI_TRY(connection.write_all(update_command(kOwnerCollection, entry.boolean("upsert", true))));
   return core::ok();
 }

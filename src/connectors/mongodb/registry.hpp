@@ -4,7 +4,8 @@
 // What mirrors store about their collections.
 //
 // Format, in `flexiconnect_tables`: {_id: collection, owner, other_writer}; see tables::Ownership.
-// In `flexiconnect_definitions`: {_id: {collection, flow}, writer: Delivery::writer}, and the other members of MirroredTable.
+// In `flexiconnect_definitions`: {_id: {collection, flow}, writer: Delivery::writer}, and the other members of
+// MirroredTable.
 
 #include <map>
 
@@ -25,12 +26,14 @@ struct MirroredTable {
 
 core::Result<MirroredTable> load_table(Connection& connection, const std::string& collection, const std::string& flow);
 /// @param former_writer its tables pass to `writer`, as after a restore of the journal
-core::Result<std::vector<MirroredTable>> load_tables(Connection& connection, const std::string& writer, const std::string& former_writer);
+core::Result<std::vector<MirroredTable>> load_tables(Connection& connection, const std::string& writer,
+                                                     const std::string& former_writer);
 core::Result<void> save_table(Connection& connection, const MirroredTable& table, const std::string& writer);
 
 core::Result<tables::Ownership> load_ownership(Connection& connection, const std::string& collection);
 /// Fails if another flow has become the owner since it was loaded.
-core::Result<void> save_ownership(Connection& connection, const std::string& collection, const tables::Ownership& loaded, const tables::Ownership& ownership);
+core::Result<void> save_ownership(Connection& connection, const std::string& collection,
+                                  const tables::Ownership& loaded, const tables::Ownership& ownership);
 /// Keeps the collection's owner, if it has one, from clearing it. A user without the privileges leaves no note.
 core::Result<void> note_other_writer(Connection& connection, const std::string& collection, std::string_view flow);
 

@@ -8,12 +8,15 @@ namespace flexi::connectors::mongodb {
 using core::Result;
 
 bool Scope::contains(std::string_view name) const {
-  return collection.empty() ? !name.empty() && !is_internal_collection(name) && selection.contains("", name) : name == collection;
+  return collection.empty() ? !name.empty() && !is_internal_collection(name) && selection.contains("", name)
+                            : name == collection;
 }
 
 std::vector<std::string> Scope::names() const {
   auto names = collection.empty() ? selection.included() : std::vector{collection};
-  std::erase_if(names, [this](auto& name) { return collection.empty() && (tables::Selection::is_pattern(name) || !contains(name)); });
+  std::erase_if(names, [this](auto& name) {
+    return collection.empty() && (tables::Selection::is_pattern(name) || !contains(name));
+  });
   return names;
 }
 
@@ -34,7 +37,9 @@ Result<core::SourcePlan> Scope::plan(Connection& connection) const {
   for (const auto& [name, info] : all) {
     if (!contains(name)) continue;
     if (!info.is_ordinary() || info.options.view()["capped"].integer() != 0) {
-      auto& list = left_out[info.is_ordinary() ? "size limits of capped collections" : info.type == "view" ? "views" : "time series"];
+      auto& list = left_out[info.is_ordinary()    ? "size limits of capped collections"
+                            : info.type == "view" ? "views"
+                                                  : "time series"];
       list.append(list.empty() ? "" : ", ").append(name);
     }
     if (!info.is_ordinary()) continue;

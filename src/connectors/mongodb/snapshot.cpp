@@ -50,7 +50,8 @@ class SnapshotReader {
     capture_.writer.set_estimate(name_, documents);
     FLEXI_TRY(exists ? announce_collection(capture_, name_) : core::ok());
     const bool is_unknown_to_mirrors = capture_.writer.sends_control_events() && collection_.definition.empty();
-    if (collection_.state == State::stale && !is_unknown_to_mirrors) capture_.writer.add({.op = 't', .collection = name_, .cluster_time = collection_.time});
+    if (collection_.state == State::stale && !is_unknown_to_mirrors)
+      capture_.writer.add({.op = 't', .collection = name_, .cluster_time = collection_.time});
     collection_.state = exists ? State::copying : State::absent;
     position_.last_id.clear();
     capture_.writer.push();
@@ -60,13 +61,16 @@ class SnapshotReader {
   /// @param exact reads the data of the snapshot's time, which the server keeps for five minutes by default
   Document find_command(bool exact, bool only_max_key) const {
     Document command;
-    command.text("find", name_).document("hint", Document().int32("_id", 1)).document("sort", Document().int32("_id", 1));
+    command.text("find", name_)
+        .document("hint", Document().int32("_id", 1))
+        .document("sort", Document().int32("_id", 1));
     // Unlike $gt, an index bound also passes from ids of one type to those of the next.
     if (only_max_key) command.document("filter", max_key_id());
     else if (!position_.last_id.empty()) command.document("min", Document(View{position_.last_id}));
     if (collection_.time == 0) return command;
     Document concern;
-    concern.text("level", exact ? "snapshot" : "majority").timestamp(exact ? "atClusterTime" : "afterClusterTime", collection_.time);
+    concern.text("level", exact ? "snapshot" : "majority")
+        .timestamp(exact ? "atClusterTime" : "afterClusterTime", collection_.time);
     command.document("readConcern", concern);
     return command;
   }
@@ -88,7 +92,9 @@ class SnapshotReader {
         const auto id = document["_id"];
         FLEXI_TRY(capture_.server.is_router ? check_unique(id) : core::ok());
         if (std::exchange(is_first, false) && id_bytes(id) == resumed_id) continue;
-        if (capture_.writer.add({.collection = name_, .id = id, .after = document, .cluster_time = collection_.time}) && &document != &batch.back()) continue;
+        if (capture_.writer.add({.collection = name_, .id = id, .after = document, .cluster_time = collection_.time}) &&
+            &document != &batch.back())
+          continue;
         position_.last_id = id_bytes(id);
         if (!capture_.writer.push() || intake.stopping()) return core::ok();
       }
@@ -120,7 +126,8 @@ class SnapshotReader {
     FLEXI_TRY(mark_oplog());
     position_.last_id.clear();
     collection_.state = State::following;
-    position_.in_snapshot = std::ranges::any_of(position_.collections, [](auto& each) { return each.second.needs_snapshot(); });
+    position_.in_snapshot =
+        std::ranges::any_of(position_.collections, [](auto& each) { return each.second.needs_snapshot(); });
     capture_.writer.push();
     return core::ok();
   }
@@ -137,7 +144,8 @@ class SnapshotReader {
 
 Result<void> read_snapshot(Capture& capture) {
   const auto& all = capture.position.collections;
-  auto next = std::ranges::find_if(all, [](auto& each) { return each.second.state == CollectionPosition::State::copying; });
+  auto next =
+      std::ranges::find_if(all, [](auto& each) { return each.second.state == CollectionPosition::State::copying; });
   if (next == all.end()) next = std::ranges::find_if(all, [](auto& each) { return each.second.needs_snapshot(); });
   if (next != all.end()) return SnapshotReader(capture, next->first).run();
   capture.position.in_snapshot = false;

@@ -22,11 +22,16 @@ struct ReadOptions {
   drivers::changes::WrittenFormat events{};
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("changes", changes, "If the address ends with the database: its collections to read, separated by commas; * matches any characters");
+    v.field("changes", changes,
+            "If the address ends with the database: its collections to read, separated by commas; * matches any "
+            "characters");
     v.field("exclude", exclude, "With changes: the collections to leave out, written likewise");
     v.field("snapshot", snapshot, "Begin with the documents that the collection has");
-    v.field("follow", follow, "Continue with its change stream, which requires a replica set; with no, the source ends after the snapshot");
-    v.field("payload", payload, "For an outbox: this field of each new document is the message, instead of a change event");
+    v.field(
+        "follow", follow,
+        "Continue with its change stream, which requires a replica set; with no, the source ends after the snapshot");
+    v.field("payload", payload,
+            "For an outbox: this field of each new document is the message, instead of a change event");
     events.describe(v);
   }
 };
@@ -61,7 +66,8 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
     FLEXI_TRY(const auto connection, Connection::open(address_, kReadTimeout));
     FLEXI_TRY(const auto server, describe_server(*connection));
     FLEXI_TRY(auto plan, scope_.plan(*connection));
-    plan.not_copied.emplace_back(server.is_router ? "users, roles, search indexes and shard keys" : "users, roles and search indexes");
+    plan.not_copied.emplace_back(server.is_router ? "users, roles, search indexes and shard keys"
+                                                  : "users, roles and search indexes");
     if (const auto checked = check_access(*connection); !checked) plan.problems.push_back(checked.error().message);
     return plan;
   }
@@ -73,8 +79,8 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
     FLEXI_TRY(auto server, describe_server(connection));
     if (options_.follow && !server.is_replica && !server.is_router)
       return core::invalid_argument(address_.name +
-                                    ": a change stream needs a replica set. Start mongod with --replSet rs0 and run rs.initiate(), or add ?follow=no to read "
-                                    "the documents once");
+                                    ": a change stream needs a replica set. Start mongod with --replSet rs0 and run "
+                                    "rs.initiate(), or add ?follow=no to read the documents once");
     return server;
   }
 
@@ -96,7 +102,8 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
       for (const auto& [name, info] : all.value()) names.insert(name);
     if (!names.empty()) return drivers::suggestion(collection, std::move(names));
     if (const auto reply = connection.run_on("admin", Document().int32("listDatabases", 1).boolean("nameOnly", true)))
-      for (const auto database : reply.value().view()["databases"].view().documents()) names.emplace(database["name"].bytes());
+      for (const auto database : reply.value().view()["databases"].view().documents())
+        names.emplace(database["name"].bytes());
     return drivers::suggestion(address_.database, std::move(names));
   }
 
@@ -108,10 +115,12 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
     for (const auto& name : scope_.names()) {
       if (listed.contains(name)) continue;
       if (!options_.follow) return missing_collection(connection, name);
-      intake.report_notice("warning: " + address_.name_of(name) + " does not exist yet; waiting for its documents" + suggest_name(connection, name));
+      intake.report_notice("warning: " + address_.name_of(name) + " does not exist yet; waiting for its documents" +
+                           suggest_name(connection, name));
     }
     if (!listed.empty() || !scope_.names().empty()) return core::ok();
-    const auto text = address_.name + " has no collection that matches changes=" + options_.changes + suggest_name(connection, options_.changes);
+    const auto text = address_.name + " has no collection that matches changes=" + options_.changes +
+                      suggest_name(connection, options_.changes);
     if (!options_.follow) return core::not_found(text);
     intake.report_notice("warning: " + text + "; waiting for one");
     return core::ok();
@@ -134,7 +143,8 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
   Result<void> resume(Capture& capture) const {
     auto& position = capture.position;
     if (position.origin.empty())
-      position.collections[address_.collection] = {.state = position.in_snapshot ? State::copying : State::following, .time = position.snapshot_time};
+      position.collections[address_.collection] = {.state = position.in_snapshot ? State::copying : State::following,
+                                                   .time = position.snapshot_time};
     FLEXI_TRY(options_.follow ? check_history(capture) : core::ok());
     std::erase_if(position.collections, [this](auto& each) { return !scope_.contains(each.first); });
     if (position.changes == options_.changes && position.exclude == options_.exclude) return core::ok();
@@ -170,7 +180,13 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
     FLEXI_TRY(const auto server, check_server(*connection));
     auto position = Position::parse(intake.checkpoint());
     EventWriter writer(intake, position, address_, options_.payload, options_.events);
-    Capture capture{.intake = intake, .connection = *connection, .address = address_, .scope = scope_, .position = position, .writer = writer, .server = server};
+    Capture capture{.intake = intake,
+                    .connection = *connection,
+                    .address = address_,
+                    .scope = scope_,
+                    .position = position,
+                    .writer = writer,
+                    .server = server};
     FLEXI_TRY(prepare(capture));
     while (!intake.stopping() && (position.in_snapshot || options_.follow)) {
       FLEXI_TRY(position.in_snapshot ? read_snapshot(capture) : read_stream(capture));
@@ -192,11 +208,14 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   ReadOptions options;
   FLEXI_TRY(auto address, Address::of(from, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (address.collection.empty() && options.changes.empty())
-    return from.wrong("names no collection: write mongodb://user:password@host/database/collection, or add ?changes=* for all");
+    return from.wrong(
+        "names no collection: write mongodb://user:password@host/database/collection, or add ?changes=* for all");
   if (!address.collection.empty() && !(options.changes.empty() && options.exclude.empty()))
     return from.wrong("with the options changes and exclude, the address must end with the database");
-  if (!options.payload.empty() && options.events.is_debezium()) return from.wrong("option payload excludes events=debezium");
-  if (!options.snapshot && !options.follow) return from.wrong("with snapshot=no and follow=no there is nothing to read");
+  if (!options.payload.empty() && options.events.is_debezium())
+    return from.wrong("option payload excludes events=debezium");
+  if (!options.snapshot && !options.follow)
+    return from.wrong("with snapshot=no and follow=no there is nothing to read");
   return std::unique_ptr<core::Source>(std::make_unique<ChangeSource>(std::move(address), std::move(options)));
 }
 

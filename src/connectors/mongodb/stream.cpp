@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The server is not asked for `updateLookup`: an event with both the update and the document could exceed 16 MB, which ends the stream for ever.
-// Documents are looked up here instead, many at a time, unless the collection records post-images.
+// The server is not asked for `updateLookup`: an event with both the update and the document could exceed 16 MB, which
+// ends the stream for ever. Documents are looked up here instead, many at a time, unless the collection records
+// post-images.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -21,7 +22,8 @@ constexpr std::size_t kFirstLookups = 16, kMaxLookups = 1024, kLookupBytes = 4 <
 
 class StreamReader {
  public:
-  explicit StreamReader(Capture& capture) : capture_(capture), intake_(capture.intake), position_(capture.position), cursor_(capture.connection) {}
+  explicit StreamReader(Capture& capture)
+      : capture_(capture), intake_(capture.intake), position_(capture.position), cursor_(capture.connection) {}
 
   Result<void> run() {
     FLEXI_TRY(open());
@@ -47,8 +49,10 @@ class StreamReader {
 
   Result<void> open() {
     const bool has_images = capture_.server.wire_version >= kImagesWireVersion && capture_.writer.wants_updates();
-    auto opened = cursor_.open(watch_command(capture_.address, stream_options(has_images), Document().document("$changeStreamSplitLargeEvent", {})));
-    if (!opened && capture_.connection.code() == codes::kUnknownStage) opened = cursor_.open(watch_command(capture_.address, stream_options(false)));
+    auto opened = cursor_.open(watch_command(capture_.address, stream_options(has_images),
+                                             Document().document("$changeStreamSplitLargeEvent", {})));
+    if (!opened && capture_.connection.code() == codes::kUnknownStage)
+      opened = cursor_.open(watch_command(capture_.address, stream_options(false)));
     return opened;
   }
 
@@ -61,8 +65,8 @@ class StreamReader {
     return options;
   }
 
-  /// Whether all events from before the stream was opened have been read. An empty batch does not prove it: a router holds events back until
-  /// every shard has passed their time, which takes an idle one about ten seconds.
+  /// Whether all events from before the stream was opened have been read. An empty batch does not prove it: a router
+  /// holds events back until every shard has passed their time, which takes an idle one about ten seconds.
   bool has_passed_opening(View token) const {
     const auto time = token_time(token);
     if (time > opened_time_) return true;
@@ -120,11 +124,13 @@ class StreamReader {
     return std::max(event["clusterTime"].timestamp(), token_time(event["_id"].view())) > known->second.time ? name : "";
   }
 
-  /// A new shard key moves a document by a delete on one shard and an insert on another. They are one transaction, and arrive in either order.
+  /// A new shard key moves a document by a delete on one shard and an insert on another. They are one transaction, and
+  /// arrive in either order.
   bool needs_lookup(View event) const {
     if (!capture_.writer.wants_updates()) return false;
     const auto type = event["operationType"].bytes();
-    return type == "update" ? !event["fullDocument"].view() : type == "delete" && capture_.server.is_router && event["txnNumber"];
+    return type == "update" ? !event["fullDocument"].view()
+                            : type == "delete" && capture_.server.is_router && event["txnNumber"];
   }
 
   /// Reads the documents of the next events.
@@ -134,11 +140,13 @@ class StreamReader {
     for (const auto event : events.first(std::min(events.size(), lookups_))) {
       const std::string name(needs_lookup(event) ? affected(event, "ns") : "");
       const auto id = event["documentKey"]["_id"];
-      if (!name.empty() && looked_up_.try_emplace(id_bytes(id) + name).second) ids[name].copy(ids[name].next_index(), id);
+      if (!name.empty() && looked_up_.try_emplace(id_bytes(id) + name).second)
+        ids[name].copy(ids[name].next_index(), id);
     }
     std::size_t bytes = 1;
     std::uint64_t time = 0;  // any of these events may use the result; a fragment may have no time
-    for (auto event = events.rbegin(); time == 0 && event != events.rend(); ++event) time = (*event)["clusterTime"].timestamp();
+    for (auto event = events.rbegin(); time == 0 && event != events.rend(); ++event)
+      time = (*event)["clusterTime"].timestamp();
     for (const auto& each : ids) {
       const auto keep = [&](const std::string& id, View document) {
         looked_up_[id + each.first] = document.bytes;
@@ -146,7 +154,8 @@ class StreamReader {
       };
       FLEXI_TRY(find_by_ids(capture_.connection, each.first, each.second, time, keep));
     }
-    lookups_ = std::clamp<std::size_t>(kLookupBytes * looked_up_.size() / bytes, 1, std::min(4 * lookups_, kMaxLookups));
+    lookups_ =
+        std::clamp<std::size_t>(kLookupBytes * looked_up_.size() / bytes, 1, std::min(4 * lookups_, kMaxLookups));
     return core::ok();
   }
 
@@ -164,7 +173,8 @@ class StreamReader {
     const std::string name(op == 0 ? "" : affected(change, "ns"));
     bool has_room = true;
     if (!name.empty()) {
-      const auto former = std::exchange(position_.collections[name].state, op == 't' ? State::absent : State::following);
+      const auto former =
+          std::exchange(position_.collections[name].state, op == 't' ? State::absent : State::following);
       if (op != 't' || former != State::absent) {
         FLEXI_TRY(former == State::absent ? announce_collection(capture_, name) : core::ok());
         FLEXI_TRY(has_room, add_change(events, op, name));
@@ -172,7 +182,8 @@ class StreamReader {
       position_.event_time = token_time(token);
     }
     // The documents of a collection that is renamed have no events under its new name.
-    if (const auto target = type == "rename" ? affected(change, "to") : ""; !target.empty()) position_.request_snapshot(std::string(target), State::stale);
+    if (const auto target = type == "rename" ? affected(change, "to") : ""; !target.empty())
+      position_.request_snapshot(std::string(target), State::stale);
     position_.resume_token = token.bytes;
     if (!has_room) capture_.writer.push();
     return core::ok();
@@ -189,9 +200,10 @@ class StreamReader {
                         .update = change["updateDescription"].view(),
                         .cluster_time = change["clusterTime"].timestamp()};
     if (op == 'c' && event.cluster_time <= capture_.overlap_end && std::exchange(capture_.overlap_end, 0) != 0)
-      intake_.report_notice("warning: " + capture_.address.name_of(name) +
-                            ": documents that were inserted during its snapshot may be read twice, unless ?id= drops them. " +
-                            "An exact snapshot needs MongoDB 5.0, and must end within minSnapshotHistoryWindowInSeconds");
+      intake_.report_notice(
+          "warning: " + capture_.address.name_of(name) +
+          ": documents that were inserted during its snapshot may be read twice, unless ?id= drops them. " +
+          "An exact snapshot needs MongoDB 5.0, and must end within minSnapshotHistoryWindowInSeconds");
     if (!needs_lookup(change)) return capture_.writer.add(event);
     const auto key = id_bytes(event.id) + name;
     FLEXI_TRY(looked_up_.contains(key) ? core::ok() : look_up(events));
@@ -212,8 +224,9 @@ class StreamReader {
   Cursor cursor_;
   std::uint64_t opened_time_ = 0;
   Clock::time_point pushed_at_, next_refresh_;
-  std::optional<Document> fragments_;             ///< of an event that is not complete yet
-  std::map<std::string, std::string> looked_up_;  ///< documents by id_bytes() and collection; empty: it has been deleted
+  std::optional<Document> fragments_;  ///< of an event that is not complete yet
+  /// Documents by id_bytes() and collection; empty: it has been deleted.
+  std::map<std::string, std::string> looked_up_;
   std::size_t lookups_ = kFirstLookups;
 };
 
@@ -223,7 +236,9 @@ Result<void> read_stream(Capture& capture) {
   auto result = StreamReader(capture).run();
   const int code = capture.connection.code();
   if (result || (code != codes::kHistoryLost && code != codes::kStreamFatal)) return result;
-  return core::invalid_argument(capture.address.name + ": the oplog no longer has the position that was read, so changes are missing. " + kResetAdvice,
+  return core::invalid_argument(capture.address.name +
+                                    ": the oplog no longer has the position that was read, so changes are missing. " +
+                                    kResetAdvice,
                                 result.error().message);
 }
 

@@ -19,15 +19,17 @@ bool append_text(std::string& out, std::string_view text) {
 void append_double(std::string& out, double number) {
   constexpr double kLargestPlain = 1e15;  // beyond it, the plain form has more digits than are significant
   char buffer[32];
-  auto* end = std::abs(number) < kLargestPlain ? std::to_chars(buffer, std::end(buffer), number).ptr
-                                               : std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific).ptr;
+  auto* end = std::abs(number) < kLargestPlain
+                  ? std::to_chars(buffer, std::end(buffer), number).ptr
+                  : std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific).ptr;
   const std::string_view text(buffer, end);
   out.append(text).append(text.find_first_of(".e") == text.npos ? ".0" : "");
 }
 
 bool append_wrapper(std::string& out, const Element& value) {
   Document wrapped;
-  const std::unique_ptr<char, void (*)(void*)> json(bson_as_relaxed_extended_json(wrapped.copy("v", value).get(), nullptr), bson_free);
+  const std::unique_ptr<char, void (*)(void*)>
+      json(bson_as_relaxed_extended_json(wrapped.copy("v", value).get(), nullptr), bson_free);
   if (!json) {
     out += "null";
     return false;
@@ -72,7 +74,9 @@ bool append_extended_json(std::string& out, const Element& value) {
     case BSON_TYPE_BOOL: out += value.integer() != 0 ? "true" : "false"; break;
     case BSON_TYPE_INT32: out += std::to_string(value.integer()); break;
     case BSON_TYPE_INT64:
-      out += std::in_range<std::int32_t>(value.integer()) ? "{\"$numberLong\":\"" + std::to_string(value.integer()) + "\"}" : std::to_string(value.integer());
+      out += std::in_range<std::int32_t>(value.integer())
+                 ? "{\"$numberLong\":\"" + std::to_string(value.integer()) + "\"}"
+                 : std::to_string(value.integer());
       break;
     case BSON_TYPE_DOUBLE:
       if (!std::isfinite(bson_iter_double(value.get()))) return append_wrapper(out, value);

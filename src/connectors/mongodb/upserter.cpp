@@ -30,7 +30,8 @@ bool is_pipeline_entry(View entry) { return entry["u"].type() == BSON_TYPE_ARRAY
 WriteResult WriteResult::of(const Document& reply, std::size_t entries) {
   const auto failure = reply.view()["writeErrors"]["0"].view();
   if (!failure) return {.count = entries};
-  return {.count = std::min(static_cast<std::size_t>(failure["index"].integer()), entries - 1), .failure = Document(failure)};
+  return {.count = std::min(static_cast<std::size_t>(failure["index"].integer()), entries - 1),
+          .failure = Document(failure)};
 }
 
 Document write_command(std::string_view verb, const std::string& collection, std::span<const View> entries) {
@@ -81,9 +82,14 @@ Result<WriteResult> Upserter::write_sharded(std::span<const View> entries) {
   Document ids;
   for (const auto entry : entries) ids.copy(ids.next_index(), id_of_entry(entry));
   std::set<std::string> existing, seen;
-  FLEXI_TRY(find_by_ids(connection_, collection_, ids, 0, [&existing](std::string id, View) { existing.insert(std::move(id)); }));
-  const auto is_requested = [entries](auto& id) { return std::ranges::any_of(entries, [&id](View entry) { return id_bytes(id_of_entry(entry)) == id; }); };
-  if (!std::ranges::all_of(existing, is_requested)) return move(entries.front());  // the server takes two forms, such as 1 and 1.0, for one id
+  FLEXI_TRY(find_by_ids(connection_, collection_, ids, 0, [&existing](std::string id, View) {
+    existing.insert(std::move(id));
+  }));
+  const auto is_requested = [entries](auto& id) {
+    return std::ranges::any_of(entries, [&id](View entry) { return id_bytes(id_of_entry(entry)) == id; });
+  };
+  // The server takes two forms, such as 1 and 1.0, for one id.
+  if (!std::ranges::all_of(existing, is_requested)) return move(entries.front());
   const bool exists = existing.contains(id_bytes(id_of_entry(entries.front())));
   std::size_t alike = 0;
   for (const auto entry : entries) {
@@ -104,10 +110,12 @@ Result<WriteResult> Upserter::insert(std::span<const View> entries) {
 Result<WriteResult> Upserter::replace(std::span<const View> entries) {
   std::vector<Document> updates(entries.size());
   std::vector<View> views;
-  for (std::size_t i = 0; i < entries.size(); ++i) views.push_back(updates[i].copy("q", entries[i]["q"]).copy("u", entries[i]["u"]).view());
+  for (std::size_t i = 0; i < entries.size(); ++i)
+    views.push_back(updates[i].copy("q", entries[i]["q"]).copy("u", entries[i]["u"]).view());
   FLEXI_TRY(const auto reply, connection_.write(command("update", views), true));
   auto written = WriteResult::of(reply, entries.size());
-  // A replacement may be routed by its new shard key, and then match nothing. The reply does not say which entry that was.
+  // A replacement may be routed by its new shard key, and then match nothing. The reply does not say which entry that
+  // was.
   if (static_cast<std::size_t>(reply.view()["n"].integer()) < written.count)
     return entries.size() == 1 ? move(entries.front()) : replace(entries.first(entries.size() / 2));
   if (!concerns_shard_key(written)) return written;
@@ -120,8 +128,10 @@ Result<WriteResult> Upserter::move(View entry) {
   std::optional<Document> document;
   if (is_pipeline_entry(entry)) {
     Document preview;
-    preview.text("aggregate", collection_).array("pipeline", Document().document("0", Document().document("$match", filter)).copy("1", entry["u"]["0"]));
-    FLEXI_TRY(read_all(connection_, preview.document("cursor", {}), [&document](View merged) { document.emplace(merged); }));
+    preview.text("aggregate", collection_)
+        .array("pipeline", Document().document("0", Document().document("$match", filter)).copy("1", entry["u"]["0"]));
+    FLEXI_TRY(read_all(connection_, preview.document("cursor", {}),
+                       [&document](View merged) { document.emplace(merged); }));
     if (!document && entry["upsert"].integer() == 0) return WriteResult{.count = 1};
   }
   if (!document) document.emplace(is_pipeline_entry(entry) ? merged_fields(entry["u"].view()) : entry["u"].view());

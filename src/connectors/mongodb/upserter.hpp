@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Replaces documents by their _id, also in a collection with another shard key. There the server refuses an upsert by _id before version 7.1, and a
-// new shard key in all versions. So new documents are inserted, others are replaced, and one whose shard key changes is moved in a transaction.
+// Replaces documents by their _id, also in a collection with another shard key. There the server refuses an upsert by
+// _id before version 7.1, and a new shard key in all versions. So new documents are inserted, others are replaced, and
+// one whose shard key changes is moved in a transaction.
 
 #include <map>
 

@@ -19,7 +19,9 @@ namespace {
 /// "-0.0120e5" → "12"
 std::string significant_digits(std::string_view number) {
   std::string digits;
-  std::ranges::copy_if(number.substr(0, number.find_first_of("eE")), std::back_inserter(digits), [](char c) { return c >= '0' && c <= '9'; });
+  std::ranges::copy_if(number.substr(0, number.find_first_of("eE")), std::back_inserter(digits), [](char c) {
+    return c >= '0' && c <= '9';
+  });
   digits.erase(digits.find_last_not_of('0') + 1).erase(0, digits.find_first_not_of('0'));
   return digits;
 }
@@ -80,9 +82,10 @@ Result<void> append_by_libbson(Document& to, const std::string& name, std::strin
 }  // namespace
 
 bool is_wrapper_name(std::string_view name) {
-  constexpr std::string_view kWrappers[] = {"$oid",    "$date",   "$numberLong", "$numberInt", "$numberDouble",      "$numberDecimal",
-                                            "$binary", "$uuid",   "$code",       "$timestamp", "$regularExpression", "$minKey",
-                                            "$maxKey", "$symbol", "$undefined",  "$dbPointer"};
+  constexpr std::string_view kWrappers[] = {
+      "$oid",    "$date",   "$numberLong", "$numberInt", "$numberDouble",      "$numberDecimal",
+      "$binary", "$uuid",   "$code",       "$timestamp", "$regularExpression", "$minKey",
+      "$maxKey", "$symbol", "$undefined",  "$dbPointer"};
   return name.starts_with('$') && std::ranges::count(kWrappers, name) > 0;
 }
 
@@ -90,7 +93,8 @@ std::optional<double> exact_double(std::string_view text) {
   double number = 0;
   if (std::from_chars(text.begin(), text.end(), number).ec != std::errc()) return std::nullopt;
   char buffer[32];
-  const std::string_view shortest(buffer, std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific).ptr);
+  const std::string_view shortest(buffer,
+                                  std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific).ptr);
   return significant_digits(shortest) == significant_digits(text) ? std::optional(number) : std::nullopt;
 }
 
@@ -105,10 +109,12 @@ Result<void> append_wrapped(Document& to, const std::string& name, std::string_v
   if (!parser.parse(wrapper) || parser.members().size() != 1) return append_by_libbson(to, name, wrapper);
   const auto& member = parser.members().front();
   const auto* known = std::ranges::find(kTextWrappers, member.name, &TextWrapper::name);
-  if (known == std::end(kTextWrappers) || member.kind != runtime::JsonMember::Kind::string) return append_by_libbson(to, name, wrapper);
-  if (member.text.find('\0') == member.text.npos && known->append(to, name.c_str(), std::string(member.text))) return core::ok();
-  return core::invalid_argument("the field \"" + name + "\" is not valid Extended JSON: " + std::string(known->name) + " must be " +
-                                std::string(known->expected));
+  if (known == std::end(kTextWrappers) || member.kind != runtime::JsonMember::Kind::string)
+    return append_by_libbson(to, name, wrapper);
+  if (member.text.find('\0') == member.text.npos && known->append(to, name.c_str(), std::string(member.text)))
+    return core::ok();
+  return core::invalid_argument("the field \"" + name + "\" is not valid Extended JSON: " + std::string(known->name) +
+                                " must be " + std::string(known->expected));
 }
 
 }  // namespace flexi::connectors::mongodb

@@ -39,13 +39,15 @@ core::awaitable<void> knock(asio::io_context& context, std::string host, std::st
   const auto found = resolver.resolve(authority.host, std::to_string(authority.port), ec);
   failure = host + ": " + ec.message();
   for (auto& entry : found) {
-    const auto stream = co_await runtime::net::dial(context.get_executor(), entry.endpoint(), {.connect_timeout = kConnectTimeout});
+    const auto stream =
+        co_await runtime::net::dial(context.get_executor(), entry.endpoint(), {.connect_timeout = kConnectTimeout});
     failure = stream ? "" : stream.error().detail;
     if (stream) co_return;
   }
 }
 
-/// The library connects without a limit of time, so that a host that swallows everything would hold its thread for minutes: ask first.
+/// The library connects without a limit of time, so that a host that swallows everything would hold its thread for
+/// minutes: ask first.
 /// @return why it can't be reached; empty: it can
 std::string knock_at(const std::string& host) {
   asio::io_context context;
@@ -83,7 +85,8 @@ core::Error refusal(const std::string& name, int reason) {
   }
 }
 
-Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::chrono::seconds keep, Listener& listener, Clock::time_point until) {
+Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::chrono::seconds keep,
+                                                     Listener& listener, Clock::time_point until) {
   static const int initialized = mosquitto_lib_init();
   (void)initialized;
   std::string reasons;
@@ -94,7 +97,9 @@ Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::
     if (begun.error().kind != core::ErrorKind::unavailable) return begun.error();
     const std::string_view why = begun.error().message;
     const bool named = why.starts_with(server.name);
-    reasons.append(reasons.empty() ? "" : "; ").append(named ? host : "").append(why.substr(named ? server.name.size() : 0));
+    reasons.append(reasons.empty() ? "" : "; ")
+        .append(named ? host : "")
+        .append(why.substr(named ? server.name.size() : 0));
   }
   return core::unavailable(server.name + " can't be reached: " + reasons);
 }
@@ -118,7 +123,8 @@ Connection::~Connection() {
   constexpr int kLingerMilliseconds = 250;
   std::array<char, 16 * 1024> unread{};
   const auto until = Clock::now() + 2 * milliseconds(kLingerMilliseconds);
-  while (Clock::now() < until && ::poll(&socket, 1, kLingerMilliseconds) > 0 && ::read(socket.fd, unread.data(), unread.size()) > 0) {
+  while (Clock::now() < until && ::poll(&socket, 1, kLingerMilliseconds) > 0 &&
+         ::read(socket.fd, unread.data(), unread.size()) > 0) {
   }
   ::close(socket.fd);
 }
@@ -140,7 +146,8 @@ Result<void> Connection::begin(const std::string& host, std::chrono::seconds kee
   }
   set_callbacks();
   mosquitto_property* list = nullptr;
-  if (keeps && server_.version_5) mosquitto_property_add_int32(&list, MQTT_PROP_SESSION_EXPIRY_INTERVAL, static_cast<std::uint32_t>(keep.count()));
+  if (keeps && server_.version_5)
+    mosquitto_property_add_int32(&list, MQTT_PROP_SESSION_EXPIRY_INTERVAL, static_cast<std::uint32_t>(keep.count()));
   const Properties properties(list);
   const auto there = runtime::net::parse_authority(host, 0).value();
   FLEXI_TRY(check(mosquitto_connect_bind_v5(client, there.host.c_str(), there.port, kKeepAliveSeconds, nullptr, list)));
@@ -168,28 +175,36 @@ Result<void> Connection::use_tls() {
 
 void Connection::set_callbacks() {
   auto* client = client_.get();
-  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int flags, const mosquitto_property* properties) {
+  mosquitto_connect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, int flags,
+                                               const mosquitto_property* properties) {
     of(connection).connected_ = reason == 0;
     mosquitto_property_read_byte(properties, MQTT_PROP_RETAIN_AVAILABLE, &of(connection).retain_available_, false);
     if (reason == 0) of(connection).listener_.on_connected((flags & kSessionPresent) != 0);
     else of(connection).refused_ = refusal(of(connection).server_.name, reason);
   });
   mosquitto_disconnect_v5_callback_set(client, [](mosquitto*, void* connection, int reason, const mosquitto_property*) {
-    if (reason >= MQTT_RC_UNSPECIFIED && !of(connection).refused_) of(connection).refused_ = refusal(of(connection).server_.name, reason);
+    if (reason >= MQTT_RC_UNSPECIFIED && !of(connection).refused_)
+      of(connection).refused_ = refusal(of(connection).server_.name, reason);
   });
-  mosquitto_subscribe_v5_callback_set(client, [](mosquitto*, void* connection, int, int count, const int* granted, const mosquitto_property*) {
+  mosquitto_subscribe_v5_callback_set(client, [](mosquitto*, void* connection, int, int count, const int* granted,
+                                                 const mosquitto_property*) {
     if (count < 1) return;
     if (granted[0] < MQTT_RC_UNSPECIFIED) of(connection).listener_.on_subscribed(granted[0]);
-    else of(connection).refused_ = refusal(of(connection).server_.name, granted[0] == MQTT_RC_UNSPECIFIED ? MQTT_RC_NOT_AUTHORIZED : granted[0]);
+    else
+      of(connection).refused_ =
+          refusal(of(connection).server_.name, granted[0] == MQTT_RC_UNSPECIFIED ? MQTT_RC_NOT_AUTHORIZED : granted[0]);
   });
-  mosquitto_message_v5_callback_set(client, [](mosquitto*, void* connection, const mosquitto_message* message, const mosquitto_property* properties) {
+  mosquitto_message_v5_callback_set(client, [](mosquitto*, void* connection, const mosquitto_message* message,
+                                               const mosquitto_property* properties) {
     of(connection).listener_.on_message(*message, properties);
   });
   mosquitto_log_callback_set(client, [](mosquitto*, void* connection, int level, const char* text) {
     auto& complaint = of(connection).complaint_;
-    if (level == MOSQ_LOG_ERR && complaint.find(text) == complaint.npos) complaint.append(" ").append(text);  // it repeats itself
+    // It repeats itself.
+    if (level == MOSQ_LOG_ERR && complaint.find(text) == complaint.npos) complaint.append(" ").append(text);
   });
-  mosquitto_publish_v5_callback_set(client, [](mosquitto*, void* connection, int number, int reason, const mosquitto_property*) {
+  mosquitto_publish_v5_callback_set(client, [](mosquitto*, void* connection, int number, int reason,
+                                               const mosquitto_property*) {
     of(connection).listener_.on_published(number, reason);
   });
 }
@@ -206,14 +221,17 @@ bool Connection::wait_for_bytes(milliseconds patience) const {
   auto* tls = static_cast<SSL*>(mosquitto_ssl_get(client_.get()));
   if (tls && SSL_pending(tls) > 0) return true;
   pollfd socket{.fd = mosquitto_socket(client_.get()), .events = POLLIN, .revents = 0};
-  // mosquitto sends each acknowledgement by itself, and by Nagle's algorithm the second not before TCP has confirmed the first: else 40 ms later.
+  // mosquitto sends each acknowledgement by itself, and by Nagle's algorithm the second not before TCP has confirmed
+  // the first: else 40 ms later.
   const int at_once = 1;
   if (patience.count() > 0) ::setsockopt(socket.fd, IPPROTO_TCP, TCP_QUICKACK, &at_once, sizeof(at_once));
   return ::poll(&socket, 1, static_cast<int>(patience.count())) > 0;
 }
 
 Result<void> Connection::read(milliseconds patience) {
-  for (int count = 0; count < kMostPacketsAtOnce && listener_.wants_packets() && wait_for_bytes(count == 0 ? patience : milliseconds(0)); ++count) {
+  for (int count = 0; count < kMostPacketsAtOnce && listener_.wants_packets() &&
+                      wait_for_bytes(count == 0 ? patience : milliseconds(0));
+       ++count) {
     errno = 0;  // the library looks at it after what went well, too
     FLEXI_TRY(check(mosquitto_loop_read(client_.get(), 1)));
   }
@@ -227,27 +245,36 @@ Result<void> Connection::write() {
 
 Result<int> Connection::publish(const std::string& topic, const core::Record& record, bool retain) {
   // The library would silently clear the flag.
-  if (retain && !retain_available_) return core::unavailable(server_.name + ": the server does not retain messages (enable that, or remove ?retain=yes)");
+  if (retain && !retain_available_)
+    return core::unavailable(server_.name +
+                             ": the server does not retain messages (enable that, or remove ?retain=yes)");
   Properties properties;
   if (server_.version_5) {
     FLEXI_TRY(properties, properties_of(record));
   }
   const auto value = record.value_bytes();
   int number = 0;
-  const auto error = mosquitto_publish_v5(client_.get(), &number, topic.c_str(), static_cast<int>(value.size()), value.data(), 1, retain, properties.get());
-  if (error == MOSQ_ERR_OVERSIZE_PACKET || error == MOSQ_ERR_PAYLOAD_SIZE) return core::invalid_argument(server_.name + ": " + mosquitto_strerror(error));
+  const auto error = mosquitto_publish_v5(client_.get(), &number, topic.c_str(), static_cast<int>(value.size()),
+                                          value.data(), 1, retain, properties.get());
+  if (error == MOSQ_ERR_OVERSIZE_PACKET || error == MOSQ_ERR_PAYLOAD_SIZE)
+    return core::invalid_argument(server_.name + ": " + mosquitto_strerror(error));
   if (error == MOSQ_ERR_MALFORMED_UTF8 && topic != server_.topic)
-    return core::invalid_argument(server_.name + ": the topic \"" + topic + "\" has a character that MQTT does not allow");
-  if (error == MOSQ_ERR_QOS_NOT_SUPPORTED) return core::unavailable(server_.name + ": the server does not allow QoS 1 (raise its maximum QoS)");
+    return core::invalid_argument(server_.name + ": the topic \"" + topic +
+                                  "\" has a character that MQTT does not allow");
+  if (error == MOSQ_ERR_QOS_NOT_SUPPORTED)
+    return core::unavailable(server_.name + ": the server does not allow QoS 1 (raise its maximum QoS)");
   if (error != MOSQ_ERR_SUCCESS) return core::unavailable(check(error).error().message);
   return number;
 }
 
 Result<void> Connection::subscribe() {
   // Of MQTT 5: what is retained comes with a new subscription, not with each connection.
-  return check(mosquitto_subscribe_v5(client_.get(), nullptr, server_.topic.c_str(), 1, MQTT_SUB_OPT_SEND_RETAIN_NEW, nullptr));
+  return check(mosquitto_subscribe_v5(client_.get(), nullptr, server_.topic.c_str(), 1, MQTT_SUB_OPT_SEND_RETAIN_NEW,
+                                      nullptr));
 }
 
-Result<void> Connection::unsubscribe(const std::string& filter) { return check(mosquitto_unsubscribe(client_.get(), nullptr, filter.c_str())); }
+Result<void> Connection::unsubscribe(const std::string& filter) {
+  return check(mosquitto_unsubscribe(client_.get(), nullptr, filter.c_str()));
+}
 
 }  // namespace flexi::connectors::mqtt

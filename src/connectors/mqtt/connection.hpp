@@ -28,8 +28,8 @@ class Listener {
   virtual void on_published(int /*packet_id*/, int /*reason*/) {}
 };
 
-/// One connection, which is not made again. The library queues the acknowledgement of a message before it hands the message over, and sends
-/// what it has queued with write() alone: nothing is acknowledged before that is called.
+/// One connection, which is not made again. The library queues the acknowledgement of a message before it hands the
+/// message over, and sends what it has queued with write() alone: nothing is acknowledged before that is called.
 /// Lifetime/threads: one thread, which it blocks
 class Connection {
  public:
@@ -38,7 +38,8 @@ class Connection {
 
   /// @param keep  how long the server keeps the session, and messages for it, when we are away; 0: there is none
   /// @return unavailable with each host and why, permission_denied where the login is refused
-  static core::Result<std::unique_ptr<Connection>> open(const Server& server, std::chrono::seconds keep, Listener& listener, Clock::time_point until);
+  static core::Result<std::unique_ptr<Connection>> open(const Server& server, std::chrono::seconds keep,
+                                                        Listener& listener, Clock::time_point until);
   ~Connection();
   /// Connects without a client id, so that a running source keeps its session.
   static core::Result<std::string> probe(Server server);

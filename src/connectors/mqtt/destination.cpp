@@ -46,7 +46,8 @@ class MqttDestination final
     if (!connection_) {
       FLEXI_TRY(connection_, Connection::open(server_, std::chrono::seconds(0), *this, deadline));
       if (!server_.version_5)
-        warn_once(server_.name + ": with MQTT 3.1.1, a message that the server's access rules drop counts as delivered. Check them, or use version=5");
+        warn_once(server_.name + ": with MQTT 3.1.1, a message that the server's access rules drop counts as "
+                                 "delivered. Check them, or use version=5");
     }
     auto result = publish_all(delivery.records, deadline);
     if (result) return result;
@@ -81,7 +82,8 @@ class MqttDestination final
         FLEXI_TRY(publish(*next++));
       }
       if (in_flight_.empty()) return core::ok();
-      if (Clock::now() >= deadline) return core::deadline_exceeded(server_.name + " did not acknowledge the messages in time");
+      if (Clock::now() >= deadline)
+        return core::deadline_exceeded(server_.name + " did not acknowledge the messages in time");
       FLEXI_TRY(connection_->write());
       const auto received = connection_->read(kAckPollInterval);
       FLEXI_TRY(finish_acknowledged());
@@ -109,7 +111,8 @@ class MqttDestination final
       in_flight_.pop_front();
       in_flight_bytes_ -= outgoing.record.value_bytes().size();
       if (reason < MQTT_RC_UNSPECIFIED) outgoing.stored = true;
-      else if (reason == MQTT_RC_PACKET_TOO_LARGE || reason == MQTT_RC_PAYLOAD_FORMAT_INVALID) outgoing.reject(refusal(server_.name, reason));
+      else if (reason == MQTT_RC_PACKET_TOO_LARGE || reason == MQTT_RC_PAYLOAD_FORMAT_INVALID)
+        outgoing.reject(refusal(server_.name, reason));
       else if (!outgoing.target.empty() && (reason == MQTT_RC_NOT_AUTHORIZED || reason == MQTT_RC_TOPIC_NAME_INVALID))
         outgoing.reject(refusal(server_.name + " (topic " + std::string(outgoing.target) + ")", reason));
       else return refusal(server_.name, reason);
@@ -119,7 +122,9 @@ class MqttDestination final
   }
 
   void on_published(int packet_id, int reason) override {
-    const auto found = std::find_if(in_flight_.begin(), in_flight_.end(), [packet_id](const InFlight& each) { return each.packet_id == packet_id; });
+    const auto found = std::find_if(in_flight_.begin(), in_flight_.end(), [packet_id](const InFlight& each) {
+      return each.packet_id == packet_id;
+    });
     if (found != in_flight_.end()) found->reason = reason;
   }
 
@@ -128,7 +133,8 @@ class MqttDestination final
   std::string topic_;
   std::deque<InFlight> in_flight_;
   std::size_t in_flight_bytes_ = 0;
-  std::size_t window_ = kMaxInFlight;  ///< restarts at 1 after an error, so that retrying a refused record does not repeat its successors
+  /// Restarts at 1 after an error, so that retrying a refused record does not repeat its successors.
+  std::size_t window_ = kMaxInFlight;
   std::unique_ptr<Connection> connection_;
 };
 
@@ -138,7 +144,8 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   DestinationOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(to, options));
-  if (mosquitto_pub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS) return to.wrong("must name a single topic: + and # are only for sources");
+  if (mosquitto_pub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS)
+    return to.wrong("must name a single topic: + and # are only for sources");
   return std::unique_ptr<core::Destination>(std::make_unique<MqttDestination>(std::move(server), options.retain));
 }
 

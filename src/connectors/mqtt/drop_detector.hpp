@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// MQTT does not report the messages that a server drops from a full queue. But mosquitto gives each message the session's next packet id before
-// it decides whether to queue it, so a drop leaves a gap. Other servers choose ids freely (MQTT 5, section 2.2.1), so gaps count only after many
-// consecutive ids, and not among the lowest ones, which a server may reuse. An id shortly before the latest is a message that was sent again.
+// MQTT does not report the messages that a server drops from a full queue. But mosquitto gives each message the
+// session's next packet id before it decides whether to queue it, so a drop leaves a gap. Other servers choose ids
+// freely (MQTT 5, section 2.2.1), so gaps count only after many consecutive ids, and not among the lowest ones, which a
+// server may reuse. An id shortly before the latest is a message that was sent again.
 
 #include <cstdint>
 #include <utility>

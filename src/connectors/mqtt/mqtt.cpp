@@ -15,19 +15,24 @@ bool subscribes_to(const drivers::Endpoint& from, const drivers::TargetPattern& 
   std::ranges::replace(filter, '+', '*');
   if (!filter.ends_with('#')) return pattern.overlaps(filter, '/');
   filter.pop_back();
-  return pattern.overlaps(filter + "**", '/') || pattern.overlaps(filter.substr(0, filter.size() - 1), '/');  // "a/#" includes "a"
+  // "a/#" includes "a"
+  return pattern.overlaps(filter + "**", '/') || pattern.overlaps(filter.substr(0, filter.size() - 1), '/');
 }
 
-constexpr drivers::TemplateSupport kTemplates{.part = "topic", .forbidden = "/+#", .forbidden_first = "$", .is_read_by = subscribes_to};
+constexpr drivers::TemplateSupport kTemplates{
+    .part = "topic", .forbidden = "/+#", .forbidden_first = "$", .is_read_by = subscribes_to};
 
 const Guarantee kSourceGuarantee{
     .delivery = "at least once; once with `id=`",
     .conditions = {
         "A crash or a broken connection repeats at most 1,000 messages; with MQTT 3.1.1, the server's in-flight limit.",
-        "The server keeps messages from the source's first connection on, if they have QoS 1 or 2. Before changing the topic, drain the old one.",
-        "Retained messages arrive when the session first subscribes. The source reports a lost session, and a server that grants only QoS 0.",
-        "By default, mosquitto queues 1,000 messages (`max_queued_messages`) for a source that is disconnected or paused. The source warns of a backlog "
-        "of that size, and reports dropped messages when a later one arrives on the same connection.",
+        "The server keeps messages from the source's first connection on, if they have QoS 1 or 2. Before changing the "
+        "topic, drain the old one.",
+        "Retained messages arrive when the session first subscribes. The source reports a lost session, and a server "
+        "that grants only QoS 0.",
+        "By default, mosquitto queues 1,000 messages (`max_queued_messages`) for a source that is disconnected or "
+        "paused. The source warns of a backlog of that size, and reports dropped messages when a later one arrives on "
+        "the same connection.",
     }};
 
 const Guarantee kDestinationGuarantee{
@@ -35,8 +40,8 @@ const Guarantee kDestinationGuarantee{
     .conditions = {
         "A crash or a broken connection repeats at most 2,048 messages.",
         "Messages wait while the server refuses the login, the topic, QoS 1 or `retain`.",
-        "Durability depends on the server. With `persistence true`, mosquitto saves its state every 30 minutes (`autosave_interval`) and when it "
-        "stops.",
+        "Durability depends on the server. With `persistence true`, mosquitto saves its state every 30 minutes "
+        "(`autosave_interval`) and when it stops.",
     }};
 
 }  // namespace

@@ -35,7 +35,8 @@ TEST(MqttDropDetector, CountsTheGapsOfAServerThatNumbersEveryMessage) {
         dropped += gap;
       }
       detector.note(static_cast<int>(number % 65'535) + 1);
-      if (random() % 100 == 0) detector.note(static_cast<int>((number + 65'535 - random() % 1'000) % 65'535) + 1);  // sent again
+      // Sent again.
+      if (random() % 100 == 0) detector.note(static_cast<int>((number + 65'535 - random() % 1'000) % 65'535) + 1);
     }
     EXPECT_EQ(detector.take_dropped(), dropped) << seed;
     EXPECT_EQ(detector.take_dropped(), 0U);
@@ -68,12 +69,14 @@ TEST(MqttDropDetector, IgnoresServersThatReuseIdsOrChooseThemAtRandom) {
 TEST(MqttEndpoint, SaysWhatIsWrongWithAnAddress) {
   EXPECT_EQ(refusal_of_source("mqtt://localhost/sensors/+/#"), "");
   EXPECT_EQ(refusal_of_source("mqtt://localhost/$share/us/sensors/#?version=3.1.1"), "");
-  EXPECT_EQ(refusal_of_source("mqtt://localhost"), "mqtt://localhost: names no topic: write mqtt://localhost:1883/sensors/kitchen");
+  EXPECT_EQ(refusal_of_source("mqtt://localhost"),
+            "mqtt://localhost: names no topic: write mqtt://localhost:1883/sensors/kitchen");
   EXPECT_NE(refusal_of_source("mqtt://localhost/a#/b").find("is not a topic filter"), std::string::npos);
   EXPECT_NE(refusal_of_source("mqtt://localhost/a?client_id=").find("client_id is empty"), std::string::npos);
   EXPECT_NE(refusal_of_source("mqtt://localhost/a?version=4").find("version"), std::string::npos);
   EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/kitchen?retain=yes"), "");
-  EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/#"), "mqtt://localhost/sensors/#: must name a single topic: + and # are only for sources");
+  EXPECT_EQ(refusal_of_destination("mqtt://localhost/sensors/#"),
+            "mqtt://localhost/sensors/#: must name a single topic: + and # are only for sources");
 }
 
 std::string encoded(std::initializer_list<core::Header> headers) {
@@ -83,9 +86,13 @@ std::string encoded(std::initializer_list<core::Header> headers) {
 }
 
 TEST(MqttProperties, KeepAMessageWhole) {
-  const auto round_trips = [](const core::Record& record) { return PropertyReader().read(properties_of(record).value().get()) == record; };
+  const auto round_trips = [](const core::Record& record) {
+    return PropertyReader().read(properties_of(record).value().get()) == record;
+  };
   EXPECT_TRUE(round_trips({}));
-  EXPECT_TRUE(round_trips({.key = "customer 7", .content_type = "text/csv", .headers = {encoded({{"trace", "17"}, {"trace", "Größe"}})}}));
+  EXPECT_TRUE(round_trips({.key = "customer 7",
+                           .content_type = "text/csv",
+                           .headers = {encoded({{"trace", "17"}, {"trace", "Größe"}})}}));
   EXPECT_TRUE(round_trips({.headers = {encoded({{"key", "a header"}})}}));
 }
 
@@ -93,8 +100,8 @@ TEST(MqttProperties, AreText) {
   for (auto* bytes : {"\xffx", "\0x", "\tx", "\xc2\x85"}) {
     const auto refused = properties_of({.headers = {encoded({{"photo", std::string_view(bytes, 2)}})}});
     ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().message,
-              "MQTT cannot carry \"photo\": headers, keys and types must be UTF-8 without control characters, and shorter than 64 KiB");
+    EXPECT_EQ(refused.error().message, "MQTT cannot carry \"photo\": headers, keys and types must be UTF-8 without "
+                                       "control characters, and shorter than 64 KiB");
   }
 }
 

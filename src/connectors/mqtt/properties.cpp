@@ -19,9 +19,11 @@ struct LibraryString {
   std::string_view view() const { return text ? text : ""; }
 };
 
-/// A server may close the connection on a control character or a non-character, and mosquitto does. Source: MQTT 5, section 1.5.4
+/// A server may close the connection on a control character or a non-character, and mosquitto does. Source: MQTT 5,
+/// section 1.5.4
 bool is_mqtt_string(std::string_view text) {
-  return text.empty() || (text.size() <= kMaxStringBytes && mosquitto_validate_utf8(text.data(), static_cast<int>(text.size())) == MOSQ_ERR_SUCCESS);
+  return text.empty() || (text.size() <= kMaxStringBytes &&
+                          mosquitto_validate_utf8(text.data(), static_cast<int>(text.size())) == MOSQ_ERR_SUCCESS);
 }
 
 bool needs_key_property(const core::Record& record) {
@@ -37,17 +39,21 @@ core::Result<Properties> properties_of(const core::Record& record) {
   std::optional<std::string_view> invalid;
   const auto add = [&](std::string_view name, std::string_view value) {
     if (!is_mqtt_string(name) || !is_mqtt_string(value) ||
-        mosquitto_property_add_string_pair(&list, MQTT_PROP_USER_PROPERTY, std::string(name).c_str(), std::string(value).c_str()) != MOSQ_ERR_SUCCESS)
+        mosquitto_property_add_string_pair(&list, MQTT_PROP_USER_PROPERTY, std::string(name).c_str(),
+                                           std::string(value).c_str()) != MOSQ_ERR_SUCCESS)
       invalid = name;
   };
   if (needs_key_property(record)) add(kKeyProperty, record.key_bytes());
   for (const auto& header : record.headers) add(header.name, header.value.value_or(""));
   if (const std::string type(record.content_type); !type.empty())
-    if (!is_mqtt_string(type) || mosquitto_property_add_string(&list, MQTT_PROP_CONTENT_TYPE, type.c_str()) != MOSQ_ERR_SUCCESS) invalid = "type";
+    if (!is_mqtt_string(type) ||
+        mosquitto_property_add_string(&list, MQTT_PROP_CONTENT_TYPE, type.c_str()) != MOSQ_ERR_SUCCESS)
+      invalid = "type";
   Properties properties(list);
   if (!invalid) return properties;
-  return core::invalid_argument("MQTT cannot carry \"" + std::string(*invalid) +
-                                "\": headers, keys and types must be UTF-8 without control characters, and shorter than 64 KiB");
+  return core::invalid_argument(
+      "MQTT cannot carry \"" + std::string(*invalid) +
+      "\": headers, keys and types must be UTF-8 without control characters, and shorter than 64 KiB");
 }
 
 core::Record PropertyReader::read(const mosquitto_property* properties) {
@@ -58,7 +64,8 @@ core::Record PropertyReader::read(const mosquitto_property* properties) {
     const auto kind = mosquitto_property_identifier(property);
     if (kind == MQTT_PROP_CONTENT_TYPE && mosquitto_property_read_string(property, kind, &value.text, false)) {
       content_type_ = value.view();
-    } else if (kind == MQTT_PROP_USER_PROPERTY && mosquitto_property_read_string_pair(property, kind, &name.text, &value.text, false)) {
+    } else if (kind == MQTT_PROP_USER_PROPERTY &&
+               mosquitto_property_read_string_pair(property, kind, &name.text, &value.text, false)) {
       if (name.view() == kKeyProperty && !std::exchange(has_key, true)) key_ = value.view();
       else core::append_header(headers_, {name.view(), value.view()});
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A record's metadata as MQTT 5 properties: headers are user properties, and the first user property named `key` is the key.
+// A record's metadata as MQTT 5 properties: headers are user properties, and the first user property named `key` is the
+// key.
 
 #include <memory>
 #include <string>

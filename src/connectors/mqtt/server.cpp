@@ -21,8 +21,10 @@ core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOp
                 .secure = secure,
                 .tls = options.tls.files};
   for (auto& host : server.hosts)
-    if (auto authority = runtime::net::parse_authority(host, kConnector.default_port(endpoint)); !authority) return endpoint.wrong(authority.error().message);
-  if (!libmosquitto.is_there()) return core::unimplemented(endpoint.name + " requires the mosquitto library: install libmosquitto1");
+    if (auto authority = runtime::net::parse_authority(host, kConnector.default_port(endpoint)); !authority)
+      return endpoint.wrong(authority.error().message);
+  if (!libmosquitto.is_there())
+    return core::unimplemented(endpoint.name + " requires the mosquitto library: install libmosquitto1");
   return server;
 }
 

@@ -16,7 +16,8 @@ struct CommonOptions {
   drivers::EndpointTls tls{};
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("version", version, "The protocol version; 3.1.1 has neither headers nor content types", {.one_of = "5, 3.1.1"});
+    v.field("version", version, "The protocol version; 3.1.1 has neither headers nor content types",
+            {.one_of = "5, 3.1.1"});
     v.field("client_id", client_id, "The MQTT client identifier; no other client of the server may have it");
     tls.describe(v);
   }
@@ -32,7 +33,8 @@ struct Server {
   runtime::net::TlsFiles tls{};
 };
 
-/// @return invalid_argument that says what is wrong with the address, or unimplemented where the library is not installed
+/// @return invalid_argument that says what is wrong with the address, or unimplemented where the library is not
+/// installed
 core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options);
 
 }  // namespace flexi::connectors::mqtt

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Subscribes with QoS 1 in a persistent session, at least once.
 //
-// The library queues a PUBACK for each message that it reads, so the connection writes only when everything read is committed.
-// After a crash the server resends the unacknowledged messages first (MQTT 5, section 4.4).
+// The library queues a PUBACK for each message that it reads, so the connection writes only when everything read is
+// committed. After a crash the server resends the unacknowledged messages first (MQTT 5, section 4.4).
 //
-// The checkpoint is "CLIENT_ID FILTER" once the subscription's retained messages are committed, and "-" after the session was lost.
-// MQTT 3.1.1 sends retained messages at every SUBSCRIBE; the checkpoint identifies those repeats.
+// The checkpoint is "CLIENT_ID FILTER" once the subscription's retained messages are committed, and "-" after the
+// session was lost. MQTT 3.1.1 sends retained messages at every SUBSCRIBE; the checkpoint identifies those repeats.
 //
-// A session that the user names outlives a change of topic, with its subscriptions. Their messages are acknowledged and skipped.
+// A session that the user names outlives a change of topic, with its subscriptions. Their messages are acknowledged and
+// skipped.
 
 #include <utility>
 
@@ -23,7 +24,8 @@ using Clock = Connection::Clock;
 
 namespace {
 
-constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kSilenceWhenDrained{1'000}, kDropReportInterval{10'000};
+constexpr milliseconds kOpenTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWait{250}, kSilenceWhenDrained{1'000},
+    kDropReportInterval{10'000};
 constexpr std::int64_t kDefaultQueueLimit = 1'000;  ///< mosquitto's max_queued_messages
 constexpr std::string_view kNoSession = "-";
 
@@ -32,18 +34,21 @@ struct SourceOptions : CommonOptions {
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("keep", keep, "How long the server keeps the session and its messages after a disconnect (MQTT 5)", {.least = std::chrono::minutes(1)});
+    v.field("keep", keep, "How long the server keeps the session and its messages after a disconnect (MQTT 5)",
+            {.least = std::chrono::minutes(1)});
   }
 };
 
-/// What the topics of a subscription's messages match. Empty: unknown, because servers have their own prefixes, such as $queue/.
+/// What the topics of a subscription's messages match. Empty: unknown, because servers have their own prefixes, such as
+/// $queue/.
 std::string delivered_filter(const std::string& filter) {
   constexpr std::string_view kShared = "$share/";
   if (filter.starts_with(kShared)) return filter.substr(filter.find('/', kShared.size()) + 1);
   return filter.starts_with('$') && !filter.starts_with("$SYS/") ? "" : filter;
 }
 
-/// MQTT cannot list a session's subscriptions, so this ends the likely ones: the topic, and each level above it with a #.
+/// MQTT cannot list a session's subscriptions, so this ends the likely ones: the topic, and each level above it with a
+/// #.
 Result<void> unsubscribe_from(Connection& connection, const std::string& topic) {
   for (auto slash = topic.find('/'); slash != topic.npos; slash = topic.find('/', slash + 1)) {
     FLEXI_TRY(connection.unsubscribe(topic.substr(0, slash) + "/#"));
@@ -57,7 +62,8 @@ class Subscriber final : private Listener {
  public:
   /// @param filter messages that do not match it are skipped; empty: none are
   Subscriber(const Server& server, std::string filter, core::Intake& intake)
-      : server_(server), intake_(intake), filter_(std::move(filter)), subscription_(server.client_id + " " + server.topic),
+      : server_(server), intake_(intake), filter_(std::move(filter)),
+        subscription_(server.client_id + " " + server.topic),
         has_wildcards_(server.topic.find_first_of("+#") != std::string::npos) {}
 
   Result<void> run(std::chrono::seconds session_expiry) {
@@ -96,14 +102,17 @@ class Subscriber final : private Listener {
     const auto dropped = drops_.take_dropped();
     if (dropped == 0) return;
     next_drop_report_ = Clock::now() + kDropReportInterval;
-    intake_.report_lost(dropped, "the server skipped their packet ids, so they expired or its queue was full (in mosquitto, raise max_queued_messages)");
+    intake_.report_lost(dropped, "the server skipped their packet ids, so they expired or its queue was full (in "
+                                 "mosquitto, raise max_queued_messages)");
   }
 
   /// A drop leaves a gap only once a later message arrives, and --drain does not wait for one.
   void check_backlog() {
     if (std::exchange(has_caught_up_, true) || live_count_ != kDefaultQueueLimit) return;
-    intake_.report_notice("warning: " + server_.name + ": exactly 1,000 messages were waiting, which is mosquitto's default limit, so later ones may have " +
-                          "been dropped (raise its max_queued_messages)");
+    intake_.report_notice(
+        "warning: " + server_.name +
+        ": exactly 1,000 messages were waiting, which is mosquitto's default limit, so later ones may have " +
+        "been dropped (raise its max_queued_messages)");
   }
 
   bool wants_packets() const override { return !intake_.stopping(); }
@@ -114,14 +123,17 @@ class Subscriber final : private Listener {
     skip_retained_ = session_present && !server_.version_5;
     if (session_present) return;
     checkpoint_ = kNoSession;
-    intake_.report_lost(0, "the server no longer has the session, so messages published since the last connection are missing");
+    intake_.report_lost(
+        0, "the server no longer has the session, so messages published since the last connection are missing");
   }
 
   void on_subscribed(int granted_qos) override {
     subscribed_ = true;
     idle_ = false;
     intake_.report_connected();
-    if (granted_qos == 0) intake_.report_lost(0, "the server grants only QoS 0, so messages are lost whenever the connection is down (allow QoS 1 there)");
+    if (granted_qos == 0)
+      intake_.report_lost(
+          0, "the server grants only QoS 0, so messages are lost whenever the connection is down (allow QoS 1 there)");
   }
 
   void on_message(const mosquitto_message& message, const mosquitto_property* properties) override {
@@ -132,7 +144,8 @@ class Subscriber final : private Listener {
     if (skip_former_topic(message.topic)) return;
     if (!message.retain) finish_retained();
     auto record = properties_.read(properties);
-    record.value = std::string_view(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
+    record.value =
+        std::string_view(static_cast<const char*>(message.payload), static_cast<std::size_t>(message.payloadlen));
     if (has_wildcards_ && !record.key) record.key = message.topic;
     unpushed_ = true;
     if (!intake_.add(record, {.topic = message.topic})) push();
@@ -140,11 +153,13 @@ class Subscriber final : private Listener {
 
   bool skip_former_topic(const char* topic) {
     bool matches = true;
-    if (filter_.empty() || mosquitto_topic_matches_sub(filter_.c_str(), topic, &matches) != MOSQ_ERR_SUCCESS || matches) return false;
+    if (filter_.empty() || mosquitto_topic_matches_sub(filter_.c_str(), topic, &matches) != MOSQ_ERR_SUCCESS || matches)
+      return false;
     if (std::exchange(has_skipped_, true)) return true;
     former_topic_ = topic;
-    intake_.report_notice("warning: " + server_.name + ": messages of other topics, such as " + former_topic_ + ", are skipped: the session " +
-                          server_.client_id + " has an earlier subscription (use one client_id for each topic)");
+    intake_.report_notice("warning: " + server_.name + ": messages of other topics, such as " + former_topic_ +
+                          ", are skipped: the session " + server_.client_id +
+                          " has an earlier subscription (use one client_id for each topic)");
     return true;
   }
 
@@ -197,7 +212,8 @@ class MqttSource final : public core::Source {
   const std::chrono::seconds session_expiry_;
 };
 
-/// Depends on the filter, because a session keeps its old subscriptions. Servers store this name, so it must never change.
+/// Depends on the filter, because a session keeps its old subscriptions. Servers store this name, so it must never
+/// change.
 std::string default_client_id(const drivers::Endpoint& from) {
   std::uint32_t hash = 2'166'136'261;  // FNV-1a
   for (unsigned char c : from.path) hash = (hash ^ c) * 16'777'619;
@@ -211,12 +227,14 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   options.client_id = default_client_id(from);
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
-  if (server.client_id.empty()) return from.wrong("option client_id is empty: the server needs it to resume the session");
+  if (server.client_id.empty())
+    return from.wrong("option client_id is empty: the server needs it to resume the session");
   if (mosquitto_sub_topic_check(server.topic.c_str()) != MOSQ_ERR_SUCCESS)
-    return from.wrong("is not a topic filter: + matches one level, as in sensors/+/kitchen, and a final # matches all remaining levels");
+    return from.wrong("is not a topic filter: + matches one level, as in sensors/+/kitchen, and a final # matches all "
+                      "remaining levels");
   auto filter = from.option("client_id").empty() ? "" : delivered_filter(server.topic);
-  return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(std::move(server), std::move(filter),
-                                                                    std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
+  return std::unique_ptr<core::Source>(std::make_unique<MqttSource>(
+      std::move(server), std::move(filter), std::chrono::duration_cast<std::chrono::seconds>(options.keep)));
 }
 
 }  // namespace flexi::connectors::mqtt

@@ -20,8 +20,10 @@ Family family_of_type(std::string_view type) {
     if (type.ends_with(suffix)) return Family::bytes;
   if (type.ends_with("int")) return Family::integer;
   constexpr std::pair<std::string_view, Family> kFamilies[] = {
-      {"year", Family::integer}, {"decimal", Family::decimal}, {"float", Family::float32},     {"double", Family::float64},      {"bit", Family::bit},
-      {"date", Family::date},    {"time", Family::time},       {"datetime", Family::datetime}, {"timestamp", Family::timestamp}, {"json", Family::json}};
+      {"year", Family::integer},   {"decimal", Family::decimal},   {"float", Family::float32},
+      {"double", Family::float64}, {"bit", Family::bit},           {"date", Family::date},
+      {"time", Family::time},      {"datetime", Family::datetime}, {"timestamp", Family::timestamp},
+      {"json", Family::json}};
   for (const auto& [name, family] : kFamilies)
     if (type == name) return family;
   return Family::text;
@@ -33,10 +35,14 @@ Result<void> find_json_aliases(Connection& connection, Table& table) {
   for (const auto& column : table.columns)
     if (column.data_type == "longtext") candidates.push_back(column.name);
   if (candidates.empty() || !connection.is_mariadb()) return core::ok();
-  const auto described = connection.columns_of("SELECT " + quoted_names(candidates) + " FROM " + quoted_name(table.name));
+  const auto described =
+      connection.columns_of("SELECT " + quoted_names(candidates) + " FROM " + quoted_name(table.name));
   if (!described) return described.error();
   for (auto& column : table.columns) {
-    if (std::ranges::none_of(described.value(), [&](const auto& each) { return each.name == column.name && each.type == "json"; })) continue;
+    if (std::ranges::none_of(described.value(), [&](const auto& each) {
+          return each.name == column.name && each.type == "json";
+        }))
+      continue;
     column.declared = column.data_type = "json";
     column.family = Family::json;
   }
@@ -44,14 +50,18 @@ Result<void> find_json_aliases(Connection& connection, Table& table) {
 }
 
 Result<void> find_unique_keys(Connection& connection, Table& table, const std::string& where) {
-  FLEXI_TRY(const auto parts, connection.query("SELECT index_name, column_name, sub_part FROM information_schema.statistics" + where +
-                                               " AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index"));
+  FLEXI_TRY(const auto parts,
+            connection.query("SELECT index_name, column_name, sub_part FROM information_schema.statistics" + where +
+                             " AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index"));
   for (const auto& part : parts) {
-    if (table.unique_keys.empty() || table.unique_keys.back().name != part[0]) table.unique_keys.push_back({.name = part[0]});
+    if (table.unique_keys.empty() || table.unique_keys.back().name != part[0])
+      table.unique_keys.push_back({.name = part[0]});
     table.unique_keys.back().columns.push_back(part[1]);
     table.unique_keys.back().is_partial |= part[1].empty() || !part[2].empty();
   }
-  const auto is_required = [&table](const std::string& name) { return table.find(name) && table.find(name)->is_required; };
+  const auto is_required = [&table](const std::string& name) {
+    return table.find(name) && table.find(name)->is_required;
+  };
   for (const auto& unique : table.unique_keys)
     if (table.key.empty() && std::ranges::all_of(unique.columns, is_required)) table.key = unique.columns;
   return core::ok();
@@ -89,7 +99,10 @@ tables::Type Column::type() const {
 
 const Column* Table::find(std::string_view column) const {
   auto found = std::ranges::find(columns, column, &Column::name);
-  if (found == columns.end()) found = std::ranges::find(columns, runtime::folded(column), [](const Column& each) { return runtime::folded(each.name); });
+  if (found == columns.end())
+    found = std::ranges::find(columns, runtime::folded(column), [](const Column& each) {
+      return runtime::folded(each.name);
+    });
   return found == columns.end() ? nullptr : &*found;
 }
 
@@ -102,7 +115,9 @@ const Column* Table::find_similar(std::string_view field) const {
 }
 
 bool Table::is_unique(const std::vector<std::string>& names) const {
-  return std::ranges::any_of(unique_keys, [&names](const UniqueKey& each) { return !each.is_partial && std::ranges::is_permutation(each.columns, names); });
+  return std::ranges::any_of(unique_keys, [&names](const UniqueKey& each) {
+    return !each.is_partial && std::ranges::is_permutation(each.columns, names);
+  });
 }
 
 tables::Schema Table::schema(std::string origin) const {
@@ -112,18 +127,21 @@ tables::Schema Table::schema(std::string origin) const {
     result.columns.push_back({.name = column.name,
                               .type = column.type(),
                               .is_required = column.is_required && !column.zero_is_null,
-                              .native_type = has_collation ? column.declared + " COLLATE " + column.collation : column.declared});
+                              .native_type =
+                                  has_collation ? column.declared + " COLLATE " + column.collation : column.declared});
   }
   return result;
 }
 
 void ZeroDates::describe(runtime::OptionVisitor& v) {
-  v.field("zero_dates", policy, "null: outside the key, read dates like 0000-00-00 and 2026-00-00 as NULL", {.one_of = "keep, null"});
+  v.field("zero_dates", policy, "null: outside the key, read dates like 0000-00-00 and 2026-00-00 as NULL",
+          {.one_of = "keep, null"});
 }
 
 void ZeroDates::apply(Table& table) const {
   for (auto& column : table.columns) {
-    const bool has_date = column.family == Family::date || column.family == Family::datetime || column.family == Family::timestamp;
+    const bool has_date =
+        column.family == Family::date || column.family == Family::datetime || column.family == Family::timestamp;
     column.zero_is_null = policy == "null" && has_date && std::ranges::count(table.key, column.name) == 0;
   }
 }
@@ -144,11 +162,15 @@ std::string suggest_table(Connection& connection, const std::string& name) {
 Result<Table> describe_table(Connection& connection, const std::string& name) {
   const auto where = " WHERE table_schema = DATABASE() AND table_name = " + literal(name);
   FLEXI_TRY(const auto found, connection.query("SELECT engine, table_rows FROM information_schema.tables" + where));
-  FLEXI_TRY(const auto columns, connection.query("SELECT column_name, column_type, character_set_name, collation_name, column_comment, is_nullable, "
-                                                 "generation_expression, extra FROM information_schema.columns" +
-                                                 where + " ORDER BY ordinal_position"));
-  if (found.empty() || columns.empty()) return core::not_found("there is no table " + quoted_name(name) + ", or the user has no privilege on it");
-  Table table{.name = name, .storage_engine = found[0][0], .estimated_rows = std::strtoull(found[0][1].c_str(), nullptr, 10)};
+  FLEXI_TRY(const auto columns,
+            connection.query("SELECT column_name, column_type, character_set_name, collation_name, column_comment, "
+                             "is_nullable, generation_expression, extra FROM information_schema.columns" +
+                             where + " ORDER BY ordinal_position"));
+  if (found.empty() || columns.empty())
+    return core::not_found("there is no table " + quoted_name(name) + ", or the user has no privilege on it");
+  Table table{.name = name,
+              .storage_engine = found[0][0],
+              .estimated_rows = std::strtoull(found[0][1].c_str(), nullptr, 10)};
   for (const auto& row : columns) {
     auto& column = table.columns.emplace_back(Column::of(row[0], row[1]));
     column.charset = row[2];

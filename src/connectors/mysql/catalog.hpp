@@ -31,7 +31,8 @@ struct Column {
   bool zero_is_null = false;  ///< see ZeroDates
 
   static Column of(std::string name, std::string declared);
-  /// TINYINT(1) can hold 2, so only BIT(1) is a boolean. BIGINT UNSIGNED is a decimal. TIME can be negative or 838 hours, so it is `other`.
+  /// TINYINT(1) can hold 2, so only BIT(1) is a boolean. BIGINT UNSIGNED is a decimal. TIME can be negative or 838
+  /// hours, so it is `other`.
   tables::Type type() const;
   friend bool operator==(const Column&, const Column&) = default;
 };

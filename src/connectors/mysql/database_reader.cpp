@@ -23,7 +23,9 @@ std::string condition_of_keys(const Table& table, std::span<const std::string> k
     condition += condition.empty() ? "true" : " OR true";
     for (const auto& field : parser.members()) {
       const auto* column = table.find(field.name);
-      const bool is_comparable = column && (column->family == Family::integer || (column->data_type == "varchar" && column->charset == "utf8mb4"));
+      const bool is_comparable =
+          column &&
+          (column->family == Family::integer || (column->data_type == "varchar" && column->charset == "utf8mb4"));
       if (is_comparable) condition += " AND " + quoted_name(column->name) + " = " + cell_literal(*column, field.text);
     }
   }
@@ -33,14 +35,15 @@ std::string condition_of_keys(const Table& table, std::span<const std::string> k
 class DatabaseReader final : public tables::Database {
  public:
   DatabaseReader(Address address, const drivers::Endpoint& endpoint, std::unique_ptr<Connection> connection)
-      : address_(std::move(address)), document_(endpoint.option("document")), zero_dates_{.policy = endpoint.option("zero_dates")},
-        connection_(std::move(connection)) {}
+      : address_(std::move(address)), document_(endpoint.option("document")),
+        zero_dates_{.policy = endpoint.option("zero_dates")}, connection_(std::move(connection)) {}
 
   Result<std::string> identity() override { return address_.named(database_identity(*connection_)); }
   bool names_table() const override { return !address_.table.empty(); }
 
   Result<std::vector<tables::Schema>> tables() override {
-    FLEXI_TRY(const auto names, names_table() ? std::vector{address_.table} : address_.named(table_names(*connection_)));
+    FLEXI_TRY(const auto names,
+              names_table() ? std::vector{address_.table} : address_.named(table_names(*connection_)));
     std::vector<tables::Schema> schemas;
     for (const auto& name : names) {
       FLEXI_TRY(const auto table, describe(name));
@@ -58,12 +61,14 @@ class DatabaseReader final : public tables::Database {
     return std::optional(std::move(schema));
   }
 
-  Result<void> read(const tables::Schema& wanted, std::span<const std::string> keys, const RowHandler& handle) override {
+  Result<void> read(const tables::Schema& wanted, std::span<const std::string> keys,
+                    const RowHandler& handle) override {
     FLEXI_TRY(const auto table, describe(wanted.table));
     std::vector<Column> columns;
     for (const auto& each : wanted.columns) {
       const auto* column = table.find(each.name);
-      if (!column) return core::unavailable(address_.name + ": the table " + table.name + " was altered meanwhile: try again");
+      if (!column)
+        return core::unavailable(address_.name + ": the table " + table.name + " was altered meanwhile: try again");
       columns.push_back(*column);
     }
     const RowJson format(columns, RowJson::Nulls::omitted);
@@ -73,8 +78,8 @@ class DatabaseReader final : public tables::Database {
       format.append(json, row);
       return handle(json);
     };
-    const auto sql =
-        "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) + " WHERE " + condition_of_keys(table, keys);
+    const auto sql = "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) +
+                     " WHERE " + condition_of_keys(table, keys);
     FLEXI_TRY(address_.named(connection_->execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")));
     FLEXI_TRY(address_.named(connection_->stream(sql, on_row, std::chrono::minutes(30))));
     return reconnect();
@@ -83,7 +88,8 @@ class DatabaseReader final : public tables::Database {
   /// It covers the whole server. Handler_write would also count temporary tables.
   Result<std::string> write_marker() override {
     FLEXI_TRY(const auto counters,
-              address_.named(connection_->query("SHOW GLOBAL STATUS WHERE variable_name REGEXP '^Com_(insert|update|delete|replace|load)'")));
+              address_.named(connection_->query(
+                  "SHOW GLOBAL STATUS WHERE variable_name REGEXP '^Com_(insert|update|delete|replace|load)'")));
     std::string marker;
     for (const auto& counter : counters) marker += counter[1] + " ";
     return marker;
@@ -117,8 +123,12 @@ Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint&
   std::erase_if(server.options, [](const auto& option) { return !option.first.starts_with("ssl"); });
   FLEXI_TRY(auto address, Address::of(server, [](runtime::OptionVisitor&) {}));
   auto connection = address.named(address.connect());
-  if (connection) return std::unique_ptr<tables::Database>(std::make_unique<DatabaseReader>(std::move(address), endpoint, std::move(connection).value()));
-  if (connection.error().kind == core::ErrorKind::not_found) connection.error().kind = core::ErrorKind::invalid_argument;  // a mirror does not create it
+  if (connection)
+    return std::unique_ptr<tables::Database>(std::make_unique<DatabaseReader>(std::move(address), endpoint,
+                                                                              std::move(connection).value()));
+  // A mirror does not create it.
+  if (connection.error().kind == core::ErrorKind::not_found)
+    connection.error().kind = core::ErrorKind::invalid_argument;
   return connection.error();
 }
 

@@ -28,7 +28,8 @@ void append_shortest_real(std::string& out, std::string_view text, Family family
   // In fixed notation, a large number gets more digits than it needs, which a destination refuses to round.
   const auto write = [&buffer](auto value) {
     const bool is_large = std::abs(static_cast<double>(value)) >= (sizeof value == sizeof(float) ? 1e7 : 1e15);
-    return is_large ? std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific) : std::to_chars(buffer, std::end(buffer), value);
+    return is_large ? std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific)
+                    : std::to_chars(buffer, std::end(buffer), value);
   };
   out.append(buffer, (family == Family::float32 ? write(static_cast<float>(number)) : write(number)).ptr);
 }
@@ -70,7 +71,8 @@ bool append_json_value(std::string& out, const Column& column, const Cell& cell)
     return true;
   }
   const auto text = cell.value_or("");
-  // The servers accept surrogates, and CONVERT TO CHARACTER SET keeps the bytes of labels. With U+FFFD, different keys would become equal.
+  // The servers accept surrogates, and CONVERT TO CHARACTER SET keeps the bytes of labels. With U+FFFD, different keys
+  // would become equal.
   if ((column.family == Family::text || column.family == Family::json) && !runtime::is_utf8(text)) {
     std::string buffer;
     runtime::append_json_string(out, formats::logs::as_log_text(text, buffer));
@@ -100,7 +102,8 @@ std::string invalid_text_warning(const std::string& table, const Column& column)
 
 std::string cell_literal(const Column& column, std::string_view cell) {
   if (column.family == Family::bytes) return "x'" + runtime::to_hex(cell) + "'";
-  const bool is_exact_number = column.family == Family::integer || column.family == Family::decimal || column.family == Family::bit;
+  const bool is_exact_number =
+      column.family == Family::integer || column.family == Family::decimal || column.family == Family::bit;
   return is_exact_number && cell.find_first_not_of("-.0123456789") == cell.npos ? std::string(cell) : literal(cell);
 }
 

@@ -12,16 +12,19 @@
 
 namespace flexi::connectors::mysql {
 
-/// The server prints a FLOAT with six digits, and a BIT as bytes or digits depending on the plan, so these are selected as plain numbers.
+/// The server prints a FLOAT with six digits, and a BIT as bytes or digits depending on the plan, so these are selected
+/// as plain numbers.
 std::string select_expression(const Column& column);
 std::string select_list(std::span<const Column> columns);
 
 /// Also true of a zero date with Column::zero_is_null.
 bool is_null(const Column& column, const Cell& cell);
-/// @param cell as select_expression() gives it @return false: it is text with bytes that are not UTF-8, which are written as \xNN
+/// @param cell as select_expression() gives it @return false: it is text with bytes that are not UTF-8, which are
+/// written as \xNN
 bool append_json_value(std::string& out, const Column& column, const Cell& cell);
 std::string invalid_text_warning(const std::string& table, const Column& column);
-/// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot bound a range.
+/// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot
+/// bound a range.
 std::string cell_literal(const Column& column, std::string_view cell);
 
 /// Writes rows as JSON objects.

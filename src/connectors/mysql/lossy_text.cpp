@@ -7,8 +7,11 @@ std::string select_lossy_column(std::span<const Column> columns) {
   std::string cases;
   for (const auto& column : columns) {
     const auto& charset = column.charset;
-    if (charset.empty() || charset.starts_with("utf") || charset == "ucs2" || charset == "latin1" || charset == "binary") continue;
-    cases += " WHEN INSTR(CAST(CONVERT(REPLACE(" + quoted_name(column.name) + ", '?', '') USING utf8mb4) AS BINARY), '?') THEN " + literal(column.name);
+    if (charset.empty() || charset.starts_with("utf") || charset == "ucs2" || charset == "latin1" ||
+        charset == "binary")
+      continue;
+    cases += " WHEN INSTR(CAST(CONVERT(REPLACE(" + quoted_name(column.name) +
+             ", '?', '') USING utf8mb4) AS BINARY), '?') THEN " + literal(column.name);
   }
   return cases.empty() ? "" : ", CASE" + cases + " END";
 }
@@ -18,7 +21,8 @@ core::Result<std::string> select_lossy_column(Connection& connection, const std:
   const auto found = connection.columns_of("SELECT * FROM " + from);
   FLEXI_TRY(connection.execute("SET character_set_results = utf8mb4"));
   if (!found) return std::string();  // such as SHOW, which cannot be a derived table
-  FLEXI_TRY(const auto collations, connection.query("SELECT id, character_set_name FROM information_schema.collations"));
+  FLEXI_TRY(const auto collations,
+            connection.query("SELECT id, character_set_name FROM information_schema.collations"));
   std::vector<Column> columns;
   for (const auto& column : found.value())
     for (const auto id = std::to_string(column.collation_id); const auto& collation : collations)
@@ -28,8 +32,8 @@ core::Result<std::string> select_lossy_column(Connection& connection, const std:
 
 std::string lossy_text_warning(const std::string& table, std::string_view column) {
   return table + ": the column " + quoted_name(column) +
-         " has characters that the server cannot convert to Unicode. They become question marks, which can make keys equal: correct its values or its "
-         "character set";
+         " has characters that the server cannot convert to Unicode. They become question marks, which can make keys "
+         "equal: correct its values or its character set";
 }
 
 }  // namespace flexi::connectors::mysql

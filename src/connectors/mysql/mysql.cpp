@@ -17,36 +17,47 @@ std::string describe_read_position(const std::string& checkpoint) {
 }
 
 bool reads_changes(const drivers::Endpoint& from) { return !from.option("changes").empty(); }
-bool reads_once(const drivers::Endpoint& from) { return from.option("cursor") == "none" || (from.option("cursor").empty() && !from.option("query").empty()); }
+bool reads_once(const drivers::Endpoint& from) {
+  return from.option("cursor") == "none" || (from.option("cursor").empty() && !from.option("query").empty());
+}
 
 std::string_view after_restore(const drivers::Endpoint& from) {
   if (from.option("changes").empty()) return kResumesAtBackup;
-  return "reads the changes since the backup again if the binary log still has them; otherwise it stops until `flexiconnect sources reset`";
+  return "reads the changes since the backup again if the binary log still has them; otherwise it stops until "
+         "`flexiconnect sources reset`";
 }
 
 const Guarantee kSourceGuarantee{
     .delivery = "each row or change once",
     .conditions = {
-        "An integer cursor reads late commits too. An `INSERT` that has drawn its number and waits for a lock is awaited for ten minutes, or 1,000 "
-        "later gaps.",
-        "A time cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers late commits. No cursor sees deletes.",
-        "An interrupted snapshot resumes if the primary key consists of numbers and short strings; otherwise that table starts again.",
-        "For `changes`, `binlog_expire_logs_seconds` must exceed the longest outage and snapshot. A purged position or a restored server stops the "
-        "source until it is reset.",
+        "An integer cursor reads late commits too. An `INSERT` that has drawn its number and waits for a lock is "
+        "awaited for ten minutes, or 1,000 later gaps.",
+        "A time cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers late "
+        "commits. No cursor sees deletes.",
+        "An interrupted snapshot resumes if the primary key consists of numbers and short strings; otherwise that "
+        "table starts again.",
+        "For `changes`, `binlog_expire_logs_seconds` must exceed the longest outage and snapshot. A purged position or "
+        "a restored server stops the source until it is reset.",
     }};
 
-const Guarantee kDestinationGuarantee{.delivery = "once",
-                                      .conditions = {
-                                          "The table must use InnoDB. A row of `flexiconnect_cursors` is written in the same transaction.",
-                                          "`upsert` or a column `message_id varbinary(255) UNIQUE` also covers `--restart`.",
-                                      }};
+const Guarantee kDestinationGuarantee{
+    .delivery = "once",
+    .conditions = {
+        "The table must use InnoDB. A row of `flexiconnect_cursors` is written in the same transaction.",
+        "`upsert` or a column `message_id varbinary(255) UNIQUE` also covers `--restart`.",
+    }};
 
 }  // namespace
 
 const Connector kConnector{
     .schemes = {"mysql"},
-    .addressing = {.default_ports = {3306}, .selectors = {{.option = "query"}, {.option = "cursor", .default_value = "id"}, {.option = "changes"}}},
-    .source = [](const drivers::Endpoint& from) { return reads_changes(from) ? changes::make_source(from) : make_source(from); },
+    .addressing =
+        {.default_ports = {3306},
+         .selectors = {{.option = "query"}, {.option = "cursor", .default_value = "id"}, {.option = "changes"}}},
+    .source =
+        [](const drivers::Endpoint& from) {
+          return reads_changes(from) ? changes::make_source(from) : make_source(from);
+        },
     .destination = make_destination,
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_read_position,

@@ -38,7 +38,8 @@ Result<void> Client::handshake(const std::string& host, Clock::time_point deadli
   FLEXI_TRY(expect(deadline));
   if (!has_info_) return failure("the server does not speak the NATS protocol");
   if (server_.secure || tls_required_) {
-    FLEXI_TRY(auto tls, runtime::net::Tls::make(runtime::net::Tls::End::client, server_.options.files, {}, runtime::LogSink::none()));
+    FLEXI_TRY(auto tls, runtime::net::Tls::make(runtime::net::Tls::End::client, server_.options.files, {},
+                                                runtime::LogSink::none()));
     FLEXI_TRY(socket_->start_tls(std::move(tls), deadline));
   }
   FLEXI_TRY(const auto options, connect_options());
@@ -60,7 +61,12 @@ Result<void> Client::read_info(std::string_view json) {
 
 Result<std::string> Client::connect_options() const {
   runtime::JsonWriter json;
-  json.begin_object().field("name", "flexiconnect").field("lang", "C++").field("protocol", 1).field("verbose", false).field("pedantic", false);
+  json.begin_object()
+      .field("name", "flexiconnect")
+      .field("lang", "C++")
+      .field("protocol", 1)
+      .field("verbose", false)
+      .field("pedantic", false);
   json.field("headers", true).field("no_responders", true).field("tls_required", server_.secure || tls_required_);
   if (!server_.password.empty()) json.field("user", server_.user).field("pass", server_.password);
   else if (!server_.user.empty()) json.field("auth_token", server_.user);
@@ -72,11 +78,20 @@ Result<std::string> Client::connect_options() const {
 }
 
 std::uint64_t Client::subscribe(std::string_view subject, std::string_view queue_group) {
-  output().append("SUB ").append(subject).append(" ").append(queue_group).append(" ").append(std::to_string(++last_subscription_)).append("\r\n");
+  output()
+      .append("SUB ")
+      .append(subject)
+      .append(" ")
+      .append(queue_group)
+      .append(" ")
+      .append(std::to_string(++last_subscription_))
+      .append("\r\n");
   return last_subscription_;
 }
 
-void Client::unsubscribe(std::uint64_t subscription) { output().append("UNSUB ").append(std::to_string(subscription)).append("\r\n"); }
+void Client::unsubscribe(std::uint64_t subscription) {
+  output().append("UNSUB ").append(std::to_string(subscription)).append("\r\n");
+}
 
 Client::Inbox Client::open_inbox(std::string_view wildcard) {
   const auto subject = "_INBOX." + core::MessageId::generate().str();
@@ -139,20 +154,24 @@ Result<void> Client::flush(Clock::time_point deadline) {
   }
 }
 
-Result<std::optional<std::string>> Client::request(std::string_view subject, std::string_view payload, Clock::time_point deadline) {
+Result<std::optional<std::string>> Client::request(std::string_view subject, std::string_view payload,
+                                                   Clock::time_point deadline) {
   if (replies_.subject.empty()) replies_ = open_inbox(".*");
   const auto reply_subject = replies_.subject + "." + std::to_string(++last_request_);
   append_publish(output(), subject, reply_subject, {}, payload);
   for (;;) {
     FLEXI_TRY(const auto* frame, expect(deadline));
-    if (frame->subject == reply_subject) return frame->status().empty() ? std::optional<std::string>(frame->payload) : std::nullopt;
+    if (frame->subject == reply_subject)
+      return frame->status().empty() ? std::optional<std::string>(frame->payload) : std::nullopt;
   }
 }
 
 core::Error Client::classify(std::string_view server_error) const {
   const std::string text(server_error);
-  if (text.starts_with("'Permissions Violation")) return core::permission_denied(server_.name + ": the login lacks a permission: " + text);
-  if (text.starts_with("'Authorization Violation")) return core::unauthenticated(server_.name + " refuses the login: " + text);
+  if (text.starts_with("'Permissions Violation"))
+    return core::permission_denied(server_.name + ": the login lacks a permission: " + text);
+  if (text.starts_with("'Authorization Violation"))
+    return core::unauthenticated(server_.name + " refuses the login: " + text);
   return failure("the server closed the connection: " + text);
 }
 

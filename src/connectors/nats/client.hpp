@@ -16,8 +16,8 @@ using drivers::nats::Server;
 using drivers::tcp::Clock;
 
 /// A connection that writes whole batches and parses messages in place. README.md explains why this is not libnats.
-/// Operations are buffered until send() or until a read has to wait. It stays usable after permission_denied, and after no other error.
-/// Lifetime/threads: one thread, which it blocks; `server` outlives it
+/// Operations are buffered until send() or until a read has to wait. It stays usable after permission_denied, and after
+/// no other error. Lifetime/threads: one thread, which it blocks; `server` outlives it
 class Client {
  public:
   /// A subject that only this connection receives.
@@ -55,9 +55,12 @@ class Client {
   /// Waits until the server has processed everything sent. Discards messages.
   core::Result<void> flush(Clock::time_point deadline);
   /// Discards other messages. @return the reply; nothing if the subject has no responders
-  core::Result<std::optional<std::string>> request(std::string_view subject, std::string_view payload, Clock::time_point deadline);
+  core::Result<std::optional<std::string>> request(std::string_view subject, std::string_view payload,
+                                                   Clock::time_point deadline);
 
-  core::Error failure(std::string_view cause) const { return core::unavailable(server_.name + ": " + std::string(cause)); }
+  core::Error failure(std::string_view cause) const {
+    return core::unavailable(server_.name + ": " + std::string(cause));
+  }
 
  private:
   core::Result<void> handshake(const std::string& host, Clock::time_point deadline);

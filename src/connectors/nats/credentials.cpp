@@ -56,15 +56,18 @@ core::Result<SignedLogin> sign_login(const std::string& credentials_file, std::s
   FLEXI_TRY(const auto text, runtime::read_text_file(credentials_file, kMaxFileBytes, runtime::OtherBytes::keep));
   const auto sections = sections_of(text);
   const auto seed = decode_base32(sections.size() < 2 ? "" : sections[1]);
-  if (seed.size() != kSeedBytes) return core::invalid_argument(credentials_file + " must contain a user JWT and an NKey seed (see `nsc generate creds`)");
+  if (seed.size() != kSeedBytes)
+    return core::invalid_argument(credentials_file +
+                                  " must contain a user JWT and an NKey seed (see `nsc generate creds`)");
 
-  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, &seed[kSeedPrefixBytes], kKeyBytes),
-                                                                EVP_PKEY_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>
+      key(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, &seed[kSeedPrefixBytes], kKeyBytes), EVP_PKEY_free);
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   unsigned char signature[kSignatureBytes];
   auto size = sizeof signature;
   if (!key || !context || EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key.get()) != 1 ||
-      EVP_DigestSign(context.get(), signature, &size, reinterpret_cast<const unsigned char*>(nonce.data()), nonce.size()) != 1)
+      EVP_DigestSign(context.get(), signature, &size, reinterpret_cast<const unsigned char*>(nonce.data()),
+                     nonce.size()) != 1)
     return core::internal("internal error", "OpenSSL cannot sign with Ed25519");
   return SignedLogin{sections[0], encode_base64url({reinterpret_cast<const char*>(signature), size})};
 }

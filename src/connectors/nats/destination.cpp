@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Publishes to a JetStream stream once, or to core NATS at least once.
 //
-// The stream drops a repeated Nats-Msg-Id only within its duplicate window. A record is in doubt if it was accepted before this process
-// started or before an unknown outcome. If the window may have expired for such a record, the stream is searched for it first.
+// The stream drops a repeated Nats-Msg-Id only within its duplicate window. A record is in doubt if it was accepted
+// before this process started or before an unknown outcome. If the window may have expired for such a record, the
+// stream is searched for it first.
 //
-// The checkpoint is "CREATED:SEQUENCE": the stream's creation time in nanoseconds, and a sequence up to which it holds no unfinished
-// record. The search begins there. Without a checkpoint, and for by_id records, it begins at the time when the record was accepted.
+// The checkpoint is "CREATED:SEQUENCE": the stream's creation time in nanoseconds, and a sequence up to which it holds
+// no unfinished record. The search begins there. Without a checkpoint, and for by_id records, it begins at the time
+// when the record was accepted.
 //
-// With a template, Server::subject is a filter that matches all targets. They share one stream, and so one order and one checkpoint.
+// With a template, Server::subject is a filter that matches all targets. They share one stream, and so one order and
+// one checkpoint.
 
 #include <algorithm>
 #include <optional>
@@ -29,7 +32,11 @@ namespace {
 
 constexpr std::chrono::seconds kMaxClockSkew{30}, kStreamInfoLifetime{5};
 
-class NatsDestination final : public core::Destination, public core::IdleResources, public drivers::SubscriberCheck, public drivers::DestinationWarnings {
+class NatsDestination final
+    : public core::Destination,
+      public core::IdleResources,
+      public drivers::SubscriberCheck,
+      public drivers::DestinationWarnings {
  public:
   explicit NatsDestination(Server server) : server_(std::move(server)) {}
 
@@ -45,7 +52,8 @@ class NatsDestination final : public core::Destination, public core::IdleResourc
     start_ = result ? Publisher::Start::fast : Publisher::Start::after_error;
     if (result) return result;
     if (publisher_ && publisher_->has_reordered())
-      warn_once(server_.name + ": later messages have overtaken one that the stream refused: check its storage limits and its leader");
+      warn_once(server_.name +
+                ": later messages have overtaken one that the stream refused: check its storage limits and its leader");
     release();
     if (result.error().sent == core::Sent::maybe) {
       doubtful_before_ = system_clock::now();
@@ -55,7 +63,9 @@ class NatsDestination final : public core::Destination, public core::IdleResourc
     return result;
   }
 
-  std::size_t max_batch_records() const override { return stream_.empty() ? Publisher::kMaxCoreBatch : Destination::max_batch_records(); }
+  std::size_t max_batch_records() const override {
+    return stream_.empty() ? Publisher::kMaxCoreBatch : Destination::max_batch_records();
+  }
   Result<std::string> probe() override { return probe_subject(server_); }
   void require_first_subscriber() override { requires_subscriber_ = !server_.options.is_core(); }
 
@@ -103,7 +113,8 @@ class NatsDestination final : public core::Destination, public core::IdleResourc
     return core::ok();
   }
 
-  /// Publishing needs no access to the JetStream API, which a login may lack or which may belong to another account or domain.
+  /// Publishing needs no access to the JetStream API, which a login may lack or which may belong to another account or
+  /// domain.
   Result<void> refresh_info(Clock::time_point deadline) {
     if (!can_inspect_) return core::ok();
     auto info = JetStreamApi(*client_, deadline).stream_info(stream_);
@@ -127,12 +138,17 @@ class NatsDestination final : public core::Destination, public core::IdleResourc
       by_id |= outgoing.by_id;
     }
     if (oldest == doubtful_before_) return std::nullopt;
-    // Earlier releases never added the subject to Nats-Msg-Id, so the window does not cover their records in a stream with several subjects.
+    // Earlier releases never added the subject to Nats-Msg-Id, so the window does not cover their records in a stream
+    // with several subjects.
     const bool same_id = !by_id || info_.subjects == std::vector{server_.subject};
     if (same_id && system_clock::now() + kMaxClockSkew - oldest < info_.duplicate_window) return std::nullopt;
     const auto prefix = checkpoint_prefix();
-    const auto sequence = !by_id && checkpoint_.starts_with(prefix) ? drivers::tcp::parse_decimal(checkpoint_.substr(prefix.size())) : std::nullopt;
-    return sequence && *sequence <= info_.last_sequence ? ScanStart{.sequence = *sequence + 1} : ScanStart{.time = oldest - kMaxClockSkew};
+    const auto sequence = !by_id && checkpoint_.starts_with(prefix)
+                              ? drivers::tcp::parse_decimal(checkpoint_.substr(prefix.size()))
+                              : std::nullopt;
+    return sequence && *sequence <= info_.last_sequence
+               ? ScanStart{.sequence = *sequence + 1}
+               : ScanStart{.time = oldest - kMaxClockSkew};
   }
 
   Result<void> mark_already_stored(std::span<core::Outgoing> records, Clock::time_point deadline) {
@@ -183,7 +199,8 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   return std::unique_ptr<core::Destination>(std::make_unique<NatsDestination>(std::move(server)));
 }
 
-Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern) {
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to,
+                                                                      const drivers::TargetPattern& pattern) {
   FLEXI_TRY(auto server, destination_server(to));
   server.subject = filter_of(pattern);
   return std::unique_ptr<core::Destination>(std::make_unique<NatsDestination>(std::move(server)));

@@ -20,7 +20,8 @@ namespace {
 
 constexpr nanoseconds kAckWait = std::chrono::seconds(30);
 constexpr std::uint64_t kMaxAckPending = 32'768;
-constexpr std::uint64_t kNotEnabledForAccount = 10039, kMessageTooLarge = 10054, kNotEnabled = 10076, kHeadersTooLarge = 10097;
+constexpr std::uint64_t kNotEnabledForAccount = 10039, kMessageTooLarge = 10054, kNotEnabled = 10076,
+                        kHeadersTooLarge = 10097;
 
 /// Null if the text is not JSON.
 json::value parse_json(std::string_view text) {
@@ -62,20 +63,26 @@ Result<std::uint64_t> parse_unix_nanoseconds(std::string text) {
   }
   fraction.resize(9, '0');
   FLEXI_TRY(const auto seconds, core::parse_rfc3339(text));
-  return static_cast<std::uint64_t>(core::to_unix_micros(seconds)) * 1000 + drivers::tcp::parse_decimal(fraction).value_or(0);
+  return static_cast<std::uint64_t>(core::to_unix_micros(seconds)) * 1000 +
+         drivers::tcp::parse_decimal(fraction).value_or(0);
 }
 
 /// @return unimplemented if JetStream is not enabled
-Result<json::value> call_api(Client& client, const std::string& operation, const json::object& body, Clock::time_point deadline) {
+Result<json::value> call_api(Client& client, const std::string& operation, const json::object& body,
+                             Clock::time_point deadline) {
   const auto& name = client.server().name;
-  FLEXI_TRY(const auto text, client.request("$JS.API." + operation, body.empty() ? "" : json::serialize(body), deadline));
+  FLEXI_TRY(const auto text,
+            client.request("$JS.API." + operation, body.empty() ? "" : json::serialize(body), deadline));
   auto reply = parse_json(text.value_or(""));
   const auto status = number_at(reply, "/error/code"), code = number_at(reply, "/error/err_code");
-  if (!text || code == kNotEnabled || code == kNotEnabledForAccount) return core::unimplemented(name + ": JetStream is not enabled for this login");
+  if (!text || code == kNotEnabled || code == kNotEnabledForAccount)
+    return core::unimplemented(name + ": JetStream is not enabled for this login");
   if (!reply.is_object()) return client.failure("the reply to " + operation + " is not a JSON object");
   if (status == 0) return Result<json::value>(BOOST_OUTCOME_V2_NAMESPACE::success(std::move(reply)));
   const auto message = name + ": " + operation + ": " + text_at(reply, "/error/description");
-  return status == 404 ? core::not_found(message) : status == 503 ? core::unavailable(message) : core::invalid_argument(message);
+  return status == 404   ? core::not_found(message)
+         : status == 503 ? core::unavailable(message)
+                         : core::invalid_argument(message);
 }
 
 Result<ConsumerInfo> consumer_of(const Result<json::value>& result) {
@@ -113,15 +120,21 @@ Result<std::string> JetStreamApi::find_stream(const std::string& previous) {
   const auto reply = call_api(client_, "STREAM.NAMES", {{"subject", server_.subject}}, deadline_);
   if (!reply && reply.error().kind != core::ErrorKind::unimplemented) return reply.error();
   const auto names = reply ? texts_at(reply.value(), "/streams") : std::vector<std::string>();
-  if (names.size() > 1) return core::invalid_argument(server_.name + " matches several streams (choose one, for example ?stream=" + names.front() + ")");
+  if (names.size() > 1)
+    return core::invalid_argument(server_.name +
+                                  " matches several streams (choose one, for example ?stream=" + names.front() + ")");
   if (names.size() == 1) return names.front();
   if (previous.empty()) return std::string();
-  return core::not_found(server_.name + ": the stream " + previous + " no longer has the subject (create it again, or add ?stream=none for core NATS)");
+  return core::not_found(server_.name + ": the stream " + previous +
+                         " no longer has the subject (create it again, or add ?stream=none for core NATS)");
 }
 
 Result<StreamInfo> JetStreamApi::stream_info(const std::string& stream) {
   const auto result = call_api(client_, "STREAM.INFO." + stream, {}, deadline_);
-  if (!result) return result.error().kind == core::ErrorKind::not_found ? core::not_found(server_.name + ": there is no stream " + stream) : result.error();
+  if (!result)
+    return result.error().kind == core::ErrorKind::not_found
+               ? core::not_found(server_.name + ": there is no stream " + stream)
+               : result.error();
   const auto& reply = result.value();
   const auto free = [&reply](std::string_view limit_pointer, std::string_view used_pointer) {
     const auto limit = text_at(reply, "/config/discard") == "new" ? number_at(reply, limit_pointer) : 0;
@@ -136,10 +149,11 @@ Result<StreamInfo> JetStreamApi::stream_info(const std::string& stream) {
       .first_sequence = number_at(reply, "/state/first_seq"),
       .last_sequence = number_at(reply, "/state/last_seq"),
       .max_message_bytes = number_at(reply, "/config/max_msg_size", kUnlimited),
-      .free_messages =
-          std::min(free("/config/max_msgs", "/state/messages"), limits_subjects ? free("/config/max_msgs_per_subject", "/state/messages") : kUnlimited),
+      .free_messages = std::min(free("/config/max_msgs", "/state/messages"),
+                                limits_subjects ? free("/config/max_msgs_per_subject", "/state/messages") : kUnlimited),
       .free_bytes = free("/config/max_bytes", "/state/bytes"),
-      .keeps_history = text_at(reply, "/config/retention") == "limits" && number_at(reply, "/config/max_msgs_per_subject") == 0,
+      .keeps_history =
+          text_at(reply, "/config/retention") == "limits" && number_at(reply, "/config/max_msgs_per_subject") == 0,
       .ignores_consumers = text_at(reply, "/config/retention") == "limits",
       .needs_interest = text_at(reply, "/config/retention") == "interest"};
 }
@@ -148,30 +162,41 @@ Result<ConsumerInfo> JetStreamApi::consumer_info(const std::string& stream, cons
   return consumer_of(call_api(client_, "CONSUMER.INFO." + stream + "." + name, {}, deadline_));
 }
 
-Result<ConsumerInfo> JetStreamApi::open_consumer(const std::string& stream, const std::string& name, std::string_view deliver_policy) {
+Result<ConsumerInfo> JetStreamApi::open_consumer(const std::string& stream, const std::string& name,
+                                                 std::string_view deliver_policy) {
   const auto save = [&](json::object config) {
     config["ack_wait"] = kAckWait.count();
-    return consumer_of(call_api(client_, "CONSUMER.DURABLE.CREATE." + stream + "." + name, {{"stream_name", stream}, {"config", config}}, deadline_));
+    return consumer_of(call_api(client_, "CONSUMER.DURABLE.CREATE." + stream + "." + name,
+                                {{"stream_name", stream}, {"config", config}}, deadline_));
   };
   auto consumer = consumer_info(stream, name);
   // Earlier releases set this value for a moment at start-up, and left it behind if they were killed then.
-  if (consumer && consumer.value().ack_wait == std::chrono::milliseconds(1)) return save(parse_json(consumer.value().config).as_object());
+  if (consumer && consumer.value().ack_wait == std::chrono::milliseconds(1))
+    return save(parse_json(consumer.value().config).as_object());
   if (consumer || consumer.error().kind != core::ErrorKind::not_found) return consumer;
 
-  json::object config{{"durable_name", name}, {"filter_subject", server_.subject}, {"deliver_policy", deliver_policy}, {"ack_policy", "explicit"}};
+  json::object config{{"durable_name", name},
+                      {"filter_subject", server_.subject},
+                      {"deliver_policy", deliver_policy},
+                      {"ack_policy", "explicit"}};
   config["max_ack_pending"] = kMaxAckPending;
   consumer = save(config);
   if (consumer || consumer.error().kind != core::ErrorKind::invalid_argument) return consumer;
   config.erase("max_ack_pending");  // the default respects the limits of the server, the account and the stream
   consumer = save(config);
   if (!consumer && consumer.error().message.find("workqueue") != std::string::npos)
-    consumer.error().message += " (a work queue allows one consumer per subject: name the existing one with ?group=, or delete it)";
+    consumer.error().message +=
+        " (a work queue allows one consumer per subject: name the existing one with ?group=, or delete it)";
   return consumer;
 }
 
 Result<ConsumerInfo> JetStreamApi::create_viewer(const std::string& stream, std::string_view deliver_policy) {
-  const json::object config{{"filter_subject", server_.subject}, {"deliver_policy", deliver_policy}, {"ack_policy", "explicit"}, {"ack_wait", kAckWait.count()}};
-  return consumer_of(call_api(client_, "CONSUMER.CREATE." + stream, {{"stream_name", stream}, {"config", config}}, deadline_));
+  const json::object config{{"filter_subject", server_.subject},
+                            {"deliver_policy", deliver_policy},
+                            {"ack_policy", "explicit"},
+                            {"ack_wait", kAckWait.count()}};
+  return consumer_of(call_api(client_, "CONSUMER.CREATE." + stream, {{"stream_name", stream}, {"config", config}},
+                              deadline_));
 }
 
 Result<ConsumerInfo> JetStreamApi::create_scanner(const std::string& stream, const ScanStart& start) {
@@ -179,7 +204,8 @@ Result<ConsumerInfo> JetStreamApi::create_scanner(const std::string& stream, con
   config["deliver_policy"] = start.sequence != 0 ? "by_start_sequence" : "by_start_time";
   if (start.sequence != 0) config["opt_start_seq"] = start.sequence;
   else config["opt_start_time"] = core::to_rfc3339(std::max(start.time, core::Timestamp{}));
-  return consumer_of(call_api(client_, "CONSUMER.CREATE." + stream, {{"stream_name", stream}, {"config", config}}, deadline_));
+  return consumer_of(call_api(client_, "CONSUMER.CREATE." + stream, {{"stream_name", stream}, {"config", config}},
+                              deadline_));
 }
 
 void pull(Client& client, const ConsumerInfo& consumer, const Client::Inbox& inbox, const PullRequest& request) {
@@ -187,7 +213,8 @@ void pull(Client& client, const ConsumerInfo& consumer, const Client::Inbox& inb
   if (request.bytes != kUnlimited) body["max_bytes"] = request.bytes;
   if (request.wait.count() > 0) body["expires"] = request.wait.count();
   else body["no_wait"] = true;
-  append_publish(client.output(), "$JS.API.CONSUMER.MSG.NEXT." + consumer.stream + "." + consumer.name, inbox.subject, {}, json::serialize(body));
+  append_publish(client.output(), "$JS.API.CONSUMER.MSG.NEXT." + consumer.stream + "." + consumer.name, inbox.subject,
+                 {}, json::serialize(body));
 }
 
 Result<PublishAck> parse_publish_ack(const Frame& reply, const std::string& endpoint_name) {
@@ -197,17 +224,22 @@ Result<PublishAck> parse_publish_ack(const Frame& reply, const std::string& endp
     const auto sequence = drivers::tcp::parse_decimal(text.substr(digits, text.size() - 1 - digits));
     if (sequence > 0U && text.substr(0, digits).ends_with(R"("seq":)")) return PublishAck{*sequence};
   }
-  if (reply.status().starts_with("503")) return core::unavailable(endpoint_name + ": no stream accepts the subject at the moment");
+  if (reply.status().starts_with("503"))
+    return core::unavailable(endpoint_name + ": no stream accepts the subject at the moment");
   const auto ack = parse_json(reply.payload);
-  if (value_at(ack, "/error").is_null() && !text_at(ack, "/stream").empty()) return PublishAck{number_at(ack, "/seq"), value_at(ack, "/duplicate") == true};
+  if (value_at(ack, "/error").is_null() && !text_at(ack, "/stream").empty())
+    return PublishAck{number_at(ack, "/seq"), value_at(ack, "/duplicate") == true};
   auto reason = text_at(ack, "/error/description");
   if (reason.empty()) reason = reply.status().empty() ? "the reply is not a JetStream acknowledgement" : reply.status();
   const auto message = endpoint_name + " does not store the message: " + reason;
   const auto code = number_at(ack, "/error/err_code");
-  return code == kMessageTooLarge || code == kHeadersTooLarge ? core::invalid_argument(message) : core::unavailable(message);
+  return code == kMessageTooLarge || code == kHeadersTooLarge
+             ? core::invalid_argument(message)
+             : core::unavailable(message);
 }
 
-/// False if that cannot be told: the login may not list streams, or the stream takes messages from other streams or subjects.
+/// False if that cannot be told: the login may not list streams, or the stream takes messages from other streams or
+/// subjects.
 static bool lacks_subject(Client& client, const Server& server, const std::string& stream, Clock::time_point deadline) {
   const auto info = call_api(client, "STREAM.INFO." + stream, {}, deadline);
   if (!info) return false;
@@ -226,7 +258,8 @@ Result<std::string> probe_subject(const Server& server, const StreamCheck& check
   if (stream.empty()) return std::string("core NATS: disconnected subscribers miss messages");
   FLEXI_TRY(const auto info, api.stream_info(stream));
   if (lacks_subject(client, server, stream, deadline))
-    return core::not_found(server.name + ": the stream " + stream + " does not have this subject (see: nats stream info " + stream + ")");
+    return core::not_found(server.name + ": the stream " + stream +
+                           " does not have this subject (see: nats stream info " + stream + ")");
   FLEXI_TRY(const auto warning, check ? check(api, stream, info) : std::string());
   return "stream " + stream + (warning.empty() ? "" : ", but " + warning);
 }

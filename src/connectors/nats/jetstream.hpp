@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The JetStream API: JSON requests to "$JS.API.…". Source: nats-server 2.9, server/jetstream_api.go and server/errors.json
+// The JetStream API: JSON requests to "$JS.API.…". Source: nats-server 2.9, server/jetstream_api.go and
+// server/errors.json
 
 #include <chrono>
 #include <cstdint>
@@ -24,11 +25,12 @@ struct StreamInfo {
   std::chrono::nanoseconds duplicate_window{};
   std::uint64_t first_sequence = 0, last_sequence = 0;
   std::uint64_t max_message_bytes = kUnlimited;
-  std::uint64_t free_messages = kUnlimited, free_bytes = kUnlimited;  ///< until it refuses new messages (`discard: new`)
-  bool keeps_history = false;                                         ///< neither an acknowledgement nor a newer message of the subject removes a message
+  /// Until it refuses new messages (`discard: new`).
+  std::uint64_t free_messages = kUnlimited, free_bytes = kUnlimited;
+  bool keeps_history = false;  ///< neither an acknowledgement nor a newer message of the subject removes a message
 
-  bool ignores_consumers = false;                                     ///< its retention is by limits alone
-  bool needs_interest = false;  ///< it keeps messages only for the consumers that exist
+  bool ignores_consumers = false;  ///< its retention is by limits alone
+  bool needs_interest = false;     ///< it keeps messages only for the consumers that exist
   bool can_fill_up() const { return free_messages != kUnlimited || free_bytes != kUnlimited; }
 };
 
@@ -53,19 +55,23 @@ struct ScanStart {
 };
 
 /// Requests about the client's subject, with a common deadline.
-/// Errors: not_found for a missing stream or consumer, invalid_argument if the server refuses the request, otherwise as Client.
+/// Errors: not_found for a missing stream or consumer, invalid_argument if the server refuses the request, otherwise as
+/// Client.
 class JetStreamApi {
  public:
-  JetStreamApi(Client& client, Clock::time_point deadline) : client_(client), server_(client.server()), deadline_(deadline) {}
+  JetStreamApi(Client& client, Clock::time_point deadline)
+      : client_(client), server_(client.server()), deadline_(deadline) {}
 
-  /// @param previous the last result. A subject that had a stream never falls back to core NATS, which would lose messages
+  /// @param previous the last result. A subject that had a stream never falls back to core NATS, which would lose
+  /// messages
   /// @return the stream that stores the subject; empty for core NATS
   core::Result<std::string> find_stream(const std::string& previous);
   core::Result<StreamInfo> stream_info(const std::string& stream);
 
   core::Result<ConsumerInfo> consumer_info(const std::string& stream, const std::string& name);
   /// Creates the durable pull consumer unless it exists. @param deliver_policy "all" or "new"
-  core::Result<ConsumerInfo> open_consumer(const std::string& stream, const std::string& name, std::string_view deliver_policy);
+  core::Result<ConsumerInfo> open_consumer(const std::string& stream, const std::string& name,
+                                           std::string_view deliver_policy);
   /// A pull consumer, which the server removes once it is idle.
   core::Result<ConsumerInfo> create_viewer(const std::string& stream, std::string_view deliver_policy);
   /// A pull consumer of headers, which the server removes once it is idle.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A record as a NATS message. The content type is the header Content-Type. The key is X-Flexi-Key, or X-Flexi-Key-Base64 if a header cannot
-// carry it unchanged. Headers that begin with "Nats-" are commands to the server: they are read, but never passed on.
+// A record as a NATS message. The content type is the header Content-Type. The key is X-Flexi-Key, or
+// X-Flexi-Key-Base64 if a header cannot carry it unchanged. Headers that begin with "Nats-" are commands to the server:
+// they are read, but never passed on.
 
 #include <string>
 #include <string_view>

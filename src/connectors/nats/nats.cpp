@@ -10,8 +10,11 @@ namespace flexi::connectors::nats {
 namespace {
 
 std::string warning(const drivers::Endpoint& endpoint) {
-  const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) { return option.first == "stream"; });
-  if (stream == endpoint.options.end()) return "loses messages if no JetStream stream has the subject: to require one, add ?stream=NAME";
+  const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) {
+    return option.first == "stream";
+  });
+  if (stream == endpoint.options.end())
+    return "loses messages if no JetStream stream has the subject: to require one, add ?stream=NAME";
   return stream->second == "none" ? "is core NATS: disconnected subscribers miss messages" : "";
 }
 
@@ -24,15 +27,21 @@ bool subscribes_to(const drivers::Endpoint& from, const drivers::TargetPattern& 
 }
 
 constexpr drivers::TemplateSupport kTemplates{
-    .part = "subject", .forbidden = ". *>", .forbidden_first = "$", .destination = make_templated_destination, .is_read_by = subscribes_to};
+    .part = "subject",
+    .forbidden = ". *>",
+    .forbidden_first = "$",
+    .destination = make_templated_destination,
+    .is_read_by = subscribes_to};
 
 const Guarantee kSourceGuarantee{
     .delivery = "JetStream: once; core NATS: may miss messages",
     .conditions = {
         "After a crash, the default consumer requests its unacknowledged messages at once, and they arrive first.",
-        "With `group`, the source waits for their `ack_wait` (30 s by default). They then arrive first, unless `ack_wait` exceeds two minutes, a "
-        "second crash interrupts the redelivery, or other members are active. Members have no common order.",
-        "Messages removed before they were read are reported, if the source reads all subjects of a stream with `limits` retention and no limit per"
+        "With `group`, the source waits for their `ack_wait` (30 s by default). They then arrive first, unless "
+        "`ack_wait` exceeds two minutes, a second crash interrupts the redelivery, or other members are active. "
+        "Members have no common order.",
+        "Messages removed before they were read are reported, if the source reads all subjects of a stream with "
+        "`limits` retention and no limit per"
         " subject.",
         "With core NATS, the source misses messages while it is disconnected.",
     }};
@@ -40,15 +49,17 @@ const Guarantee kSourceGuarantee{
 const Guarantee kDestinationGuarantee{
     .delivery = "JetStream: once; core NATS: may be missed or repeated",
     .conditions = {
-        "If a crash or an outage outlasts the stream's `duplicate_window` (two minutes by default), the stream is searched for the interrupted "
-        "batch.",
-        "Only the window applies if the stream removes consumed messages, the login may not create consumers, a source is read again with a new "
-        "data folder, or another member of its `group` takes over.",
-        "With RabbitMQ as the buffer, only the window applies to the up to 1,000 messages that a source queues again after a crash.",
-        "Messages wait while the stream is missing, full or not the one named. Up to 4,096 are in flight, so later ones can overtake one that is "
-        "refused briefly: during a leader election, at an account's storage limit, or when another publisher fills the stream. That causes a warning.",
-        "With core NATS, a message is delivered once the server has read it, even without subscribers. A crash or a broken connection repeats at "
-        "most 2,048, with the same `Nats-Msg-Id`.",
+        "If a crash or an outage outlasts the stream's `duplicate_window` (two minutes by default), the stream is "
+        "searched for the interrupted batch.",
+        "Only the window applies if the stream removes consumed messages, the login may not create consumers, a source "
+        "is read again with a new data folder, or another member of its `group` takes over.",
+        "With RabbitMQ as the buffer, only the window applies to the up to 1,000 messages that a source queues again "
+        "after a crash.",
+        "Messages wait while the stream is missing, full or not the one named. Up to 4,096 are in flight, so later "
+        "ones can overtake one that is refused briefly: during a leader election, at an account's storage limit, or "
+        "when another publisher fills the stream. That causes a warning.",
+        "With core NATS, a message is delivered once the server has read it, even without subscribers. A crash or a "
+        "broken connection repeats at most 2,048, with the same `Nats-Msg-Id`.",
     }};
 
 }  // namespace

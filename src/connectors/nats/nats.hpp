@@ -11,6 +11,7 @@ extern const Connector kConnector;
 
 core::Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from);
 core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
-core::Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern& pattern);
+core::Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to,
+                                                                            const drivers::TargetPattern& pattern);
 
 }  // namespace flexi::connectors::nats

@@ -15,11 +15,13 @@ std::string problem(auto make, std::string_view url) {
 }
 
 TEST(NatsEndpoint, WantsASubject) {
-  for (auto* url : {"nats://one:4222,two/orders.new", "nats:orders", "nats://token@one/orders?stream=ORDERS", "natss://me:secret@one/orders?verify=no"}) {
+  for (auto* url : {"nats://one:4222,two/orders.new", "nats:orders", "nats://token@one/orders?stream=ORDERS",
+                    "natss://me:secret@one/orders?verify=no"}) {
     EXPECT_EQ(problem(make_source, url), "") << url;
     EXPECT_EQ(problem(make_destination, url), "") << url;
   }
-  for (auto* url : {"nats://one", "nats://one/a..b", "nats://one/.a", "nats://one/a.", "nats://one/a b", "nats://one/a.>.b"}) {
+  for (auto* url :
+       {"nats://one", "nats://one/a..b", "nats://one/.a", "nats://one/a.", "nats://one/a b", "nats://one/a.>.b"}) {
     EXPECT_NE(problem(make_source, url), "") << url;
     EXPECT_NE(problem(make_destination, url), "") << url;
   }
@@ -28,13 +30,15 @@ TEST(NatsEndpoint, WantsASubject) {
 TEST(NatsEndpoint, OnlyASourceHasAPattern) {
   for (auto* url : {"nats://one/orders.*", "nats://one/orders.>"}) {
     EXPECT_EQ(problem(make_source, url), "") << url;
-    EXPECT_EQ(problem(make_destination, url), std::string(url) + ": is a pattern: a destination must be one subject, without * and >");
+    EXPECT_EQ(problem(make_destination, url),
+              std::string(url) + ": is a pattern: a destination must be one subject, without * and >");
   }
 }
 
 TEST(NatsEndpoint, OptionsAreChecked) {
   EXPECT_EQ(problem(make_source, "nats://one/a?group=erp&begin=latest"), "");
-  for (auto* options : {"group=a.b", "begin=yesterday", "credentials_file=/nowhere", "ca_file=/etc/ssl/certs/ca-certificates.crt", "durable=x", "stream=a b"})
+  for (auto* options : {"group=a.b", "begin=yesterday", "credentials_file=/nowhere",
+                        "ca_file=/etc/ssl/certs/ca-certificates.crt", "durable=x", "stream=a b"})
     EXPECT_NE(problem(make_source, std::string("nats://one/a?") + options), "") << options;
 }
 
@@ -45,9 +49,11 @@ std::string encoded(std::initializer_list<core::Header> headers) {
 }
 
 TEST(NatsMessage, CarriesKeyTypeAndHeaders) {
-  const auto headers = encoded({{"Trace", "18"}, {"Trace", "17"}, {"Unset", ""}, {"Where", "Köln"}}), with_id = encoded({{"Nats-Msg-Id", "order-17"}}) + headers;
+  const auto headers = encoded({{"Trace", "18"}, {"Trace", "17"}, {"Unset", ""}, {"Where", "Köln"}}),
+             with_id = encoded({{"Nats-Msg-Id", "order-17"}}) + headers;
   for (const auto* key : {"customer 7", " padded ", "\xff\r\n"}) {
-    core::Record record{.value = std::string_view("a\0b", 3), .key = key, .content_type = "text/csv", .headers = {headers}};
+    core::Record record{
+        .value = std::string_view("a\0b", 3), .key = key, .content_type = "text/csv", .headers = {headers}};
     std::string block;
     ASSERT_TRUE(encode_headers(block, record, {"order-17"}));
     record.headers = {with_id};
@@ -56,18 +62,26 @@ TEST(NatsMessage, CarriesKeyTypeAndHeaders) {
 }
 
 TEST(NatsMessage, HeadersAreUnfoldedAndSorted) {
-  EXPECT_EQ(MessageDecoder("orders").decode({.headers = "NATS/1.0\r\nB: one \r\n\t two\r\nA:1\r\n\r\n"}).headers.encoded,
+  EXPECT_EQ(MessageDecoder("orders")
+                .decode({.headers = "NATS/1.0\r\nB: one \r\n\t two\r\nA:1\r\n\r\n"})
+                .headers.encoded,
             encoded({{"A", "1"}, {"B", "one two"}}));
 }
 
 TEST(NatsMessage, CommandsOfTheServerAreNotPassedOn) {
   std::string block;
-  ASSERT_TRUE(encode_headers(block, {.headers = {encoded({{"Nats-Rollup", "all"}, {"nats-msg-id", "other"}})}}, {.id = "order-17", .expected_stream = "ORDERS"}));
+  ASSERT_TRUE(encode_headers(block, {.headers = {encoded({{"Nats-Rollup", "all"}, {"nats-msg-id", "other"}})}},
+                             {.id = "order-17", .expected_stream = "ORDERS"}));
   EXPECT_EQ(block, "NATS/1.0\r\nNats-Msg-Id: order-17\r\nNats-Expected-Stream: ORDERS\r\n\r\n");
 }
 
 TEST(NatsMessage, AHeaderThatWouldBreakTheMessageIsRefused) {
-  const core::Header headers[] = {{"a b", "1"}, {"a:", "1"}, {"", "1"}, {"ä", "1"}, {"a", "1\r\nNats-Rollup: all"}, {"a", std::string_view("1\0", 2)}};
+  const core::Header headers[] = {{"a b", "1"},
+                                  {"a:", "1"},
+                                  {"", "1"},
+                                  {"ä", "1"},
+                                  {"a", "1\r\nNats-Rollup: all"},
+                                  {"a", std::string_view("1\0", 2)}};
   for (const auto& header : headers) {
     std::string block;
     const auto result = encode_headers(block, {.headers = {encoded({header})}}, {"order-17"});
@@ -94,14 +108,16 @@ TEST(NatsProtocol, ConsumesOnlyCompleteFrames) {
 
 TEST(NatsProtocol, RefusesOtherProtocols) {
   Frame frame;
-  for (std::string_view input : {"220 mail\r\n", "\n", "MSG a\r\n", "MSG a 1 1\r\nabc", "HMSG a 1 2 1\r\na\r\n", "MSG a 1 18446744073709551615\r\nab"})
+  for (std::string_view input : {"220 mail\r\n", "\n", "MSG a\r\n", "MSG a 1 1\r\nabc", "HMSG a 1 2 1\r\na\r\n",
+                                 "MSG a 1 18446744073709551615\r\nab"})
     EXPECT_EQ(parse_frame(input, frame), Parse::invalid) << input;
 }
 
 TEST(NatsProtocol, ReadsBothFormsOfAckSubjects) {
   for (const auto* reply : {"$JS.ACK.S.c.2.17.30.1797881797.5", "$JS.ACK._.hash.S.c.2.17.30.1797881797.5.random"}) {
     const auto delivery = DeliveryInfo::parse(reply).value();
-    EXPECT_EQ((std::vector{delivery.deliveries, delivery.stream_sequence, delivery.consumer_sequence, delivery.remaining}),
+    EXPECT_EQ((std::vector{delivery.deliveries, delivery.stream_sequence, delivery.consumer_sequence,
+                           delivery.remaining}),
               (std::vector<std::uint64_t>{2, 17, 30, 5}));
   }
   EXPECT_FALSE(DeliveryInfo::parse("_INBOX.1"));
@@ -116,7 +132,8 @@ TEST(JetStream, ClassifiesAcknowledgements) {
   const auto parse = [](std::string_view json) { return parse_publish_ack({.payload = json}, "nats://one/a"); };
   EXPECT_EQ(parse(R"({"stream":"S", "seq":17})").value().sequence, 17U);
   EXPECT_TRUE(parse(R"({"stream":"S", "seq":17,"duplicate": true})").value().duplicate);
-  EXPECT_EQ(parse(R"({"error":{"code":400,"err_code":10054},"stream":"S","seq":0})").error().kind, core::ErrorKind::invalid_argument);
+  EXPECT_EQ(parse(R"({"error":{"code":400,"err_code":10054},"stream":"S","seq":0})").error().kind,
+            core::ErrorKind::invalid_argument);
   for (const auto* reply : {R"({"error":{"code":400,"err_code":10060},"stream":"S","seq":0})", "{}", "thanks"})
     EXPECT_EQ(parse(reply).error().kind, core::ErrorKind::unavailable) << reply;
 }

@@ -37,7 +37,8 @@ Parse parse_message(std::string_view arguments, bool has_headers, std::string_vi
   if (count != required && count != required + 1) return Parse::invalid;
   const auto subscription = parse_decimal(words[1]), total = parse_decimal(words[count - 1]);
   const auto header_bytes = has_headers ? parse_decimal(words[count - 2]) : 0;
-  if (!subscription || !total || !header_bytes || *header_bytes > *total || *total > kMaxMessageBytes) return Parse::invalid;
+  if (!subscription || !total || !header_bytes || *header_bytes > *total || *total > kMaxMessageBytes)
+    return Parse::invalid;
   if (input.size() < *total + 2) return Parse::incomplete;
   if (input.substr(*total, 2) != "\r\n") return Parse::invalid;
   frame = {.type = Frame::Type::message,
@@ -63,7 +64,8 @@ std::optional<Frame::Type> control_type(std::string_view operation) {
 
 std::string_view Frame::status() const {
   constexpr std::string_view kPrefix = "NATS/1.0 ";
-  return headers.starts_with(kPrefix) ? headers.substr(0, headers.find('\r')).substr(kPrefix.size()) : std::string_view();
+  return headers.starts_with(kPrefix) ? headers.substr(0, headers.find('\r')).substr(kPrefix.size())
+                                      : std::string_view();
 }
 
 Parse parse_frame(std::string_view& input, Frame& frame) {
@@ -73,7 +75,8 @@ Parse parse_frame(std::string_view& input, Frame& frame) {
   auto arguments = input.substr(0, end - 1), rest = input.substr(end + 1);
   const auto operation = take_token(arguments, ' ');
   if (operation == "MSG" || operation == "HMSG") {
-    if (const auto result = parse_message(arguments, operation == "HMSG", rest, frame); result != Parse::complete) return result;
+    if (const auto result = parse_message(arguments, operation == "HMSG", rest, frame); result != Parse::complete)
+      return result;
   } else if (const auto type = control_type(operation)) {
     frame = {.type = *type, .payload = arguments};
   } else {
@@ -83,7 +86,8 @@ Parse parse_frame(std::string_view& input, Frame& frame) {
   return Parse::complete;
 }
 
-void append_publish(std::string& out, std::string_view subject, std::string_view reply, std::string_view headers, std::string_view payload) {
+void append_publish(std::string& out, std::string_view subject, std::string_view reply, std::string_view headers,
+                    std::string_view payload) {
   out.append(headers.empty() ? "PUB " : "HPUB ").append(subject) += ' ';
   if (!reply.empty()) out.append(reply) += ' ';
   if (!headers.empty()) {
@@ -99,7 +103,8 @@ std::optional<DeliveryInfo> DeliveryInfo::parse(std::string_view reply) {
   std::array<std::string_view, 11> tokens;
   const auto count = split_tokens(reply, '.', tokens);
   if (!reply.starts_with("$JS.ACK.") || (count != 9 && count != 11)) return std::nullopt;
-  const auto deliveries = parse_decimal(tokens[count - 5]), stream = parse_decimal(tokens[count - 4]), consumer = parse_decimal(tokens[count - 3]);
+  const auto deliveries = parse_decimal(tokens[count - 5]), stream = parse_decimal(tokens[count - 4]),
+             consumer = parse_decimal(tokens[count - 3]);
   if (!deliveries || !stream || !consumer) return std::nullopt;
   return DeliveryInfo{*deliveries, *stream, *consumer, parse_decimal(tokens[count - 1]).value_or(0)};
 }

@@ -30,7 +30,8 @@ enum class Parse { complete, incomplete, invalid };
 Parse parse_frame(std::string_view& input, Frame& frame);
 
 /// @param reply, headers may be empty
-void append_publish(std::string& out, std::string_view subject, std::string_view reply, std::string_view headers, std::string_view payload);
+void append_publish(std::string& out, std::string_view subject, std::string_view reply, std::string_view headers,
+                    std::string_view payload);
 
 /// What the reply subject of a JetStream message says about it.
 struct DeliveryInfo {

@@ -34,14 +34,15 @@ bool subject_matches(std::string_view filter, std::string_view subject) {
 }  // namespace
 
 Publisher::Publisher(Client& client, std::string stream, Start start)
-    : client_(client), stream_(std::move(stream)), subject_suffix_("@" + client.server().subject), window_(start == Start::fast ? kInitialWindow : 1),
-      attribute_replies_(start == Start::after_error) {
+    : client_(client), stream_(std::move(stream)), subject_suffix_("@" + client.server().subject),
+      window_(start == Start::fast ? kInitialWindow : 1), attribute_replies_(start == Start::after_error) {
   if (!stream_.empty()) inbox_ = client_.open_inbox(".*");
 }
 
 Result<void> Publisher::publish(std::span<core::Outgoing> records, const StreamInfo& info, Clock::time_point deadline) {
   // The duplicate window covers the whole stream, and the same record may go to several of its subjects.
-  const bool only_subject = stream_.empty() || (info.subjects.size() == 1 && info.subjects.front() == client_.server().subject);
+  const bool only_subject =
+      stream_.empty() || (info.subjects.size() == 1 && info.subjects.front() == client_.server().subject);
   id_suffix_ = only_subject ? std::string_view() : subject_suffix_;
   stream_subjects_ = info.subjects;
   max_message_bytes_ = std::min<std::uint64_t>(client_.max_message_bytes(), info.max_message_bytes);
@@ -75,7 +76,8 @@ Result<void> Publisher::publish_to_subscriber(Clock::time_point deadline) {
     if (!frame) return frame.error();
     if (frame.value()->type == Frame::Type::pong) break;
     if (frame.value()->subject == inbox.subject && frame.value()->status().starts_with("503"))
-      return client_.failure("the subject has no stream and no subscriber, so the messages wait in this copy (to publish them anyway, add ?stream=none)");
+      return client_.failure("the subject has no stream and no subscriber, so the messages wait in this copy (to "
+                             "publish them anyway, add ?stream=none)");
   }
   client_.unsubscribe(inbox.subscription);
   for (auto& outgoing : group.records) outgoing.stored = !outgoing.rejection;
@@ -118,8 +120,10 @@ Publisher::Group Publisher::write_group(std::string_view reply, std::size_t max_
     auto& outgoing = unsent_[count++];
     if (outgoing.finished() || !encode(outgoing)) continue;
     const std::string_view subject = outgoing.target.empty() ? client_.server().subject : outgoing.target;
-    const std::uint64_t bytes = kStorageOverheadBytes + subject.size() + headers_.size() + outgoing.record.value_bytes().size();
-    // The first record is sent even to a full stream: it may be a duplicate, and otherwise the server states the reason.
+    const std::uint64_t bytes =
+        kStorageOverheadBytes + subject.size() + headers_.size() + outgoing.record.value_bytes().size();
+    // The first record is sent even to a full stream: it may be a duplicate, and otherwise the server states the
+    // reason.
     if (std::exchange(sent_any_, true) && (free_messages_ == 0 || bytes >= free_bytes_)) {
       count = unsent_.size();
       break;
@@ -140,13 +144,16 @@ bool Publisher::encode(core::Outgoing& outgoing) {
   const auto& server = client_.server();
   const auto expected_stream = stream_.empty() ? std::string_view() : server.options.stream;
   const auto too_large = [&](std::string_view what, std::uint64_t bytes, std::uint64_t limit) {
-    return core::invalid_argument(server.name + ": " + std::string(what) + " " + std::to_string(bytes) + " bytes, but the limit is " + std::to_string(limit));
+    return core::invalid_argument(server.name + ": " + std::string(what) + " " + std::to_string(bytes) +
+                                  " bytes, but the limit is " + std::to_string(limit));
   };
   if (!outgoing.target.empty() && !stream_.empty()) {
     id_suffix_ = target_suffix_.assign("@").append(outgoing.target);
-    if (!stream_subjects_.empty() && std::ranges::none_of(stream_subjects_, [&](auto& filter) { return subject_matches(filter, outgoing.target); })) {
-      outgoing.reject(core::not_found(server.name + ": the stream " + stream_ + " does not have the subject " + std::string(outgoing.target) +
-                                      ": add it, and replay the message"));
+    if (!stream_subjects_.empty() && std::ranges::none_of(stream_subjects_, [&](auto& filter) {
+          return subject_matches(filter, outgoing.target);
+        })) {
+      outgoing.reject(core::not_found(server.name + ": the stream " + stream_ + " does not have the subject " +
+                                      std::string(outgoing.target) + ": add it, and replay the message"));
       return false;
     }
   }
@@ -154,7 +161,8 @@ bool Publisher::encode(core::Outgoing& outgoing) {
   const auto bytes = headers_.size() + outgoing.record.value_bytes().size();
   if (!encoded) outgoing.reject(std::move(encoded).error());
   else if (bytes > max_message_bytes_) outgoing.reject(too_large("the message has", bytes, max_message_bytes_));
-  else if (!stream_.empty() && headers_.size() > kMaxStoredHeaderBytes) outgoing.reject(too_large("the headers have", headers_.size(), kMaxStoredHeaderBytes));
+  else if (!stream_.empty() && headers_.size() > kMaxStoredHeaderBytes)
+    outgoing.reject(too_large("the headers have", headers_.size(), kMaxStoredHeaderBytes));
   return !outgoing.rejection;
 }
 

@@ -3,12 +3,12 @@
 
 // Publishes records in order, several at a time.
 //
-// Consecutive records share a reply subject, because the server caches its subject lookups and a new subject per message defeats that cache.
-// Such a group is stored once all its acknowledgements have arrived. A refusal cannot be attributed within a group, so that batch is
-// repeated with groups of one.
+// Consecutive records share a reply subject, because the server caches its subject lookups and a new subject per
+// message defeats that cache. Such a group is stored once all its acknowledgements have arrived. A refusal cannot be
+// attributed within a group, so that batch is repeated with groups of one.
 //
-// A stream that refuses one message may accept the next. To keep the order, no more is sent than a stream with `discard: new` has room for,
-// and the window restarts at one message after an error.
+// A stream that refuses one message may accept the next. To keep the order, no more is sent than a stream with
+// `discard: new` has room for, and the window restarts at one message after an error.
 
 #include <deque>
 #include <optional>

@@ -20,8 +20,10 @@ constexpr std::uint64_t kLastDeliveredMargin = 256;
 
 /// The server does not list the unacknowledged sequences, but ignores a NAK for any other.
 /// @return false: the server does not take these acknowledgement subjects, or the source is stopping
-Result<bool> nak_range(Client& client, core::Intake& intake, const ConsumerInfo& consumer, std::uint64_t first, std::string_view nak) {
-  const auto prefix = "$JS.ACK." + consumer.stream + "." + consumer.name + ".1.", suffix = "." + std::to_string(consumer.deliveries) + ".0.0";
+Result<bool> nak_range(Client& client, core::Intake& intake, const ConsumerInfo& consumer, std::uint64_t first,
+                       std::string_view nak) {
+  const auto prefix = "$JS.ACK." + consumer.stream + "." + consumer.name + ".1.",
+             suffix = "." + std::to_string(consumer.deliveries) + ".0.0";
   const auto last = consumer.last_delivered + kLastDeliveredMargin;
   for (auto sequence = first; sequence <= last; ++sequence) {
     const auto subject = prefix + std::to_string(sequence) + suffix;
@@ -36,10 +38,12 @@ Result<bool> nak_range(Client& client, core::Intake& intake, const ConsumerInfo&
 }
 
 /// @return whether the messages are now queued for redelivery, in order
-Result<bool> request_redelivery(Client& client, core::Intake& intake, const StreamInfo& stream, const ConsumerInfo& consumer) {
+Result<bool> request_redelivery(Client& client, core::Intake& intake, const StreamInfo& stream,
+                                const ConsumerInfo& consumer) {
   const auto first = std::max(consumer.ack_floor + 1, stream.first_sequence);
   if (consumer.last_delivered > first + kMaxNakRange) return false;
-  // An interrupted recovery leaves later messages in the redelivery queue. A NAK with a delay removes a message from it; a plain one appends it.
+  // An interrupted recovery leaves later messages in the redelivery queue. A NAK with a delay removes a message from
+  // it; a plain one appends it.
   FLEXI_TRY(const bool emptied, nak_range(client, intake, consumer, first, R"(-NAK {"delay":30000000000})"));
   if (!emptied) return false;
   return nak_range(client, intake, consumer, first, "-NAK");
@@ -52,7 +56,8 @@ std::chrono::nanoseconds time_until_expiry(const ConsumerInfo& consumer) {
 
 }  // namespace
 
-Result<void> await_redelivery(Client& client, core::Intake& intake, const StreamInfo& stream, ConsumerInfo consumer, Ownership ownership) {
+Result<void> await_redelivery(Client& client, core::Intake& intake, const StreamInfo& stream, ConsumerInfo consumer,
+                              Ownership ownership) {
   const auto start = Clock::now();
   const auto expiry = time_until_expiry(consumer);
   bool may_request = ownership == Ownership::own;

@@ -25,7 +25,9 @@ struct SourceOptions : drivers::nats::CommonOptions {
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("group", group, "The durable consumer, or the queue group of core NATS, whose members share the messages; empty: one per action");
+    v.field("group", group,
+            "The durable consumer, or the queue group of core NATS, whose members share the messages; empty: one per "
+            "action");
     v.field("begin", begin, "Where a new consumer starts", {.one_of = "earliest, latest"});
   }
 };
@@ -43,7 +45,8 @@ std::string default_group(const std::string& reader, std::string_view subject) {
 
 class NatsSource final : public core::Source, public drivers::QueueReader {
  public:
-  NatsSource(Server server, SourceOptions options, Ownership ownership) : server_(std::move(server)), options_(std::move(options)), ownership_(ownership) {}
+  NatsSource(Server server, SourceOptions options, Ownership ownership)
+      : server_(std::move(server)), options_(std::move(options)), ownership_(ownership) {}
 
   Result<void> run(core::Intake& intake) override {
     auto result = read(intake);
@@ -60,37 +63,46 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
     FLEXI_TRY(const auto name, api.find_stream({}));
     if (name.empty()) return false;
     FLEXI_TRY(const auto stream, api.stream_info(name));
-    return (options_.begin != "latest" && !stream.needs_interest) || api.consumer_info(name, options_.group).has_value();
+    return (options_.begin != "latest" && !stream.needs_interest) ||
+           api.consumer_info(name, options_.group).has_value();
   }
 
   Result<std::string> probe() override {
-    return probe_subject(server_, [this](JetStreamApi& api, const std::string& name, const StreamInfo& stream) -> Result<std::string> {
-      FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
-      if (options_.peek || ownership_ == Ownership::own) return std::string();
-      const auto consumer = api.consumer_info(name, options_.group);
-      return consumer ? check_consumer(stream, consumer.value()) : std::string();
-    });
+    return probe_subject(server_,
+                         [this](JetStreamApi& api, const std::string& name,
+                                const StreamInfo& stream) -> Result<std::string> {
+                           FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
+                           if (options_.peek || ownership_ == Ownership::own) return std::string();
+                           const auto consumer = api.consumer_info(name, options_.group);
+                           return consumer ? check_consumer(stream, consumer.value()) : std::string();
+                         });
   }
 
  private:
   /// A consumer that someone else has created may have settings that lose messages. @return a warning, or nothing
   Result<std::string> check_consumer(const StreamInfo& stream, const ConsumerInfo& consumer) const {
     const auto it = "the consumer " + consumer.name;
-    const auto refuse = [&](const std::string& why) { return core::invalid_argument(server_.name + ": " + it + " " + why + " (choose another group)"); };
-    if (!consumer.filter.empty() && consumer.filter != server_.subject) return refuse("reads the subject " + consumer.filter);
+    const auto refuse = [&](const std::string& why) {
+      return core::invalid_argument(server_.name + ": " + it + " " + why + " (choose another group)");
+    };
+    if (!consumer.filter.empty() && consumer.filter != server_.subject)
+      return refuse("reads the subject " + consumer.filter);
     if (!consumer.has_bodies) return refuse("has headers_only, and would deliver empty messages");
     if (!consumer.expects_acks) return refuse("has the ack_policy none, so a crash would lose messages");
     if (consumer.max_deliveries == 1) return refuse("has max_deliver 1, so a crash would lose messages");
     if (consumer.max_deliveries != kUnlimited)
-      return it + " has max_deliver " + std::to_string(consumer.max_deliveries) + ": a message is lost if that many deliveries of it are interrupted";
+      return it + " has max_deliver " + std::to_string(consumer.max_deliveries) +
+             ": a message is lost if that many deliveries of it are interrupted";
     const auto is_ours = [this](const std::string& subject) { return subject_covers(server_.subject, subject); };
-    if (consumer.filter.empty() && !std::ranges::all_of(stream.subjects, is_ours)) return it + " has no filter_subject, and may deliver other subjects too";
+    if (consumer.filter.empty() && !std::ranges::all_of(stream.subjects, is_ours))
+      return it + " has no filter_subject, and may deliver other subjects too";
     return std::string();
   }
 
   Result<void> check_history(const StreamInfo& stream) const {
     if (stream.ignores_consumers) return core::ok();
-    return core::invalid_argument(server_.name + ": its stream removes messages once they are consumed, so it cannot be peeked or read again");
+    return core::invalid_argument(
+        server_.name + ": its stream removes messages once they are consumed, so it cannot be peeked or read again");
   }
 
   Result<void> read(core::Intake& intake) {
@@ -120,8 +132,11 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
     static std::mutex creating;  // creating a consumer that has just appeared would change its subject
     std::lock_guard lock(creating);
     auto consumer = api.open_consumer(stream_, options_.group, deliver_policy);
-    if (!consumer || ownership_ != Ownership::own || consumer.value().filter.empty() || consumer.value().filter == server_.subject) return consumer;
-    return api.open_consumer(stream_, options_.group + "-" + std::to_string(runtime::murmur64(server_.subject)), deliver_policy);
+    if (!consumer || ownership_ != Ownership::own || consumer.value().filter.empty() ||
+        consumer.value().filter == server_.subject)
+      return consumer;
+    return api.open_consumer(stream_, options_.group + "-" + std::to_string(runtime::murmur64(server_.subject)),
+                             deliver_policy);
   }
 
   /// Reads through a temporary consumer. Streams that remove what their consumers have read are refused.
@@ -148,7 +163,9 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
       const auto alive = next ? client.keep_alive() : next.error();
       if (subscribed && next && !next.value()) intake.report_caught_up();
       if (!intake.push() || alive) continue;
-      if (subscribed) intake.report_lost(0, "the connection failed, and core NATS does not keep messages for disconnected or slow subscribers");
+      if (subscribed)
+        intake.report_lost(
+            0, "the connection failed, and core NATS does not keep messages for disconnected or slow subscribers");
       return alive;
     }
     return core::ok();
@@ -166,7 +183,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   SourceOptions options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, Server::of(from, options, Server::Subject::pattern));
-  if (!drivers::nats::is_valid_name(options.group)) return from.wrong("option group must be a name without dots, spaces, slashes and wildcards");
+  if (!drivers::nats::is_valid_name(options.group))
+    return from.wrong("option group must be a name without dots, spaces, slashes and wildcards");
   const auto ownership = options.group.empty() ? Ownership::own : Ownership::shared;
   if (options.group.empty()) options.group = default_group(from.reader, from.path);
   if (from.peek) {

@@ -13,7 +13,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr milliseconds kPullWait{400}, kPullGrace{250}, kIdleWait{100}, kCommitWait{5}, kDrainWait{50}, kFinalTimeout{2'000};
+constexpr milliseconds kPullWait{400}, kPullGrace{250}, kIdleWait{100}, kCommitWait{5}, kDrainWait{50},
+    kFinalTimeout{2'000};
 constexpr std::uint64_t kConcurrentPulls = 2, kFirstPullMessages = 16, kMaxPullMessages = 4096;
 /// The server disconnects a client for which it buffers 64 MB.
 constexpr std::uint64_t kTargetPullBytes = 2 << 20, kMaxPullBytes = 16 << 20;
@@ -23,15 +24,18 @@ constexpr milliseconds kBacklogLinger{10};
 
 bool reads_every_message(const StreamInfo& stream, const ConsumerInfo& consumer) {
   const auto is_read = [&](const std::string& subject) { return subject_covers(consumer.filter, subject); };
-  return stream.keeps_history && !stream.subjects.empty() && std::all_of(stream.subjects.begin(), stream.subjects.end(), is_read);
+  return stream.keeps_history && !stream.subjects.empty() &&
+         std::all_of(stream.subjects.begin(), stream.subjects.end(), is_read);
 }
 
 }  // namespace
 
 StreamReader::StreamReader(Client& client, core::Intake& intake, const StreamInfo& stream, ConsumerInfo consumer)
     : client_(client), intake_(intake), consumer_(std::move(consumer)), partition_(std::to_string(stream.created_ns)),
-      gaps_are_losses_(reads_every_message(stream, consumer_)), decoder_(client.server().subject), pull_size_(kFirstPullMessages) {
-  while (pulls_.size() < std::min(kConcurrentPulls, consumer_.max_waiting_pulls)) pulls_.push_back({client_.open_inbox()});
+      gaps_are_losses_(reads_every_message(stream, consumer_)), decoder_(client.server().subject),
+      pull_size_(kFirstPullMessages) {
+  while (pulls_.size() < std::min(kConcurrentPulls, consumer_.max_waiting_pulls))
+    pulls_.push_back({client_.open_inbox()});
   if (const auto saved = intake_.checkpoint(); saved.starts_with(partition_ + ":")) {
     const auto sequences = std::string_view(saved).substr(partition_.size() + 1);
     const auto colon = sequences.find(':');
@@ -58,15 +62,18 @@ Result<void> StreamReader::run() {
 Result<void> StreamReader::step() {
   const auto is_stalled = [this] { return added_ - acknowledged_ >= consumer_.max_ack_pending; };
   push();
-  if (!pending_.empty() && (is_stalled() || intake_.capacity() == 0)) intake_.wait_committed(pending_.front().end, kIdleWait);
+  if (!pending_.empty() && (is_stalled() || intake_.capacity() == 0))
+    intake_.wait_committed(pending_.front().end, kIdleWait);
   send_acks();
   send_pulls();
   FLEXI_TRY(bool received, receive(pending_.empty() && outstanding() > 0 ? kIdleWait : kCommitWait));
-  for (const auto until = Clock::now() + kBacklogLinger; received && last_.remaining > 0 && !batch_full_ && !is_stalled() && Clock::now() < until;) {
+  for (const auto until = Clock::now() + kBacklogLinger;
+       received && last_.remaining > 0 && !batch_full_ && !is_stalled() && Clock::now() < until;) {
     send_pulls();
     FLEXI_TRY(received, receive(milliseconds(1)));
   }
-  if (unanswered_pulls_ > kMaxUnansweredPulls) return client_.failure("the consumer " + consumer_.name + " does not answer");
+  if (unanswered_pulls_ > kMaxUnansweredPulls)
+    return client_.failure("the consumer " + consumer_.name + " does not answer");
   return client_.keep_alive();
 }
 
@@ -85,7 +92,8 @@ Result<void> StreamReader::finish() {
 }
 
 void StreamReader::send_acks() {
-  for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed; pending_.pop_front()) {
+  for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed;
+       pending_.pop_front()) {
     client_.output() += pending_.front().operations;
     acknowledged_ = pending_.front().end;
   }
@@ -102,14 +110,18 @@ void StreamReader::send_pulls() {
   for (auto& each : pulls_) {
     if (now >= each.expires) each.remaining = 0;
     if (each.remaining > 0 || dropped_) continue;
-    const auto room_within = [this](std::uint64_t limit, std::uint64_t used) { return limit - std::min(limit, used + outstanding()); };
+    const auto room_within = [this](std::uint64_t limit, std::uint64_t used) {
+      return limit - std::min(limit, used + outstanding());
+    };
     PullRequest request{.messages =
-                            std::min({pull_size_, consumer_.max_pull_messages, consumer_.max_ack_pending, room_within(intake_.capacity(), added_ - pushed_),
+                            std::min({pull_size_, consumer_.max_pull_messages, consumer_.max_ack_pending,
+                                      room_within(intake_.capacity(), added_ - pushed_),
                                       room_within(core::Intake::kMaxUnacknowledged / 2, added_ - acknowledged_)}),
                         .wait = std::min<std::chrono::nanoseconds>(kPullWait, consumer_.max_pull_time)};
     if (request.messages == 0) continue;
     // nats-server 2.9 skips a redelivery that exceeds a pull's byte limit.
-    if (added_ >= consumer_.unacknowledged) request.bytes = std::min(kMaxPullBytes + client_.max_message_bytes(), consumer_.max_pull_bytes);
+    if (added_ >= consumer_.unacknowledged)
+      request.bytes = std::min(kMaxPullBytes + client_.max_message_bytes(), consumer_.max_pull_bytes);
     pull(client_, consumer_, each.inbox, request);
     each.requested = each.remaining = request.messages;
     each.expires = now + request.wait + kPullGrace;
@@ -130,7 +142,9 @@ Result<bool> StreamReader::receive(milliseconds wait) {
 }
 
 Result<void> StreamReader::on_frame(const Frame& frame) {
-  const auto pull = std::find_if(pulls_.begin(), pulls_.end(), [&](const Pull& each) { return each.inbox.subscription == frame.subscription; });
+  const auto pull = std::find_if(pulls_.begin(), pulls_.end(), [&](const Pull& each) {
+    return each.inbox.subscription == frame.subscription;
+  });
   if (pull == pulls_.end() || dropped_) return core::ok();
   unanswered_pulls_ = 0;
   const auto delivery = DeliveryInfo::parse(frame.reply);
@@ -141,27 +155,35 @@ Result<void> StreamReader::on_frame(const Frame& frame) {
 }
 
 Result<void> StreamReader::on_status(Pull& pull, std::string_view status) {
-  if (status.starts_with("409 Exceeded MaxWaiting")) return core::ok();  // other members fill the queue; retried when the pull expires
+  // Other members fill the queue; retried when the pull expires.
+  if (status.starts_with("409 Exceeded MaxWaiting")) return core::ok();
   if (status.starts_with("409 Batch Completed")) return core::ok();  // its last message has already ended the pull
   const bool can_fit = pull.remaining < pull.requested || consumer_.max_pull_bytes > client_.max_message_bytes();
-  const bool ended = status.starts_with("404") || status.starts_with("408") || (status.starts_with("409 Message Size Exceeds MaxBytes") && can_fit);
-  if (!ended) return client_.failure("the consumer " + consumer_.name + (status == "503" ? " is not available" : " answered " + std::string(status)));
+  const bool ended = status.starts_with("404") || status.starts_with("408") ||
+                     (status.starts_with("409 Message Size Exceeds MaxBytes") && can_fit);
+  if (!ended)
+    return client_.failure("the consumer " + consumer_.name +
+                           (status == "503" ? " is not available" : " answered " + std::string(status)));
   // A pull also expires while the consumer waits for acknowledgements.
   const bool found_nothing = !status.starts_with("409") && pull.remaining == pull.requested && added_ == acknowledged_;
   empty_pulls_ = found_nothing ? empty_pulls_ + 1 : 0;
-  if (empty_pulls_ > (last_.remaining == 0 ? 0 : 2 * kConcurrentPulls)) intake_.report_caught_up();  // other members may have taken the rest
+  // Other members may have taken the rest.
+  if (empty_pulls_ > (last_.remaining == 0 ? 0 : 2 * kConcurrentPulls)) intake_.report_caught_up();
   pull.remaining = 0;
   return core::ok();
 }
 
 void StreamReader::add(const Frame& frame, const DeliveryInfo& delivery) {
-  const bool consecutive = delivery.deliveries == 1 && last_.stream_sequence != 0 && delivery.consumer_sequence == last_.consumer_sequence + 1;
-  if (gaps_are_losses_ && consecutive && delivery.stream_sequence > last_.stream_sequence) lost_ += delivery.stream_sequence - last_.stream_sequence - 1;
+  const bool consecutive = delivery.deliveries == 1 && last_.stream_sequence != 0 &&
+                           delivery.consumer_sequence == last_.consumer_sequence + 1;
+  if (gaps_are_losses_ && consecutive && delivery.stream_sequence > last_.stream_sequence)
+    lost_ += delivery.stream_sequence - last_.stream_sequence - 1;
   last_ = delivery;
   if (delivery.deliveries > 1) last_.stream_sequence = 0;
 
   core::Origin origin{.partition = partition_, .sequence = delivery.stream_sequence, .topic = frame.subject};
-  if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(partition_).append(":").append(std::to_string(origin.sequence));
+  if (intake_.needs_dedup_keys())
+    origin.dedup_key = dedup_key_.assign(partition_).append(":").append(std::to_string(origin.sequence));
   batch_full_ = !intake_.add(decoder_.decode(frame), origin);
   append_publish(open_acks_, frame.reply, {}, {}, {});
   open_bytes_ += frame.reply.size() + frame.headers.size() + frame.payload.size();
@@ -170,8 +192,10 @@ void StreamReader::add(const Frame& frame, const DeliveryInfo& delivery) {
 
 void StreamReader::push() {
   if (added_ == pushed_) return;
-  if (lost_ > 0) intake_.report_lost(std::exchange(lost_, 0), "the stream removed the messages before they were delivered");
-  pull_size_ = std::clamp<std::uint64_t>(kTargetPullBytes * (added_ - pushed_) / std::exchange(open_bytes_, 0), 1, kMaxPullMessages);
+  if (lost_ > 0)
+    intake_.report_lost(std::exchange(lost_, 0), "the stream removed the messages before they were delivered");
+  pull_size_ = std::clamp<std::uint64_t>(kTargetPullBytes * (added_ - pushed_) / std::exchange(open_bytes_, 0), 1,
+                                         kMaxPullMessages);
   pushed_ = added_;
   batch_full_ = false;
   dropped_ = !intake_.push(checkpoint());

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads a durable pull consumer. Each message is acknowledged after the intake has committed it. Acknowledgements are individual, because
-// a cumulative one would also cover the messages of other members.
+// Reads a durable pull consumer. Each message is acknowledged after the intake has committed it. Acknowledgements are
+// individual, because a cumulative one would also cover the messages of other members.
 //
-// The server keeps the position. The checkpoint, "CREATED:CONSUMER_SEQUENCE:STREAM_SEQUENCE" of the last message, only serves to detect
-// messages that the stream removed before they were delivered. The stream sequence is 0 after a redelivery.
+// The server keeps the position. The checkpoint, "CREATED:CONSUMER_SEQUENCE:STREAM_SEQUENCE" of the last message, only
+// serves to detect messages that the stream removed before they were delivered. The stream sequence is 0 after a
+// redelivery.
 
 #include <deque>
 #include <string>

@@ -11,7 +11,9 @@ namespace flexi::connectors::opensearch {
 
 namespace {
 
-std::uint64_t document_digest(const Operation& operation) { return runtime::murmur64(std::string(operation.index).append("/").append(operation.id)); }
+std::uint64_t document_digest(const Operation& operation) {
+  return runtime::murmur64(std::string(operation.index).append("/").append(operation.id));
+}
 
 }  // namespace
 
@@ -25,7 +27,8 @@ IndexHistory IndexHistory::decode(std::string_view checkpoint) {
   while (reader.remaining() > 0) {
     auto& refusal = history.refusals_[reader.varint()];
     refusal.offset = reader.varint();
-    for (auto count = reader.varint(); count > 0 && !reader.failed(); --count) refusal.unchanged.emplace_back(reader.sized());
+    for (auto count = reader.varint(); count > 0 && !reader.failed(); --count)
+      refusal.unchanged.emplace_back(reader.sized());
   }
   return history;
 }
@@ -52,7 +55,8 @@ bool IndexHistory::is_recreated(const std::string& index, const std::string& uui
   return std::exchange(uuids_.try_emplace(index, uuid).first->second, uuid) != uuid && !uuid.empty();
 }
 
-bool IndexHistory::note_refused(const Operation& operation, std::uint64_t offset, const std::vector<std::string>& unchanged) {
+bool IndexHistory::note_refused(const Operation& operation, std::uint64_t offset,
+                                const std::vector<std::string>& unchanged) {
   const auto digest = document_digest(operation);
   if (refusals_.size() >= kMaxEntries && !refusals_.contains(digest)) return false;
   auto& refusal = refusals_.try_emplace(digest, Refusal{.unchanged = unchanged}).first->second;
@@ -61,7 +65,8 @@ bool IndexHistory::note_refused(const Operation& operation, std::uint64_t offset
   return true;
 }
 
-std::string IndexHistory::note_stored(const Operation& operation, std::uint64_t offset, const std::vector<std::string>& fetched) {
+std::string IndexHistory::note_stored(const Operation& operation, std::uint64_t offset,
+                                      const std::vector<std::string>& fetched) {
   const auto found = refusals_.empty() ? refusals_.end() : refusals_.find(document_digest(operation));
   // The changes that a refused one has superseded are stored after it.
   if (found == refusals_.end() || offset < found->second.offset) return {};

@@ -3,8 +3,8 @@
 
 // What shows that an index lacks earlier changes.
 //
-// Format, in the primitives of core/bytes.hpp: the number of indexes, the name and UUID of each, and then for each refused change
-// the murmur64 of "INDEX/ID", its offset, and the number and names of its unchanged columns.
+// Format, in the primitives of core/bytes.hpp: the number of indexes, the name and UUID of each, and then for each
+// refused change the murmur64 of "INDEX/ID", its offset, and the number and names of its unchanged columns.
 
 #include <cstddef>
 #include <cstdint>

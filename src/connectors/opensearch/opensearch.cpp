@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each delivery is one bulk request, whose items succeed or fail independently. The checkpoint only serves warnings, because every operation can be repeated:
+// Each delivery is one bulk request, whose items succeed or fail independently. The checkpoint only serves warnings,
+// because every operation can be repeated:
 //
 // - A document without a key is created under its message's id, so a conflict means that it is already stored.
 //   After a failure or a restart, the indexes from before a rollover are asked too.
-// - A request has only the last operation on each keyed document. Its success also finishes those that it supersedes, so none of them is retried later.
-// - Keyed operations carry an external version, which starts at the clock and increases with each request. The server therefore refuses a request that
-//   arrives late: after a time-out, a kill, or a change of owner in a cluster. If a current request is refused, the next one has a higher version.
+// - A request has only the last operation on each keyed document. Its success also finishes those that it supersedes,
+// so none of them is retried later.
+// - Keyed operations carry an external version, which starts at the clock and increases with each request. The server
+// therefore refuses a request that
+//   arrives late: after a time-out, a kill, or a change of owner in a cluster. If a current request is refused, the
+//   next one has a higher version.
 // - A truncate is a delivery of its own.
 #include "connectors/opensearch/opensearch.hpp"
 
@@ -52,7 +56,8 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     ++version_;
     auto entries = plan(delivery.records);
     auto result = skip_rolled_documents(entries);
-    if (result && !entries.empty()) result = entries.front().operation.kind == Kind::truncate ? truncate(entries.front()) : write(entries);
+    if (result && !entries.empty())
+      result = entries.front().operation.kind == Kind::truncate ? truncate(entries.front()) : write(entries);
     reader_.clear();
     track_doubt(delivery.records, result);
     if (result) return result;
@@ -93,7 +98,8 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   }
 
   void raise_version(std::int64_t least) {
-    version_ = std::max({version_, std::min(least, kMaxVersion), core::to_unix_micros(std::chrono::system_clock::now())});
+    version_ =
+        std::max({version_, std::min(least, kMaxVersion), core::to_unix_micros(std::chrono::system_clock::now())});
   }
 
   /// The operations of the first records, as many as fit into a request.
@@ -109,7 +115,9 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       if (outgoing.finished()) continue;
       auto& operation = read.value();
       const auto kind = operation.kind;
-      const auto slot = kind == Kind::create ? entries.size() : by_document.try_emplace({operation.index, operation.id}, entries.size()).first->second;
+      const auto slot =
+          kind == Kind::create ? entries.size()
+                               : by_document.try_emplace({operation.index, operation.id}, entries.size()).first->second;
       if (slot < entries.size()) reader_.complete(operation, entries[slot].operation.document);
       const auto bytes = kActionBytes + operation.document.size() + (operation.unchanged.empty() ? 0 : kUnchangedBytes);
       if (!entries.empty() && (kind == Kind::truncate || planned_bytes_ + bytes > request_limit_)) break;
@@ -130,7 +138,8 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       doubtful_records_ = std::max(doubtful_records_, records.size());
       for (const auto& outgoing : records) doubtful_until_ = std::max(doubtful_until_, outgoing.accepted_at);
     } else if (result && doubtful_records_ > 0) {
-      doubtful_records_ -= std::min<std::size_t>(doubtful_records_, std::ranges::count_if(records, &core::Outgoing::finished));
+      doubtful_records_ -=
+          std::min<std::size_t>(doubtful_records_, std::ranges::count_if(records, &core::Outgoing::finished));
     }
   }
 
@@ -146,8 +155,10 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     for (const auto& [index, ids] : ids_by_index) {
       FLEXI_TRY(const auto found, find_rolled_documents(server_, index, ids, since));
       if (!found.is_complete)
-        warn("rollover", "a batch is retried after a rollover of " + std::string(index) + ", and may be stored twice: allow the login to read its indexes");
-      for (const auto& entry : entries) entry.outgoing->stored |= entry.operation.kind == Kind::create && found.ids.contains(entry.operation.id);
+        warn("rollover", "a batch is retried after a rollover of " + std::string(index) +
+                             ", and may be stored twice: allow the login to read its indexes");
+      for (const auto& entry : entries)
+        entry.outgoing->stored |= entry.operation.kind == Kind::create && found.ids.contains(entry.operation.id);
     }
     skipped_records_ += std::erase_if(entries, [](const Entry& entry) { return entry.outgoing->stored; });
     return core::ok();
@@ -165,8 +176,10 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     for (std::size_t i = 0; auto* operation : partial) {
       reader_.complete(*operation, documents[i++]);
       if (operation->unchanged.empty()) continue;
-      warn("missing column", "the document " + std::string(operation->id) + " is stored without \"" + operation->unchanged.front() +
-                                 "\", which neither its update nor the index has; others may be too. Unless the row was since deleted, take a new snapshot");
+      warn("missing column",
+           "the document " + std::string(operation->id) + " is stored without \"" + operation->unchanged.front() +
+               "\", which neither its update nor the index has; others may be too. Unless the row was since deleted, "
+               "take a new snapshot");
     }
     return core::ok();
   }
@@ -184,11 +197,13 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     if (!results) {
       const auto& error = results.error();
       if (error.status == 413 && entries.size() == 1) {
-        entries.front().outgoing->reject(core::invalid_argument("the document is larger than the server's http.max_content_length, or than a proxy allows"));
+        entries.front().outgoing->reject(core::invalid_argument(
+            "the document is larger than the server's http.max_content_length, or than a proxy allows"));
         return core::ok();
       }
       // A request that is too large may also end in a time-out or a closed connection.
-      if (error.status == 413 || error.status == 429 || error.sent == core::Sent::maybe) request_limit_ = planned_bytes_ / 2;
+      if (error.status == 413 || error.status == 429 || error.sent == core::Sent::maybe)
+        request_limit_ = planned_bytes_ / 2;
       return error;
     }
     request_limit_ = std::min(request_limit_ + request_limit_ / 4 + kActionBytes, kMaxRequestBytes);
@@ -207,10 +222,18 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   void check_documents(std::span<const Entry> entries) {
     for (const auto& [operation, outgoing, superseded, fetched] : entries) {
       if (outgoing->rejection && !history_.note_refused(operation, outgoing->offset, fetched))
-        warn("refusals", "many changes were refused, so later updates may keep outdated large columns: correct the cause, and take a new snapshot");
-      if (const auto column = outgoing->stored ? history_.note_stored(operation, outgoing->offset, fetched) : ""; !column.empty() && warn_)
-        warn_(name_ + ": the document " + std::string(operation.index).append("/").append(operation.id).append(" may have an outdated \"").append(column) +
-              "\": the change that set it was refused, and later updates omit it. Set that column again in the source, or take a new snapshot");
+        warn("refusals", "many changes were refused, so later updates may keep outdated large columns: correct the "
+                         "cause, and take a new snapshot");
+      if (const auto column = outgoing->stored ? history_.note_stored(operation, outgoing->offset, fetched) : "";
+          !column.empty() && warn_)
+        warn_(name_ + ": the document " +
+              std::string(operation.index)
+                  .append("/")
+                  .append(operation.id)
+                  .append(" may have an outdated \"")
+                  .append(column) +
+              "\": the change that set it was refused, and later updates omit it. Set that column again in the source, "
+              "or take a new snapshot");
     }
   }
 
@@ -224,10 +247,12 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       const auto settings = server_.get(runtime::percent_encode(index) + "/_settings/index.uuid");
       if (settings && history_.is_recreated(index, parse_uuid(settings.value(), index)) && warn_)
         warn_(name_ + ": the index " + index +
-              " was deleted or replaced, and may lack the earlier rows. To take a new snapshot, use `copy --restart` or `sources reset`");
+              " was deleted or replaced, and may lack the earlier rows. To take a new snapshot, use `copy --restart` "
+              "or `sources reset`");
       if (settings || settings.error().status == 404) continue;
       may_read_settings_ = settings.error().status != 403;
-      return warn("settings", "the settings of " + index + " cannot be read, so a deleted index may go unnoticed: " + settings.error().message);
+      return warn("settings", "the settings of " + index +
+                                  " cannot be read, so a deleted index may go unnoticed: " + settings.error().message);
     }
   }
 
@@ -244,7 +269,8 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   }
 
   core::Error note_failure(const ItemResult& result) {
-    if (!result.is_conflict()) return result.status == 429 ? core::overloaded(result.reason) : core::unavailable(result.reason);
+    if (!result.is_conflict())
+      return result.status == 429 ? core::overloaded(result.reason) : core::unavailable(result.reason);
     raise_version(result.current_version());
     return core::unavailable("another writer has changed a document, which will be replaced");
   }
@@ -253,13 +279,17 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   Result<void> truncate(const Entry& entry) {
     const std::string index(entry.operation.index);
     history_.forget_index(index);
-    for (const auto deadline = std::chrono::steady_clock::now() + kTimeout / 2; std::chrono::steady_clock::now() < deadline;) {
+    for (const auto deadline = std::chrono::steady_clock::now() + kTimeout / 2;
+         std::chrono::steady_clock::now() < deadline;) {
       FLEXI_TRY(const auto hits, server_.list_some(entry.operation.index));
       entry.outgoing->stored = hits.empty();
       if (hits.empty()) return core::ok();
-      warn("truncate " + index, "a truncate is deleting all documents of " + index + " (if other sources share an index, add truncate=no)");
+      warn("truncate " + index,
+           "a truncate is deleting all documents of " + index + " (if other sources share an index, add truncate=no)");
       std::string body;
-      for (const auto& hit : hits) Operation{.kind = Kind::remove, .index = hit.index, .id = hit.id, .routing = hit.routing}.append_to(body, version_);
+      for (const auto& hit : hits)
+        Operation{.kind = Kind::remove, .index = hit.index, .id = hit.id, .routing = hit.routing}.append_to(body,
+                                                                                                            version_);
       FLEXI_TRY(const auto results, server_.bulk(body, hits.size()));
       Result<void> outcome = core::ok();
       for (const auto& result : results)
@@ -290,23 +320,30 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (const auto problem = options.tls.problem(to.scheme.ends_with('s')); !problem.empty()) return to.wrong(problem);
   if (!options.api_key.empty() && !to.user.empty()) return to.wrong("set either a login or api_key");
-  if (options.applies_changes() + !options.key.empty() + !options.payload.empty() > 1) return to.wrong("set only one of apply=changes, key and payload");
+  if (options.applies_changes() + !options.key.empty() + !options.payload.empty() > 1)
+    return to.wrong("set only one of apply=changes, key and payload");
   if (options.payload == "_id") return to.wrong("option payload must not be _id");
   for (const std::string name : {"events", "truncate"})
-    if (!options.applies_changes() && !to.option(name).empty()) return to.wrong("option " + name + " requires apply=changes");
-  if (to.path.empty() && !options.applies_changes()) return to.wrong("names no index: write " + to.scheme + "://host:9200/index");
-  if (const auto problem = to.path.empty() ? "" : index_problem(to.path); !problem.empty()) return to.wrong("the index " + problem);
+    if (!options.applies_changes() && !to.option(name).empty())
+      return to.wrong("option " + name + " requires apply=changes");
+  if (to.path.empty() && !options.applies_changes())
+    return to.wrong("names no index: write " + to.scheme + "://host:9200/index");
+  if (const auto problem = to.path.empty() ? "" : index_problem(to.path); !problem.empty())
+    return to.wrong("the index " + problem);
   return std::unique_ptr<core::Destination>(std::make_unique<BulkDestination>(to, std::move(options)));
 }
 
 /// A leading dot would let a record choose a system index.
-constexpr drivers::TemplateSupport kTemplates{.part = "index name", .forbidden_first = ".", .target_problem = index_problem};
+constexpr drivers::TemplateSupport kTemplates{
+    .part = "index name", .forbidden_first = ".", .target_problem = index_problem};
 
 const Guarantee kDestinationGuarantee{
     .delivery = "once, by the message's id or key",
     .conditions = {
-        "That covers a retry across a rollover if the login may read the indexes and their settings. Keys and replays are recognised only in the write index.",
-        "A delayed request cannot undo a later one, but the server remembers a delete only for `index.gc_deletes` (60 s).",
+        "That covers a retry across a rollover if the login may read the indexes and their settings. Keys and replays "
+        "are recognised only in the write index.",
+        "A delayed request cannot undo a later one, but the server remembers a delete only for `index.gc_deletes` (60 "
+        "s).",
         "A replayed dead letter overwrites later changes.",
     }};
 

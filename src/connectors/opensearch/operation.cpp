@@ -44,21 +44,29 @@ void Operation::append_to(std::string& body, std::int64_t version) const {
 }
 
 std::string index_problem(std::string_view name) {
-  if (name.empty() || name.size() > kMaxIndexBytes) return "must have 1 to " + std::to_string(kMaxIndexBytes) + " bytes";
-  if (const auto at = name.find_first_of("\\/*?\"<>| ,#:"); at != name.npos) return "contains '" + std::string(1, name[at]) + "'";
-  if (name.find_first_of("_-+") == 0 || name == "." || name == "..") return "starts with '" + std::string(1, name.front()) + "'";
-  return std::ranges::any_of(name, [](char c) { return c >= 'A' && c <= 'Z'; }) ? "must be in lower case (in a template, use lower())" : "";
+  if (name.empty() || name.size() > kMaxIndexBytes)
+    return "must have 1 to " + std::to_string(kMaxIndexBytes) + " bytes";
+  if (const auto at = name.find_first_of("\\/*?\"<>| ,#:"); at != name.npos)
+    return "contains '" + std::string(1, name[at]) + "'";
+  if (name.find_first_of("_-+") == 0 || name == "." || name == "..")
+    return "starts with '" + std::string(1, name.front()) + "'";
+  return std::ranges::any_of(name, [](char c) { return c >= 'A' && c <= 'Z'; })
+             ? "must be in lower case (in a template, use lower())"
+             : "";
 }
 
 OperationReader::OperationReader(const Options& options, std::string index)
-    : options_(options), index_(std::move(index)), key_names_(runtime::parse_list(options.key)), changes_(options.events) {}
+    : options_(options), index_(std::move(index)), key_names_(runtime::parse_list(options.key)),
+      changes_(options.events) {}
 
 Result<Operation> OperationReader::read(const core::Outgoing& outgoing) {
   Operation operation{.index = outgoing.target.empty() ? index_ : outgoing.target};
   FLEXI_TRY(options_.applies_changes() ? read_change(outgoing.record, operation) : read_document(outgoing, operation));
   // The server would refuse the whole request.
-  if (operation.kind != Operation::Kind::none && operation.kind != Operation::Kind::truncate && (operation.id.empty() || operation.id.size() > kMaxIdBytes))
-    return core::invalid_argument("the document's _id must have 1 to " + std::to_string(kMaxIdBytes) + " bytes, but has " + std::to_string(operation.id.size()));
+  if (operation.kind != Operation::Kind::none && operation.kind != Operation::Kind::truncate &&
+      (operation.id.empty() || operation.id.size() > kMaxIdBytes))
+    return core::invalid_argument("the document's _id must have 1 to " + std::to_string(kMaxIdBytes) +
+                                  " bytes, but has " + std::to_string(operation.id.size()));
   return operation;
 }
 
@@ -72,7 +80,8 @@ Result<void> OperationReader::read_document(const core::Outgoing& outgoing, Oper
     return core::ok();
   }
   if (!parser_.parse(outgoing.record.value_bytes()))
-    return core::invalid_argument("a document must be a JSON object; to store other messages, name a field for them with ?payload=");
+    return core::invalid_argument(
+        "a document must be a JSON object; to store other messages, name a field for them with ?payload=");
   const auto& fields = parser_.members();
   const auto* own_id = find_member(fields, "_id");
   if (own_id && !key_names_.empty() && std::ranges::count(key_names_, "_id") == 0)
@@ -95,9 +104,11 @@ Result<void> OperationReader::read_change(const core::Record& record, Operation&
   FLEXI_TRY(const auto* event, changes_.parse(record));
   if (event->kind == Change::none || (event->kind == Change::truncate && !options_.truncate)) return core::ok();
   if (operation.index.empty()) {
-    const auto name = event->schema.empty() || event->schema == "public" ? event->table : event->schema + "." + event->table;
+    const auto name =
+        event->schema.empty() || event->schema == "public" ? event->table : event->schema + "." + event->table;
     if (const auto problem = index_problem(name); !problem.empty())
-      return core::invalid_argument("the index \"" + name + "\" " + problem + ": name an index in the address, such as {{ lower($.source.table) }}");
+      return core::invalid_argument("the index \"" + name + "\" " + problem +
+                                    ": name an index in the address, such as {{ lower($.source.table) }}");
     operation.index = arena_.keep(name);
   }
   operation.kind = event->kind == Change::truncate ? Operation::Kind::truncate
@@ -108,7 +119,8 @@ Result<void> OperationReader::read_change(const core::Record& record, Operation&
   FLEXI_TRY(operation.id, event->is_document ? arena_.keep(tables::document_key(event->key.front())) : id_of(key_));
   if (event->kind == Change::remove) return core::ok();
   if (!event->is_document && find_member(event->after, "_id") && !find_member(event->key, "_id"))
-    return core::invalid_argument("the row has a column _id, which an index reserves for the key: rename or remove it with a step");
+    return core::invalid_argument(
+        "the row has a column _id, which an index reserves for the key: rename or remove it with a step");
   operation.document = document_of(event->after);
   operation.unchanged = event->unchanged;
   return core::ok();
@@ -116,11 +128,16 @@ Result<void> OperationReader::read_change(const core::Record& record, Operation&
 
 Result<std::string_view> OperationReader::id_of(std::span<JsonMember> key) {
   for (auto& field : key) {
-    if (field.kind == JsonMember::Kind::null) return core::invalid_argument("the key field \"" + std::string(field.name) + "\" is missing or null");
+    if (field.kind == JsonMember::Kind::null)
+      return core::invalid_argument("the key field \"" + std::string(field.name) + "\" is missing or null");
     if (field.kind != JsonMember::Kind::object && field.kind != JsonMember::Kind::array) continue;
-    if (const auto node = drivers::changes::JsonNode::of(field)) field.text = arena_.keep(node->str());  // whitespace must not change an id
+    // Whitespace must not change an id.
+    if (const auto node = drivers::changes::JsonNode::of(field)) field.text = arena_.keep(node->str());
   }
-  if (key.size() == 1) return key.front().kind == JsonMember::Kind::object ? arena_.keep(tables::document_key(key.front())) : arena_.keep(key.front().text);
+  if (key.size() == 1)
+    return key.front().kind == JsonMember::Kind::object
+               ? arena_.keep(tables::document_key(key.front()))
+               : arena_.keep(key.front().text);
   buffer_.clear();
   for (const auto& field : key) append_value(buffer_ += buffer_.empty() ? '[' : ',', field);
   return arena_.keep(buffer_ += ']');

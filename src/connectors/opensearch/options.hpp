@@ -19,14 +19,20 @@ struct Options {
 
   bool applies_changes() const { return apply == "changes"; }
   void describe(runtime::OptionVisitor& v) {
-    v.field("apply", apply, "documents, or changes: messages are change events, which replace and delete documents", {.one_of = "documents, changes"});
-    v.field("truncate", truncate, "With apply=changes, whether a truncate deletes all documents of the index, including those of other sources");
-    v.field("key", key, "The fields, separated by commas, that make up _id; a later document replaces an earlier one with the same key");
+    v.field("apply", apply, "documents, or changes: messages are change events, which replace and delete documents",
+            {.one_of = "documents, changes"});
+    v.field(
+        "truncate", truncate,
+        "With apply=changes, whether a truncate deletes all documents of the index, including those of other sources");
+    v.field("key", key,
+            "The fields, separated by commas, that make up _id; a later document replaces an earlier one with the same "
+            "key");
     v.field("payload", payload, "Store each message as a string in this field, so that it need not be a JSON object");
     v.field("pipeline", pipeline, "The server's ingest pipeline");
     v.field("prefix", prefix, "The path under which a proxy serves the API");
     v.field("api_key", api_key, "An encoded API key, instead of a login");
-    v.field("timeout", timeout, "How long the server may be silent; stopping can take as long", {.least = 100, .most = std::chrono::minutes(2)});
+    v.field("timeout", timeout, "How long the server may be silent; stopping can take as long",
+            {.least = 100, .most = std::chrono::minutes(2)});
     events.describe(v);
     tls.describe(v);
   }

@@ -18,7 +18,8 @@ namespace {
 using Element = simdjson::simdjson_result<simdjson::dom::element>;
 
 core::Error unexpected_response() {
-  auto error = core::unavailable("the response is not from OpenSearch or Elasticsearch: check the port, and the option prefix");
+  auto error =
+      core::unavailable("the response is not from OpenSearch or Elasticsearch: check the port, and the option prefix");
   error.sent = core::Sent::maybe;
   return error;
 }
@@ -31,7 +32,8 @@ std::string string_of(const Element& element) {
 void read_error(const Element& error, ItemResult& result) {
   result.type = string_of(error["type"]);
   result.reason = result.type.empty() ? string_of(error) : result.type + ": " + string_of(error["reason"]);
-  if (const auto cause = string_of(error["caused_by"]["reason"]); !cause.empty()) result.reason += ": " + cause.substr(0, cause.find('\n'));
+  if (const auto cause = string_of(error["caused_by"]["reason"]); !cause.empty())
+    result.reason += ": " + cause.substr(0, cause.find('\n'));
 }
 
 }  // namespace
@@ -46,13 +48,15 @@ bool ItemResult::is_rejection() const {
       "illegal_argument_exception: no write index",
       "illegal_argument_exception: pipeline with id",
       "illegal_argument_exception: only write ops"};
-  return status == 400 && std::ranges::none_of(kFaultsOfIndex, [this](auto start) { return reason.starts_with(start); });
+  return status == 400 &&
+         std::ranges::none_of(kFaultsOfIndex, [this](auto start) { return reason.starts_with(start); });
 }
 
 std::int64_t ItemResult::current_version() const {
   constexpr std::string_view kBefore = "current version [";
   std::int64_t version = 0;
-  if (const auto at = reason.rfind(kBefore); at != reason.npos) std::from_chars(reason.data() + at + kBefore.size(), reason.data() + reason.size(), version);
+  if (const auto at = reason.rfind(kBefore); at != reason.npos)
+    std::from_chars(reason.data() + at + kBefore.size(), reason.data() + reason.size(), version);
   return version;
 }
 
@@ -65,11 +69,13 @@ Result<std::vector<ItemResult>> parse_bulk_response(const std::string& body, std
   for (const auto item : items) {
     simdjson::dom::object wrapper;
     std::int64_t status = 0;
-    if (item.get(wrapper) || wrapper.size() != 1 || wrapper.begin().value()["status"].get(status)) return unexpected_response();
+    if (item.get(wrapper) || wrapper.size() != 1 || wrapper.begin().value()["status"].get(status))
+      return unexpected_response();
     auto& result = results.emplace_back(ItemResult{.status = static_cast<int>(status)});
     if (status / 100 == 2) continue;
     read_error(wrapper.begin().value()["error"], result);
-    if (result.reason.empty() && !(status == 404 && wrapper.begin().key() == "delete")) result.reason = "status " + std::to_string(status);
+    if (result.reason.empty() && !(status == 404 && wrapper.begin().key() == "delete"))
+      result.reason = "status " + std::to_string(status);
   }
   return results;
 }
@@ -77,9 +83,11 @@ Result<std::vector<ItemResult>> parse_bulk_response(const std::string& body, std
 Result<std::vector<Hit>> parse_hits(const std::string& body) {
   const auto root = JsonNode::parse(body).value_or(JsonNode());
   if (root["_shards"].is_null()) return unexpected_response();
-  if (root["_shards"]["failed"].text != "0" || root["timed_out"].text == "true") return core::unavailable("some shards of the index did not answer");
+  if (root["_shards"]["failed"].text != "0" || root["timed_out"].text == "true")
+    return core::unavailable("some shards of the index did not answer");
   std::vector<Hit> hits;
-  for (const auto& hit : root["hits"]["hits"].children) hits.push_back({.index = hit["_index"].text, .id = hit["_id"].text, .routing = hit["_routing"].text});
+  for (const auto& hit : root["hits"]["hits"].children)
+    hits.push_back({.index = hit["_index"].text, .id = hit["_id"].text, .routing = hit["_routing"].text});
   return hits;
 }
 
@@ -110,7 +118,8 @@ std::multimap<std::int64_t, std::string> parse_creation_times(const std::string&
   if (parser.parse(body).get(root)) return indexes;
   for (const auto [name, index] : root) {
     const auto text = string_of(index["settings"]["index"]["creation_date"]);
-    if (std::int64_t time = 0; std::from_chars(text.data(), text.data() + text.size(), time).ec == std::errc()) indexes.emplace(time, name);
+    if (std::int64_t time = 0; std::from_chars(text.data(), text.data() + text.size(), time).ec == std::errc())
+      indexes.emplace(time, name);
   }
   return indexes;
 }

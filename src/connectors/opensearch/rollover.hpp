@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Ids are unique only within one index. After an alias or data stream has rolled over, the server no longer refuses a repeated document.
+// Ids are unique only within one index. After an alias or data stream has rolled over, the server no longer refuses a
+// repeated document.
 
 #include <set>
 #include <span>
@@ -20,6 +21,7 @@ struct RolledDocuments {
 
 /// Finds those of the ids that an earlier attempt stored, if `name` has got a new index since then.
 /// @param since no attempt was earlier @return an Error if it is worth trying again
-core::Result<RolledDocuments> find_rolled_documents(Server& server, std::string_view name, std::span<const std::string_view> ids, core::Timestamp since);
+core::Result<RolledDocuments> find_rolled_documents(Server& server, std::string_view name,
+                                                    std::span<const std::string_view> ids, core::Timestamp since);
 
 }  // namespace flexi::connectors::opensearch

@@ -13,41 +13,53 @@ namespace flexi::connectors::opensearch {
 using core::Result;
 using runtime::percent_encode;
 
-Server::Server(const drivers::Endpoint& endpoint, const Options& options) : client_options_{.tls = options.tls.files, .idle_timeout = options.timeout} {
+Server::Server(const drivers::Endpoint& endpoint, const Options& options)
+    : client_options_{.tls = options.tls.files, .idle_timeout = options.timeout} {
   auto prefix = (options.prefix.starts_with('/') ? "" : "/") + percent_encode(options.prefix, "/");
   if (!prefix.ends_with('/')) prefix += '/';
   for (const auto& host : endpoint.hosts_or("localhost", kConnector.default_port(endpoint)))
     urls_.push_back((endpoint.scheme.ends_with('s') ? "https://" : "http://") + host + prefix);
   if (!options.api_key.empty()) authorization_ = "ApiKey " + options.api_key;
-  else if (!endpoint.user.empty()) authorization_ = drivers::http::basic_authorization(endpoint.user, endpoint.password);
+  else if (!endpoint.user.empty())
+    authorization_ = drivers::http::basic_authorization(endpoint.user, endpoint.password);
   // The server gives up on an unavailable shard before we do, and so can name it.
-  bulk_target_ = "_bulk?filter_path=error,items.*.status,items.*.error&timeout=" + std::to_string(options.timeout.count() * 3 / 4) + "ms";
+  bulk_target_ = "_bulk?filter_path=error,items.*.status,items.*.error&timeout=" +
+                 std::to_string(options.timeout.count() * 3 / 4) + "ms";
   if (!options.pipeline.empty()) bulk_target_ += "&pipeline=" + percent_encode(options.pipeline);
 }
 
-Result<std::string> Server::call(const char* method, const std::string& target, std::string_view body, const char* type) {
+Result<std::string> Server::call(const char* method, const std::string& target, std::string_view body,
+                                 const char* type) {
   constexpr std::size_t kMaxResponseBytes = 128 << 20;
   drivers::http::Headers headers{{"Content-Type", type}, {"Accept", "application/json"}};
   if (!authorization_.empty()) headers.emplace_back("Authorization", authorization_);
   if (!client_) client_.emplace(client_options_);
   auto response =
-      client_->send({.method = method, .url = urls_.front() + target, .headers = std::move(headers), .body = body, .max_response_bytes = kMaxResponseBytes});
+      client_->send({.method = method,
+                     .url = urls_.front() + target,
+                     .headers = std::move(headers),
+                     .body = body,
+                     .max_response_bytes = kMaxResponseBytes});
   if (response && response.value().ok()) return std::move(response.value().body);
   std::ranges::rotate(urls_, urls_.begin() + 1);
   if (response) return response.value().error(parse_failure(response.value().body).reason);
-  if (auto& message = response.error().message; message.starts_with("Empty reply") && urls_.front().starts_with("http:"))
+  if (auto& message = response.error().message;
+      message.starts_with("Empty reply") && urls_.front().starts_with("http:"))
     message += " (if it requires TLS, write opensearchs:// or elasticsearchs://)";
   return response.error();
 }
 
 Result<std::string> Server::probe() {
   auto body = call("GET", "");
-  for (auto others = urls_.size() - 1; others > 0 && !body && body.error().kind == core::ErrorKind::unavailable; --others) body = call("GET", "");
+  for (auto others = urls_.size() - 1; others > 0 && !body && body.error().kind == core::ErrorKind::unavailable;
+       --others)
+    body = call("GET", "");
   if (!body && body.error().status == 403) return std::string();  // a login may be allowed only to write
   if (!body) return body;
   const auto root = drivers::changes::JsonNode::parse(body.value());
   if (!root || (*root)["version"]["number"].is_null())
-    return core::invalid_argument("the server is neither OpenSearch nor Elasticsearch: check the port, and the option prefix");
+    return core::invalid_argument(
+        "the server is neither OpenSearch nor Elasticsearch: check the port, and the option prefix");
   return "version " + (*root)["version"]["number"].text;
 }
 
@@ -60,14 +72,16 @@ Result<std::vector<std::string>> Server::read_documents(std::span<Operation* con
   // Whole documents, because filtering _source makes the server round its numbers.
   runtime::JsonWriter json;
   json.begin_object().key("docs").begin_array();
-  for (const auto* operation : operations) json.begin_object().field("_index", operation->index).field("_id", operation->id).end_object();
+  for (const auto* operation : operations)
+    json.begin_object().field("_index", operation->index).field("_id", operation->id).end_object();
   FLEXI_TRY(const auto response, call("POST", "_mget", json.end_array().end_object().take()));
   return parse_sources(response, operations.size());
 }
 
 Result<std::vector<Hit>> Server::list_some(std::string_view index) {
   const auto refreshed = call("POST", percent_encode(index) + "/_refresh");
-  if (!refreshed && refreshed.error().status == 404 && refreshed.error().message.find("index_not_found_exception") != std::string::npos)
+  if (!refreshed && refreshed.error().status == 404 &&
+      refreshed.error().message.find("index_not_found_exception") != std::string::npos)
     return std::vector<Hit>();
   FLEXI_TRY(refreshed ? parse_hits(refreshed.value()) : refreshed.error());
   FLEXI_TRY(const auto found, call("POST", percent_encode(index) + "/_search?allow_partial_search_results=false",

@@ -28,11 +28,14 @@ class Server {
   /// Some documents of an index, including the latest writes. Empty: it has none, or does not exist.
   core::Result<std::vector<Hit>> list_some(std::string_view index);
   core::Result<std::string> get(const std::string& target) { return call("GET", target); }
-  core::Result<std::string> post(const std::string& target, std::string_view body) { return call("POST", target, body); }
+  core::Result<std::string> post(const std::string& target, std::string_view body) {
+    return call("POST", target, body);
+  }
   void disconnect() { client_.reset(); }
 
  private:
-  core::Result<std::string> call(const char* method, const std::string& target, std::string_view body = {}, const char* type = "application/json");
+  core::Result<std::string> call(const char* method, const std::string& target, std::string_view body = {},
+                                 const char* type = "application/json");
 
   std::vector<std::string> urls_;
   std::string authorization_, bulk_target_;

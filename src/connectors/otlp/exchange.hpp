@@ -60,7 +60,9 @@ class Exchanges {
 };
 
 /// These serve one connection. @param input what has been read from it
-boost::asio::awaitable<void> serve_http1(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection, std::string input);
-boost::asio::awaitable<void> serve_http2(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection, std::string input);
+boost::asio::awaitable<void> serve_http1(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection,
+                                         std::string input);
+boost::asio::awaitable<void> serve_http2(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection,
+                                         std::string input);
 
 }  // namespace flexi::connectors::otlp

@@ -27,7 +27,8 @@ class Http1Connection {
     if (error && error != http::error::body_limit) co_return false;
     Request request{std::string(parser.get().method_string())};
     request.set_header(":path", parser.get().target());
-    for (const auto& field : parser.get()) request.set_header(runtime::in_lower_case(field.name_string()), field.value());
+    for (const auto& field : parser.get())
+      request.set_header(runtime::in_lower_case(field.name_string()), field.value());
     if (!error && !exchanges_.check_head(request)) {
       if (parser.get().count(http::field::expect) > 0) co_await write("HTTP/1.1 100 Continue\r\n\r\n");
       error = co_await read(parser, &Parser::is_done);
@@ -75,8 +76,8 @@ class Http1Connection {
 
   static std::string response_of(const Answer& answer, const Request& request, bool stays_open) {
     const auto [body, type] = answer.body_for(request);
-    auto text =
-        "HTTP/1.1 " + std::to_string(answer.status) + " " + std::string(http::obsolete_reason(http::int_to_status(static_cast<unsigned>(answer.status))));
+    auto text = "HTTP/1.1 " + std::to_string(answer.status) + " " +
+                std::string(http::obsolete_reason(http::int_to_status(static_cast<unsigned>(answer.status))));
     text.append("\r\nContent-Type: ").append(type).append("\r\nContent-Length: ").append(std::to_string(body.size()));
     text.append(answer.status == 503 ? "\r\nRetry-After: 1" : "").append(stays_open ? "" : "\r\nConnection: close");
     return text.append("\r\n\r\n").append(request.method == "HEAD" ? "" : body);

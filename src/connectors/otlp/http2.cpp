@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// OTLP over HTTP/2, as gRPC or as plain requests. A connection's requests are handled one after another, and nothing is read meanwhile.
+// OTLP over HTTP/2, as gRPC or as plain requests. A connection's requests are handled one after another, and nothing is
+// read meanwhile.
 #include <nghttp2/nghttp2.h>
 
 #include <deque>
@@ -17,18 +18,25 @@ namespace {
 constexpr std::uint32_t kMaxStreams = 4, kWindowBytes = 1 << 20;
 
 nghttp2_nv header_of(std::string_view name, std::string_view value) {
-  const auto bytes = [](std::string_view text) { return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data())); };
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+  };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
 /// Source: gRPC, "Status codes"
 std::string_view grpc_status_of(int http_status) {
-  return http_status == 401 ? "16" : http_status == 503 ? "14" : http_status == 413 ? "8" : http_status == 400 ? "3" : "12";
+  return http_status == 401   ? "16"
+         : http_status == 503 ? "14"
+         : http_status == 413 ? "8"
+         : http_status == 400 ? "3"
+                              : "12";
 }
 
 class Http2Connection {
  public:
-  Http2Connection(Exchanges& exchanges, SourceServer::Connection& connection) : exchanges_(exchanges), connection_(connection) {
+  Http2Connection(Exchanges& exchanges, SourceServer::Connection& connection)
+      : exchanges_(exchanges), connection_(connection) {
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_session* session = nullptr;
     if (nghttp2_session_callbacks_new(&callbacks) != 0) throw std::bad_alloc();
@@ -40,7 +48,8 @@ class Http2Connection {
     nghttp2_session_callbacks_del(callbacks);
     if (!session) throw std::bad_alloc();
     session_.reset(session);
-    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kMaxStreams}, {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kWindowBytes}};
+    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kMaxStreams},
+                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kWindowBytes}};
     nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, std::size(settings));
     nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, kWindowBytes);
   }
@@ -48,8 +57,11 @@ class Http2Connection {
   asio::awaitable<void> serve(std::string input) {
     for (boost::system::error_code error; !error && nghttp2_session_want_read(session_.get());) {
       connection_.deadline = SourceServer::Clock::now() + kIdleTimeout;
-      if (nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(input.data()), input.size()) < 0) co_return;
-      for (bool is_open = co_await flush(); is_open && !complete_.empty(); is_open = co_await flush()) co_await answer_next();
+      if (nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(input.data()), input.size()) <
+          0)
+        co_return;
+      for (bool is_open = co_await flush(); is_open && !complete_.empty(); is_open = co_await flush())
+        co_await answer_next();
       input.resize(64 << 10);
       const auto size = co_await connection_.stream.read_some(asio::buffer(input), error);
       input.resize(size);
@@ -63,17 +75,20 @@ class Http2Connection {
   };
 
   static Http2Connection& of(void* self) { return *static_cast<Http2Connection*>(self); }
-  static std::string_view text_of(const std::uint8_t* bytes, std::size_t size) { return {reinterpret_cast<const char*>(bytes), size}; }
+  static std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
+    return {reinterpret_cast<const char*>(bytes), size};
+  }
 
-  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size, const std::uint8_t* value,
-                       std::size_t value_size, std::uint8_t, void* self) {
+  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size,
+                       const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self) {
     if (frame->headers.cat == NGHTTP2_HCAT_REQUEST)
       of(self).calls_[frame->hd.stream_id].request.set_header(text_of(name, name_size), text_of(value, value_size));
     return 0;
   }
 
   /// The body of a request that will be refused is not kept.
-  static int on_data(nghttp2_session*, std::uint8_t, std::int32_t stream, const std::uint8_t* data, std::size_t size, void* self) {
+  static int on_data(nghttp2_session*, std::uint8_t, std::int32_t stream, const std::uint8_t* data, std::size_t size,
+                     void* self) {
     const auto call = of(self).calls_.find(stream);
     if (call == of(self).calls_.end()) return 0;
     auto& request = call->second.request;
@@ -94,13 +109,14 @@ class Http2Connection {
     return 0;
   }
 
-  static ssize_t read_response(nghttp2_session* session, std::int32_t stream, std::uint8_t* out, std::size_t room, std::uint32_t* flags, nghttp2_data_source*,
-                               void* self) {
+  static ssize_t read_response(nghttp2_session* session, std::int32_t stream, std::uint8_t* out, std::size_t room,
+                               std::uint32_t* flags, nghttp2_data_source*, void* self) {
     auto& [request, response] = of(self).calls_[stream];
     const auto size = response.copy(reinterpret_cast<char*>(out), room);
     if (response.erase(0, size).empty()) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | (request.is_grpc() ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
-      if (const auto trailer = header_of("grpc-status", "0"); request.is_grpc()) nghttp2_submit_trailer(session, stream, &trailer, 1);
+      if (const auto trailer = header_of("grpc-status", "0"); request.is_grpc())
+        nghttp2_submit_trailer(session, stream, &trailer, 1);
     }
     return static_cast<ssize_t>(size);
   }
@@ -124,15 +140,18 @@ class Http2Connection {
       response.assign(5, '\0');  // an empty message
       headers.push_back(header_of("content-type", "application/grpc"));
       if (answer.status != 200)
-        headers.insert(headers.end(), {header_of("grpc-status", grpc_status_of(answer.status)), header_of("grpc-message", answer.message)});
+        headers.insert(headers.end(), {header_of("grpc-status", grpc_status_of(answer.status)),
+                                       header_of("grpc-message", answer.message)});
     }
-    nghttp2_submit_response(session_.get(), stream, headers.data(), headers.size(), request.is_grpc() && answer.status != 200 ? nullptr : &provider);
+    nghttp2_submit_response(session_.get(), stream, headers.data(), headers.size(),
+                            request.is_grpc() && answer.status != 200 ? nullptr : &provider);
   }
 
   asio::awaitable<bool> flush() {
     std::string output;
     const std::uint8_t* data = nullptr;
-    for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_.get(), &data)) > 0;) output += text_of(data, static_cast<std::size_t>(size));
+    for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_.get(), &data)) > 0;)
+      output += text_of(data, static_cast<std::size_t>(size));
     boost::system::error_code error;
     if (!output.empty()) co_await connection_.stream.write(asio::buffer(output), error);
     co_return !error;

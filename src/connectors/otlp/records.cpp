@@ -82,7 +82,8 @@ std::string record_json(const wire::LogRecord& record, Encoding encoding, std::s
   constexpr std::string_view kSeverities[] = {"trace", "debug", "info", "warn", "error", "fatal"};
   JsonWriter json;
   json.begin_object();
-  if (const auto nanos = record.time_unix_nano() != 0 ? record.time_unix_nano() : record.observed_time_unix_nano(); nanos != 0 && nanos >> 63 == 0)
+  if (const auto nanos = record.time_unix_nano() != 0 ? record.time_unix_nano() : record.observed_time_unix_nano();
+      nanos != 0 && nanos >> 63 == 0)
     json.field("time", core::to_rfc3339(core::from_unix_micros(static_cast<std::int64_t>(nanos / 1000))));
   if (!record.severity_text().empty()) write_text(json.key("severity"), record.severity_text());
   else if (record.severity_number() > 0) json.field("severity", kSeverities[(record.severity_number() - 1) / 4]);
@@ -109,14 +110,19 @@ core::Result<std::vector<std::string>> read_records(std::string_view bytes, Enco
   FLEXI_TRY(parse_request(bytes, encoding, request));
   std::vector<std::string> records;
   std::size_t total = 0;
-  const auto is_too_much = [&total](const std::string& text) { return (total += text.size() + kRecordOverhead) > kMaxRecordsBytes; };
-  const auto too_much = core::overloaded("the request's records, each with its resource, have more than 64 MiB: send smaller batches");
+  const auto is_too_much = [&total](const std::string& text) {
+    return (total += text.size() + kRecordOverhead) > kMaxRecordsBytes;
+  };
+  const auto too_much =
+      core::overloaded("the request's records, each with its resource, have more than 64 MiB: send smaller batches");
   for (const auto& resource : request.resource_logs())
     for (const auto& scope : resource.scope_logs()) {
       const auto shared = shared_members(resource.resource(), scope.scope());
       if (is_too_much(shared)) return too_much;
       for (const auto& record : scope.log_records())
-        if (is_too_much(records.emplace_back(bodies_only ? body_text(record.body()) : record_json(record, encoding, shared)))) return too_much;
+        if (is_too_much(records.emplace_back(bodies_only ? body_text(record.body())
+                                                         : record_json(record, encoding, shared))))
+          return too_much;
     }
   return records;
 }

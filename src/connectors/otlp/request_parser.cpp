@@ -40,7 +40,8 @@ bool charge_message(protobuf::io::CodedInputStream& input, const protobuf::Descr
       continue;
     }
     const auto limit = input.ReadLengthAndPushLimit();
-    if (!input.IncrementRecursionDepth() || !charge_message(input, *field->message_type(), budget) || !input.DecrementRecursionDepthAndPopLimit(limit))
+    if (!input.IncrementRecursionDepth() || !charge_message(input, *field->message_type(), budget) ||
+        !input.DecrementRecursionDepthAndPopLimit(limit))
       return false;
   }
   return budget >= 0;
@@ -50,9 +51,11 @@ bool charge_message(protobuf::io::CodedInputStream& input, const protobuf::Descr
 bool rename_former_fields(ExportRequest& request) {
   bool has_records = false;
   for (auto& resource : *request.mutable_resource_logs()) {
-    if (resource.scope_logs().empty()) resource.mutable_scope_logs()->Swap(resource.mutable_instrumentation_library_logs());
+    if (resource.scope_logs().empty())
+      resource.mutable_scope_logs()->Swap(resource.mutable_instrumentation_library_logs());
     for (auto& scope : *resource.mutable_scope_logs()) {
-      if (!scope.has_scope() && scope.has_instrumentation_library()) scope.mutable_scope()->Swap(scope.mutable_instrumentation_library());
+      if (!scope.has_scope() && scope.has_instrumentation_library())
+        scope.mutable_scope()->Swap(scope.mutable_instrumentation_library());
       if (scope.log_records().empty()) scope.mutable_log_records()->Swap(scope.mutable_logs());
       has_records = has_records || !scope.log_records().empty();
     }
@@ -65,7 +68,8 @@ core::Result<bool> parse_binary(std::string_view bytes, ExportRequest& request) 
   const auto size = static_cast<int>(bytes.size());
   protobuf::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(bytes.data()), size);
   auto budget = kBaseBudgetBytes + kBudgetPerByte * size;
-  if (charge_message(input, *ExportRequest::descriptor(), budget) && request.ParseFromArray(bytes.data(), size)) return rename_former_fields(request);
+  if (charge_message(input, *ExportRequest::descriptor(), budget) && request.ParseFromArray(bytes.data(), size))
+    return rename_former_fields(request);
   if (budget < 0) return core::overloaded("the request has too many records and attributes: send smaller batches");
   return core::invalid_argument("the body is not an ExportLogsServiceRequest");
 }
@@ -75,7 +79,8 @@ constexpr unsigned kHighSurrogates = 0xD800, kLowSurrogates = 0xDC00, kSurrogate
 
 bool starts_with_surrogate(std::string_view text, unsigned range) {
   unsigned unit = 0;
-  if (text.size() >= kEscapeBytes && text.starts_with("\\u")) std::from_chars(text.data() + 2, text.data() + kEscapeBytes, unit, 16);
+  if (text.size() >= kEscapeBytes && text.starts_with("\\u"))
+    std::from_chars(text.data() + 2, text.data() + kEscapeBytes, unit, 16);
   return (unit & kSurrogateMask) == range;
 }
 
@@ -89,9 +94,11 @@ std::string with_valid_unicode(std::string_view json) {
     if (!is_ascii(json.front())) {
       size = static_cast<std::size_t>(std::ranges::find_if(json, is_ascii) - json.begin());
       const auto text = json.substr(0, size);
-      for (const char c : runtime::is_utf8(text) ? text : formats::logs::as_log_text(text, buffer)) out.append(c == '\\' ? 2 : 1, c);
+      for (const char c : runtime::is_utf8(text) ? text : formats::logs::as_log_text(text, buffer))
+        out.append(c == '\\' ? 2 : 1, c);
     } else if (json.front() != '\\') {
-      size = static_cast<std::size_t>(std::ranges::find_if(json, [&](char c) { return c == '\\' || !is_ascii(c); }) - json.begin());
+      size = static_cast<std::size_t>(std::ranges::find_if(json, [&](char c) { return c == '\\' || !is_ascii(c); }) -
+                                      json.begin());
       out += json.substr(0, size);
     } else {
       const bool is_high = starts_with_surrogate(json, kHighSurrogates);
@@ -107,14 +114,17 @@ std::string with_valid_unicode(std::string_view json) {
 
 core::Result<std::string> json_to_binary(std::string_view json) {
   const std::string prefix = "type.googleapis.com";
-  const std::unique_ptr<protobuf::util::TypeResolver> resolver(protobuf::util::NewTypeResolverForDescriptorPool(prefix,
-                                                                                                                protobuf::DescriptorPool::generated_pool()));
+  const std::unique_ptr<protobuf::util::TypeResolver>
+      resolver(protobuf::util::NewTypeResolverForDescriptorPool(prefix, protobuf::DescriptorPool::generated_pool()));
   protobuf::util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
   std::string binary;
   const auto status =
-      protobuf::util::JsonToBinaryString(resolver.get(), prefix + "/" + ExportRequest::descriptor()->full_name(), with_valid_unicode(json), &binary, options);
-  if (!status.ok()) return core::invalid_argument("the body is not an ExportLogsServiceRequest in JSON: " + std::string(status.message()).substr(0, 200));
+      protobuf::util::JsonToBinaryString(resolver.get(), prefix + "/" + ExportRequest::descriptor()->full_name(),
+                                         with_valid_unicode(json), &binary, options);
+  if (!status.ok())
+    return core::invalid_argument("the body is not an ExportLogsServiceRequest in JSON: " +
+                                  std::string(status.message()).substr(0, 200));
   return binary;
 }
 
@@ -130,7 +140,8 @@ core::Result<void> parse_request(std::string_view bytes, Encoding encoding, Expo
   // Unknown fields are ignored, so anything else would be accepted and dropped.
   if (request.resource_logs().empty() && bytes.find('"') != bytes.npos && bytes.find("\"resourceLogs\"") == bytes.npos)
     return core::invalid_argument("the body has no resourceLogs");
-  if (!has_records && bytes.find("\"body\"") != bytes.npos) return core::invalid_argument("the records must be in resourceLogs[].scopeLogs[].logRecords[]");
+  if (!has_records && bytes.find("\"body\"") != bytes.npos)
+    return core::invalid_argument("the records must be in resourceLogs[].scopeLogs[].logRecords[]");
   return core::ok();
 }
 

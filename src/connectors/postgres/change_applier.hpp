@@ -12,21 +12,22 @@
 
 namespace flexi::connectors::postgres {
 
-/// Turns change events into statements. Where nothing can observe their order within a transaction, the changes of each table are sent together.
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it
+/// Turns change events into statements. Where nothing can observe their order within a transaction, the changes of each
+/// table are sent together. Lifetime/threads: one thread; the arguments of the constructor outlive it
 class ChangeApplier {
  public:
   static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
 
   /// @param address without a table, each event goes to the table of its own name
   /// @param cursor null without a journal
-  ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers, const CursorRow* cursor,
-                drivers::changes::ChangeWarnings& warnings)
-      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), warnings_(warnings), parser_(options.events),
-        converter_(options, warnings) {}
+  ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers,
+                const CursorRow* cursor, drivers::changes::ChangeWarnings& warnings)
+      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), warnings_(warnings),
+        parser_(options.events), converter_(options, warnings) {}
 
   /// Within a transaction, applies the first records.
-  /// @return how many, or 0 if the first is a truncate that is not finished; invalid_argument if one of them is refused; any other error concerns the destination
+  /// @return how many, or 0 if the first is a truncate that is not finished; invalid_argument if one of them is
+  /// refused; any other error concerns the destination
   core::Result<std::size_t> apply(std::span<const core::Outgoing> records);
 
   /// What has ended the last apply().
@@ -46,7 +47,8 @@ class ChangeApplier {
   core::Result<bool> add(const core::Outgoing& outgoing);
   core::Result<bool> truncate(const Mirror& mirror);
   core::Result<void> check_source(const Mirror& mirror, drivers::changes::SourceMark mark);
-  core::Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing, SampleKind kind);
+  core::Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing,
+                                   SampleKind kind);
   core::Result<void> take_samples();
   core::Result<void> check_keyless_snapshot(const Mirror& mirror, std::string_view lsn);
   core::Result<void> add_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing);
@@ -58,17 +60,22 @@ class ChangeApplier {
   core::Result<void> flush(const Mirror& mirror);
   core::Result<void> flush_all();
   core::Result<void> send(const Mirror& mirror, PendingChanges& changes);
-  /// Also takes the snapshot rows at the start of `following`, which it converts while the server stores the earlier ones. @return how many
-  core::Result<std::size_t> copy(const Mirror& mirror, PendingChanges& changes, std::span<const core::Outgoing> following);
+  /// Also takes the snapshot rows at the start of `following`, which it converts while the server stores the earlier
+  /// ones. @return how many
+  core::Result<std::size_t> copy(const Mirror& mirror, PendingChanges& changes,
+                                 std::span<const core::Outgoing> following);
   /// Starts that for the last table, once it has a chunk of rows.
   core::Result<std::size_t> copy_snapshot(std::span<const core::Outgoing> following);
   /// Runs no statement. @return false: it is not a further snapshot row of the last table
   bool add_snapshot_row(const core::Outgoing& outgoing, PendingChanges& changes);
   core::Error explain(const Mirror& mirror, const Target& target, std::string sqlstate, core::Error error);
-  /// Gives existing rows their new values of identity columns that are GENERATED ALWAYS, which can be inserted, but not updated.
-  core::Result<void> update_identities(const Mirror& mirror, const Target& target, Columns columns, const ColumnArrays& rows);
+  /// Gives existing rows their new values of identity columns that are GENERATED ALWAYS, which can be inserted, but not
+  /// updated.
+  core::Result<void> update_identities(const Mirror& mirror, const Target& target, Columns columns,
+                                       const ColumnArrays& rows);
   core::Result<void> update_partly(const Mirror& mirror, bool is_insert);
-  core::Result<pg::Rows> execute(const Mirror& mirror, const Target& target, const std::string& sql, const std::vector<pg::Value>& values);
+  core::Result<pg::Rows> execute(const Mirror& mirror, const Target& target, const std::string& sql,
+                                 const std::vector<pg::Value>& values);
 
   const TableAddress& address_;
   Table& home_;  ///< has the connection of the current delivery

@@ -27,7 +27,8 @@ class ChangeConverter {
   ChangeConverter(const WriteOptions& options, drivers::changes::ChangeWarnings& warnings)
       : change_warnings_(warnings), document_option_(options.document), may_round_(options.round) {}
 
-  /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too narrow; invalid_argument for a wrong value
+  /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too
+  /// narrow; invalid_argument for a wrong value
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   /// Valid until the next call, and while the event is.
   const RowChange& change() const { return change_; }
@@ -42,7 +43,8 @@ class ChangeConverter {
   core::Result<void> add_document(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> check_limits(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   core::Result<void> add_cell(const Column& column, Cell cell);
-  core::Result<void> add_value(const drivers::changes::ChangeEvent& event, const runtime::JsonMember& field, const Column& column);
+  core::Result<void> add_value(const drivers::changes::ChangeEvent& event, const runtime::JsonMember& field,
+                               const Column& column);
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
 

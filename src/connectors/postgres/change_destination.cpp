@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies change events in order, many to a transaction. A refused change aborts its transaction and is found by halving the batch.
-// With `create=yes` it then waits instead of becoming a dead letter. A migration has its own transaction and thread, and may outlast a delivery.
-// Recovery: the cursor row is written in the same transaction. Without a journal, changes are applied again, which leads to the same rows.
+// Applies change events in order, many to a transaction. A refused change aborts its transaction and is found by
+// halving the batch. With `create=yes` it then waits instead of becoming a dead letter. A migration has its own
+// transaction and thread, and may outlast a delivery. Recovery: the cursor row is written in the same transaction.
+// Without a journal, changes are applied again, which leads to the same rows.
 #include "connectors/postgres/change_destination.hpp"
 
 #include <atomic>
@@ -28,9 +29,14 @@ constexpr const char* kSelectHomeSchema = R"(
 SELECT coalesce((SELECT nspname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text)),
                 (parse_ident($1))[cardinality(parse_ident($1)) - 1], current_schema()::text, 'public'))";
 
-class ChangeDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::FirstRunProbe, public drivers::WarningReporter {
+class ChangeDestination final
+    : public core::Destination,
+      public core::RecordDiagnosis,
+      public drivers::FirstRunProbe,
+      public drivers::WarningReporter {
  public:
-  ChangeDestination(TableAddress address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers) {}
+  ChangeDestination(TableAddress address, WriteOptions options)
+      : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers) {}
 
   ~ChangeDestination() override { is_closing_ = true; }
 
@@ -99,7 +105,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     for (const auto& warning : applier_->take_warnings()) warn_once(warning);
     const auto is_replay = [](auto& record) { return record.stored && record.by_id && !record.id_from_caller; };
     if (cursor_ && std::ranges::any_of(delivery.records, is_replay))
-      warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a replay, run `flexiconnect verify`");
+      warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a "
+           "replay, run `flexiconnect verify`");
     if (!options_.create)
       for (const auto table : applier_->tables()) registration_.note(*home_.connection, table, delivery.label);
     return core::ok();
@@ -109,11 +116,13 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (!address_.table.empty() && !options_.create) {
       auto described = home_.describe(address_);
       if (!described && described.error().kind == core::ErrorKind::not_found)
-        described.error().message = address_.name + ": there is no such table" + suggest_table(*home_.connection, address_) +
-                                    ". Create it with the columns and the key of the changes' source";
+        described.error().message =
+            address_.name + ": there is no such table" + suggest_table(*home_.connection, address_) +
+            ". Create it with the columns and the key of the changes' source";
       return described;
     }
-    auto schema = home_.connection->ask(kSelectHomeSchema, {{.null = address_.table.empty(), .bytes = address_.table}}, kTimeLimit);
+    auto schema = home_.connection->ask(kSelectHomeSchema, {{.null = address_.table.empty(), .bytes = address_.table}},
+                                        kTimeLimit);
     if (!schema) return about(address_, std::move(schema).error());
     home_.schema = schema.value().text(0, 0);
     return core::ok();
@@ -158,11 +167,15 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
   Result<void> store(std::span<core::Outgoing> records) {
     if (cursor_ && !records.empty() && cursor_->covers(records.front())) change_warnings_.samples().clear();
-    for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1)) mark_stored(records.front());
+    for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1))
+      mark_stored(records.front());
     if (!records.empty() && records.front().is_control) {
       FLEXI_TRY(auto event, tables::ControlEvent::of(records.front()));
-      if (event.kind != tables::ControlEvent::Kind::settled) change_warnings_.samples().forget(context_.quoted_name_of(event.definition));
-      return start_migration(&records.front(), [event = std::move(event)](Migrator& migrator) { return migrator.apply(event); });
+      if (event.kind != tables::ControlEvent::Kind::settled)
+        change_warnings_.samples().forget(context_.quoted_name_of(event.definition));
+      return start_migration(&records.front(), [event = std::move(event)](Migrator& migrator) {
+        return migrator.apply(event);
+      });
     }
     while (!records.empty()) {
       const auto part = records.first(std::min(records.size(), transaction_records_));
@@ -170,23 +183,28 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
       const auto obstacle = applier_->obstacle();
       if (!applied && obstacle.is_passed && applied.error().kind == core::ErrorKind::invalid_argument) continue;
       if (applied && applied.value() == 0 && options_.create)
-        return start_migration(&part.front(), [obstacle](Migrator& migrator) { return migrator.truncate(obstacle.table); });
+        return start_migration(&part.front(), [obstacle](Migrator& migrator) {
+          return migrator.truncate(obstacle.table);
+        });
       if (applied && applied.value() == 0)
-        return about(address_, core::unavailable("a large table that foreign keys refer to is being emptied in several steps"));
+        return about(address_,
+                     core::unavailable("a large table that foreign keys refer to is being emptied in several steps"));
       if (applied) {
         for (auto& outgoing : part.first(applied.value())) mark_stored(outgoing);
         transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
         break;
       }
       const bool is_refused = applied.error().kind == core::ErrorKind::invalid_argument;
-      if (options_.create && !obstacle.sqlstate.empty() && (is_refused ? part.size() == 1 : applied.error().kind == core::ErrorKind::conflict))
+      if (options_.create && !obstacle.sqlstate.empty() &&
+          (is_refused ? part.size() == 1 : applied.error().kind == core::ErrorKind::conflict))
         return start_migration(nullptr, [obstacle, error = applied.error()](Migrator& migrator) {
           return migrator.repair(obstacle.table, obstacle.sqlstate, error);
         });
       transaction_records_ = std::max<std::size_t>(part.size() / 2, 1);
       // A conflict asks for another key, so the changes that need the present one are applied first.
       if (applied.error().kind == core::ErrorKind::conflict && part.size() > 1) continue;
-      suspects_record_ = applied.error().kind != core::ErrorKind::conflict && (may_concern_one_record(obstacle.sqlstate) || home_.connection->is_broken());
+      suspects_record_ = applied.error().kind != core::ErrorKind::conflict &&
+                         (may_concern_one_record(obstacle.sqlstate) || home_.connection->is_broken());
       suspects_record_ |= obstacle.sqlstate == "57014";  // a time-out
       if (!is_refused || (options_.create && part.size() == 1)) return about(address_, std::move(applied).error());
       if (part.size() > 1) continue;
@@ -213,7 +231,8 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
   Result<Warnings> migrate(const Work& work) {
     DdlSession session(*home_.connection);
     FLEXI_TRY(home_.connection->run(DdlSession::kSettings, kTimeLimit));
-    FLEXI_TRY(context_.ignores_foreign_keys, session.is_true("current_setting('session_replication_role') = 'replica'"));
+    FLEXI_TRY(context_.ignores_foreign_keys,
+              session.is_true("current_setting('session_replication_role') = 'replica'"));
     FLEXI_TRY(auto registry, TableRegistry::open(session, context_.schema));
     Migrator migrator(session, std::move(registry), context_);
     FLEXI_TRY(work(migrator));
@@ -229,23 +248,32 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
       return about(address_, std::move(warnings).error());
     }
     for (const auto& warning : warnings.value()) warn(warning);
-    if (const auto finished = std::ranges::find_if(records, [this](auto& each) { return each.offset == migrated_offset_; }); finished != records.end())
+    if (const auto finished =
+            std::ranges::find_if(records, [this](auto& each) { return each.offset == migrated_offset_; });
+        finished != records.end())
       mark_stored(*finished);
     return core::ok();
   }
 
   /// Checks the cursor row every time, because a dump can be restored while the connection stays open.
   Result<void> begin() {
-    // A deferred constraint would otherwise fail at the commit, and name no change. A row security policy would skip rows without an error.
-    std::string sql = "BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL TimeZone = 'UTC'; SET LOCAL row_security = off;"
-                      "SET LOCAL extra_float_digits = 3; SET LOCAL jit = off;";
+    // A deferred constraint would otherwise fail at the commit, and name no change. A row security policy would skip
+    // rows without an error.
+    std::string sql =
+        "BEGIN ISOLATION LEVEL READ COMMITTED; SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL TimeZone = "
+        "'UTC'; SET LOCAL row_security = off;"
+        "SET LOCAL extra_float_digits = 3; SET LOCAL jit = off;";
     sql.append(triggers_.statement()).append("SELECT ").append(kDurableCommit);
-    const auto cursors = cursor_ ? cursor_->table() : "", writer = quoted_literal(applied_.writer), offset = std::to_string(applied_.offset);
-    if (cursor_ && !applied_.writer.empty()) sql += " FROM " + cursors + " WHERE writer = " + writer + " AND last_offset >= " + offset;
+    const auto cursors = cursor_ ? cursor_->table() : "", writer = quoted_literal(applied_.writer),
+               offset = std::to_string(applied_.offset);
+    if (cursor_ && !applied_.writer.empty())
+      sql += " FROM " + cursors + " WHERE writer = " + writer + " AND last_offset >= " + offset;
     FLEXI_TRY(const auto rows, home_.connection->run(sql, kTimeLimit));
     if (rows.size() > 0) return core::ok();
-    const auto accept = "INSERT INTO " + cursors + " VALUES (" + writer + ", " + offset + ", 0) ON CONFLICT (writer) DO UPDATE SET last_offset = " + offset;
-    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("it was restored, or failed over to a standby that was behind", accept));
+    const auto accept = "INSERT INTO " + cursors + " VALUES (" + writer + ", " + offset +
+                        ", 0) ON CONFLICT (writer) DO UPDATE SET last_offset = " + offset;
+    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message(
+        "it was restored, or failed over to a standby that was behind", accept));
   }
 
   Result<std::size_t> apply_in_transaction(std::span<const core::Outgoing> records) {
@@ -289,9 +317,11 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
 
 }  // namespace
 
-Result<std::unique_ptr<core::Destination>> make_change_destination(const drivers::Endpoint& to, const WriteOptions& options) {
+Result<std::unique_ptr<core::Destination>> make_change_destination(const drivers::Endpoint& to,
+                                                                   const WriteOptions& options) {
   for (const auto& [name, value] : to.options)
-    if (name == "id" || name == "payload" || name == "upsert" || name == "envelope" || name == "dates" || name == "decimal" || name == "null")
+    if (name == "id" || name == "payload" || name == "upsert" || name == "envelope" || name == "dates" ||
+        name == "decimal" || name == "null")
       return to.wrong("option " + name + " has no effect with apply=changes, where each event has its key and columns");
   const auto slash = to.path.find('/');
   const bool names_table = slash != to.path.npos && slash + 1 < to.path.size();

@@ -6,6 +6,7 @@
 namespace flexi::connectors::postgres {
 
 /// For `apply=changes`.
-core::Result<std::unique_ptr<core::Destination>> make_change_destination(const drivers::Endpoint& to, const WriteOptions& options);
+core::Result<std::unique_ptr<core::Destination>> make_change_destination(const drivers::Endpoint& to,
+                                                                         const WriteOptions& options);
 
 }  // namespace flexi::connectors::postgres

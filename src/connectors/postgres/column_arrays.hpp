@@ -7,13 +7,15 @@
 
 namespace flexi::connectors::postgres {
 
-/// One array for each column, in the binary format: dimensions, flags, element type, length, lower bound, and the sized elements.
+/// One array for each column, in the binary format: dimensions, flags, element type, length, lower bound, and the sized
+/// elements.
 class ColumnArrays {
  public:
   ColumnArrays(Columns columns, const Target& target) {
     for (const auto* column : columns) {
       auto& array = arrays_.emplace_back(pg::Value{.binary = true});
-      for (auto number : {1U, 0U, is_raw(column, target) ? kByteaOid : kTextOid, 0U, 1U}) append_int32(array.bytes, number);
+      for (auto number : {1U, 0U, is_raw(column, target) ? kByteaOid : kTextOid, 0U, 1U})
+        append_int32(array.bytes, number);
     }
   }
 

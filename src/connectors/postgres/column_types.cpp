@@ -27,7 +27,9 @@ const char* widest_type_name(tables::Type type) {
 
 }  // namespace
 
-std::string postgres_type(const tables::Column& column) { return std::string(widest_type_name(column.type)) + (column.is_array ? "[]" : ""); }
+std::string postgres_type(const tables::Column& column) {
+  return std::string(widest_type_name(column.type)) + (column.is_array ? "[]" : "");
+}
 
 tables::Type common_type(std::uint32_t base_type_oid) {
   using tables::Type;

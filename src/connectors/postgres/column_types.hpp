@@ -8,7 +8,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// A type that holds every value of the column's common type, spelled as format_type() does. It ignores Column::native_type.
+/// A type that holds every value of the column's common type, spelled as format_type() does. It ignores
+/// Column::native_type.
 std::string postgres_type(const tables::Column& column);
 /// @param base_type_oid of a type that is no domain or array
 tables::Type common_type(std::uint32_t base_type_oid);

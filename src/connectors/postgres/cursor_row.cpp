@@ -14,14 +14,16 @@ namespace {
 constexpr std::chrono::milliseconds kCursorTimeout{3'500};
 
 std::string cursor_table_of(const Table& table) { return pg::quoted_name(table.schema) + ".flexiconnect_cursors"; }
-constexpr const char* kCursorColumns = " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
+constexpr const char* kCursorColumns =
+    " (writer text PRIMARY KEY, last_offset bigint NOT NULL, accepted_until bigint NOT NULL)";
 
 }  // namespace
 
 Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values) {
   auto rows = table.connection->ask(sql, values, kCursorTimeout);
   if (const auto name = cursor_table_of(table); !rows && table.connection->state() == "42501")
-    rows.error().message = "the role may not keep its position in " + name + ". To fix it, with the role's name for ROLE: CREATE TABLE IF NOT EXISTS " + name +
+    rows.error().message = "the role may not keep its position in " + name +
+                           ". To fix it, with the role's name for ROLE: CREATE TABLE IF NOT EXISTS " + name +
                            kCursorColumns + "; GRANT SELECT, INSERT, UPDATE ON " + name + " TO ROLE";
   return rows;
 }
@@ -49,7 +51,8 @@ Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
   cursor.writer_ = writer;
   FLEXI_TRY(cursor.table_, ensure_cursor_table(table));
   const auto sql = "INSERT INTO " + cursor.table_ +
-                   " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING last_offset, accepted_until";
+                   " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING "
+                   "last_offset, accepted_until";
   FLEXI_TRY(const auto row, ask_about_cursors(table, sql, {pg::text(cursor.writer_)}));
   cursor.last_offset_ = row.integer(0, 0);
   cursor.accepted_until_ = row.integer(0, 1);
@@ -57,15 +60,18 @@ Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
 }
 
 bool CursorRow::covers(const core::Outgoing& outgoing) const {
-  return static_cast<std::int64_t>(outgoing.offset) <= last_offset_ && core::to_unix_micros(outgoing.accepted_at) <= accepted_until_;
+  return static_cast<std::int64_t>(outgoing.offset) <= last_offset_ &&
+         core::to_unix_micros(outgoing.accepted_at) <= accepted_until_;
 }
 
 Result<void> CursorRow::advance(Table& table, std::span<const core::Outgoing> records) const {
   const auto latest = std::ranges::max_element(records, {}, &core::Outgoing::accepted_at)->accepted_at;
   FLEXI_TRY(table.connection->ask("INSERT INTO " + table_ +
-                                      " AS c VALUES ($1::text, $2::bigint, $3::bigint) ON CONFLICT (writer) DO UPDATE SET last_offset = EXCLUDED.last_offset,"
+                                      " AS c VALUES ($1::text, $2::bigint, $3::bigint) ON CONFLICT (writer) DO UPDATE "
+                                      "SET last_offset = EXCLUDED.last_offset,"
                                       " accepted_until = greatest(c.accepted_until, EXCLUDED.accepted_until)",
-                                  {pg::text(writer_), pg::number(static_cast<std::int64_t>(records.back().offset)), pg::number(core::to_unix_micros(latest))},
+                                  {pg::text(writer_), pg::number(static_cast<std::int64_t>(records.back().offset)),
+                                   pg::number(core::to_unix_micros(latest))},
                                   kCursorTimeout));
   return core::ok();
 }

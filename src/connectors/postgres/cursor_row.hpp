@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// For a table without ids or an upsert key, the position of each writer is a row of `flexiconnect_cursors` in the table's schema.
+// For a table without ids or an upsert key, the position of each writer is a row of `flexiconnect_cursors` in the
+// table's schema.
 //
-// Invariant: the row is updated in the transaction that inserts the records, and never passes a rejected record whose outcome is not committed.
-// Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds.
+// Invariant: the row is updated in the transaction that inserts the records, and never passes a rejected record whose
+// outcome is not committed. Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds.
 // Recovery: load() takes the row's lock, so it waits for a transaction whose outcome was unknown.
 
 #include <span>
@@ -19,7 +20,8 @@ namespace flexi::connectors::postgres {
 core::Result<std::string> ensure_cursor_table(Table& table);
 /// A missing privilege is explained.
 core::Result<pg::Rows> ask_about_cursors(Table& table, const std::string& sql, const std::vector<pg::Value>& values);
-/// Writes a row in a transaction that is rolled back. @return permission_denied with the remedy; other errors are left to the delivery
+/// Writes a row in a transaction that is rolled back. @return permission_denied with the remedy; other errors are left
+/// to the delivery
 core::Result<void> check_cursor_privileges(Table& table, const TableAddress& address);
 
 class CursorRow {

@@ -24,12 +24,15 @@ constexpr std::chrono::seconds kReaderQueryTimeout{30}, kReaderScanSilence{1800}
 
 // With row_security off, a query fails instead of leaving rows out.
 constexpr const char* kBeginReading =
-    "BEGIN READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = iso_8601; SET LOCAL extra_float_digits = 3;"
-    "SET LOCAL bytea_output = hex; SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '60s'; SET LOCAL jit = off";
+    "BEGIN READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = iso_8601; SET "
+    "LOCAL extra_float_digits = 3;"
+    "SET LOCAL bytea_output = hex; SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL "
+    "lock_timeout = '60s'; SET LOCAL jit = off";
 
 // A restored copy has the same system identifier, but not the same start time.
 constexpr const char* kSelectReaderIdentity =
-    "SELECT concat_ws(' ', 'postgresql', round(extract(epoch FROM pg_postmaster_start_time())::numeric, 6), current_setting('port'), current_database()),"
+    "SELECT concat_ws(' ', 'postgresql', round(extract(epoch FROM pg_postmaster_start_time())::numeric, 6), "
+    "current_setting('port'), current_database()),"
     "CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn()::text END";
 
 constexpr const char* kSelectComparedTables = R"(
@@ -79,7 +82,9 @@ std::string key_condition(const tables::Schema& table, std::span<const std::stri
     for (const auto& name : table.key) {
       const auto* column = table.find(name);
       const auto value = std::ranges::find(parser.members(), name, &runtime::JsonMember::name);
-      if (!column || column->is_array || column->type == tables::Type::json || value == parser.members().end() || !pg::is_text(value->text)) return {};
+      if (!column || column->is_array || column->type == tables::Type::json || value == parser.members().end() ||
+          !pg::is_text(value->text))
+        return {};
       row += (row.empty() ? "" : ", ") + quoted_literal(value->text) + "::" + column->native_type;
     }
     rows += (rows.empty() ? "(" : ", (") + row + ")";
@@ -89,7 +94,8 @@ std::string key_condition(const tables::Schema& table, std::span<const std::stri
 
 class DatabaseReader final : public tables::Database {
  public:
-  DatabaseReader(TableAddress address, drivers::Endpoint endpoint) : address_(std::move(address)), endpoint_(std::move(endpoint)) {}
+  DatabaseReader(TableAddress address, drivers::Endpoint endpoint)
+      : address_(std::move(address)), endpoint_(std::move(endpoint)) {}
 
   Result<std::string> identity() override {
     FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
@@ -105,7 +111,8 @@ class DatabaseReader final : public tables::Database {
       return std::vector{std::move(*table)};
     }
     const auto named = runtime::parse_list(endpoint_.option("changes"));
-    FLEXI_TRY(const auto names, ask(kSelectComparedTables, {pg::text(endpoint_.option("publication")), pg::text_array(named)}));
+    FLEXI_TRY(const auto names,
+              ask(kSelectComparedTables, {pg::text(endpoint_.option("publication")), pg::text_array(named)}));
     std::vector<tables::Schema> found;
     for (int row = 0; row < names.size(); ++row) {
       FLEXI_TRY(auto table, describe(std::string(names.text(row, 0))));
@@ -117,7 +124,8 @@ class DatabaseReader final : public tables::Database {
   Result<std::optional<tables::Schema>> mirror_of(const tables::Schema& source) override {
     if (names_table()) return describe(address_.table);
     const auto schema = source.schema.empty() ? "public" : source.schema;
-    const bool uses_search_path = schema == "public" && !runtime::parse_switch(endpoint_.option("create")).value_or(false);
+    const bool uses_search_path =
+        schema == "public" && !runtime::parse_switch(endpoint_.option("create")).value_or(false);
     return describe((uses_search_path ? "" : pg::quoted_name(schema) + ".") + pg::quoted_name(source.table));
   }
 
@@ -137,7 +145,8 @@ class DatabaseReader final : public tables::Database {
       FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
       first_lsn_ = rows.text(0, 1);
     }
-    FLEXI_TRY(const auto rows, ask(kSelectWriteMarker, {pg::text_array({scanned_oids_.begin(), scanned_oids_.end()}), pg::text(first_lsn_)}));
+    FLEXI_TRY(const auto rows, ask(kSelectWriteMarker, {pg::text_array({scanned_oids_.begin(), scanned_oids_.end()}),
+                                                        pg::text(first_lsn_)}));
     return std::string(rows.text(0, 0));
   }
 
@@ -162,9 +171,12 @@ class DatabaseReader final : public tables::Database {
     if (std::exchange(is_abandoned_, false) || done) return core::ok();
     const auto& error = done.error();
     if (error.message.starts_with(address_.name)) return core::unavailable(error.message, error.detail);
-    if (!error.detail.starts_with("PostgreSQL ")) return about(address_, core::unavailable(error.message, error.detail));
+    if (!error.detail.starts_with("PostgreSQL "))
+      return about(address_, core::unavailable(error.message, error.detail));
     const bool is_denied = error.detail.starts_with("PostgreSQL 42501");
-    return about(address_, core::unavailable(error.detail + (is_denied ? ". The role needs SELECT, and BYPASSRLS for row-level security" : "")));
+    return about(address_,
+                 core::unavailable(error.detail +
+                                   (is_denied ? ". The role needs SELECT, and BYPASSRLS for row-level security" : "")));
   }
 
   Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values) {
@@ -178,14 +190,16 @@ class DatabaseReader final : public tables::Database {
   }
 
   Result<std::optional<tables::Schema>> describe(const std::string& quoted) {
-    FLEXI_TRY(const auto found, ask(kSelectComparedTable, {pg::text(quoted), pg::text(endpoint_.option("publication"))}));
+    FLEXI_TRY(const auto found,
+              ask(kSelectComparedTable, {pg::text(quoted), pg::text(endpoint_.option("publication"))}));
     if (found.size() == 0) return std::optional<tables::Schema>();
     const auto cell = [&found](int column) { return std::string(found.text(0, column)); };
-    tables::Schema table{.engine = "postgresql", .schema = cell(1), .table = cell(2), .document = endpoint_.option("document")};
+    tables::Schema table{
+        .engine = "postgresql", .schema = cell(1), .table = cell(2), .document = endpoint_.option("document")};
     auto& relation = relations_[{table.schema, table.table}];
     relation.oid = std::to_string(found.integer(0, 0));
-    relation.from_clause = (found.integer(0, 3) != 0 ? " FROM " : " FROM ONLY ") + pg::quoted_name(table.schema) + "." + pg::quoted_name(table.table) +
-                           " WHERE (" + (found.is_null(0, 4) ? "true" : cell(4)) + ")";
+    relation.from_clause = (found.integer(0, 3) != 0 ? " FROM " : " FROM ONLY ") + pg::quoted_name(table.schema) + "." +
+                           pg::quoted_name(table.table) + " WHERE (" + (found.is_null(0, 4) ? "true" : cell(4)) + ")";
     FLEXI_TRY(const auto columns, ask(kSelectComparedColumns, {pg::number(found.integer(0, 0)), pg::text(cell(5))}));
     std::map<std::int64_t, std::string> key;
     for (int row = 0; row < columns.size(); ++row) {
@@ -219,11 +233,13 @@ class DatabaseReader final : public tables::Database {
       row = "{";
       for (std::size_t i = 0; i < std::min(fields.size(), cells.size()); ++i)
         if (cells[i].kind == TupleCell::Kind::text)
-          append_json_value(row.append(row.size() > 1 ? "," : "").append(fields[i].first), cells[i].text, fields[i].second);
+          append_json_value(row.append(row.size() > 1 ? "," : "").append(fields[i].first), cells[i].text,
+                            fields[i].second);
       is_abandoned_ = !handle(row += '}');
     };
     return in_transaction([&] {
-      return connection_->copy_out("COPY (SELECT " + list + relation.from_clause + condition + ") TO STDOUT", on_line, kReaderScanSilence);
+      return connection_->copy_out("COPY (SELECT " + list + relation.from_clause + condition + ") TO STDOUT", on_line,
+                                   kReaderScanSilence);
     });
   }
 
@@ -239,7 +255,8 @@ class DatabaseReader final : public tables::Database {
 }  // namespace
 
 Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {
-  if (!endpoint.option("query").empty()) return endpoint.wrong("a query cannot be compared: create a view, and name it as the table");
+  if (!endpoint.option("query").empty())
+    return endpoint.wrong("a query cannot be compared: create a view, and name it as the table");
   auto connection = endpoint;
   std::erase_if(connection.options, [](auto& option) { return !is_connection_option(option.first); });
   TableAddress::Tls tls;

@@ -23,7 +23,8 @@ SELECT attname::text, type::bigint, is_array, attnotnull,
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::oid AND attnum = number JOIN pg_type own ON own.oid = atttypid
 WHERE t.typtype <> 'd' AND t.typoutput <> 'array_out'::regproc ORDER BY attnum)";
 
-// Without MATERIALIZED, the last condition is pushed down and prints the definitions of other tables, which waits for their locks.
+// Without MATERIALIZED, the last condition is pushed down and prints the definitions of other tables, which waits for
+// their locks.
 const std::string kSelectDefinedObjects =
     R"(
 WITH RECURSIVE columns AS (
@@ -97,7 +98,8 @@ core::Result<tables::Schema> read_definition(pg::BlockingConnection& connection,
 }
 
 const tables::NativeObject* find_object(const tables::Schema& table, std::string_view kind, std::string_view name) {
-  const auto found = std::ranges::find_if(table.objects, [&](auto& object) { return object.kind == kind && object.name == name; });
+  const auto found =
+      std::ranges::find_if(table.objects, [&](auto& object) { return object.kind == kind && object.name == name; });
   return found == table.objects.end() ? nullptr : &*found;
 }
 

@@ -6,9 +6,9 @@
 // The kinds of native objects; names are quoted for SQL, and only those that say so have a schema:
 //
 //   id                                           definition: the table's oid
-//   schema, extension, enum, type, composite     what the columns need, each before its users. definition: the statement, or an enum's labels as an array
-//   partition_key, partition                     the latter with its schema, parents first. definition: "PARENT FOR VALUES …"
-//   the kinds of table_objects.hpp
+//   schema, extension, enum, type, composite     what the columns need, each before its users. definition: the
+//   statement, or an enum's labels as an array partition_key, partition                     the latter with its schema,
+//   parents first. definition: "PARENT FOR VALUES …" the kinds of table_objects.hpp
 
 #include "connectors/postgres/table.hpp"
 #include "tables/schema.hpp"
@@ -28,7 +28,7 @@ inline constexpr std::string_view kSequenceOptions =
 
 /// SQL for the types of which the pg_type row `t` consists.
 inline constexpr std::string_view kTypeParts =
-    "SELECT t.typelem UNION SELECT t.typbasetype UNION SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid AND attnum > 0 "
-    "UNION SELECT rngsubtype FROM pg_range WHERE rngtypid = t.oid";
+    "SELECT t.typelem UNION SELECT t.typbasetype UNION SELECT atttypid FROM pg_attribute WHERE attrelid = t.typrelid "
+    "AND attnum > 0 UNION SELECT rngsubtype FROM pg_range WHERE rngtypid = t.oid";
 
 }  // namespace flexi::connectors::postgres

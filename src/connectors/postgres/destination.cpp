@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The delivery state is in the database: a unique id column, an upsert key or a cursor row. After a crash or an unknown outcome, records are simply
-// written again.
-// Records are committed in order. A refused record aborts its transaction and is found by halving the batch.
+// The delivery state is in the database: a unique id column, an upsert key or a cursor row. After a crash or an unknown
+// outcome, records are simply written again. Records are committed in order. A refused record aborts its transaction
+// and is found by halving the batch.
 
 #include <algorithm>
 #include <array>
@@ -30,7 +30,11 @@ namespace {
 /// No transaction is started after this much of a delivery, and a transaction that takes longer does not grow.
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
 
-class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::DestinationWarnings, public drivers::FirstRunProbe {
+class TableDestination final
+    : public core::Destination,
+      public core::RecordDiagnosis,
+      public drivers::DestinationWarnings,
+      public drivers::FirstRunProbe {
  public:
   TableDestination(TableAddress address, WriteOptions options, TableBuilder::Roles roles)
       : address_(std::move(address)), options_(std::move(options)), roles_(roles) {}
@@ -53,9 +57,11 @@ class TableDestination final : public core::Destination, public core::RecordDiag
   bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
     if (has_timed_out_) return false;  // it may only be waiting for a lock
     const auto deadline = Clock::now() + kTimeSlice;
-    const auto is_taken = [&](const core::Outgoing& other) { return Clock::now() < deadline && inserter_->rehearse(other).has_value(); };
-    const bool is_culprit = open() && inserter_ && claim_fence() && std::ranges::any_of(following, is_taken) && !inserter_->rehearse(record) &&
-                            may_concern_one_record(inserter_->sqlstate());
+    const auto is_taken = [&](const core::Outgoing& other) {
+      return Clock::now() < deadline && inserter_->rehearse(other).has_value();
+    };
+    const bool is_culprit = open() && inserter_ && claim_fence() && std::ranges::any_of(following, is_taken) &&
+                            !inserter_->rehearse(record) && may_concern_one_record(inserter_->sqlstate());
     close();
     return is_culprit;
   }
@@ -91,7 +97,8 @@ SELECT format('GRANT CREATE ON SCHEMA %I TO %I', nspname, current_user) FROM pg_
 WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) AND NOT has_schema_privilege(oid, 'CREATE'))";
     const auto grant = table_.connection->ask(kSelectGrant, {pg::text(address_.table)}, kTimeSlice);
     if (!grant || grant.value().size() == 0) return core::ok();
-    return core::permission_denied(address_.name + ": the role may not create the table. To fix it: " + std::string(grant.value().text(0, 0)));
+    return core::permission_denied(address_.name + ": the role may not create the table. To fix it: " +
+                                   std::string(grant.value().text(0, 0)));
   }
 
   Result<void> write(const core::Delivery& delivery) {
@@ -145,7 +152,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   Result<void> prepare_again() {
     const bool needed_cursor = inserter_->target().needs_cursor();
     FLEXI_TRY(prepare());
-    if (inserter_->target().needs_cursor() != needed_cursor) return core::unavailable(address_.name + ": its column for message ids has changed");
+    if (inserter_->target().needs_cursor() != needed_cursor)
+      return core::unavailable(address_.name + ": its column for message ids has changed");
     return core::ok();
   }
 
@@ -153,7 +161,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
     inserter_.reset();
     FLEXI_TRY(auto target, Target::of(table_, address_, options_));
     if (auto prepared = warnings_.prepare(table_); !prepared) return about(address_, std::move(prepared).error());
-    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr, warnings_).check_table();
+    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr, warnings_)
+        .check_table();
   }
 
   void close() {
@@ -172,7 +181,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   Result<void> claim_fence() {
     if (!fence_ || is_claimed_) return core::ok();
     const auto& target = inserter_->target();
-    if (auto claimed = fence_->claim(table_, target.id && target.key.empty()); !claimed) return about(address_, std::move(claimed).error());
+    if (auto claimed = fence_->claim(table_, target.id && target.key.empty()); !claimed)
+      return about(address_, std::move(claimed).error());
     is_claimed_ = true;
     return core::ok();
   }
@@ -180,18 +190,23 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   Result<void> load_cursor(std::string_view writer) {
     if (!inserter_->target().needs_cursor() || (cursor_ && cursor_->writer() == writer)) return core::ok();
     if (writer.empty())
-      return core::unavailable(address_.name + ": without a journal, the table needs ?upsert= or a column for message ids. To fix it: ALTER TABLE " +
-                               address_.table + " ADD COLUMN \"message_id\" text UNIQUE");
+      return core::unavailable(
+          address_.name +
+          ": without a journal, the table needs ?upsert= or a column for message ids. To fix it: ALTER TABLE " +
+          address_.table + " ADD COLUMN \"message_id\" text UNIQUE");
     auto cursor = CursorRow::load(table_, writer);
-    if (!cursor && table_.connection->state() == "42501") cursor.error().message += " (or add ?upsert= with the table's key, which needs no position)";
+    if (!cursor && table_.connection->state() == "42501")
+      cursor.error().message += " (or add ?upsert= with the table's key, which needs no position)";
     if (!cursor) return about(address_, std::move(cursor).error());
     cursor_ = std::move(cursor).value();
     return core::ok();
   }
 
-  /// The record may fit a column that was added or altered since we connected. Values that a type or constraint refuses come in thousands.
+  /// The record may fit a column that was added or altered since we connected. Values that a type or constraint refuses
+  /// come in thousands.
   Result<bool> describe_again(const core::Error& error, bool described) {
-    if (described || (error.kind != core::ErrorKind::not_found && Clock::now() < described_at_ + kTimeSlice)) return false;
+    if (described || (error.kind != core::ErrorKind::not_found && Clock::now() < described_at_ + kTimeSlice))
+      return false;
     described_at_ = Clock::now();
     FLEXI_TRY(describe());
     FLEXI_TRY(prepare_again());
@@ -201,7 +216,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   Result<void> store(std::span<core::Outgoing> records) {
     const auto deadline = Clock::now() + kTimeSlice;
     auto rest = records;
-    for (; cursor_ && !rest.empty() && cursor_->covers(rest.front()); rest = rest.subspan(1)) rest.front().stored = true;
+    for (; cursor_ && !rest.empty() && cursor_->covers(rest.front()); rest = rest.subspan(1))
+      rest.front().stored = true;
     for (bool described = false; !rest.empty() && (rest.size() == records.size() || Clock::now() < deadline);) {
       FLEXI_TRY(const auto part, fit_table(rest.first(std::min(rest.size(), transaction_records_))));
       if (part.empty()) break;
@@ -224,7 +240,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
       if (!concerns_one_record(inserter_->sqlstate())) {
         if (slow) transaction_records_ = part.size() / 16 + 1;
         has_timed_out_ = inserted.error().kind == core::ErrorKind::deadline_exceeded;
-        suspects_record_ = has_timed_out_ || may_concern_one_record(inserter_->sqlstate()) || table_.connection->is_broken();
+        suspects_record_ =
+            has_timed_out_ || may_concern_one_record(inserter_->sqlstate()) || table_.connection->is_broken();
         return inserted.error();
       }
       FLEXI_TRY(const bool fresh, describe_again(inserted.error(), described));
@@ -263,15 +280,21 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   WriteOptions options;
   FLEXI_TRY(read_own_options(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (options.apply == "changes") return make_change_destination(to, options);
-  if (!to.option("events").empty()) return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
+  if (!to.option("events").empty())
+    return to.wrong("option events requires apply=changes; to store Debezium's events, set it on the change source");
   if (!options.document.empty()) return to.wrong("option document requires apply=changes");
   if (options.triggers != "auto") return to.wrong("option triggers requires apply=changes");
-  if (!to.option("own").empty() || !to.option("truncate").empty()) return to.wrong("the options own and truncate require apply=changes");
+  if (!to.option("own").empty() || !to.option("truncate").empty())
+    return to.wrong("the options own and truncate require apply=changes");
   FLEXI_TRY(auto address, TableAddress::of(to, options.tls));
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
-  const auto names_column = [&to](std::string_view option) { return !to.option(option).empty() && to.option(option) != "none"; };
-  const TableBuilder::Roles roles{.id = names_column("id"), .payload = names_column("payload") && options.upsert.empty()};
-  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options), roles));
+  const auto names_column = [&to](std::string_view option) {
+    return !to.option(option).empty() && to.option(option) != "none";
+  };
+  const TableBuilder::Roles roles{.id = names_column("id"),
+                                  .payload = names_column("payload") && options.upsert.empty()};
+  return std::unique_ptr<core::Destination>(std::make_unique<TableDestination>(std::move(address), std::move(options),
+                                                                               roles));
 }
 
 }  // namespace flexi::connectors::postgres

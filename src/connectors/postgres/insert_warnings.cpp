@@ -17,7 +17,8 @@ namespace {
 constexpr std::chrono::milliseconds kSequenceCheckTimeout{1'000};
 constexpr int kMaxSecondDigits = 6;
 
-/// The highest number that the column's sequence will not issue any more. For a role that may not read it, it counts as unused.
+/// The highest number that the column's sequence will not issue any more. For a role that may not read it, it counts as
+/// unused.
 constexpr const char* kSelectIssuedNumber = R"(
 SELECT seqrelid::regclass::text, coalesce(CASE WHEN has_sequence_privilege(seqrelid, 'SELECT, USAGE') THEN pg_sequence_last_value(seqrelid) END, seqstart - 1)
 FROM pg_sequence WHERE seqrelid = pg_get_serial_sequence($1::text, $2::text)::regclass AND seqincrement > 0)";
@@ -27,7 +28,8 @@ bool names_other_zone(std::string_view time) {
   const auto end = time.find_first_not_of("0123456789:. ", time.find(':'));
   if (end == time.npos || time.substr(end) == "Z") return false;
   auto rest = runtime::in_lower_case(time.substr(end));
-  if (const auto sign = rest.find_first_of("+-"); sign != rest.npos) return rest.find_first_of("123456789", sign) < rest.find(' ', sign);
+  if (const auto sign = rest.find_first_of("+-"); sign != rest.npos)
+    return rest.find_first_of("123456789", sign) < rest.find(' ', sign);
   for (const std::string_view word : {"am", "pm", "utc", "gmt", "z", "bc", "ad"})
     if (const auto at = rest.find(word); at != rest.npos) rest.erase(at, word.size());
   return rest.find_first_not_of(" 0123456789") != rest.npos;
@@ -39,19 +41,24 @@ core::Result<void> InsertWarnings::prepare(Table& table) {
   row_columns_.clear();
   row_states_.clear();
   if (std::exchange(table_oid_, table.oid) != table.oid) states_.clear();
-  const auto is_known = [this](auto& entry) { return states_[entry.first].declared_type == entry.second.declared_type; };
+  const auto is_known = [this](auto& entry) {
+    return states_[entry.first].declared_type == entry.second.declared_type;
+  };
   if (std::ranges::all_of(table.columns, is_known)) return core::ok();
   FLEXI_TRY(const auto limits, read_value_limits(*table.connection, table.oid));
   for (const auto& entry : table.columns) {
     if (is_known(entry)) continue;
     const auto& [name, column] = entry;
     const auto& type = column.base_type;
-    auto& state = states_[name] = {.declared_type = column.declared_type, .may_have_sequence = type == "smallint" || type == "integer" || type == "bigint"};
+    auto& state = states_[name] = {.declared_type = column.declared_type,
+                                   .may_have_sequence = type == "smallint" || type == "integer" || type == "bigint"};
     if (may_round_) continue;
     state.drops_zone = type.ends_with("without time zone");
     state.drops_members = type.starts_with("jsonb");
-    if (const auto found = limits.find(name); found != limits.end() && found->second.kind != ValueLimit::Kind::label) state.limit = found->second;
-    else if (column.category == 'D') state.limit = ValueLimit{.kind = ValueLimit::Kind::seconds, .scale = kMaxSecondDigits};
+    if (const auto found = limits.find(name); found != limits.end() && found->second.kind != ValueLimit::Kind::label)
+      state.limit = found->second;
+    else if (column.category == 'D')
+      state.limit = ValueLimit{.kind = ValueLimit::Kind::seconds, .scale = kMaxSecondDigits};
   }
   return core::ok();
 }
@@ -71,14 +78,17 @@ void InsertWarnings::note(const Row& row) {
       std::from_chars(cell->data(), cell->data() + cell->size(), number);
       state.highest = std::max(state.highest, number);
     } else if (state.drops_zone && names_other_zone(*cell)) {
-      state.problem =
-          runtime::cell_problem(column.name, *cell, "was stored without its time zone (use a type with a time zone, or accept this with ?round=yes)");
+      state.problem = runtime::cell_problem(
+          column.name, *cell,
+          "was stored without its time zone (use a type with a time zone, or accept this with ?round=yes)");
     } else if (state.drops_members && runtime::has_repeated_name(*cell)) {
-      state.problem =
-          runtime::cell_problem(column.name, *cell, "repeats a member's name, and jsonb has kept only the last (use json, or accept this with ?round=yes)");
+      state.problem = runtime::cell_problem(
+          column.name, *cell,
+          "repeats a member's name, and jsonb has kept only the last (use json, or accept this with ?round=yes)");
     } else if (const auto value = state.limit ? state.limit->find_misfit(*cell, column) : std::nullopt) {
-      state.problem =
-          runtime::cell_problem(column.name, *value, "was rounded to " + column.declared_type + " (use a wider type, or accept this with ?round=yes)");
+      state.problem = runtime::cell_problem(column.name, *value,
+                                            "was rounded to " + column.declared_type +
+                                                " (use a wider type, or accept this with ?round=yes)");
     }
   }
 }
@@ -94,28 +104,34 @@ void InsertWarnings::discard() {
 std::vector<std::string> InsertWarnings::take(Table& table, const TableAddress& address) {
   std::vector<std::string> warnings;
   for (auto& [name, state] : states_) {
-    if (state.highest > std::max<std::int64_t>(state.issued, 0)) state.problem = check_sequence(table, address, name, state);
+    if (state.highest > std::max<std::int64_t>(state.issued, 0))
+      state.problem = check_sequence(table, address, name, state);
     if (state.problem.empty()) continue;
     warnings.push_back(address.name + ": " + state.problem);
     state.has_warned = true;
   }
   if (has_dropped_row_) {
-    warnings.push_back(address.name + ": a trigger or rule has dropped a row, which counts as delivered (to get a dead letter, let it raise an exception)");
+    warnings.push_back(address.name + ": a trigger or rule has dropped a row, which counts as delivered (to get a dead "
+                                      "letter, let it raise an exception)");
     has_warned_of_dropped_row_ = true;
   }
   discard();
   return warnings;
 }
 
-std::string InsertWarnings::check_sequence(Table& table, const TableAddress& address, const std::string& name, ColumnState& state) {
-  const auto rows = table.connection->ask(kSelectIssuedNumber, {pg::text(address.table), pg::text(name)}, kSequenceCheckTimeout);
+std::string InsertWarnings::check_sequence(Table& table, const TableAddress& address, const std::string& name,
+                                           ColumnState& state) {
+  const auto rows =
+      table.connection->ask(kSelectIssuedNumber, {pg::text(address.table), pg::text(name)}, kSequenceCheckTimeout);
   if (!rows) return {};  // the rows are stored, and the next ones ask again
   state.may_have_sequence = rows.value().size() > 0;
   if (!state.may_have_sequence) return {};
   state.issued = rows.value().integer(0, 1);
   if (state.highest <= state.issued) return {};
   const auto column = pg::quoted_name(name);
-  return "column " + column + ": the given numbers do not advance its sequence, which may issue them again. When all rows are stored, run: SELECT setval(" +
+  return "column " + column +
+         ": the given numbers do not advance its sequence, which may issue them again. When all rows are stored, run: "
+         "SELECT setval(" +
          quoted_literal(rows.value().text(0, 0)) + ", max(" + column + ")) FROM " + address.table;
 }
 

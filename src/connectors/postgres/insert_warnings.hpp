@@ -12,8 +12,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// Finds what an INSERT does without an error: it rounds values, drops time zones or rows, and leaves sequences behind. Each column gets one warning.
-/// Lifetime/threads: the destination's thread
+/// Finds what an INSERT does without an error: it rounds values, drops time zones or rows, and leaves sequences behind.
+/// Each column gets one warning. Lifetime/threads: the destination's thread
 class InsertWarnings {
  public:
   /// @param may_round WriteOptions::round
@@ -23,7 +23,9 @@ class InsertWarnings {
   core::Result<void> prepare(Table& table);
   void note(const Row& row);
   /// Not for views and parent tables, whose triggers store their rows elsewhere.
-  bool watches_dropped_rows(const Table& table) const { return !has_warned_of_dropped_row_ && table.stores_rows() && !table.has_children; }
+  bool watches_dropped_rows(const Table& table) const {
+    return !has_warned_of_dropped_row_ && table.stores_rows() && !table.has_children;
+  }
   void note_dropped_row() { has_dropped_row_ = true; }
   /// The noted rows were not stored.
   void discard();
@@ -42,7 +44,8 @@ class InsertWarnings {
   };
 
   /// @return a problem, or nothing
-  static std::string check_sequence(Table& table, const TableAddress& address, const std::string& name, ColumnState& state);
+  static std::string check_sequence(Table& table, const TableAddress& address, const std::string& name,
+                                    ColumnState& state);
 
   const bool may_round_;
   bool has_dropped_row_ = false, has_warned_of_dropped_row_ = false;

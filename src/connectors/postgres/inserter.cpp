@@ -22,7 +22,8 @@ constexpr std::size_t kMinCopyRecordsInPipeline = 256, kMaxPipelineLength = 512;
 constexpr std::chrono::seconds kMaxTransactionTime{1};
 constexpr std::string_view kUniqueViolation = "23505", kDataException = "22000";
 /// Those BEFORE INSERT FOR EACH ROW.
-constexpr const char* kSelectBeforeTriggers = "SELECT FROM pg_trigger WHERE tgrelid = $1::text::regclass AND tgtype & 7 = 7";
+constexpr const char* kSelectBeforeTriggers =
+    "SELECT FROM pg_trigger WHERE tgrelid = $1::text::regclass AND tgtype & 7 = 7";
 
 std::string key_of(const Row& row, const Target& target) {
   std::string key;
@@ -36,8 +37,10 @@ std::string key_of(const Row& row, const Target& target) {
 Result<void> Inserter::check_table() {
   const auto columns = !target_.key.empty() ? target_.key : std::vector{target_.id};
   // Planning finds a missing unique index or privilege, and fires no trigger.
-  const auto sql = target_.needs_cursor() ? "INSERT INTO " + address_.table + " DEFAULT VALUES" : insert_statement(address_, target_, columns, false);
-  FLEXI_TRY(execute("EXPLAIN " + sql, target_.needs_cursor() ? std::vector<pg::Value>() : ColumnArrays(columns, target_).values()));
+  const auto sql = target_.needs_cursor() ? "INSERT INTO " + address_.table + " DEFAULT VALUES"
+                                          : insert_statement(address_, target_, columns, false);
+  FLEXI_TRY(execute("EXPLAIN " + sql,
+                    target_.needs_cursor() ? std::vector<pg::Value>() : ColumnArrays(columns, target_).values()));
   return core::ok();
 }
 
@@ -80,7 +83,8 @@ Result<void> Inserter::rehearse(const core::Outgoing& record) {
 }
 
 Result<void> Inserter::begin(const DefinitionGuard* guard) {
-  const auto sql = guard ? "BEGIN; " + guard->lock + "; SELECT " + kDurableCommit + "; " + guard->query : std::string("BEGIN; SELECT ") + kDurableCommit;
+  const auto sql = guard ? "BEGIN; " + guard->lock + "; SELECT " + kDurableCommit + "; " + guard->query
+                         : std::string("BEGIN; SELECT ") + kDurableCommit;
   auto begun = table_.connection->run(sql, kStatementTimeout);
   if (!begun) return explain(std::move(begun).error());
   if (!guard || begun.value().text(0, 0) == guard->expected) return core::ok();
@@ -103,14 +107,17 @@ Result<std::size_t> Inserter::insert_runs(Records records, const CursorRow* curs
     FLEXI_TRY(statements_.size() < pipeline_length_ ? core::ok() : send_queued());
   } while (has_next_ && std::chrono::steady_clock::now() < deadline);
   FLEXI_TRY(send_queued());
-  if (auto advanced = cursor ? cursor->advance(table_, records.first(count)) : core::ok(); !advanced) return explain(std::move(advanced).error());
+  if (auto advanced = cursor ? cursor->advance(table_, records.first(count)) : core::ok(); !advanced)
+    return explain(std::move(advanced).error());
   return count;
 }
 
 bool Inserter::may_copy() const {
-  const auto needs_insert = [this](const Column* column) { return column->is_structured() || column->is_money() || is_raw(column, target_); };
-  return !expects_duplicates_ && !is_retry_ && !target_.searches_ids && table_.stores_rows() && !table_.has_row_security &&
-         std::ranges::none_of(converter_.row().columns, needs_insert);
+  const auto needs_insert = [this](const Column* column) {
+    return column->is_structured() || column->is_money() || is_raw(column, target_);
+  };
+  return !expects_duplicates_ && !is_retry_ && !target_.searches_ids && table_.stores_rows() &&
+         !table_.has_row_security && std::ranges::none_of(converter_.row().columns, needs_insert);
 }
 
 bool Inserter::convert_next(Records records, std::size_t index, const Row& like) {
@@ -156,7 +163,8 @@ Result<std::size_t> Inserter::write_run(Records records) {
     FLEXI_TRY(converter_.convert(records.front()));
     return copy_run(records);
   }
-  statements_.push_back({.sql = insert_statement(address_, target_, first.columns, first.has_own_id), .values = arrays.values()});
+  statements_.push_back({.sql = insert_statement(address_, target_, first.columns, first.has_own_id),
+                         .values = arrays.values()});
   runs_.push_back({.records = records.first(count), .columns = first.columns, .has_own_ids = first.has_own_id});
   return count;
 }
@@ -169,7 +177,8 @@ Result<void> Inserter::send_queued() {
   auto answers = table_.connection->ask_all(statements, kStatementTimeout);
   if (!answers) return explain(std::move(answers).error());
   // The statements share one timeout, so slow triggers get a short pipeline.
-  const auto affordable = std::ssize(runs) * kMaxTransactionTime / (std::chrono::steady_clock::now() - start + std::chrono::microseconds(1));
+  const auto affordable = std::ssize(runs) * kMaxTransactionTime /
+                          (std::chrono::steady_clock::now() - start + std::chrono::microseconds(1));
   if (runs.size() == pipeline_length_ || affordable < std::ssize(runs))
     pipeline_length_ = std::clamp<std::size_t>(static_cast<std::size_t>(affordable), 1, kMaxPipelineLength);
   for (std::size_t i = 0; i < runs.size(); ++i) {
@@ -205,7 +214,8 @@ Result<void> Inserter::check_skipped(const QueuedRun& run, const std::vector<pg:
   sqlstate_ = kDataException;
   const auto id = static_cast<std::size_t>(std::ranges::find(run.columns, target_.id) - run.columns.begin());
   FLEXI_TRY(converter_.convert(run.records.front()));
-  return core::invalid_argument(runtime::cell_problem(target_.id->name, converter_.row().cells[id].value_or(""), "belongs to a row with other values"));
+  return core::invalid_argument(runtime::cell_problem(target_.id->name, converter_.row().cells[id].value_or(""),
+                                                      "belongs to a row with other values"));
 }
 
 core::Error Inserter::rejection(core::Error error) {
@@ -226,9 +236,11 @@ core::Error Inserter::explain(core::Error error) {
   if (sqlstate_ == "42P10") error.kind = core::ErrorKind::not_found;
   if (sqlstate_ == "42501") error.kind = core::ErrorKind::permission_denied;
   if (sqlstate_ == "42P10")
-    error.message = std::string(target_.key.empty() ? "no unique index covers the message ids" : "no unique index covers the upsert key") +
+    error.message = std::string(target_.key.empty() ? "no unique index covers the message ids"
+                                                    : "no unique index covers the upsert key") +
                     ". To fix it: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
-  else if (sqlstate_ == "42501" && error.detail.find("row-level security") != std::string::npos) error.message = "a row security policy refuses the row";
+  else if (sqlstate_ == "42501" && error.detail.find("row-level security") != std::string::npos)
+    error.message = "a row security policy refuses the row";
   else if (sqlstate_ == "42501")
     error.message =
         "the role lacks a privilege: it needs INSERT" +
@@ -236,8 +248,10 @@ core::Error Inserter::explain(core::Error error) {
          : target_.key.empty() ? " and SELECT (" + unique + ")"
                                : ", UPDATE and SELECT") +
         " on " + address_.table;
-  else if (sqlstate_ == "57014") error.message += ": FlexiConnect allows a statement about 3 s, so look for a lock or a slow trigger";
-  else if (error.kind == core::ErrorKind::internal) error.message = "the database refuses the insert (SQLSTATE " + sqlstate_ + ")";
+  else if (sqlstate_ == "57014")
+    error.message += ": FlexiConnect allows a statement about 3 s, so look for a lock or a slow trigger";
+  else if (error.kind == core::ErrorKind::internal)
+    error.message = "the database refuses the insert (SQLSTATE " + sqlstate_ + ")";
   return about(address_, std::move(error));
 }
 

@@ -19,23 +19,26 @@ struct DefinitionGuard {
   std::string lock{}, query{}, expected{};
 };
 
-/// Writes records into a table. Consecutive records with the same fields are one statement, so that absent fields get their defaults.
-/// Short statements are pipelined.
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not change meanwhile
+/// Writes records into a table. Consecutive records with the same fields are one statement, so that absent fields get
+/// their defaults. Short statements are pipelined. Lifetime/threads: one thread; the arguments of the constructor
+/// outlive it, and the table's definition does not change meanwhile
 class Inserter {
  public:
   static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
 
   /// @param fence null outside a cluster
-  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence, InsertWarnings& warnings)
-      : address_(address), table_(table), fence_(fence), warnings_(warnings), target_(std::move(target)), converter_(table, target_, options) {}
+  Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence,
+           InsertWarnings& warnings)
+      : address_(address), table_(table), fence_(fence), warnings_(warnings), target_(std::move(target)),
+        converter_(table, target_, options) {}
 
   const Target& target() const { return target_; }
   /// Verifies that the ids or the key are unique in the table, and that the role may insert.
   core::Result<void> check_table();
   /// Stores the first records, at least one, in one transaction.
   /// @param cursor null unless the target needs one @return how many; after an error, none are known to be stored
-  core::Result<std::size_t> insert(std::span<const core::Outgoing> records, const CursorRow* cursor, const DefinitionGuard* guard);
+  core::Result<std::size_t> insert(std::span<const core::Outgoing> records, const CursorRow* cursor,
+                                   const DefinitionGuard* guard);
   /// As insert(), but rolls back.
   core::Result<void> rehearse(const core::Outgoing& record);
   /// Whether the last insert() failed because of its guard.
@@ -60,7 +63,8 @@ class Inserter {
 
   core::Result<void> begin(const DefinitionGuard* guard);
   core::Result<std::size_t> insert_runs(Records records, const CursorRow* cursor);
-  // These start with the converted row of the first record. They return how many records they have written, and leave the next one converted if they can.
+  // These start with the converted row of the first record. They return how many records they have written, and leave
+  // the next one converted if they can.
   core::Result<std::size_t> copy_run(Records records);
   core::Result<std::size_t> write_run(Records records);
   core::Result<void> send_queued();

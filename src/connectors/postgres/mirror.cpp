@@ -27,7 +27,8 @@ core::Result<Mirror> Mirror::describe(TableAddress address, pg::BlockingConnecti
   FLEXI_TRY(mirror.limits, read_value_limits(connection, mirror.definition.oid));
   FLEXI_TRY(const auto rows, connection.ask(kSelectMirror, {pg::number(mirror.definition.oid)}, kDescribeTimeout));
   if (rows.size() == 0) return core::not_found("the table has been dropped");
-  for (int row = 0; row < rows.size() && !rows.is_null(row, 0); ++row) mirror.primary_key.emplace_back(rows.text(row, 0));
+  for (int row = 0; row < rows.size() && !rows.is_null(row, 0); ++row)
+    mirror.primary_key.emplace_back(rows.text(row, 0));
   mirror.primary_key_name = rows.text(0, 1);
   mirror.has_update_rules = rows.integer(0, 2) != 0;
   mirror.is_referenced = rows.integer(0, 3) != 0;
@@ -44,7 +45,8 @@ core::Result<Mirror> Mirror::describe(TableAddress address, pg::BlockingConnecti
 core::Result<void> Mirror::read_registry(pg::BlockingConnection& connection) {
   FLEXI_TRY(const auto registry, find_registry(connection));
   if (registry.empty()) return core::ok();
-  const auto sql = "SELECT definition::json ->> 'document' FROM " + registry + " WHERE name = $1::text AND definition <> '{}'";
+  const auto sql =
+      "SELECT definition::json ->> 'document' FROM " + registry + " WHERE name = $1::text AND definition <> '{}'";
   FLEXI_TRY(const auto rows, connection.ask(sql, {pg::text(name)}, kDescribeTimeout));
   is_defined = rows.size() > 0;
   if (is_defined && definition.find(rows.text(0, 0))) document = rows.text(0, 0);

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kQueryTimeout{30'000};
 
-/// `parts`: relation $1, what it selects from, and their partitions. `related` adds the parents, through which rows are inserted too.
+/// `parts`: relation $1, what it selects from, and their partitions. `related` adds the parents, through which rows are
+/// inserted too.
 constexpr const char* kRelatedRelations = R"(
 WITH RECURSIVE parts(oid) AS (
   SELECT $1::oid UNION
@@ -40,11 +41,13 @@ std::string literal(std::string_view text) {
 std::string payload_warning(const Table& table, const SourceColumns& columns) {
   const bool has_payload = table.find(columns.payload) != nullptr;
   if (!has_payload && columns.is_payload_given && columns.payload != "none")
-    return "it has no column " + quoted_name(columns.payload) + ", so whole rows are read (to confirm that, write ?payload=none)";
+    return "it has no column " + quoted_name(columns.payload) +
+           ", so whole rows are read (to confirm that, write ?payload=none)";
   if (!has_payload || columns.is_payload_given) return {};
   for (const auto& [name, column] : table.columns)
     if (name != columns.payload && name != columns.cursor && name != WriteOptions::kDefaultId)
-      return "only its column \"payload\" is read, not " + quoted_name(name) + " (add ?payload=none for whole rows, or ?payload=payload to confirm)";
+      return "only its column \"payload\" is read, not " + quoted_name(name) +
+             " (add ?payload=none for whole rows, or ?payload=payload to confirm)";
   return {};
 }
 
@@ -54,9 +57,9 @@ std::vector<std::string> json_array_warnings(const Table& table, const SourceCol
   std::vector<std::string> warnings;
   for (const auto& [name, column] : table.columns)
     if (column.base_type == "json[]" || column.base_type == "jsonb[]")
-      warnings.push_back(
-          "its column " + quoted_name(name) + " is " + column.base_type +
-          ", so another table stores elements that are JSON arrays as a further dimension (to keep them, read a view that casts the column to text)");
+      warnings.push_back("its column " + quoted_name(name) + " is " + column.base_type +
+                         ", so another table stores elements that are JSON arrays as a further dimension (to keep "
+                         "them, read a view that casts the column to text)");
   return warnings;
 }
 
@@ -66,12 +69,15 @@ std::string bounds_flag(const tables::Schema& schema) {
   for (const auto& column : schema.columns) {
     if (!column.is_array) continue;
     const auto array = "t." + quoted_name(column.name);
-    condition += " OR array_lower(" + array + ", 1) <> 1 OR array_ndims(" + array + ") > 1 AND array_dims(" + array + ") ~ '[[](?!1:)'";
+    condition += " OR array_lower(" + array + ", 1) <> 1 OR array_ndims(" + array + ") > 1 AND array_dims(" + array +
+                 ") ~ '[[](?!1:)'";
   }
   return condition.empty() ? "" : "CASE WHEN false" + condition + " THEN '1' ELSE '0' END || ";
 }
 
-std::string is_written_since(std::int64_t horizon) { return "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)"; }
+std::string is_written_since(std::int64_t horizon) {
+  return "age(t.xmin) <= age('" + std::to_string(static_cast<std::uint32_t>(horizon)) + "'::xid)";
+}
 
 }  // namespace
 
@@ -83,11 +89,13 @@ Result<Outbox> Outbox::open(const TableAddress& address, Table table, const Sour
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
-  if (auto warning = payload_warning(outbox.table_, columns); !warning.empty()) outbox.warnings_.push_back(std::move(warning));
+  if (auto warning = payload_warning(outbox.table_, columns); !warning.empty())
+    outbox.warnings_.push_back(std::move(warning));
   for (auto& warning : json_array_warnings(outbox.table_, columns)) outbox.warnings_.push_back(std::move(warning));
   FLEXI_TRY(outbox.check_dependencies());
   FLEXI_TRY(outbox.query(kExactOutput));
-  FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select() + " IS NULL LIMIT 1"));  // also finds a missing privilege
+  // Also finds a missing privilege.
+  FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select() + " IS NULL LIMIT 1"));
   if (unnumbered.size() > 0) return outbox.unsuitable_cursor("is NULL in some rows");
   return outbox;
 }
@@ -107,7 +115,8 @@ Result<void> Outbox::prepare(const SourceColumns& columns) {
   message_ = payload ? "t." + quoted_name(columns.payload) : "row_to_json(t.*)";
   if (!binary_) message_ = "coalesce(" + message_ + "::text, 'null')";
   cursor_ = "t." + quoted_name(columns.cursor);
-  FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE has_sequence_privilege(name, 'SELECT')",
+  FLEXI_TRY(const auto sequence, query("SELECT name FROM pg_get_serial_sequence($1::text, $2::text) AS name WHERE "
+                                       "has_sequence_privilege(name, 'SELECT')",
                                        {pg::text(address_->table), pg::text(columns.cursor)}));
   if (sequence.size() > 0) sequence_ = sequence.text(0, 0);
   FLEXI_TRY(const auto privilege, query("SELECT has_table_privilege($1::text, 'SELECT')", {pg::text(address_->table)}));
@@ -118,16 +127,19 @@ Result<void> Outbox::prepare(const SourceColumns& columns) {
 std::string Outbox::select() const {
   std::string json_nulls;  // they precede the message
   for (const auto i : schema_.json_columns())
-    json_nulls += "CASE btrim(t." + quoted_name(schema_.schema().columns[i].name) + "::text) WHEN 'null' THEN '1' ELSE '0' END || ";
+    json_nulls += "CASE btrim(t." + quoted_name(schema_.schema().columns[i].name) +
+                  "::text) WHEN 'null' THEN '1' ELSE '0' END || ";
   // The comparison of oids hides the rows of a table that has just replaced ours.
-  return "SELECT " + cursor_ + "::bigint, " + (can_read_xmin_ ? "t.xmin, " : "'0'::xid, ") + json_nulls + bounds_flag(schema_.schema()) + message_ + " FROM " +
-         address_->table + " AS t WHERE " + literal(address_->table) + "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
+  return "SELECT " + cursor_ + "::bigint, " + (can_read_xmin_ ? "t.xmin, " : "'0'::xid, ") + json_nulls +
+         bounds_flag(schema_.schema()) + message_ + " FROM " + address_->table + " AS t WHERE " +
+         literal(address_->table) + "::regclass::oid::bigint = " + literal(oid()) + " AND " + cursor_;
 }
 
 Result<void> Outbox::begin_read() {
   if (!reads_rows_) return core::ok();
   FLEXI_TRY(query("BEGIN ISOLATION LEVEL READ COMMITTED"));
-  if (auto refreshed = schema_.refresh(*table_.connection, address_->table, *address_); !refreshed) return about(*address_, std::move(refreshed).error());
+  if (auto refreshed = schema_.refresh(*table_.connection, address_->table, *address_); !refreshed)
+    return about(*address_, std::move(refreshed).error());
   return core::ok();
 }
 
@@ -139,15 +151,17 @@ Result<void> Outbox::check_sequence() {
   if (found.size() == 0) return core::ok();
   if (found.integer(0, 0) != 0) return unsuitable_cursor("has a descending sequence");
   const auto alter = ". To fix it: ALTER SEQUENCE " + std::string(found.text(0, 3));
-  if (found.integer(0, 1) != 0) warnings_.push_back("its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1");
-  if (found.integer(0, 2) != 0) warnings_.push_back("its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE");
+  if (found.integer(0, 1) != 0)
+    warnings_.push_back("its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1");
+  if (found.integer(0, 2) != 0)
+    warnings_.push_back("its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE");
   return core::ok();
 }
 
 core::Error Outbox::unsuitable_cursor(const std::string& problem) const {
   return core::invalid_argument(address_->name + ": the column \"" + cursor_name_ + "\" " + problem +
-                                ": ?cursor= must name an integer column that increases from row to row, or a timestamp column "
-                                "(cursor=none reads the table once). If there is none: ALTER TABLE " +
+                                ": ?cursor= must name an integer column that increases from row to row, or a timestamp "
+                                "column (cursor=none reads the table once). If there is none: ALTER TABLE " +
                                 address_->table + " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
 }
 
@@ -158,10 +172,13 @@ SELECT (SELECT min(relname::text) FROM parts JOIN pg_class c ON c.oid = parts.oi
                JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid AND d.refclassid = 'pg_proc'::regclass),
        pg_is_in_recovery())";
   FLEXI_TRY(const auto found, query(std::string(kRelatedRelations) + kSelect, {pg::number(oid())}));
-  if (found.integer(0, 2) != 0) return core::unavailable(address_->name + ": the server is a standby, where late commits cannot be detected: name the primary");
+  if (found.integer(0, 2) != 0)
+    return core::unavailable(address_->name +
+                             ": the server is a standby, where late commits cannot be detected: name the primary");
   if (!found.is_null(0, 0))
     return core::unavailable(address_->name + ": " + quoted_name(found.text(0, 0)) +
-                             " is a foreign table or a materialized view, where late commits cannot be detected: read the underlying table instead");
+                             " is a foreign table or a materialized view, where late commits cannot be detected: read "
+                             "the underlying table instead");
   calls_functions_ = found.integer(0, 1) != 0;
   return core::ok();
 }
@@ -169,31 +186,37 @@ SELECT (SELECT min(relname::text) FROM parts JOIN pg_class c ON c.oid = parts.oi
 Result<Outbox::State> Outbox::state() {
   std::string sql = "SELECT to_regclass($1::text)::oid::bigint, txid_snapshot_xmin(txid_current_snapshot())";
   if (!sequence_.empty())
-    sql += ", last_value - (NOT is_called)::int, pg_relation_filenode(to_regclass($1::text))::bigint, pg_relation_filenode(tableoid)::bigint FROM " + sequence_;
+    sql += ", last_value - (NOT is_called)::int, pg_relation_filenode(to_regclass($1::text))::bigint, "
+           "pg_relation_filenode(tableoid)::bigint FROM " +
+           sequence_;
   FLEXI_TRY(const auto row, query(sql, {pg::text(address_->table)}));
   if (sequence_.empty()) return State{.relation = row.integer(0, 0), .horizon = row.integer(0, 1)};
   return State{row.integer(0, 0), row.integer(0, 2), row.integer(0, 1), row.integer(0, 3), row.integer(0, 4)};
 }
 
 Result<Progress::Writers> Outbox::writers() {
-  // INSERT locks the table before nextval(), so pg_locks lists every transaction that could fill a gap. A function in a view may read any table.
+  // INSERT locks the table before nextval(), so pg_locks lists every transaction that could fill a gap. A function in a
+  // view may read any table.
   constexpr const char* kSelect = R"(
 SELECT virtualtransaction::text FROM pg_locks
 WHERE locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
   AND mode NOT IN ('AccessShareLock', 'RowShareLock', 'ShareUpdateExclusiveLock') AND ($2::boolean OR relation IN (SELECT oid FROM related)))";
-  FLEXI_TRY(const auto rows, query(std::string(kRelatedRelations) + kSelect, {pg::number(oid()), pg::truth(calls_functions_)}));
+  FLEXI_TRY(const auto rows,
+            query(std::string(kRelatedRelations) + kSelect, {pg::number(oid()), pg::truth(calls_functions_)}));
   Progress::Writers writing;
   for (int row = 0; row < rows.size(); ++row) writing.emplace(rows.text(row, 0));
   return writing;
 }
 
-Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler, std::int64_t horizon) {
+Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const RowHandler& handler,
+                                std::int64_t horizon) {
   FLEXI_TRY(begin_read());
   auto range = " > " + literal(number);
   if (horizon != 0) {
     const auto may_have_changed =
         can_read_xmin_ ? is_written_since(horizon)
-                       : "(SELECT true FROM " + address_->table + " AS t WHERE " + cursor_ + range + " ORDER BY " + cursor_ + " LIMIT 1)";
+                       : "(SELECT true FROM " + address_->table + " AS t WHERE " + cursor_ + range + " ORDER BY " +
+                             cursor_ + " LIMIT 1)";
     range = " >= " + literal(number) + " AND (" + cursor_ + range + " OR " + may_have_changed + ")";
   }
   return stream(select() + range + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
@@ -207,25 +230,28 @@ Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size
     to.append(to.empty() ? "" : ",").append(std::to_string(gap.to));
   }
   const auto limited = " LIMIT " + std::to_string(limit + 1);
-  // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would trigger JIT compilation.
+  // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would
+  // trigger JIT compilation.
   return stream("SELECT found.* FROM unnest((SELECT '{" + from + "}'::bigint[]), (SELECT '{" + to +
-                    "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select() + " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ +
-                    limited + ") AS found(number, written_by, message) ORDER BY gap.ordinal, found.number" + limited,
+                    "}'::bigint[])) WITH ORDINALITY AS gap(a, b, ordinal) CROSS JOIN LATERAL (" + select() +
+                    " BETWEEN gap.a AND gap.b ORDER BY " + cursor_ + limited +
+                    ") AS found(number, written_by, message) ORDER BY gap.ordinal, found.number" + limited,
                 limit, handler);
 }
 
 Result<std::optional<std::int64_t>> Outbox::last_row_before(std::int64_t horizon, std::int64_t limit) {
-  FLEXI_TRY(const auto row,
-            query("SELECT max(" + cursor_ + ")::bigint FROM " + address_->table + " AS t WHERE " + cursor_ + " <= $1::bigint AND age(t.xmin) > age($2::xid)",
-                  {pg::number(limit), pg::number(static_cast<std::uint32_t>(horizon))}));
+  FLEXI_TRY(const auto row, query("SELECT max(" + cursor_ + ")::bigint FROM " + address_->table + " AS t WHERE " +
+                                      cursor_ + " <= $1::bigint AND age(t.xmin) > age($2::xid)",
+                                  {pg::number(limit), pg::number(static_cast<std::uint32_t>(horizon))}));
   return row.is_null(0, 0) ? std::nullopt : std::optional(row.integer(0, 0));
 }
 
 Result<bool> Outbox::is_newer_than_indexes(std::int64_t number) {
   if (!table_.stores_rows()) return false;
-  FLEXI_TRY(const auto rows, query("SELECT FROM " + address_->table + " AS t JOIN pg_index i ON i.indrelid = t.tableoid WHERE " + cursor_ +
-                                       " = $1::bigint AND age(t.xmin) < age(i.xmin)",
-                                   {pg::number(number)}));
+  FLEXI_TRY(const auto rows,
+            query("SELECT FROM " + address_->table + " AS t JOIN pg_index i ON i.indrelid = t.tableoid WHERE " +
+                      cursor_ + " = $1::bigint AND age(t.xmin) < age(i.xmin)",
+                  {pg::number(number)}));
   return rows.size() > 0;
 }
 
@@ -236,9 +262,10 @@ Result<bool> Outbox::is_empty() {
 
 Result<std::optional<Outbox::HighestRow>> Outbox::highest_row(std::int64_t limit, std::int64_t horizon) {
   const auto is_new = can_read_xmin_ && horizon != 0 ? is_written_since(horizon) : "true";
-  FLEXI_TRY(const auto rows, query("SELECT " + cursor_ + "::bigint, " + is_new + " FROM " + address_->table + " AS t WHERE " + cursor_ +
-                                       " <= $1::bigint ORDER BY " + cursor_ + " DESC LIMIT 1",
-                                   {pg::number(limit)}));
+  FLEXI_TRY(const auto rows,
+            query("SELECT " + cursor_ + "::bigint, " + is_new + " FROM " + address_->table + " AS t WHERE " + cursor_ +
+                      " <= $1::bigint ORDER BY " + cursor_ + " DESC LIMIT 1",
+                  {pg::number(limit)}));
   if (rows.size() == 0) return std::optional<HighestRow>();
   return std::optional(HighestRow{.number = rows.integer(0, 0), .may_be_new = rows.integer(0, 1) != 0});
 }
@@ -246,23 +273,27 @@ Result<std::optional<Outbox::HighestRow>> Outbox::highest_row(std::int64_t limit
 Result<pg::Rows> Outbox::query(const std::string& sql, const std::vector<pg::Value>& values) {
   auto rows = table_.connection->ask(sql, values, kQueryTimeout);
   if (!rows && table_.connection->state() == "42501")
-    return core::permission_denied(address_->name + ": the role lacks a privilege: it needs SELECT on " + address_->table, rows.error().detail);
+    return core::permission_denied(address_->name + ": the role lacks a privilege: it needs SELECT on " +
+                                       address_->table,
+                                   rows.error().detail);
   if (!rows) return about(*address_, std::move(rows).error());
   return rows;
 }
 
-/// Binary COPY sends one row per message: the field count (2 bytes), then each field after its length (4 bytes, -1 for NULL).
-/// A file header precedes the first row, and a field count of -1 follows the last.
+/// Binary COPY sends one row per message: the field count (2 bytes), then each field after its length (4 bytes, -1 for
+/// NULL). A file header precedes the first row, and a field count of -1 follows the last.
 Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const RowHandler& handler) {
   constexpr std::size_t kFileHeaderBytes = 19, kNumberAt = 6, kXminAt = 18, kLengthAt = 22, kMessageAt = 26;
   std::size_t header_bytes = kFileHeaderBytes, rows = 0;
-  // A row is held back until the next one has another number: a checkpoint between two equal ones would skip the second.
+  // A row is held back until the next one has another number: a checkpoint between two equal ones would skip the
+  // second.
   std::int64_t number = 0;
   std::string message;
   bool is_null = false, repeated = false;
   const std::size_t flag_bytes = bounds_flag(schema_.schema()).empty() ? 0 : 1;
   const auto release = [&] {
-    if (rows > 0 && rows <= limit && !repeated) handler(number, is_null ? std::nullopt : std::optional<std::string_view>(message));
+    if (rows > 0 && rows <= limit && !repeated)
+      handler(number, is_null ? std::nullopt : std::optional<std::string_view>(message));
   };
   const auto on_row = [&](std::string_view row) {
     row.remove_prefix(std::min(row.size(), std::exchange(header_bytes, 0)));
@@ -280,10 +311,13 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     has_lost_bounds_ |= flag_bytes > 0 && row.starts_with('1');
     message = row.substr(flag_bytes);
   };
-  auto copied = table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)" + (reads_rows_ ? "; COMMIT" : ""), on_row, kQueryTimeout);
+  auto copied =
+      table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)" + (reads_rows_ ? "; COMMIT" : ""),
+                                  on_row, kQueryTimeout);
   if (!copied && copied.error().detail.starts_with("PostgreSQL 22021"))  // a SQL_ASCII database stores any bytes
-    copied.error().message = (rows > 0 ? "the row after " + cursor_name_ + " " + std::to_string(number) : "the next row") +
-                             " is not valid UTF-8 (reading resumes once it is corrected)";
+    copied.error().message =
+        (rows > 0 ? "the row after " + cursor_name_ + " " + std::to_string(number) : "the next row") +
+        " is not valid UTF-8 (reading resumes once it is corrected)";
   if (!copied) return about(*address_, std::move(copied).error());
   if (repeated) return unsuitable_cursor("is " + std::to_string(number) + " in several rows");
   release();

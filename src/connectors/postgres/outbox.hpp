@@ -26,7 +26,8 @@ class Outbox {
   using RowHandler = std::function<void(std::int64_t number, std::optional<std::string_view> message)>;
   struct State {
     std::int64_t relation = 0;  ///< the oid that the name has now; 0: none
-    std::optional<std::int64_t> sequence{};  ///< the last number issued; none: the cursor has no sequence that we may read
+    /// The last number issued; none: the cursor has no sequence that we may read.
+    std::optional<std::int64_t> sequence{};
     std::int64_t horizon = 0, table_file = 0, sequence_file = 0;  ///< see Progress
   };
 
@@ -50,8 +51,10 @@ class Outbox {
   /// The transactions that may have drawn a number for a row that is not committed yet.
   core::Result<Progress::Writers> writers();
 
-  /// @param horizon unless it is 0, row `number` is included if it was written since then or, where that is hidden, if there are later rows
-  core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler, std::int64_t horizon = 0);
+  /// @param horizon unless it is 0, row `number` is included if it was written since then or, where that is hidden, if
+  /// there are later rows
+  core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler,
+                                std::int64_t horizon = 0);
   core::Result<void> read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler);
   /// The highest number up to `limit` whose row was committed before `horizon`.
   core::Result<std::optional<std::int64_t>> last_row_before(std::int64_t horizon, std::int64_t limit);

@@ -31,7 +31,8 @@ bool PendingChanges::add(const RowChange& change, Operation operation) {
 
   if (!target_.key.empty()) {
     std::string key;
-    for (const auto& cell : std::span(change.row.cells).first(target_.key.size())) core::append_sized(key, cell.value_or(""));
+    for (const auto& cell : std::span(change.row.cells).first(target_.key.size()))
+      core::append_sized(key, cell.value_or(""));
     auto& latest = latest_.try_emplace(std::move(key), kNoRow).first->second;
     if (latest != kNoRow && !merges_) return false;  // one statement cannot update a row twice
     if (latest != kNoRow) rows_[latest] = kNoRow;

@@ -43,7 +43,7 @@ class PendingChanges {
   std::vector<const Column*> columns_, reset_;
   std::optional<ColumnArrays> deletes_;
   std::string copied_, cells_;
-  std::vector<std::size_t> rows_;                        ///< where each starts in `cells_`; kNoRow: a later change has replaced it
+  std::vector<std::size_t> rows_;  ///< where each starts in `cells_`; kNoRow: a later change has replaced it
   std::unordered_map<std::string, std::size_t> latest_;  ///< by key, an index into `rows_`
 };
 

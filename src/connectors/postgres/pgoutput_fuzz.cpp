@@ -11,7 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string buffer, json;
   split_copy_line(input, cells, buffer);
   for (const auto& cell : cells)
-    for (const auto kind : {ValueType::Kind::text, ValueType::Kind::number, ValueType::Kind::json, ValueType::Kind::timestamp})
+    for (const auto kind :
+         {ValueType::Kind::text, ValueType::Kind::number, ValueType::Kind::json, ValueType::Kind::timestamp})
       for (const bool is_array : {false, true}) append_json_value(json.erase(), cell.text, {kind, is_array});
   return 0;
 }

@@ -21,16 +21,20 @@ TEST(PostgresEndpoint, ReadsItsAddress) {
   EXPECT_EQ(address.table, R"("sales"."or""ders")");
   EXPECT_EQ(address.plain, "or\"ders");
   ASSERT_EQ(address.hosts.size(), 2u);
-  EXPECT_EQ(address.hosts[0].at("host") + " " + address.hosts[0].at("port") + " " + address.hosts[0].at("password"), "one 5432 p@ss");
-  EXPECT_EQ(address.hosts[1].at("host") + " " + address.hosts[1].at("port") + " " + address.hosts[1].at("dbname"), "::1 5433 shop");
+  EXPECT_EQ(address.hosts[0].at("host") + " " + address.hosts[0].at("port") + " " + address.hosts[0].at("password"),
+            "one 5432 p@ss");
+  EXPECT_EQ(address.hosts[1].at("host") + " " + address.hosts[1].at("port") + " " + address.hosts[1].at("dbname"),
+            "::1 5433 shop");
 }
 
 TEST(PostgresEndpoint, WantsATable) {
-  for (auto* url : {"postgres://host", "postgres://host/shop", "postgres://host/shop/", "postgres://host//orders", "postgres://host/a/b/c"}) {
+  for (auto* url : {"postgres://host", "postgres://host/shop", "postgres://host/shop/", "postgres://host//orders",
+                    "postgres://host/a/b/c"}) {
     EXPECT_FALSE(make_source(drivers::Endpoint::parse(url).value())) << url;
     EXPECT_FALSE(make_destination(drivers::Endpoint::parse(url).value())) << url;
   }
-  EXPECT_TRUE(make_source(drivers::Endpoint::parse("postgres://host/shop/orders?sslmode=verify-full&cursor=number").value()));
+  EXPECT_TRUE(make_source(drivers::Endpoint::parse("postgres://host/shop/orders?sslmode=verify-full&cursor=number")
+                              .value()));
   EXPECT_FALSE(make_source(drivers::Endpoint::parse("postgres://host/shop/orders?sslmode=sometimes").value()));
 }
 
@@ -60,7 +64,9 @@ TEST(Progress, NoGapIsClosedBeforeSomebodyAskedWhoWrites) {
   EXPECT_EQ(progress.gaps().size(), 1u);
 }
 
-TEST(Progress, ReadsTheOlderFormat) { EXPECT_EQ(Progress::parse("17 1 9 7 4 6").value().str(), "17 1 9 7 4 6 | 17 0 0 0 0"); }
+TEST(Progress, ReadsTheOlderFormat) {
+  EXPECT_EQ(Progress::parse("17 1 9 7 4 6").value().str(), "17 1 9 7 4 6 | 17 0 0 0 0");
+}
 
 TEST(Progress, KeepsTheStoredFormatOfTheLastRowsTransaction) {
   const std::string stored = "17 1 9 7 4 6 | 18 900 20 21 123456789 4294967295";
@@ -80,9 +86,15 @@ TEST(Progress, IsTakenUp) {
 }
 
 TEST(ScanPosition, KeepsItsStoredFormat) {
-  const std::string stored = R"(scan 17 5 0 2 "t.\"id\" text" 2 "2026-04-03 17:30:00+00" "a \\b" 7 7 18446744073709551615)";
+  const std::string stored =
+      R"(scan 17 5 0 2 "t.\"id\" text" 2 "2026-04-03 17:30:00+00" "a \\b" 7 7 18446744073709551615)";
   const tables::ScanPosition position{
-      .rows = 17, .checksum = 5, .repeats = 2, .order = "t.\"id\" text", .last = {"2026-04-03 17:30:00+00", "a \\b"}, .ahead = {7, 7, ~0UL}};
+      .rows = 17,
+      .checksum = 5,
+      .repeats = 2,
+      .order = "t.\"id\" text",
+      .last = {"2026-04-03 17:30:00+00", "a \\b"},
+      .ahead = {7, 7, ~0UL}};
   EXPECT_EQ(position.str(), stored);
   EXPECT_EQ(tables::ScanPosition::parse(stored).value_or(tables::ScanPosition()).str(), stored);
   EXPECT_FALSE(Progress::parse(stored));
@@ -116,8 +128,9 @@ TEST(ChangePosition, KeepsItsSecondStoredFormat) {
 }
 
 TEST(ChangePosition, KeepsItsStoredFormat) {
-  const std::string stored = R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":4,"ordinal":5,"tables":["7 \"public\".\"a b\""],)"
-                             R"("partial_snapshot":"8 \"id\"","last_key":["9"]})";
+  const std::string stored =
+      R"({"slot":"s","first_lsn":1,"count":2,"lsn":3,"commit_lsn":4,"ordinal":5,"tables":["7 \"public\".\"a b\""],)"
+      R"("partial_snapshot":"8 \"id\"","last_key":["9"]})";
   const auto position = flexi::connectors::postgres::ChangePosition::parse(stored);
   ASSERT_TRUE(position);
   EXPECT_EQ(position->tables.at(R"("public"."a b")"), 7U);

@@ -12,7 +12,8 @@ void Progress::take(std::int64_t number) {
     last_ = number;
     return;
   }
-  const auto found = std::find_if(gaps_.begin(), gaps_.end(), [number](auto& gap) { return gap.from <= number && number <= gap.to; });
+  const auto found =
+      std::find_if(gaps_.begin(), gaps_.end(), [number](auto& gap) { return gap.from <= number && number <= gap.to; });
   if (found == gaps_.end()) return;
   Gap upper{number + 1, found->to, found->writers};
   found->to = number - 1;
@@ -27,7 +28,9 @@ void Progress::note_writers(const Writers& writing) {
 
 void Progress::close_gaps(const Writers& were_writing) {
   const auto is_writing = [&were_writing](auto& writer) { return were_writing.contains(writer); };
-  std::erase_if(gaps_, [&](auto& gap) { return gap.writers && std::none_of(gap.writers->begin(), gap.writers->end(), is_writing); });
+  std::erase_if(gaps_, [&](auto& gap) {
+    return gap.writers && std::none_of(gap.writers->begin(), gap.writers->end(), is_writing);
+  });
 }
 
 void Progress::rewind(std::int64_t number) {
@@ -55,7 +58,9 @@ std::optional<Progress> Progress::parse(const std::string& text) {
   for (Gap gap; in >> gap.from >> gap.to;) progress.gaps_.push_back(gap);
   in.clear();
   progress.relation = progress.table;
-  if (char bar = 0; in >> bar) in >> progress.relation >> progress.horizon >> progress.table_file >> progress.sequence_file >> progress.last_checksum;
+  if (char bar = 0; in >> bar)
+    in >> progress.relation >> progress.horizon >> progress.table_file >> progress.sequence_file >>
+        progress.last_checksum;
   in >> progress.last_xmin;
   return progress;
 }

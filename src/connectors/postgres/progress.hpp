@@ -3,11 +3,13 @@
 
 // The checkpoint of a table source.
 //
-// Invariant: every committed row whose number is at most last() and in no gap has been read. Rows commit in a different order than they draw
-// their numbers, so a gap stays open until all transactions that were writing when it was found have ended.
+// Invariant: every committed row whose number is at most last() and in no gap has been read. Rows commit in a different
+// order than they draw their numbers, so a gap stays open until all transactions that were writing when it was found
+// have ended.
 //
-// Format: "TABLE RESTARTS SEQUENCE LAST [FROM TO]… | RELATION HORIZON TABLE_FILE SEQUENCE_FILE LAST_CHECKSUM [LAST_XMIN]", in decimal. Older
-// checkpoints end before the bar. The writers of a gap are not stored: after a restart, the current ones take their place.
+// Format: "TABLE RESTARTS SEQUENCE LAST [FROM TO]… | RELATION HORIZON TABLE_FILE SEQUENCE_FILE LAST_CHECKSUM
+// [LAST_XMIN]", in decimal. Older checkpoints end before the bar. The writers of a gap are not stored: after a restart,
+// the current ones take their place.
 
 #include <cstdint>
 #include <limits>
@@ -27,10 +29,11 @@ class Progress {
     std::optional<Writers> writers{};  ///< none: not looked up yet
   };
 
-  std::int64_t table = 0, restarts = 0;  ///< part of each id: the oid at the first read, and how often numbers were reused
-  std::int64_t relation = 0;             ///< the current oid, which differs from `table` after a restore
-  std::int64_t sequence = 0;             ///< the last number that the cursor's sequence was seen to have issued
-  std::int64_t horizon = 0;              ///< all transactions with a lower id had ended by then; 0: unknown
+  /// Part of each id: the oid at the first read, and how often numbers were reused.
+  std::int64_t table = 0, restarts = 0;
+  std::int64_t relation = 0;  ///< the current oid, which differs from `table` after a restore
+  std::int64_t sequence = 0;  ///< the last number that the cursor's sequence was seen to have issued
+  std::int64_t horizon = 0;   ///< all transactions with a lower id had ended by then; 0: unknown
   std::int64_t table_file = 0, sequence_file = 0;  ///< file nodes; TRUNCATE … RESTART IDENTITY changes both
   std::uint64_t last_checksum = 0;                 ///< XXH3 of the message of row last(); 0: unknown
   std::uint32_t last_xmin = 0;                     ///< the transaction that wrote that row; 0: unknown

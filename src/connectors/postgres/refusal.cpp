@@ -13,7 +13,8 @@ namespace {
 constexpr std::chrono::milliseconds kDiagnosisTimeout{1'000};
 
 bool is_too_long(std::string_view text, const Column& column) {
-  const auto characters = std::ranges::count_if(text.substr(0, text.find_last_not_of(' ') + 1), [](char c) { return (c & 0xc0) != 0x80; });
+  const auto characters =
+      std::ranges::count_if(text.substr(0, text.find_last_not_of(' ') + 1), [](char c) { return (c & 0xc0) != 0x80; });
   return column.max_length > 0 && static_cast<std::size_t>(characters) > column.max_length;
 }
 
@@ -23,7 +24,9 @@ std::optional<std::size_t> find_invalid_cell(Table& table, const Target& target,
     const auto& column = *row.columns[i];
     if (!row.cells[i] || is_raw(&column, target)) continue;
     const auto sql = "SELECT " + converted("$1::text", column) + "::" + column.declared_type + " IS NULL";
-    if (is_too_long(*row.cells[i], column) || !table.connection->ask(sql, {pg::text(std::string(*row.cells[i]))}, kDiagnosisTimeout)) return i;
+    if (is_too_long(*row.cells[i], column) ||
+        !table.connection->ask(sql, {pg::text(std::string(*row.cells[i]))}, kDiagnosisTimeout))
+      return i;
   }
   return std::nullopt;
 }
@@ -37,7 +40,8 @@ SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum IN (
   SELECT unnest(conkey) FROM pg_constraint WHERE conrelid = $1::oid AND conname = $2::text UNION ALL
   SELECT unnest(indkey::smallint[]) FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1::oid AND relname = $2::text))";
   const auto constraint = message.substr(begin + 2, message.size() - begin - 3);
-  const auto names = table.connection->ask(kSelect, {pg::number(table.oid), pg::text(std::string(constraint))}, kDiagnosisTimeout);
+  const auto names =
+      table.connection->ask(kSelect, {pg::number(table.oid), pg::text(std::string(constraint))}, kDiagnosisTimeout);
   for (std::size_t i = 0; names && i < row.columns.size(); ++i)
     for (int name = 0; name < names.value().size(); ++name)
       if (names.value().text(name, 0) == row.columns[i]->name) return i;
@@ -48,24 +52,32 @@ SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum IN (
 
 /// Triggers can raise any code, so the list names the classes that concern the connection, the server or the schema.
 bool concerns_one_record(std::string_view sqlstate) {
-  constexpr std::array kOthers{"", "08", "0A", "25", "26", "28", "3D", "3F", "40", "42", "53", "55", "57", "58", "72", "F0", "HV", "XX"};
+  constexpr std::array kOthers{"",   "08", "0A", "25", "26", "28", "3D", "3F", "40",
+                               "42", "53", "55", "57", "58", "72", "F0", "HV", "XX"};
   constexpr std::string_view kGeneratedAlways = "428C9", kSequenceExhausted = "2200H";
-  return sqlstate == kGeneratedAlways || (sqlstate != kSequenceExhausted && std::find(kOthers.begin(), kOthers.end(), sqlstate.substr(0, 2)) == kOthers.end());
+  return sqlstate == kGeneratedAlways ||
+         (sqlstate != kSequenceExhausted &&
+          std::find(kOthers.begin(), kOthers.end(), sqlstate.substr(0, 2)) == kOthers.end());
 }
 
 bool may_concern_one_record(std::string_view sqlstate) {
   constexpr std::array kClasses{"0A", "3F", "42", "55", "HV", "XX"};
   constexpr std::string_view kLockNotAvailable = "55P03";
-  return sqlstate != kLockNotAvailable && std::find(kClasses.begin(), kClasses.end(), sqlstate.substr(0, 2)) != kClasses.end();
+  return sqlstate != kLockNotAvailable &&
+         std::find(kClasses.begin(), kClasses.end(), sqlstate.substr(0, 2)) != kClasses.end();
 }
 
-core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error) {
-  auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));  // after "PostgreSQL 23505: "
+core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate,
+                             core::Error error) {
+  // After "PostgreSQL 23505: "
+  auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));
   auto cell = sqlstate.starts_with("23") ? find_constrained_cell(table, row, reason) : std::nullopt;
   if (!cell && (sqlstate.starts_with("22") || sqlstate == "23514")) cell = find_invalid_cell(table, target, row);
-  if (cell && sqlstate == "23505" && target.key.empty() && !target.payload) reason += " (to update existing rows, add ?upsert= with the key's columns)";
+  if (cell && sqlstate == "23505" && target.key.empty() && !target.payload)
+    reason += " (to update existing rows, add ?upsert= with the key's columns)";
   error.message =
-      cell ? runtime::cell_problem(row.columns[*cell]->name, row.cells[*cell].value_or(""), "is refused: " + reason) : "the table refuses the row: " + reason;
+      cell ? runtime::cell_problem(row.columns[*cell]->name, row.cells[*cell].value_or(""), "is refused: " + reason)
+           : "the table refuses the row: " + reason;
   if (error.kind != core::ErrorKind::conflict) error.kind = core::ErrorKind::invalid_argument;
   return error;
 }

@@ -7,12 +7,15 @@
 
 namespace flexi::connectors::postgres {
 
-/// Rewrites the server's refusal of one row so that it names the column and the value. It queries the server, outside any transaction.
-core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate, core::Error error);
+/// Rewrites the server's refusal of one row so that it names the column and the value. It queries the server, outside
+/// any transaction.
+core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate,
+                             core::Error error);
 
 /// Whether an error with this SQLSTATE is the fault of a row, rather than of the destination.
 bool concerns_one_record(std::string_view sqlstate);
-/// Whether it may do so nevertheless, as with a row security policy, a trigger's faulty branch or an extension's own error.
+/// Whether it may do so nevertheless, as with a row security policy, a trigger's faulty branch or an extension's own
+/// error.
 bool may_concern_one_record(std::string_view sqlstate);
 
 }  // namespace flexi::connectors::postgres

@@ -20,7 +20,8 @@ constexpr std::size_t kIdLength = 32;
 
 bool holds_ids(const Column& column) {
   const auto& type = column.base_type;
-  const bool holds_text = (column.is_string() && type != "name" && type != "\"char\"") || type == "uuid" || type == "bytea";
+  const bool holds_text =
+      (column.is_string() && type != "name" && type != "\"char\"") || type == "uuid" || type == "bytea";
   return holds_text && (column.max_length == 0 || column.max_length >= kIdLength);
 }
 
@@ -29,7 +30,8 @@ bool holds_json(const Column& column) { return column.category == 'U' && column.
 bool holds_several_dates(const Column& column) {
   const auto& type = column.base_type;
   return (column.category == 'A' || column.category == 'R') &&
-         (type.starts_with("date") || type.starts_with("timestamp") || (type.starts_with("ts") && type.find("range") != type.npos));
+         (type.starts_with("date") || type.starts_with("timestamp") ||
+          (type.starts_with("ts") && type.find("range") != type.npos));
 }
 
 /// Whether an element starts like "03/04/2026".
@@ -51,15 +53,28 @@ bool is_special_number(std::string_view text) {
 }  // namespace
 
 void WriteOptions::describe(runtime::OptionVisitor& v) {
-  v.field("id", id, "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates", {.never_empty = true});
-  v.field("payload", payload, "The column for the message. Without such a column, or with none, its fields go into the columns of the same names");
+  v.field(
+      "id", id,
+      "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates",
+      {.never_empty = true});
+  v.field("payload", payload,
+          "The column for the message. Without such a column, or with none, its fields go into the columns of the same "
+          "names");
   v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
-  v.field("envelope", envelope, "With no, the payload column gets the message's own value, without its key and headers");
-  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes", {.one_of = "rows, changes"});
-  v.field("document", document, "With apply=changes, the JSON column that receives the whole row or document; other fields then need no column");
-  v.field("triggers", triggers, "With apply=changes, which of the mirror's triggers, rules and foreign keys take effect; auto is none for a new mirror",
+  v.field("envelope", envelope,
+          "With no, the payload column gets the message's own value, without its key and headers");
+  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes",
+          {.one_of = "rows, changes"});
+  v.field(
+      "document", document,
+      "With apply=changes, the JSON column that receives the whole row or document; other fields then need no column");
+  v.field("triggers", triggers,
+          "With apply=changes, which of the mirror's triggers, rules and foreign keys take effect; auto is none for a "
+          "new mirror",
           {.one_of = "auto, none, replica, all"});
-  v.field("round", round, "A column may round a value that has more digits; otherwise rows cause a warning, and changes wait until it is widened");
+  v.field("round", round,
+          "A column may round a value that has more digits; otherwise rows cause a warning, and changes wait until it "
+          "is widened");
   v.field("create", create, "Create missing tables, add new columns and widen types");
   events.describe(v);
   clear.describe(v);
@@ -70,11 +85,16 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
 Result<Target> Target::of(const Table& table, const TableAddress& address, const WriteOptions& options) {
   const auto refuse = [&](const std::string& why) { return core::invalid_argument(address.name + ": " + why); };
   // A column that was created for a field has no role, even if its name is `payload` or `message_id`.
-  const auto find_role = [&table](const std::string& name) { return table.find(name) && !is_created(*table.find(name)) ? table.find(name) : nullptr; };
-  Target target{.id = options.id == WriteOptions::kNoId ? nullptr : options.id == WriteOptions::kDefaultId ? find_role(options.id) : table.find(options.id)};
+  const auto find_role = [&table](const std::string& name) {
+    return table.find(name) && !is_created(*table.find(name)) ? table.find(name) : nullptr;
+  };
+  Target target{.id = options.id == WriteOptions::kNoId        ? nullptr
+                      : options.id == WriteOptions::kDefaultId ? find_role(options.id)
+                                                               : table.find(options.id)};
   for (const auto& name : runtime::parse_list(options.upsert))
     if (!target.key.emplace_back(column_of_field(table, name, false)))
-      return core::invalid_argument(address.name + ": the option upsert names the column \"" + name + "\", which the table does not have");
+      return core::invalid_argument(address.name + ": the option upsert names the column \"" + name +
+                                    "\", which the table does not have");
   if (!target.key.empty()) {
     if (target.id && (!holds_ids(*target.id) || std::ranges::count(target.key, target.id) > 0)) target.id = nullptr;
     return target;
@@ -83,12 +103,14 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
   if (!target.id && options.id != WriteOptions::kDefaultId && options.id != WriteOptions::kNoId)
     return refuse("the table has no column for the messages' ids" + alter + " ADD COLUMN " + name + " text UNIQUE");
   if (target.id && !holds_ids(*target.id))
-    return refuse("the column " + name + " is " + target.id->declared_type + ", which cannot hold ids of 32 or more characters" + alter + " ALTER COLUMN " +
-                  name + " TYPE text; if the column is not meant for them, add ?id=none");
+    return refuse("the column " + name + " is " + target.id->declared_type +
+                  ", which cannot hold ids of 32 or more characters" + alter + " ALTER COLUMN " + name +
+                  " TYPE text; if the column is not meant for them, add ?id=none");
   target.searches_ids = target.id && table.has_children;
   target.payload = find_role(options.payload);
   if (target.payload && target.payload->is_generated)
-    return refuse("the column " + pg::quoted_name(options.payload) + " is GENERATED ALWAYS: name another with ?payload=");
+    return refuse("the column " + pg::quoted_name(options.payload) +
+                  " is GENERATED ALWAYS: name another with ?payload=");
   return target;
 }
 
@@ -113,16 +135,19 @@ Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
   }
   for (const auto* column : target_.key) {
     const auto index = static_cast<std::size_t>(std::ranges::find(row_.columns, column) - row_.columns.begin());
-    if (index == row_.columns.size() || !row_.cells[index]) return core::invalid_argument("column \"" + column->name + "\": the upsert key has no value");
+    if (index == row_.columns.size() || !row_.cells[index])
+      return core::invalid_argument("column \"" + column->name + "\": the upsert key has no value");
   }
   return core::ok();
 }
 
 /// A CSV row that has a cell for the payload column, and none without a column, as in an export of the same table.
 bool RowConverter::is_row_of_table(const core::Outgoing& outgoing) {
-  if (!outgoing.is_csv_row || target_.payload->base_type == "bytea" || !parser_.parse(outgoing.record.value_bytes())) return false;
+  if (!outgoing.is_csv_row || target_.payload->base_type == "bytea" || !parser_.parse(outgoing.record.value_bytes()))
+    return false;
   const auto column_of = [this](const runtime::JsonMember& field) { return table_.find_similar(field.name); };
-  return std::ranges::count(parser_.members(), target_.payload, column_of) == 1 && std::ranges::count(parser_.members(), nullptr, column_of) == 0;
+  return std::ranges::count(parser_.members(), target_.payload, column_of) == 1 &&
+         std::ranges::count(parser_.members(), nullptr, column_of) == 0;
 }
 
 std::string_view RowConverter::keep_as_json(std::string_view text) {
@@ -139,8 +164,9 @@ RowConverter::Cell RowConverter::payload_cell(const core::Record& record) {
 
 Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
   if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
-    return core::not_found("the table has no column \"" + options_.payload +
-                           "\", so a message must be a JSON object with the fields of a row (for CSV, add ?format=csv to the source)");
+    return core::not_found(
+        "the table has no column \"" + options_.payload +
+        "\", so a message must be a JSON object with the fields of a row (for CSV, add ?format=csv to the source)");
   const auto& fields = parser_.members();
   if (!std::ranges::equal(fields, field_names_, {}, &runtime::JsonMember::name)) {
     FLEXI_TRY(match_columns(fields));
@@ -148,14 +174,17 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
   for (std::size_t i = 0; i < fields.size(); ++i) {
     const auto* column = field_columns_[i];
     if (!column) continue;
-    const auto cell = is_json_null(fields[i], *column, outgoing.schema) ? Result<Cell>(Cell("null")) : cell_of(fields[i], *column, outgoing.is_csv_row);
+    const auto cell = is_json_null(fields[i], *column, outgoing.schema)
+                          ? Result<Cell>(Cell("null"))
+                          : cell_of(fields[i], *column, outgoing.is_csv_row);
     if (!cell) return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text, cell.error().message));
     if (column->is_generated && !(column->is_identity && std::ranges::count(target_.key, column) > 0)) {
       if (outgoing.is_csv_row && !cell.value()) continue;
-      return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text,
-                                                          column->is_identity
-                                                              ? "is for a GENERATED ALWAYS column (to keep such values, add ?upsert=" + column->name + ")"
-                                                              : "is for a GENERATED ALWAYS column: remove the field, for example by a shape"));
+      return core::invalid_argument(runtime::cell_problem(
+          column->name, fields[i].text,
+          column->is_identity
+              ? "is for a GENERATED ALWAYS column (to keep such values, add ?upsert=" + column->name + ")"
+              : "is for a GENERATED ALWAYS column: remove the field, for example by a shape"));
     }
     if (column == target_.id && cell.value().value_or("").empty()) continue;
     row_.has_own_id |= column == target_.id;
@@ -173,8 +202,8 @@ Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>&
     if (!column) return core::not_found("the table has no column \"" + std::string(field.name) + "\"");
     if (const auto earlier = std::ranges::find(columns, column); earlier != columns.end()) {
       if (const auto other = fields[static_cast<std::size_t>(earlier - columns.begin())].name; other != field.name)
-        return core::not_found("the fields \"" + std::string(other) + "\" and \"" + std::string(field.name) + "\" both match the column \"" + column->name +
-                               "\"");
+        return core::not_found("the fields \"" + std::string(other) + "\" and \"" + std::string(field.name) +
+                               "\" both match the column \"" + column->name + "\"");
       *earlier = nullptr;
     }
     columns.push_back(column);
@@ -188,7 +217,9 @@ Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>&
 bool RowConverter::is_json_null(const runtime::JsonMember& field, const Column& column, std::string_view schema) {
   if (field.kind != Kind::null || schema.empty() || !holds_json(column)) return false;
   const auto parsed = schemas_.get(schema);
-  return parsed && std::ranges::any_of(parsed.value()->objects, [&](auto& object) { return object.kind == tables::kJsonNullKind && object.name == field.name; });
+  return parsed && std::ranges::any_of(parsed.value()->objects, [&](auto& object) {
+           return object.kind == tables::kJsonNullKind && object.name == field.name;
+         });
 }
 
 Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv) {
@@ -199,7 +230,8 @@ Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& fiel
   if (cells_.is_null(field.text)) return Cell();
   // The result must not depend on whether a created column has been widened to text yet.
   if (is_created(column) && is_csv && field.text.empty()) return Cell();
-  if (is_created(column) && (column.category == 'E' || column.category == 'Z')) return Cell(field.text);  // a label or "char" may be blank
+  // A label or "char" may be blank.
+  if (is_created(column) && (column.category == 'E' || column.category == 'Z')) return Cell(field.text);
   return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
 }
 
@@ -209,7 +241,9 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
   if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
   const auto& options = cells_;
   if (column.category == 'N' && !column.base_type.starts_with("reg")) {
-    if (runtime::is_json_number(text) && (options.decimal.empty() || options.decimal == "." || text.find('.') == text.npos)) return Cell(text);
+    if (runtime::is_json_number(text) &&
+        (options.decimal.empty() || options.decimal == "." || text.find('.') == text.npos))
+      return Cell(text);
     auto number = runtime::read_number(text, options);
     if (number) return Cell(keep(std::move(number).value()));
     const bool has_currency = column.is_money() && text.find_first_not_of("0123456789.,+- ") != text.npos;
@@ -223,9 +257,10 @@ Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, con
       if (!runtime::read_number(digits, {.decimal = "."})) return amount.error();
     }
   }
-  const bool is_iso_date =
-      (text.size() >= 10 && text[4] == '-' && text[7] == '-') || (!is_csv && options.dates.empty() && text.find_first_not_of("0123456789") >= 6);
-  if (column.category == 'D' && !is_iso_date && (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {
+  const bool is_iso_date = (text.size() >= 10 && text[4] == '-' && text[7] == '-') ||
+                           (!is_csv && options.dates.empty() && text.find_first_not_of("0123456789") >= 6);
+  if (column.category == 'D' && !is_iso_date &&
+      (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {
     FLEXI_TRY(auto date, runtime::read_date(text, options));
     if (date) return Cell(keep(std::move(*date)));
   }

@@ -34,7 +34,7 @@ struct Target {
   const Column* id = nullptr;        ///< for message ids
   const Column* payload = nullptr;   ///< null: the message's fields go into their columns
   std::vector<const Column*> key{};  ///< of an upsert
-  bool searches_ids = false;         ///< a trigger or rule may move rows to child tables, where no conflict reveals a known id
+  bool searches_ids = false;  ///< a trigger or rule may move rows to child tables, where no conflict reveals a known id
 
   /// Neither ids nor a key prevent duplicates.
   bool needs_cursor() const { return !id && key.empty(); }
@@ -42,17 +42,20 @@ struct Target {
   static core::Result<Target> of(const Table& table, const TableAddress& address, const WriteOptions& options);
 };
 
-/// A row in the input syntax of its columns. Cells of structured columns are JSON, and those of a bytea payload are raw.
+/// A row in the input syntax of its columns. Cells of structured columns are JSON, and those of a bytea payload are
+/// raw.
 struct Row {
   std::vector<const Column*> columns;
   std::vector<std::optional<std::string_view>> cells;
   bool has_own_id = false;  ///< the id column's value is a field of the message
 };
 
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not change meanwhile
+/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not
+/// change meanwhile
 class RowConverter {
  public:
-  RowConverter(const Table& table, const Target& target, const WriteOptions& options) : table_(table), target_(target), options_(options) {}
+  RowConverter(const Table& table, const Target& target, const WriteOptions& options)
+      : table_(table), target_(target), options_(options) {}
 
   /// @return invalid_argument that names the column and the value; not_found for a field without a column
   core::Result<void> convert(const core::Outgoing& outgoing);
@@ -78,7 +81,7 @@ class RowConverter {
   runtime::CellOptions cells_ = options_.cells;  ///< the destination's, completed by that format
   runtime::JsonMembers parser_;
   tables::ParsedSchemas schemas_;
-  std::vector<std::string> field_names_;       ///< of the last message whose fields all had a column
+  std::vector<std::string> field_names_;      ///< of the last message whose fields all had a column
   std::vector<const Column*> field_columns_;  ///< one for each name; null: a later field has the same name
   std::deque<std::string> texts_;
   Row row_;

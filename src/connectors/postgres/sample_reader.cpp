@@ -6,12 +6,14 @@
 
 namespace flexi::connectors::postgres {
 
-drivers::changes::RowSamples::Reader sample_reader(pg::BlockingConnection& connection, const Mirror& mirror, SampleKind kind, std::chrono::milliseconds timeout) {
+drivers::changes::RowSamples::Reader sample_reader(pg::BlockingConnection& connection, const Mirror& mirror,
+                                                   SampleKind kind, std::chrono::milliseconds timeout) {
   using Digest = std::optional<std::uint64_t>;
   auto definition = runtime::murmur64(mirror.output_settings, static_cast<std::uint64_t>(kind));
   // A sample from before the table had children lacks ONLY, and would now include their rows.
   if (mirror.scope != mirror.address.table) definition = runtime::murmur64(mirror.scope, definition);
-  for (const auto& [name, column] : mirror.definition.columns) definition = runtime::murmur64(column.declared_type, runtime::murmur64(name, definition));
+  for (const auto& [name, column] : mirror.definition.columns)
+    definition = runtime::murmur64(column.declared_type, runtime::murmur64(name, definition));
   for (const auto& [name, limit] : mirror.limits)
     for (const auto& label : limit.labels) definition = runtime::murmur64(label, definition);
   const auto read = [&connection, &mirror, kind, timeout](const std::string& query) -> core::Result<Digest> {

@@ -21,8 +21,9 @@ std::string pool_key(const TableAddress& address, bool with_login) {
   return key;
 }
 
-/// A commit that waits for a synchronous standby has no time-out, and outlives its client. Each further attempt would leave another backend behind.
-/// Terminating it would make its rows visible, so that the next attempt counted them as stored although no standby has them.
+/// A commit that waits for a synchronous standby has no time-out, and outlives its client. Each further attempt would
+/// leave another backend behind. Terminating it would make its rows visible, so that the next attempt counted them as
+/// stored although no standby has them.
 core::Result<void> check_standby(pg::BlockingConnection& connection) {
   constexpr const char* kSelectStuckCommits = R"(
 SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - interval '3 s' AND datname = current_database() AND usename = session_user
@@ -30,7 +31,8 @@ SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now(
   const auto stuck = connection.ask(kSelectStuckCommits, {}, kServerTimeout);
   if (!stuck && connection.is_broken()) return stuck.error();
   if (!stuck || stuck.value().size() == 0) return core::ok();
-  return core::unavailable("commits wait for a synchronous standby: start it, or remove it from synchronous_standby_names");
+  return core::unavailable(
+      "commits wait for a synchronous standby: start it, or remove it from synchronous_standby_names");
 }
 
 }  // namespace
@@ -48,7 +50,8 @@ core::Result<bool> SharedConnection::borrow(Pointer& connection) {
     return loan.is_continuous;
   }
   FLEXI_TRY(connection, connect(address_, interrupted_));
-  if (auto set = connection->set_statement_timeout(kServerTimeout); !set) return about(address_, std::move(set).error());
+  if (auto set = connection->set_statement_timeout(kServerTimeout); !set)
+    return about(address_, std::move(set).error());
   if (auto checked = check_standby(*connection); !checked) return about(address_, std::move(checked).error());
   return false;
 }

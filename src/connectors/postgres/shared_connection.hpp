@@ -13,7 +13,8 @@ namespace flexi::connectors::postgres {
 /// Equal for addresses whose connections are interchangeable.
 std::string login_key(const TableAddress& address);
 
-/// Lends a destination a connection for one delivery. Destinations keep no state in a session, as they must also work behind PgBouncer.
+/// Lends a destination a connection for one delivery. Destinations keep no state in a session, as they must also work
+/// behind PgBouncer.
 class SharedConnection {
  public:
   using Pointer = std::unique_ptr<pg::BlockingConnection>;

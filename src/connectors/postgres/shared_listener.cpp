@@ -19,7 +19,9 @@ SharedListener::~SharedListener() {
 bool SharedListener::wait(const std::string& channel, std::uint64_t& seen, std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
   auto& state = channels_[channel];
-  return state.changed.wait_for(lock, timeout, [&] { return std::exchange(seen, state.notifications) != state.notifications; });
+  return state.changed.wait_for(lock, timeout, [&] {
+    return std::exchange(seen, state.notifications) != state.notifications;
+  });
 }
 
 void SharedListener::run() {

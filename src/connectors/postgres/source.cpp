@@ -37,11 +37,16 @@ struct ReadOptions {
   ChangeOptions changes{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v) {
-    v.field("cursor", columns.cursor, "An integer column that increases from row to row, a timestamp column, or none to read all rows once",
+    v.field("cursor", columns.cursor,
+            "An integer column that increases from row to row, a timestamp column, or none to read all rows once",
             {.never_empty = true});
-    v.field("query", query, "A SELECT to read instead of a table; once, unless cursor names one of its timestamp columns");
-    v.field("lag", lag, "With a timestamp cursor, how much earlier than the start of its transaction a row's time may be", {.least = 10});
-    v.field("payload", columns.payload, "The column that is the message. Without such a column, or with none, the whole row is");
+    v.field("query", query,
+            "A SELECT to read instead of a table; once, unless cursor names one of its timestamp columns");
+    v.field("lag", lag,
+            "With a timestamp cursor, how much earlier than the start of its transaction a row's time may be",
+            {.least = 10});
+    v.field("payload", columns.payload,
+            "The column that is the message. Without such a column, or with none, the whole row is");
     v.field("listen", listen, "The NOTIFY channel that announces new rows; by default the table's name");
     v.field("poll", poll, "How often to query without a notification", {.least = 10});
     changes.describe(v);
@@ -49,7 +54,9 @@ struct ReadOptions {
   }
 };
 
-std::uint64_t message_checksum(std::optional<std::string_view> message) { return message ? XXH3_64bits(message->data(), message->size()) : 1; }
+std::uint64_t message_checksum(std::optional<std::string_view> message) {
+  return message ? XXH3_64bits(message->data(), message->size()) : 1;
+}
 
 /// Reads one relation of one server.
 class TableReader {
@@ -71,14 +78,16 @@ class TableReader {
       connection_.give_back(outbox_.table());
       if (!more && progress_.gaps().size() <= kMaxOpenGaps) intake_.report_caught_up();
       if (!more && !intake_.stopping()) {
-        FLEXI_TRY(connection_.wait_for_notification(outbox_.table(), progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
+        FLEXI_TRY(connection_.wait_for_notification(outbox_.table(),
+                                                    progress_.gaps().empty() ? poll_ : std::min(poll_, kGapPoll)));
       }
     }
     return core::ok();
   }
 
  private:
-  /// Keeps the position in a restored copy of the table, and starts over in any other. @return false: it is empty, so it may be either
+  /// Keeps the position in a restored copy of the table, and starts over in any other. @return false: it is empty, so
+  /// it may be either
   Result<bool> adopt_relation() {
     if (progress_.relation == outbox_.oid()) return true;
     FLEXI_TRY(const bool empty, outbox_.is_empty());
@@ -90,7 +99,8 @@ class TableReader {
     }
     if (!restored) {
       if (progress_.last() != Progress::kBeforeAll)
-        intake_.report_notice("warning: " + outbox_.name() + ": the table or view was replaced, so all its rows are read");
+        intake_.report_notice("warning: " + outbox_.name() +
+                              ": the table or view was replaced, so all its rows are read");
       progress_ = {};
       progress_.table = outbox_.oid();
     }
@@ -105,7 +115,9 @@ class TableReader {
   Result<bool> has_last_row() {
     bool found = false;
     if (progress_.last_checksum == 0) return false;
-    const auto compare = [&](std::int64_t number, auto message) { found = number == progress_.last() && message_checksum(message) == progress_.last_checksum; };
+    const auto compare = [&](std::int64_t number, auto message) {
+      found = number == progress_.last() && message_checksum(message) == progress_.last_checksum;
+    };
     FLEXI_TRY(outbox_.read_after(progress_.last() - 1, 1, compare));
     return found;
   }
@@ -116,15 +128,18 @@ class TableReader {
       progress_.horizon = state.horizon;
       return check_highest_number(0);
     }
-    const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;  // a partitioned table has none
-    const bool truncated = progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
+    // A partitioned table has none.
+    const bool new_table_file = state.table_file != progress_.table_file || state.table_file == 0;
+    const bool truncated =
+        progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
     if (truncated || *state.sequence < progress_.sequence) {
       FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
       if (position < progress_.last()) progress_.rewind(position);
       warnings_.forget();
       changed_ = true;
     } else {
-      FLEXI_TRY(progress_.table_file != 0 && new_table_file ? check_rebuilt_table(state.table_file) : check_highest_number(last_row_horizon_));
+      FLEXI_TRY(progress_.table_file != 0 && new_table_file ? check_rebuilt_table(state.table_file)
+                                                            : check_highest_number(last_row_horizon_));
     }
     progress_.sequence = *state.sequence;
     progress_.horizon = state.horizon;
@@ -137,7 +152,9 @@ class TableReader {
   /// @param horizon rows that are older than this are no refill; 0: any may be
   Result<void> check_highest_number(std::int64_t horizon) {
     const auto now = std::chrono::steady_clock::now();
-    if (warnings_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll || now < next_number_check_) return core::ok();
+    if (warnings_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll ||
+        now < next_number_check_)
+      return core::ok();
     next_number_check_ = now + kHighestNumberPoll;
     FLEXI_TRY(const auto highest, outbox_.highest_row(std::numeric_limits<std::int64_t>::max(), horizon));
     if (highest && highest->number < progress_.last() && highest->may_be_new) warnings_.row_gone(progress_.last());
@@ -187,7 +204,8 @@ class TableReader {
     return end_page();
   }
 
-  /// A sequence that was set back and has caught up between two polls shows only in the rows, where it looks like an update.
+  /// A sequence that was set back and has caught up between two polls shows only in the rows, where it looks like an
+  /// update.
   Result<void> read_new_rows() {
     const auto last = progress_.last(), horizon = std::exchange(read_horizon_, progress_.horizon);
     const bool compares = progress_.last_checksum != 0;
@@ -204,7 +222,8 @@ class TableReader {
     const bool is_rewritten = former_xmin != 0 && outbox_.xmin() != 0 && former_xmin != outbox_.xmin();
     changed_ |= is_rewritten;
     if (checksum != progress_.last_checksum)
-      warnings_.row_changed(progress_.last(), checksum, tables::CursorWarnings::kContinues, ". To follow updates, use a timestamp cursor or ?changes=");
+      warnings_.row_changed(progress_.last(), checksum, tables::CursorWarnings::kContinues,
+                            ". To follow updates, use a timestamp cursor or ?changes=");
     else if (is_rewritten) warnings_.row_rewritten(progress_.last(), outbox_.xmin());
   }
 
@@ -212,9 +231,11 @@ class TableReader {
   bool end_page() {
     const bool full = page_rows_ >= page_limit_;
     if (outbox_.has_lost_bounds() && !std::exchange(has_warned_of_bounds_, true))
-      intake_.report_notice("warning: an array that does not begin at 1 loses its bounds (to keep them, read a view that casts the column to text)");
+      intake_.report_notice("warning: an array that does not begin at 1 loses its bounds (to keep them, read a view "
+                            "that casts the column to text)");
     push();
-    if (page_rows_ > 0) page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
+    if (page_rows_ > 0)
+      page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
     page_rows_ = page_bytes_ = 0;
     return full;
   }
@@ -227,7 +248,9 @@ class TableReader {
       last_row_horizon_ = progress_.horizon;
     }
     progress_.take(number);
-    core::Origin origin{.partition = partition_, .sequence = static_cast<std::uint64_t>(number), .schema = outbox_.schema()};
+    core::Origin origin{.partition = partition_,
+                        .sequence = static_cast<std::uint64_t>(number),
+                        .schema = outbox_.schema()};
     if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
     if (outbox_.is_binary()) add_bytes(message, origin);
     else add_text(message.value_or(""), origin);
@@ -235,7 +258,8 @@ class TableReader {
     ++page_rows_;
     page_bytes_ += message.value_or("").size();
     unpushed_bytes_ += message.value_or("").size();
-    // push() can block, and the open query holds a snapshot and a lock. So it is called here only if the page is much larger than expected.
+    // push() can block, and the open query holds a snapshot and a lock. So it is called here only if the page is much
+    // larger than expected.
     if (unpushed_bytes_ > 4 * kPageBytes) push();
   }
 
@@ -272,7 +296,7 @@ class TableReader {
   const milliseconds poll_;
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
-  std::int64_t read_horizon_ = progress_.horizon;  ///< from before the last read
+  std::int64_t read_horizon_ = progress_.horizon;      ///< from before the last read
   std::int64_t last_row_horizon_ = progress_.horizon;  ///< from before the highest row was read
   std::chrono::steady_clock::time_point next_number_check_{};
   tables::CursorWarnings warnings_{intake_, outbox_.name()};
@@ -321,7 +345,8 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
  private:
   enum class Mode { by_number, by_time, once, once_by_default };
   static constexpr const char* kReadOnceWarning =
-      "it has no integer column \"id\", so it is read only once (to follow it, add ?cursor= with an integer or timestamp column)";
+      "it has no integer column \"id\", so it is read only once (to follow "
+      "it, add ?cursor= with an integer or timestamp column)";
 
   Result<void> describe(Table& table) const {
     const auto described = options_.query.empty() ? table.describe(address_) : core::ok();
@@ -340,7 +365,8 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
       else if (must_scan || (cursor && cursor->base_type.starts_with("timestamp"))) mode = Mode::by_time;
     }
     if (mode != Mode::by_number && columns.is_payload_given && columns.payload != "none")
-      return core::invalid_argument(address_.name + ": the option payload requires an integer cursor; otherwise use the step `set $ = $.column`");
+      return core::invalid_argument(
+          address_.name + ": the option payload requires an integer cursor; otherwise use the step `set $ = $.column`");
     if (mode != Mode::by_time && options_.is_lag_given)
       return core::invalid_argument(address_.name + ": the option lag requires ?cursor= with a timestamp column");
     return mode;
@@ -359,8 +385,10 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
     }
     if (mode == Mode::once_by_default) intake.report_notice("warning: " + address_.name + ": " + kReadOnceWarning);
     RowScanner scanner(address_, std::move(table), options_.query);
-    const TimeCursor cursor{.column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
-    FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, connection, cursor, intake) : read_once(scanner, intake));
+    const TimeCursor cursor{
+        .column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
+    FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, connection, cursor, intake)
+                                    : read_once(scanner, intake));
     return true;
   }
 
@@ -383,17 +411,23 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
 Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
   ReadOptions options;
   FLEXI_TRY(read_own_options(from, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  const auto is_given = [&from](std::string_view name) { return std::ranges::any_of(from.options, [name](auto& option) { return option.first == name; }); };
-  if (is_given("changes") && (is_given("query") || is_given("lag"))) return from.wrong("the options query and lag have no effect with changes");
+  const auto is_given = [&from](std::string_view name) {
+    return std::ranges::any_of(from.options, [name](auto& option) { return option.first == name; });
+  };
+  if (is_given("changes") && (is_given("query") || is_given("lag")))
+    return from.wrong("the options query and lag have no effect with changes");
   if (is_given("changes")) return make_change_source(from, options.changes, options.tls);
   if (is_given("events")) return from.wrong("option events requires changes");
-  if (is_given("snapshot") || is_given("slot") || is_given("publication")) return from.wrong("the options snapshot, slot and publication require changes");
+  if (is_given("snapshot") || is_given("slot") || is_given("publication"))
+    return from.wrong("the options snapshot, slot and publication require changes");
   options.columns.is_payload_given = is_given("payload");
   options.is_cursor_given = is_given("cursor");
   options.is_lag_given = is_given("lag");
   if (is_given("query") && (options.query.empty() || from.path.find('/') < from.path.size() - 1))
-    return from.wrong("option query takes the place of the table: write postgres://user:password@host/database?query=SELECT …");
-  FLEXI_TRY(auto address, is_given("query") ? TableAddress::of_database(from, options.tls) : TableAddress::of(from, options.tls));
+    return from.wrong(
+        "option query takes the place of the table: write postgres://user:password@host/database?query=SELECT …");
+  FLEXI_TRY(auto address,
+            is_given("query") ? TableAddress::of_database(from, options.tls) : TableAddress::of(from, options.tls));
   return std::unique_ptr<core::Source>(std::make_unique<TableSource>(std::move(address), std::move(options)));
 }
 

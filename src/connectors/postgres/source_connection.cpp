@@ -18,7 +18,8 @@ constexpr std::chrono::seconds kSourceSetupTimeout{30};
 
 Result<std::string> prepare_for_sharing(const TableAddress& address, pg::BlockingConnection& connection) {
   constexpr const char* kSelectInstance =
-      "SELECT extract(epoch FROM pg_postmaster_start_time()) || ' ' || oid FROM pg_database WHERE datname = current_database()";
+      "SELECT extract(epoch FROM pg_postmaster_start_time()) || ' ' || oid FROM "
+      "pg_database WHERE datname = current_database()";
   auto found = connection.run(std::string(kExactOutput) + "; " + kSelectInstance, kSourceSetupTimeout);
   if (!found) return about(address, std::move(found).error());
   return std::string(found.value().text(0, 0));
@@ -37,28 +38,34 @@ SourceConnection::SourceConnection(const TableAddress& address, core::Intake& in
 Result<void> SourceConnection::borrow(Table& table) {
   FLEXI_TRY(pool_.borrow(table.connection));
   if (address_.table.empty() || !pool_.is_congested()) return core::ok();
-  auto locked = table.connection->run("SELECT set_config('lock_timeout', '100', true); SELECT FROM " + address_.table + " LIMIT 0", kSourceSetupTimeout);
+  auto locked = table.connection->run("SELECT set_config('lock_timeout', '100', true); SELECT FROM " + address_.table +
+                                          " LIMIT 0",
+                                      kSourceSetupTimeout);
   if (!locked && table.connection->is_broken()) return about(address_, std::move(locked).error());
   if (locked || table.connection->state() != "55P03") return core::ok();  // the poll explains other errors
   give_back(table);
-  return core::unavailable(address_.name + ": the table is locked (pg_locks shows by whom); reading resumes once it is free");
+  return core::unavailable(address_.name +
+                           ": the table is locked (pg_locks shows by whom); reading resumes once it is free");
 }
 
 Result<void> SourceConnection::listen(Table& table, const std::string& channel) try {
   channel_ = channel;
   if (channel.empty()) return core::ok();
   if (pool_.is_shared()) listener_ = drivers::shared_by_key<SharedListener>(login_key(address_), address_);
-  else if (auto listening = table.connection->run("LISTEN " + pg::quoted_name(channel), kSourceSetupTimeout); !listening)
+  else if (auto listening = table.connection->run("LISTEN " + pg::quoted_name(channel), kSourceSetupTimeout);
+           !listening)
     return about(address_, std::move(listening).error());
   return core::ok();
 } catch (const std::system_error& error) {
-  return core::unavailable(address_.name + ": the system allows no more threads, and LISTEN needs one: raise the limit", error.what());
+  return core::unavailable(address_.name + ": the system allows no more threads, and LISTEN needs one: raise the limit",
+                           error.what());
 }
 
 Result<void> SourceConnection::wait_for_notification(Table& table, std::chrono::milliseconds timeout) {
   constexpr std::chrono::milliseconds kStopCheckInterval{250};
   if (listener_) {
-    while (timeout.count() > 0 && !intake_.stopping() && !listener_->wait(channel_, notifications_, std::min(timeout, kStopCheckInterval)))
+    while (timeout.count() > 0 && !intake_.stopping() &&
+           !listener_->wait(channel_, notifications_, std::min(timeout, kStopCheckInterval)))
       timeout -= kStopCheckInterval;
   } else if (pool_.is_shared()) {
     intake_.sleep(timeout);

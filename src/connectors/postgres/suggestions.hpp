@@ -26,24 +26,30 @@ inline std::string suggest_among(pg::BlockingConnection& connection, const std::
 inline std::string suggest_table(pg::BlockingConnection& connection, const TableAddress& address) {
   auto typed = address.table;
   std::erase(typed, '"');
-  const std::string tables = "FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace "
-                             "WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname NOT IN ('pg_catalog', 'information_schema')";
+  const std::string tables =
+      "FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace "
+      "WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname NOT IN ('pg_catalog', 'information_schema')";
   return suggest_among(connection, typed,
-                       "SELECT relname::text " + tables + " AND pg_table_is_visible(c.oid) UNION ALL SELECT nspname || '.' || relname " + tables);
+                       "SELECT relname::text " + tables +
+                           " AND pg_table_is_visible(c.oid) UNION ALL SELECT nspname || '.' || relname " + tables);
 }
 
 /// Asks the server's maintenance database.
-inline std::string suggest_database(std::map<std::string, std::string> keywords, const std::function<bool()>& interrupted) {
+inline std::string suggest_database(std::map<std::string, std::string> keywords,
+                                    const std::function<bool()>& interrupted) {
   const auto typed = keywords["dbname"];
   keywords["dbname"] = "postgres";
   keywords.erase("replication");
   std::string state;
   const auto connection = pg::BlockingConnection::open(std::move(keywords), 2 * kSuggestionTimeout, state, interrupted);
-  return connection ? suggest_among(*connection.value(), typed, "SELECT datname::text FROM pg_database WHERE NOT datistemplate") : "";
+  return connection ? suggest_among(*connection.value(), typed,
+                                    "SELECT datname::text FROM pg_database WHERE NOT datistemplate")
+                    : "";
 }
 
 /// Adds the suggestion to Table::describe()'s error, after the address, because it ends with SQL.
-inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection, const TableAddress& address) {
+inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection,
+                                        const TableAddress& address) {
   if (error.kind == core::ErrorKind::not_found && error.message.starts_with(address.name))
     error.message.insert(address.name.size(), suggest_table(connection, address));
   return error;

@@ -20,7 +20,8 @@ using drivers::postgres::quoted_name;
 namespace {
 
 constexpr std::chrono::milliseconds kConnect{3'000}, kLookUp{1'500};
-constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";  // libpq before 16 finds the system's only so
+// Libpq before 16 finds the system's only so.
+constexpr const char* kCertificates = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Follows domains down to their base types.
 constexpr const char* kDescribeColumns = R"(
@@ -52,29 +53,35 @@ std::string environment_variable(const char* name) {
   return value ? value : "";
 }
 
-/// PGSSLMODE applies to an address without the option, unless it would weaken the default: it may be meant for another server.
+/// PGSSLMODE applies to an address without the option, unless it would weaken the default: it may be meant for another
+/// server.
 std::string sslmode_of(const drivers::Endpoint& endpoint, const TableAddress::Tls& tls) {
   const auto inherited = environment_variable("PGSSLMODE");
   const bool is_given = std::ranges::any_of(endpoint.options, [](auto& option) { return option.first == "sslmode"; });
   if (!is_given && tls.sslrootcert == "system") return "verify-full";
-  if (!is_given && endpoint.option("ssl") == "true") return inherited.starts_with("verify") ? inherited : "require";  // as libpq reads it
+  // As libpq reads it.
+  if (!is_given && endpoint.option("ssl") == "true") return inherited.starts_with("verify") ? inherited : "require";
   if (!is_given && endpoint.option("ssl") == "false") return "disable";
   return is_given || inherited.empty() || inherited == "disable" || inherited == "allow" ? tls.sslmode : inherited;
 }
 
 Result<void> check_provider_options(const drivers::Endpoint& endpoint, const std::string& sslmode) {
-  const auto ssl = endpoint.option("ssl"), schema = endpoint.option("schema"), encoding = runtime::folded(endpoint.option("client_encoding"));
-  if (!ssl.empty() && ssl != "true" && ssl != "false") return endpoint.wrong("option ssl must be true or false; sslmode has further choices");
+  const auto ssl = endpoint.option("ssl"), schema = endpoint.option("schema"),
+             encoding = runtime::folded(endpoint.option("client_encoding"));
+  if (!ssl.empty() && ssl != "true" && ssl != "false")
+    return endpoint.wrong("option ssl must be true or false; sslmode has further choices");
   if (ssl == "true" && sslmode != "require" && !sslmode.starts_with("verify"))
     return endpoint.wrong("ssl=true contradicts sslmode=" + sslmode + ": remove one");
   if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
     return endpoint.wrong("option client_encoding must be utf8; the server converts from the database's encoding");
-  if (!schema.empty() && schema != "public") return endpoint.wrong("option schema must be public: remove it, and name tables as " + schema + ".TABLE");
+  if (!schema.empty() && schema != "public")
+    return endpoint.wrong("option schema must be public: remove it, and name tables as " + schema + ".TABLE");
   return core::ok();
 }
 
 Result<std::map<std::string, std::string>> driver_keywords(const drivers::Endpoint& endpoint) {
-  constexpr std::string_view kSessionKinds[] = {"any", "read-write", "read-only", "primary", "standby", "prefer-standby"};
+  constexpr std::string_view kSessionKinds[] = {"any",     "read-write", "read-only",
+                                                "primary", "standby",    "prefer-standby"};
   std::map<std::string, std::string> keywords;
   if (endpoint.hosts.size() > 1) keywords["target_session_attrs"] = "read-write";  // selects the primary
   for (const auto& [name, value] : endpoint.options) {
@@ -82,13 +89,15 @@ Result<std::map<std::string, std::string>> driver_keywords(const drivers::Endpoi
     if (name == "connect_timeout" && value.find_first_not_of("0123456789") != value.npos)
       return endpoint.wrong("option connect_timeout must be a number of seconds");
     if (name == "target_session_attrs" && std::ranges::count(kSessionKinds, value) == 0)
-      return endpoint.wrong("option target_session_attrs must be any, read-write, read-only, primary, standby or prefer-standby");
+      return endpoint
+          .wrong("option target_session_attrs must be any, read-write, read-only, primary, standby or prefer-standby");
     keywords[name] = value;
   }
   return keywords;
 }
 
-/// libpq ignores connect_timeout when it connects without blocking. It is limited, because a stop may have to wait for it.
+/// libpq ignores connect_timeout when it connects without blocking. It is limited, because a stop may have to wait for
+/// it.
 std::chrono::milliseconds connect_timeout_of(const std::map<std::string, std::string>& keywords) {
   constexpr long kMaxSeconds = 10;
   const auto given = keywords.find("connect_timeout");
@@ -100,8 +109,10 @@ std::chrono::milliseconds connect_timeout_of(const std::map<std::string, std::st
 }  // namespace
 
 void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
-  v.field("sslmode", sslmode, "As in libpq; verify-full checks the server's certificate", {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
-  v.field("sslrootcert", sslrootcert, "CA certificates that verify the server; by default PGSSLROOTCERT, or the system's");
+  v.field("sslmode", sslmode, "As in libpq; verify-full checks the server's certificate",
+          {.one_of = "disable, allow, prefer, require, verify-ca, verify-full"});
+  v.field("sslrootcert", sslrootcert,
+          "CA certificates that verify the server; by default PGSSLROOTCERT, or the system's");
   v.field("sslcert", sslcert, "The client certificate's file");
   v.field("sslkey", sslkey, "The file of the client's private key");
   v.field("channel_binding", channel_binding, "require: bind the SCRAM login to the TLS connection");
@@ -126,19 +137,23 @@ void TableAddress::set_table(std::string_view written) {
 
 Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint, const Tls& tls) {
   const auto slash = endpoint.path.find('/');
-  if (slash == 0 || endpoint.path.empty()) return endpoint.wrong("names no database: write postgres://user:password@host/database");
-  if (const auto& binding = tls.channel_binding; !binding.empty() && binding != "disable" && binding != "prefer" && binding != "require")
+  if (slash == 0 || endpoint.path.empty())
+    return endpoint.wrong("names no database: write postgres://user:password@host/database");
+  if (const auto& binding = tls.channel_binding;
+      !binding.empty() && binding != "disable" && binding != "prefer" && binding != "require")
     return endpoint.wrong("option channel_binding must be disable, prefer or require");
   const auto sslmode = sslmode_of(endpoint, tls);
   const auto sslrootcert = tls.sslrootcert.empty() ? environment_variable("PGSSLROOTCERT") : tls.sslrootcert;
-  if (tls.sslrootcert == "system" && sslmode != "verify-full") return endpoint.wrong("sslrootcert=system requires sslmode=verify-full");
+  if (tls.sslrootcert == "system" && sslmode != "verify-full")
+    return endpoint.wrong("sslrootcert=system requires sslmode=verify-full");
   FLEXI_TRY(check_provider_options(endpoint, sslmode));
   FLEXI_TRY(const auto passed, driver_keywords(endpoint));
   TableAddress address{.name = endpoint.name};
   for (auto& host : endpoint.hosts_or("localhost", kConnector.addressing.default_ports.front())) {
     const auto parts = runtime::split_host_port(host);
     const std::string name(parts.host), port(parts.port.value_or(""));
-    std::map<std::string, std::string> keywords{{"host", name}, {"port", port}, {"dbname", endpoint.path.substr(0, slash)}};
+    std::map<std::string, std::string> keywords{
+        {"host", name}, {"port", port}, {"dbname", endpoint.path.substr(0, slash)}};
     if (!endpoint.user.empty()) keywords["user"] = endpoint.user;
     if (!endpoint.password.empty()) keywords["password"] = endpoint.password;
     keywords["sslmode"] = sslmode;
@@ -169,7 +184,8 @@ core::Error about(const TableAddress& address, core::Error error) {
   return error;
 }
 
-Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address, const std::function<bool()>& interrupted,
+Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
+                                                    const std::function<bool()>& interrupted,
                                                     const std::map<std::string, std::string>& extra) {
   core::Error failure;
   for (auto keywords : address.hosts) {
@@ -177,7 +193,8 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
     std::string state;
     auto opened = BlockingConnection::open(keywords, connect_timeout_of(keywords), state, interrupted);
     if (opened) return opened;
-    if (opened.error().detail.find("fe_sendauth") != std::string::npos) state = "28P01";  // libpq has no password to send
+    // Libpq has no password to send.
+    if (opened.error().detail.find("fe_sendauth") != std::string::npos) state = "28P01";
     if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) {
       opened.error().kind = core::ErrorKind::permission_denied;
       opened.error().message = meaning + (state == "3D000" ? suggest_database(keywords, interrupted) : "");
@@ -191,14 +208,17 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
   auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) {
     if (over.state() == "42501")
-      return core::permission_denied(address.name + ": the role lacks a privilege: it needs USAGE on the table's schema", found.error().detail);
+      return core::permission_denied(address.name +
+                                         ": the role lacks a privilege: it needs USAGE on the table's schema",
+                                     found.error().detail);
     found.error().sent = core::Sent::no;
     return about(address, std::move(found).error());
   }
   const auto& rows = found.value();
   if (rows.size() == 0)
-    return core::not_found(address.name + ": there is no such table. To fix it: CREATE TABLE " + address.table +
-                           " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
+    return core::not_found(
+        address.name + ": there is no such table. To fix it: CREATE TABLE " + address.table +
+        " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
   oid = rows.integer(0, 0);
   kind = rows.text(0, 1).front();
   has_row_security = rows.integer(0, 2) != 0;

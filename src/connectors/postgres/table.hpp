@@ -15,9 +15,9 @@ namespace flexi::connectors::postgres {
 namespace pg = drivers::postgres;
 
 struct TableAddress {
-  std::string name{};   ///< Endpoint::name
-  std::string table{};  ///< quoted for SQL
-  std::string plain{};  ///< without schema and quotes
+  std::string name{};                                       ///< Endpoint::name
+  std::string table{};                                      ///< quoted for SQL
+  std::string plain{};                                      ///< without schema and quotes
   std::vector<std::map<std::string, std::string>> hosts{};  ///< libpq's keywords for each
 
   struct Tls {
@@ -35,7 +35,8 @@ struct TableAddress {
 struct Column {
   std::string name;
   std::string declared_type;
-  /// Without domains and length. An explicit cast to a type with a length truncates silently, whereas an assignment fails.
+  /// Without domains and length. An explicit cast to a type with a length truncates silently, whereas an assignment
+  /// fails.
   std::string base_type;
   std::size_t max_length = 0;  ///< of a string type; 0: unlimited
   char category = 0;           ///< pg_type.typcategory
@@ -70,7 +71,8 @@ struct Table {
 };
 
 /// To the first of its hosts that accepts. @param extra further keywords of libpq's
-core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address, const std::function<bool()>& interrupted = {},
+core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address,
+                                                              const std::function<bool()>& interrupted = {},
                                                               const std::map<std::string, std::string>& extra = {});
 
 /// A string constant for SQL.

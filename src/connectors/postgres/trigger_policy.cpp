@@ -10,8 +10,9 @@ namespace {
 constexpr std::chrono::milliseconds kPolicyTimeout{1'500};
 constexpr std::string_view kSetReplicaRole = "SET LOCAL session_replication_role = replica;";
 
-/// Something that fires in this session on the table, its partitions and children, or the tables under a view. A view's own triggers and rules
-/// always count, because its writes depend on them. $2: what is enabled for replicas must fire, and counts only if it would not.
+/// Something that fires in this session on the table, its partitions and children, or the tables under a view. A view's
+/// own triggers and rules always count, because its writes depend on them. $2: what is enabled for replicas must fire,
+/// and counts only if it would not.
 constexpr const char* kSelectFiring = R"(
 WITH RECURSIVE tree(member) AS (
   SELECT $1::oid UNION SELECT next FROM tree, LATERAL (
@@ -38,18 +39,22 @@ std::string trigger_remedy(const pg::Rows& firing) {
   const std::string kind(firing.text(0, 0)), name(firing.text(0, 1)), table(firing.text(0, 2)), role(firing.text(0, 5));
   if (firing.integer(0, 4) != 0) return "To write through this view, add ?triggers=all";
   if (firing.integer(0, 3) == 0)
-    return "It is enabled for replicas: if that is intended, add ?triggers=replica. Otherwise run: ALTER TABLE " + table +
-           (kind == "rule" ? " ENABLE RULE " : " ENABLE TRIGGER ") + name;
-  return "If that is intended, add ?triggers=all. Otherwise have a superuser run: " + replica_role_grant(role, firing.integer(0, 6) != 0);
+    return "It is enabled for replicas: if that is intended, add ?triggers=replica. Otherwise run: ALTER TABLE " +
+           table + (kind == "rule" ? " ENABLE RULE " : " ENABLE TRIGGER ") + name;
+  return "If that is intended, add ?triggers=all. Otherwise have a superuser run: " +
+         replica_role_grant(role, firing.integer(0, 6) != 0);
 }
 
 }  // namespace
 
 Result<bool> TriggerPolicy::is_legacy(Table& home, const CursorRow& cursor, const std::string& earlier_writer) {
-  const auto sql =
-      "INSERT INTO " + cursor.table() + " AS c VALUES ('triggers:' || $1::text, coalesce((SELECT last_offset FROM " + cursor.table() +
-      " WHERE writer = 'triggers:' || $2::text), $3::bigint), 0) ON CONFLICT (writer) DO UPDATE SET last_offset = c.last_offset RETURNING last_offset";
-  FLEXI_TRY(const auto row, ask_about_cursors(home, sql, {pg::text(cursor.writer()), pg::text(earlier_writer), pg::number(cursor.has_advanced())}));
+  const auto sql = "INSERT INTO " + cursor.table() +
+                   " AS c VALUES ('triggers:' || $1::text, coalesce((SELECT last_offset FROM " + cursor.table() +
+                   " WHERE writer = 'triggers:' || $2::text), $3::bigint), 0) ON CONFLICT (writer) DO UPDATE SET "
+                   "last_offset = c.last_offset RETURNING last_offset";
+  FLEXI_TRY(const auto row, ask_about_cursors(home, sql,
+                                              {pg::text(cursor.writer()), pg::text(earlier_writer),
+                                               pg::number(cursor.has_advanced())}));
   return row.integer(0, 0) != 0;
 }
 
@@ -59,20 +64,24 @@ Result<void> TriggerPolicy::prepare(Table& home, const CursorRow* cursor, const 
   fires_all_ = option_ == "all" || (option_ == "auto" && legacy);
   sets_role_ = false;
   if (fires_all_) return core::ok();
-  const auto tried = home.connection->ask("SELECT set_config('session_replication_role', 'replica', true)", {}, kPolicyTimeout);
+  const auto tried =
+      home.connection->ask("SELECT set_config('session_replication_role', 'replica', true)", {}, kPolicyTimeout);
   if (!tried && home.connection->state() != "42501") return tried.error();
   sets_role_ = tried.has_value();
   return core::ok();
 }
 
 Result<std::string> TriggerPolicy::probe(pg::BlockingConnection& connection) const {
-  if (option_ == "all" || connection.ask("SELECT set_config('session_replication_role', 'replica', true)", {}, kPolicyTimeout)) return std::string();
-  FLEXI_TRY(const auto role, connection.ask("SELECT quote_ident(current_user), current_setting('server_version_num')::int >= 150000 "
-                                            "WHERE current_setting('session_replication_role') <> 'replica'",
-                                            {}, kPolicyTimeout));
+  if (option_ == "all" ||
+      connection.ask("SELECT set_config('session_replication_role', 'replica', true)", {}, kPolicyTimeout))
+    return std::string();
+  FLEXI_TRY(const auto role,
+            connection.ask("SELECT quote_ident(current_user), current_setting('server_version_num')::int >= 150000 "
+                           "WHERE current_setting('session_replication_role') <> 'replica'",
+                           {}, kPolicyTimeout));
   if (role.size() == 0) return std::string();
-  return "but the mirror's role cannot write tables that have foreign keys or triggers, and so copies no foreign keys from PostgreSQL. If you need "
-         "either, have a superuser run on the destination: " +
+  return "but the mirror's role cannot write tables that have foreign keys or triggers, and so copies no foreign keys "
+         "from PostgreSQL. If you need either, have a superuser run on the destination: " +
          replica_role_grant(std::string(role.text(0, 0)), role.integer(0, 1) != 0);
 }
 
@@ -80,16 +89,21 @@ std::string_view TriggerPolicy::statement() const { return sets_role_ ? kSetRepl
 
 Result<void> TriggerPolicy::check(const Mirror& mirror, pg::BlockingConnection& connection) {
   if (option_ == "all" || (fires_all_ && warned_tables_.contains(mirror.address.table))) return core::ok();
-  const auto found = connection.ask(kSelectFiring, {pg::number(mirror.definition.oid), pg::truth(option_ == "replica")}, kPolicyTimeout);
+  const auto found = connection.ask(kSelectFiring, {pg::number(mirror.definition.oid), pg::truth(option_ == "replica")},
+                                    kPolicyTimeout);
   if (!found) return core::unavailable("the table's triggers cannot be read", found.error().detail);
   const auto& firing = found.value();
   if (firing.size() == 0) return core::ok();
-  const auto subject = "the " + std::string(firing.text(0, 0)) + " " + std::string(firing.text(0, 1)) + " of " + std::string(firing.text(0, 2));
-  if (!fires_all_) return core::unavailable(subject + " would act on the changes, and could make the mirror differ from its source. " + trigger_remedy(firing));
+  const auto subject = "the " + std::string(firing.text(0, 0)) + " " + std::string(firing.text(0, 1)) + " of " +
+                       std::string(firing.text(0, 2));
+  if (!fires_all_)
+    return core::unavailable(subject + " would act on the changes, and could make the mirror differ from its source. " +
+                             trigger_remedy(firing));
   warned_tables_.insert(mirror.address.table);
   if (warn_)
     warn_(mirror.address.name + ": " + subject +
-          " acts on the changes, and can make the mirror differ from its source. Add ?triggers=none, or ?triggers=all to keep it");
+          " acts on the changes, and can make the mirror differ from its source. Add ?triggers=none, or ?triggers=all "
+          "to keep it");
   return core::ok();
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The effects of the source's triggers, rules and cascades arrive as events, so those of the mirror must not fire as well.
+// The effects of the source's triggers, rules and cascades arrive as events, so those of the mirror must not fire as
+// well.
 //
 // Release 0.2.0 fired them, and a mirror that it wrote keeps doing so unless the option says otherwise.
-// Format: the row "triggers:WRITER" of `flexiconnect_cursors` has that decision in last_offset (1: they fire). It is stored before the first change.
+// Format: the row "triggers:WRITER" of `flexiconnect_cursors` has that decision in last_offset (1: they fire). It is
+// stored before the first change.
 
 #include "connectors/postgres/cursor_row.hpp"
 #include "connectors/postgres/mirror.hpp"
@@ -19,7 +21,8 @@ class TriggerPolicy {
   explicit TriggerPolicy(std::string option) : option_(std::move(option)) {}
 
   void report_warnings_to(drivers::WarningReporter::Warn warn) { warn_ = std::move(warn); }
-  /// For each connection, outside a transaction. @param cursor null without a journal @param earlier_writer the writer before a restore, or empty
+  /// For each connection, outside a transaction. @param cursor null without a journal @param earlier_writer the writer
+  /// before a restore, or empty
   core::Result<void> prepare(Table& home, const CursorRow* cursor, const std::string& earlier_writer);
   /// For Destination::probe(). Empty: the role has the privilege that it needs.
   core::Result<std::string> probe(pg::BlockingConnection& connection) const;

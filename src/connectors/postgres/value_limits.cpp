@@ -37,7 +37,8 @@ Decimal parse_decimal(std::string_view text) {
   if (text.starts_with('-')) text.remove_prefix(1);
   int exponent = 0;
   if (const auto e = text.find_first_of("eE"); e != text.npos) {
-    std::from_chars(text.data() + e + (text.substr(e + 1).starts_with('+') ? 2 : 1), text.data() + text.size(), exponent);
+    std::from_chars(text.data() + e + (text.substr(e + 1).starts_with('+') ? 2 : 1), text.data() + text.size(),
+                    exponent);
     text = text.substr(0, e);
   }
   std::string digits(text);
@@ -45,7 +46,8 @@ Decimal parse_decimal(std::string_view text) {
   digits.erase(point, 1);
   const auto begin = digits.find_first_not_of('0'), end = digits.find_last_not_of('0') + 1;
   if (begin == digits.npos || digits.find_first_not_of(kDecimalDigits) != digits.npos) return {};
-  return {.digits = digits.substr(begin, end - begin), .exponent = exponent + static_cast<std::int64_t>(point) - static_cast<std::int64_t>(end)};
+  return {.digits = digits.substr(begin, end - begin),
+          .exponent = exponent + static_cast<std::int64_t>(point) - static_cast<std::int64_t>(end)};
 }
 
 template <class Float>
@@ -53,21 +55,28 @@ bool fits_float(std::string_view text) {
   using Limits = std::numeric_limits<Float>;
   const auto given = parse_decimal(text);
   Float value = 0;
-  if (given.digits.size() <= Limits::digits10 || std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc()) return true;
+  if (given.digits.size() <= Limits::digits10 ||
+      std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc())
+    return true;
   const auto prints_as_given = [&](auto... precision) {
     char printed[32];
-    return parse_decimal({printed, std::to_chars(printed, printed + sizeof printed, value, std::chars_format::scientific, precision...).ptr}) == given;
+    return parse_decimal({printed, std::to_chars(printed, printed + sizeof printed, value,
+                                                 std::chars_format::scientific, precision...)
+                                       .ptr}) == given;
   };
   if (prints_as_given()) return true;
-  // PostgreSQL prints more digits if the shortest form is exactly between two values, which happens only to whole numbers.
-  return given.exponent >= 0 && given.digits.size() <= Limits::max_digits10 && prints_as_given(static_cast<int>(given.digits.size()) - 1);
+  // PostgreSQL prints more digits if the shortest form is exactly between two values, which happens only to whole
+  // numbers.
+  return given.exponent >= 0 && given.digits.size() <= Limits::max_digits10 &&
+         prints_as_given(static_cast<int>(given.digits.size()) - 1);
 }
 
 bool fits_seconds(std::string_view text, int scale) {
   const auto point = text.rfind('.');
   if (point == text.npos) return true;
   const auto fraction = text.substr(point + 1);
-  return fraction.substr(0, fraction.find_first_not_of(kDecimalDigits)).find_first_not_of('0', static_cast<std::size_t>(scale)) == text.npos;
+  return fraction.substr(0, fraction.find_first_not_of(kDecimalDigits))
+             .find_first_not_of('0', static_cast<std::size_t>(scale)) == text.npos;
 }
 
 bool has_time_of_day(std::string_view text) {
@@ -114,7 +123,9 @@ std::vector<std::string> fields_of_record(std::string_view literal) {
 bool fits_record(std::string_view value, const std::vector<ValueLimit>& limits) {
   if (value.starts_with('(')) {
     const auto fields = fields_of_record(value);
-    return std::ranges::all_of(limits, [&fields](auto& limit) { return limit.index >= fields.size() || limit.fits(fields[limit.index]); });
+    return std::ranges::all_of(limits, [&fields](auto& limit) {
+      return limit.index >= fields.size() || limit.fits(fields[limit.index]);
+    });
   }
   if (!value.starts_with('{')) return true;
   runtime::JsonMembers object;
@@ -141,7 +152,8 @@ std::optional<ValueLimit> limit_of_type(std::string_view type, int modifier) {
   if (modifier < 0) return std::nullopt;
   // After an offset of 4, the lowest 11 bits are the signed scale.
   if (type == "numeric") return ValueLimit{.kind = Kind::decimal, .scale = (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400};
-  if (type.starts_with("time") || type == "interval") return ValueLimit{.kind = Kind::seconds, .scale = modifier & 0xffff};
+  if (type.starts_with("time") || type == "interval")
+    return ValueLimit{.kind = Kind::seconds, .scale = modifier & 0xffff};
   return std::nullopt;
 }
 
@@ -162,14 +174,16 @@ bool ValueLimit::fits(std::string_view value) const {
 }
 
 std::optional<std::string> ValueLimit::find_misfit(std::string_view cell, const Column& column) const {
-  if (!column.is_structured() || (column.category == 'C' && cell.starts_with('{'))) return fits(cell) ? std::nullopt : std::optional<std::string>(cell);
+  if (!column.is_structured() || (column.category == 'C' && cell.starts_with('{')))
+    return fits(cell) ? std::nullopt : std::optional<std::string>(cell);
   auto elements = elements_of_cell(cell);
   if (cell.starts_with('"') && column.category == 'A') {  // a literal, such as "[0:1]={1,2}"
     const auto literal = elements.front();
     elements = elements_of_cell(std::string_view(literal).substr(std::min(literal.find('{'), literal.size())));
   }
   // An element in braces is itself an array, of a domain.
-  const auto misfit = std::ranges::find_if(elements, [this](auto& element) { return !element.starts_with('{') && !fits(element); });
+  const auto misfit =
+      std::ranges::find_if(elements, [this](auto& element) { return !element.starts_with('{') && !fits(element); });
   return misfit == elements.end() ? std::nullopt : std::optional(*misfit);
 }
 
@@ -178,8 +192,8 @@ core::Result<ValueLimits> read_value_limits(pg::BlockingConnection& connection, 
   ValueLimits limits;
   for (int row = 0; row < rows.size(); ++row) {
     const std::string type(rows.text(row, 1));
-    auto limit =
-        rows.integer(row, 3) != 0 ? ValueLimit{.kind = ValueLimit::Kind::label, .enum_type = type} : limit_of_type(type, static_cast<int>(rows.integer(row, 2)));
+    auto limit = rows.integer(row, 3) != 0 ? ValueLimit{.kind = ValueLimit::Kind::label, .enum_type = type}
+                                           : limit_of_type(type, static_cast<int>(rows.integer(row, 2)));
     if (const auto relation = rows.integer(row, 5); relation != 0) {
       FLEXI_TRY(limit, limit_of_composite(connection, relation));
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// PostgreSQL rounds a value to its column without an error, so a mirror would not notice that a type was widened on its source.
+// PostgreSQL rounds a value to its column without an error, so a mirror would not notice that a type was widened on its
+// source.
 
 #include <optional>
 #include <set>

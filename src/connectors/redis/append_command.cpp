@@ -143,7 +143,10 @@ std::string key_prefix(std::string_view stream, std::string_view action) {
   const auto open = stream.find('{');
   const auto close = stream.find('}', open);
   const bool tagged = close != stream.npos && close > open + 1;
-  return std::string(tagged ? "flexiconnect:" : "flexiconnect:{").append(stream).append(tagged ? ":" : "}:").append(action.substr(0, action.find('@')));
+  return std::string(tagged ? "flexiconnect:" : "flexiconnect:{")
+      .append(stream)
+      .append(tagged ? ":" : "}:")
+      .append(action.substr(0, action.find('@')));
 }
 
 void AppendCommand::begin_pass() {
@@ -157,7 +160,9 @@ bool AppendCommand::may_repeat_ids(const Pass& pass) const {
     const auto sent = pass.newest.find(entry.first);
     if (sent == pass.newest.end() || entry.second.lowest > sent->second.position) return false;
     return entry.second.lowest < sent->second.position ||
-           std::ranges::any_of(entry.second.at_lowest, [&sent](auto fingerprint) { return sent->second.fingerprints.contains(fingerprint); });
+           std::ranges::any_of(entry.second.at_lowest, [&sent](auto fingerprint) {
+             return sent->second.fingerprints.contains(fingerprint);
+           });
   });
 }
 
@@ -181,7 +186,8 @@ std::string_view AppendCommand::join_pass(std::string_view stream, std::span<con
   return pass.token;
 }
 
-std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::Delivery& delivery, std::span<core::Outgoing> records) {
+std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::Delivery& delivery,
+                                                std::span<core::Outgoing> records) {
   for (auto* buffer : {&keys_, &fields_, &runs_, &fingerprints_}) buffer->clear();
   blocks_.clear();
   field_words_ = 0;
@@ -193,7 +199,8 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   if (!fence_.empty()) add_key("@fence:", delivery.writer);
 
   std::size_t count = 0;
-  while (count < std::min(records.size(), kMaxScriptRecords) && fields_.size() < kMaxScriptBytes) add(records[count++], !delivery.writer.empty());
+  while (count < std::min(records.size(), kMaxScriptRecords) && fields_.size() < kMaxScriptBytes)
+    add(records[count++], !delivery.writer.empty());
   close_run();
 
   const auto token = join_pass(stream, records.first(count));
@@ -201,7 +208,8 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
   const auto* starts_batch = records.data() == delivery.records.data() ? "yes" : "no";
   const auto remember = std::to_string(options_.remember.count()), max_length = std::to_string(options_.max_length);
   const auto cursor_lifetime = std::to_string(std::max(options_.remember, kMinCursorLifetime).count());
-  const std::string_view arguments[] = {remember, cursor_lifetime, max_length, options_.value_field, pass, starts_batch, runs_, fingerprints_, fence_};
+  const std::string_view arguments[] = {remember, cursor_lifetime, max_length, options_.value_field, pass, starts_batch,
+                                        runs_,    fingerprints_,   fence_};
   append_word_count(out, 3 + key_count_ + std::size(arguments) + field_words_);
   append_word(out, "EVAL");
   append_word(out, kAppendScript);
@@ -214,14 +222,16 @@ std::span<core::Outgoing> AppendCommand::encode(std::string& out, const core::De
 
 void AppendCommand::add(core::Outgoing& outgoing, bool has_writer) {
   if (outgoing.record.value_bytes().size() > max_value_bytes_) {
-    outgoing.reject(core::invalid_argument("the message is larger than the server's proto-max-bulk-len of " + std::to_string(max_value_bytes_) + " bytes"));
+    outgoing.reject(core::invalid_argument("the message is larger than the server's proto-max-bulk-len of " +
+                                           std::to_string(max_value_bytes_) + " bytes"));
     return;
   }
   const auto start = fields_.size();
   Run run{.words_per_record = append_fields(fields_, outgoing.record)};
   if (run.words_per_record > 2 * kMaxEntryFields) {
     fields_.resize(start);
-    outgoing.reject(core::invalid_argument("the message has too many headers: a Redis entry can have " + std::to_string(kMaxEntryFields) + " fields"));
+    outgoing.reject(core::invalid_argument("the message has too many headers: a Redis entry can have " +
+                                           std::to_string(kMaxEntryFields) + " fields"));
     return;
   }
   const auto fingerprint = XXH3_64bits(outgoing.id.data(), outgoing.id.size());
@@ -242,7 +252,9 @@ std::size_t AppendCommand::add_key(std::string_view separator, std::string_view 
 
 std::size_t AppendCommand::block_key(std::string_view id, std::uint64_t fingerprint) {
   std::uint64_t position = 0;
-  if (id.size() != kIdDigits || std::from_chars(id.data(), id.data() + kPositionDigits, position, 16).ptr != id.data() + kPositionDigits) return 0;
+  if (id.size() != kIdDigits ||
+      std::from_chars(id.data(), id.data() + kPositionDigits, position, 16).ptr != id.data() + kPositionDigits)
+    return 0;
   auto& block = blocks_[position >> kBlockBits];
   if (block.key == 0) block.key = add_key("@ids:", std::to_string(position >> kBlockBits));
   if (position < block.lowest) block.at_lowest.clear();
@@ -256,7 +268,8 @@ std::size_t AppendCommand::block_key(std::string_view id, std::uint64_t fingerpr
 
 void AppendCommand::close_run() {
   if (run_length_ == 0) return;
-  for (const auto number : {run_.block_key, run_.id_key, run_.words_per_record, run_length_}) append_packed(runs_, number);
+  for (const auto number : {run_.block_key, run_.id_key, run_.words_per_record, run_length_})
+    append_packed(runs_, number);
   run_length_ = 0;
 }
 

@@ -5,19 +5,22 @@
 //
 // Invariants
 //   - Entries and the keys that describe them are written by one script, so a crash leaves both or neither.
-//   - Redis does not roll a failed script back. The script therefore tries each command that an ACL could deny before it adds an entry.
+//   - Redis does not roll a failed script back. The script therefore tries each command that an ACL could deny before
+//   it adds an entry.
 //   - A record is skipped only if its id is found. Offsets would not do: a data folder that is rolled back reuses them.
 //
 // Keys, all in the stream's cluster slot. PREFIX is "flexiconnect:{stream}:action".
-//   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed by a long outage.
-//   PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks also cover other writers: a restore,
+//   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed
+//   by a long outage. PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks
+//   also cover other writers: a restore,
 //                         a new data folder, another member of a source's group.
-//   PREFIX@fence:WRITER   In a cluster, the highest fencing token. A script with a lower one fails before it changes anything.
-//   PREFIX:ID             An empty string for each Outgoing::by_id record.
+//   PREFIX@fence:WRITER   In a cluster, the highest fencing token. A script with a lower one fails before it changes
+//   anything. PREFIX:ID             An empty string for each Outgoing::by_id record.
 //
-// An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random token of the pass that
-// wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its own lists. Each stream has its own pass.
-// The outputs of one input share a position, so a block may hold more than 2^14 ids.
+// An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random
+// token of the pass that wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its
+// own lists. Each stream has its own pass. The outputs of one input share a position, so a block may hold more than
+// 2^14 ids.
 
 #include <chrono>
 #include <cstdint>
@@ -91,9 +94,9 @@ class AppendCommand {
   const Options options_;
   std::string fence_;
   std::map<std::string, Pass> passes_;  ///< by stream
-  std::size_t tracked_ids_ = 0;  ///< at least as many as `passes_` holds
+  std::size_t tracked_ids_ = 0;         ///< at least as many as `passes_` holds
   std::string prefix_, key_;
-  std::string keys_, fields_;                  ///< encoded words
+  std::string keys_, fields_;        ///< encoded words
   std::string runs_, fingerprints_;  ///< packed 8-byte numbers
   std::size_t key_count_ = 0, field_words_ = 0;
   std::map<std::uint64_t, Block> blocks_;

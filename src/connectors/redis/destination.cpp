@@ -22,7 +22,8 @@ struct DestinationOptions : CommonOptions {
 
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
-    v.field("remember", remember, "How long message ids are kept to detect duplicates", {.least = std::chrono::seconds(1)});
+    v.field("remember", remember, "How long message ids are kept to detect duplicates",
+            {.least = std::chrono::seconds(1)});
     v.field("max_length", max_length, "Approximate number of entries that the stream keeps; 0: all", {.least = 0});
   }
 };
@@ -30,15 +31,19 @@ struct DestinationOptions : CommonOptions {
 class RedisDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
  public:
   RedisDestination(Server server, const DestinationOptions& options)
-      : command_({.stream = server.stream, .value_field = options.field, .remember = options.remember, .max_length = options.max_length}),
+      : command_({.stream = server.stream,
+                  .value_field = options.field,
+                  .remember = options.remember,
+                  .max_length = options.max_length}),
         session_(std::move(server)) {}
 
   Result<void> deliver(const core::Delivery& delivery) override {
     const auto started = Clock::now(), deadline = started + kTimeout;
     if (!session_.server().stream.empty()) return append_or_close(delivery, deadline);
-    return drivers::deliver_by_target(delivery, started + kTimeout / 2, [&](const std::string& stream, const core::Delivery& part) {
-      return append_to_target(stream, part, deadline);
-    });
+    return drivers::deliver_by_target(delivery, started + kTimeout / 2,
+                                      [&](const std::string& stream, const core::Delivery& part) {
+                                        return append_to_target(stream, part, deadline);
+                                      });
   }
 
   void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
@@ -47,10 +52,13 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
   void release() override { session_.close(); }
   bool suspects_record() const override { return suspects_record_; }
 
-  /// Whether the server or a proxy also ends the connection when the value is the argument of a script that does nothing, but not otherwise.
+  /// Whether the server or a proxy also ends the connection when the value is the argument of a script that does
+  /// nothing, but not otherwise.
   bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing>) override {
     const auto deadline = Clock::now() + kTimeout;
-    const auto takes = [&](std::string_view value) { return session_.open(deadline) && session_.call({"EVAL", "return 1", "0", value}, deadline); };
+    const auto takes = [&](std::string_view value) {
+      return session_.open(deadline) && session_.call({"EVAL", "return 1", "0", value}, deadline);
+    };
     const bool is_culprit = takes("") && !takes(record.record.value_bytes()) && Clock::now() < deadline && takes("");
     session_.close();
     return is_culprit;
@@ -60,7 +68,8 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
   Result<void> append_to_target(const std::string& stream, const core::Delivery& delivery, Clock::time_point deadline) {
     auto result = append_or_close(delivery, deadline);
     // In a Redis cluster, the previous stream may be on another node.
-    if (!result && result.error().message.starts_with(session_.server().name + ": MOVED ") && !delivery.records.front().finished())
+    if (!result && result.error().message.starts_with(session_.server().name + ": MOVED ") &&
+        !delivery.records.front().finished())
       result = append_or_close(delivery, deadline);
     if (result || !reached_script_) return result;
     result.error().message += " (stream " + stream + ")";
@@ -72,8 +81,9 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
   Result<void> append_or_close(const core::Delivery& delivery, Clock::time_point deadline) {
     reached_script_ = false;
     auto result = append(delivery, deadline);
-    suspects_record_ =
-        !result && reached_script_ && (result.error().sent == core::Sent::maybe || result.error().message.find("Protocol error") != std::string::npos);
+    suspects_record_ = !result && reached_script_ &&
+                       (result.error().sent == core::Sent::maybe ||
+                        result.error().message.find("Protocol error") != std::string::npos);
     if (!result) session_.close();
     return result;
   }
@@ -84,7 +94,9 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
       FLEXI_TRY(session_.open(deadline));
       command_.begin_pass();
     }
-    const auto may_be_too_large = [](auto& outgoing) { return outgoing.record.value_bytes().size() > kLowestValueLimit; };
+    const auto may_be_too_large = [](auto& outgoing) {
+      return outgoing.record.value_bytes().size() > kLowestValueLimit;
+    };
     if (std::ranges::any_of(delivery.records, may_be_too_large)) {
       FLEXI_TRY(read_value_limit(deadline));
     }
@@ -104,7 +116,8 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
   Result<void> read_value_limit(Clock::time_point deadline) {
     const auto reply = session_.call({"CONFIG", "GET", "proto-max-bulk-len"}, deadline);  // hosted servers refuse this
     if (!reply && reply.error().sent == core::Sent::maybe) return reply.error();
-    const auto limit = reply && reply.value().size() == 3 ? drivers::tcp::parse_decimal(reply.value()[2].text) : std::nullopt;
+    const auto limit =
+        reply && reply.value().size() == 3 ? drivers::tcp::parse_decimal(reply.value()[2].text) : std::nullopt;
     if (limit) command_.set_max_value_bytes(*limit);
     return core::ok();
   }
@@ -126,9 +139,12 @@ Result<std::unique_ptr<core::Destination>> destination_for(const drivers::Endpoi
 
 }  // namespace
 
-Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) { return destination_for(to, to.path); }
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  return destination_for(to, to.path);
+}
 
-Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to, const drivers::TargetPattern&) {
+Result<std::unique_ptr<core::Destination>> make_templated_destination(const drivers::Endpoint& to,
+                                                                      const drivers::TargetPattern&) {
   return destination_for(to, {});
 }
 

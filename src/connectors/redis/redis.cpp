@@ -7,30 +7,38 @@ namespace flexi::connectors::redis {
 
 namespace {
 
-std::string stream_problem(std::string_view stream) { return stream.starts_with("flexiconnect:") ? "is reserved for the keys that prevent duplicates" : ""; }
+std::string stream_problem(std::string_view stream) {
+  return stream.starts_with("flexiconnect:") ? "is reserved for the keys that prevent duplicates" : "";
+}
 
 constexpr drivers::TemplateSupport kTemplates{
     .part = "stream",
     .forbidden = "{}",
     .target_problem = stream_problem,
     .destination = make_templated_destination,
-    .is_read_by = [](const drivers::Endpoint& from, const drivers::TargetPattern& pattern) { return pattern.overlaps(from.path); }};
+    .is_read_by = [](const drivers::Endpoint& from, const drivers::TargetPattern& pattern) {
+      return pattern.overlaps(from.path);
+    }};
 
 const Guarantee kSourceGuarantee{
     .delivery = "once",
     .conditions = {
-        "Entries claimed from another consumer arrive late. With Redis 7 or later, entries trimmed before they were read are reported.",
-        "A stream that is deleted and created again is read from its start. So is one that has lost the consumer group, with a warning.",
+        "Entries claimed from another consumer arrive late. With Redis 7 or later, "
+        "entries trimmed before they were read are reported.",
+        "A stream that is deleted and created again is read from its start. So is one "
+        "that has lost the consumer group, with a warning.",
     }};
 
 const Guarantee kDestinationGuarantee{
     .delivery = "once",
     .conditions = {
         "One script adds the entries and records their ids, in keys that begin with `flexiconnect:{stream}:`.",
-        "Ids are kept for `remember`, which covers `restore` and a new data folder. Those of the last batch are kept for at least 30 days.",
-        "Messages wait while the server refuses the login or a command, is out of memory, or is migrating the stream's slot.",
-        "The server needs `maxmemory-policy noeviction`, `appendonly yes` and `appendfsync always`. With `everysec`, a power failure can lose the "
-        "last second. A failover loses what the replica had not yet copied.",
+        "Ids are kept for `remember`, which covers `restore` and a new data folder. Those of the last batch are kept "
+        "for at least 30 days.",
+        "Messages wait while the server refuses the login or a command, is out of memory, or is migrating the stream's "
+        "slot.",
+        "The server needs `maxmemory-policy noeviction`, `appendonly yes` and `appendfsync always`. With `everysec`, a "
+        "power failure can lose the last second. A failover loses what the replica had not yet copied.",
     }};
 
 }  // namespace

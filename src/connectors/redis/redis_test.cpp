@@ -24,7 +24,8 @@ TEST(RedisEndpoint, SaysWhatIsWrongWithAnAddress) {
   EXPECT_EQ(refusal("redis://cache/orders?ca_file=ca.pem"), "redis://cache/orders: TLS options require the TLS scheme");
   EXPECT_NE(refusal("rediss://cache/orders?ca_file=/no/such.pem").find("/no/such.pem"), std::string::npos);
   EXPECT_NE(refusal("redis://cache/orders?field=key").find("option field can't be key"), std::string::npos);
-  EXPECT_NE(refusal("redis://cache/orders?grup=erp").find("has no option \"grup\": the options are field, "), std::string::npos);
+  EXPECT_NE(refusal("redis://cache/orders?grup=erp").find("has no option \"grup\": the options are field, "),
+            std::string::npos);
 }
 
 std::string encoded(std::initializer_list<core::Header> headers) {
@@ -39,22 +40,29 @@ bool round_trips(const core::Record& record) {
   append_word_count(entry, 1 + append_fields(fields, record));
   std::string_view input = entry += fields;
   Tokens tokens;
-  return parse_reply(input, Extent::value, tokens) == Parse::complete && record_of(Reply(tokens).subspan(1), "data", buffer) == record;
+  return parse_reply(input, Extent::value, tokens) == Parse::complete &&
+         record_of(Reply(tokens).subspan(1), "data", buffer) == record;
 }
 
 TEST(RedisFields, KeepAMessageWhole) {
   const std::string_view binary("\0\xff", 2);
-  EXPECT_TRUE(round_trips({.value = binary, .key = "customer 7", .content_type = "image/png", .headers = {encoded({{"trace", "17"}, {"trace", "18"}})}}));
-  EXPECT_TRUE(round_trips({.value = "{}", .headers = {encoded({{"key", "a header"}, {"data", "another"}, {"type", "a third"}})}}));
+  EXPECT_TRUE(round_trips({.value = binary,
+                           .key = "customer 7",
+                           .content_type = "image/png",
+                           .headers = {encoded({{"trace", "17"}, {"trace", "18"}})}}));
+  EXPECT_TRUE(round_trips({.value = "{}",
+                           .headers = {encoded({{"key", "a header"}, {"data", "another"}, {"type", "a third"}})}}));
   std::string fields;
   EXPECT_EQ(append_fields(fields, {.value = "{}"}), 1U);
 }
 
 TEST(RedisFields, OfOthersAreAnObject) {
   Tokens fields;
-  for (const auto* text : {"customer", "7", "photo", "\xff", "key", "a \"field\""}) fields.push_back({Token::Type::string, text});
+  for (const auto* text : {"customer", "7", "photo", "\xff", "key", "a \"field\""})
+    fields.push_back({Token::Type::string, text});
   std::string buffer;
-  EXPECT_EQ(record_of(fields, "data", buffer).value, R"({"customer":"7","photo":{"base64":"/w=="},"key":"a \"field\""})");
+  EXPECT_EQ(record_of(fields, "data", buffer).value,
+            R"({"customer":"7","photo":{"base64":"/w=="},"key":"a \"field\""})");
   EXPECT_EQ(record_of(fields, "customer", buffer).value, "7");
 }
 
@@ -63,7 +71,8 @@ TEST(RedisDestination, KnowsAMessageByActionAndId) {
   EXPECT_EQ(key_prefix("{shop}:orders", "import"), "flexiconnect:{shop}:orders:import");
   core::Outgoing records[] = {{.id = "17", .by_id = true}};
   std::string command;
-  AppendCommand({.stream = "orders", .value_field = "data"}).encode(command, {.records = records, .action = "import"}, records);
+  AppendCommand({.stream = "orders", .value_field = "data"})
+      .encode(command, {.records = records, .action = "import"}, records);
   EXPECT_NE(command.find("\r\nflexiconnect:{orders}:import:17\r\n"), command.npos);
 }
 
@@ -86,7 +95,8 @@ TEST(Resp, ConsumesOnlyCompleteValues) {
 
 TEST(Resp, RefusesOtherProtocols) {
   Tokens tokens;
-  for (std::string_view input : {"HTTP/1.1 400\r\n", "\r\n", "+OK\n", "$-2\r\n", "$1\r\nabc", "$18446744073709551615\r\nab", "*x\r\n"})
+  for (std::string_view input :
+       {"HTTP/1.1 400\r\n", "\r\n", "+OK\n", "$-2\r\n", "$1\r\nabc", "$18446744073709551615\r\nab", "*x\r\n"})
     EXPECT_EQ(parse_reply(input, Extent::value, tokens), Parse::invalid) << input;
 }
 
@@ -95,10 +105,13 @@ TEST(RedisSession, KnowsWhatAnErrorMeans) {
   const auto kind_of = [&session](std::string_view reply) { return session.classify(reply).kind; };
   using core::ErrorKind;
   EXPECT_EQ(kind_of("OOM command not allowed when used memory > 'maxmemory'."), ErrorKind::unavailable);
-  EXPECT_EQ(kind_of("ERR Error running script (call to f_17): @user_script:3: @user_script: 3: -READONLY You can't write against a read only replica."),
+  EXPECT_EQ(kind_of("ERR Error running script (call to f_17): @user_script:3: @user_script: 3: -READONLY You can't "
+                    "write against a read only replica."),
             ErrorKind::unavailable);
   EXPECT_EQ(kind_of("WRONGPASS invalid username-password pair or user is disabled."), ErrorKind::permission_denied);
-  EXPECT_NE(session.classify("ERR The user executing the script can't run this command").message.find("lists the commands"), std::string::npos);
+  EXPECT_NE(session.classify("ERR The user executing the script can't run this command")
+                .message.find("lists the commands"),
+            std::string::npos);
   EXPECT_EQ(kind_of("WRONGTYPE Operation against a key holding the wrong kind of value"), ErrorKind::invalid_argument);
   EXPECT_EQ(kind_of("NOGROUP No such key 'orders' or consumer group 'us'"), ErrorKind::not_found);
   EXPECT_EQ(kind_of("ASK 3999 four:6379"), ErrorKind::unavailable);

@@ -8,7 +8,8 @@ namespace flexi::connectors::redis {
 
 core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOptions& options) {
   if (endpoint.path.empty()) return endpoint.wrong("names no stream: write redis://localhost:6379/orders");
-  if (options.field == "key" || options.field == "type") return endpoint.wrong("option field can't be " + options.field + ", which is reserved");
+  if (options.field == "key" || options.field == "type")
+    return endpoint.wrong("option field can't be " + options.field + ", which is reserved");
   const bool secure = endpoint.scheme == "rediss";
   if (const auto problem = options.tls.problem(secure); !problem.empty()) return endpoint.wrong(problem);
   Server server{.name = endpoint.name,
@@ -18,9 +19,11 @@ core::Result<Server> server_of(const drivers::Endpoint& endpoint, const CommonOp
                 .password = endpoint.password,
                 .database = options.database};
   for (auto& host : server.hosts)
-    if (auto authority = runtime::net::parse_authority(host, kConnector.default_port(endpoint)); !authority) return endpoint.wrong(authority.error().message);
+    if (auto authority = runtime::net::parse_authority(host, kConnector.default_port(endpoint)); !authority)
+      return endpoint.wrong(authority.error().message);
   if (secure) {
-    FLEXI_TRY(server.tls, runtime::net::Tls::make(runtime::net::Tls::End::client, options.tls.files, {}, runtime::LogSink::none()));
+    FLEXI_TRY(server.tls,
+              runtime::net::Tls::make(runtime::net::Tls::End::client, options.tls.files, {}, runtime::LogSink::none()));
   }
   return server;
 }

@@ -26,8 +26,8 @@ struct CommonOptions {
 
 /// Where a stream is, and how to get in.
 struct Server {
-  std::string name;  ///< Endpoint::name
-  std::string stream;  ///< empty: each record has its own
+  std::string name;                ///< Endpoint::name
+  std::string stream;              ///< empty: each record has its own
   std::vector<std::string> hosts;  ///< with ports; any may be the one that takes writes
   std::string user, password;
   std::int64_t database = 0;

@@ -18,7 +18,9 @@ core::Error connection_failed(const std::string& name, std::string_view cause) {
   return error;
 }
 
-core::Error not_a_stream(const std::string& name) { return core::invalid_argument(name + " is not a stream: the key holds another data type"); }
+core::Error not_a_stream(const std::string& name) {
+  return core::invalid_argument(name + " is not a stream: the key holds another data type");
+}
 
 }  // namespace
 
@@ -65,14 +67,18 @@ Result<void> Session::connect(const std::string& host, Clock::time_point deadlin
     if (const auto text = type.front().text; text.starts_with("MOVED ")) primary = text.substr(text.rfind(' ') + 1);
     return core::unavailable("the server is a read-only replica");
   }
-  if (role == "sentinel") return core::unavailable("the server is a Sentinel, which is not supported (list the primary and its replicas instead)");
-  FLEXI_TRY(server_.database == 0 ? call({"PING"}, deadline) : call({"SELECT", std::to_string(server_.database)}, deadline));
+  if (role == "sentinel")
+    return core::unavailable(
+        "the server is a Sentinel, which is not supported (list the primary and its replicas instead)");
+  FLEXI_TRY(server_.database == 0 ? call({"PING"}, deadline)
+                                  : call({"SELECT", std::to_string(server_.database)}, deadline));
   return core::ok();
 }
 
 Result<void> Session::authenticate(Clock::time_point deadline) {
   if (server_.password.empty()) return core::ok();
-  FLEXI_TRY(server_.user.empty() ? call({"AUTH", server_.password}, deadline) : call({"AUTH", server_.user, server_.password}, deadline));
+  FLEXI_TRY(server_.user.empty() ? call({"AUTH", server_.password}, deadline)
+                                 : call({"AUTH", server_.user, server_.password}, deadline));
   return core::ok();
 }
 
@@ -85,7 +91,8 @@ Result<Reply> Session::read_unchecked(Clock::time_point deadline, Extent extent)
   for (;;) {
     auto rest = socket_->input();
     const auto parsed = parse_reply(rest, extent, tokens_);
-    if (parsed == Parse::invalid) return connection_failed(server_.name, "the server does not speak the Redis protocol");
+    if (parsed == Parse::invalid)
+      return connection_failed(server_.name, "the server does not speak the Redis protocol");
     if (parsed == Parse::complete) {
       socket_->consume(socket_->input().size() - rest.size());
       return Reply(tokens_);
@@ -117,18 +124,22 @@ Result<std::string> Session::probe() {
       FLEXI_TRY(open(deadline));
       type = call({"TYPE", server_.stream}, deadline);
     }
-    if (!type && type.error().message.find("'type' command") == std::string::npos) return type.error();  // a login can work without it
-    if (type && type.value().front().text != "stream" && type.value().front().text != "none") return not_a_stream(server_.name);
+    // A login can work without it.
+    if (!type && type.error().message.find("'type' command") == std::string::npos) return type.error();
+    if (type && type.value().front().text != "stream" && type.value().front().text != "none")
+      return not_a_stream(server_.name);
   }
   const auto setting = [&](std::string_view name) {
     const auto reply = call({"CONFIG", "GET", name}, deadline);  // hosted servers refuse this
     return std::string(reply && reply.value().size() == 3 ? reply.value()[2].text : "");
   };
-  const auto append_only = setting("appendonly"), sync = setting("appendfsync"), memory = setting("maxmemory"), policy = setting("maxmemory-policy");
+  const auto append_only = setting("appendonly"), sync = setting("appendfsync"), memory = setting("maxmemory"),
+             policy = setting("maxmemory-policy");
   close();
   if (memory != "0" && !policy.empty() && policy != "noeviction")
     return "but it deletes keys when its memory is full: maxmemory-policy is " + policy + ", not noeviction";
-  if (append_only == "no") return std::string("but it loses unsaved entries if it is killed: set appendonly yes and appendfsync always");
+  if (append_only == "no")
+    return std::string("but it loses unsaved entries if it is killed: set appendonly yes and appendfsync always");
   if (sync.empty() || sync == "always") return std::string();
   return "but it may lose recent entries if its machine fails: appendfsync is " + sync + ", not always";
 }
@@ -143,14 +154,17 @@ void Session::redirect(std::string_view host) {
 /// Source: Redis 7.0, src/server.c (createSharedObjects) and src/cluster.c (clusterRedirectClient)
 core::Error Session::classify(std::string_view reply) {
   // Redis 6 wraps errors of scripts: "ERR Error running script (…): @user_script:3: -READONLY You can't …"
-  if (const auto inner = reply.find(": -"); reply.starts_with("ERR Error running") && inner != reply.npos) reply.remove_prefix(inner + 3);
+  if (const auto inner = reply.find(": -"); reply.starts_with("ERR Error running") && inner != reply.npos)
+    reply.remove_prefix(inner + 3);
   const auto code = reply.substr(0, reply.find(' '));
   auto message = server_.name + ": " + std::string(reply);
   if (code == "MOVED") redirect(reply.substr(reply.rfind(' ') + 1));  // "MOVED 3999 127.0.0.1:6381"
   if (code == "READONLY") preferred_host_ = (preferred_host_ + 1) % server_.hosts.size();
   // Inside a script, the server names neither the command nor the key.
-  if (reply.find("access one of the keys") != reply.npos || reply.find("can't run this command") != reply.npos || reply.find("can't access") != reply.npos)
-    message += " (docs/connectors/redis.md lists the commands that the user needs, on the stream and on flexiconnect:*)";
+  if (reply.find("access one of the keys") != reply.npos || reply.find("can't run this command") != reply.npos ||
+      reply.find("can't access") != reply.npos)
+    message +=
+        " (docs/connectors/redis.md lists the commands that the user needs, on the stream and on flexiconnect:*)";
   if (code == "NOAUTH" || code == "WRONGPASS" || code == "NOPERM") return core::permission_denied(message);
   if (code == "WRONGTYPE") return not_a_stream(server_.name);
   if (code == "NOGROUP" || code == "UNBLOCKED") return core::not_found(message);

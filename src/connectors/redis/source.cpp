@@ -3,11 +3,12 @@
 //
 // Invariants
 //   - An entry is acknowledged only after the intake has committed it.
-//   - The checkpoint is the consumer's name. It is committed before the first read, so that a restart finds the pending entries.
+//   - The checkpoint is the consumer's name. It is committed before the first read, so that a restart finds the pending
+//   entries.
 //   - Every connection reads this consumer's pending entries before any new one.
 //
-// Redis does not record when a stream was created. An idle consumer "flexiconnect-stream:RANDOM", which is deleted with the stream,
-// distinguishes it from an earlier stream that had the same name and entry ids.
+// Redis does not record when a stream was created. An idle consumer "flexiconnect-stream:RANDOM", which is deleted with
+// the stream, distinguishes it from an earlier stream that had the same name and entry ids.
 
 #include <unistd.h>
 
@@ -35,7 +36,8 @@ constexpr milliseconds kReplyTimeout{5'000}, kFinalCommitTimeout{2'000}, kIdleWa
 /// The processes of a cluster recognise what each other have committed, so claiming too early does no harm.
 constexpr milliseconds kClaimAfterInCluster{5'000};
 constexpr std::string_view kNewEntries = ">", kFirstId = "0-0";
-constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kMinReadBytes = 64 << 10, kReadGrowth = 8;
+constexpr std::size_t kMaxReadEntries = 4096, kTargetReadBytes = std::size_t{4} << 20, kMinReadBytes = 64 << 10,
+                      kReadGrowth = 8;
 constexpr unsigned kCounterBits = 20;  ///< of Origin::sequence; the others hold the time of the entry id
 
 struct SourceOptions : CommonOptions {
@@ -46,11 +48,14 @@ struct SourceOptions : CommonOptions {
   void describe(runtime::OptionVisitor& v) {
     CommonOptions::describe(v);
     v.field("group", group, "The consumer group; each message goes to one of its members", {.never_empty = true});
-    v.field("claim_after", claim_after, "Messages that another consumer has left unacknowledged for this long are claimed", {.least = milliseconds(100)});
+    v.field("claim_after", claim_after,
+            "Messages that another consumer has left unacknowledged for this long are claimed",
+            {.least = milliseconds(100)});
   }
 };
 
-/// Creates the group if necessary, and returns the stream's identity. A reset names its group NAME-MILLISECONDS, and that inherits the identity.
+/// Creates the group if necessary, and returns the stream's identity. A reset names its group NAME-MILLISECONDS, and
+/// that inherits the identity.
 constexpr std::string_view kOpenGroupScript = R"(
 local made = redis.pcall('XGROUP', 'CREATE', KEYS[1], ARGV[1], '0', 'MKSTREAM')
 if made.err and not made.err:find('BUSYGROUP', 1, true) then return made end
@@ -70,8 +75,8 @@ end
 redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], ARGV[1], identity or ARGV[2])
 return identity or ARGV[2])";
 
-/// Returns by how many the removed entries exceed those that the group has read, and corrects the group's counter so that they are reported once.
-/// Returns nil if the server (before 7.0) or the login cannot tell.
+/// Returns by how many the removed entries exceed those that the group has read, and corrects the group's counter so
+/// that they are reported once. Returns nil if the server (before 7.0) or the login cannot tell.
 constexpr std::string_view kCountLostScript = R"(
 local function fields(list)
   local map = {}
@@ -101,10 +106,12 @@ std::string new_consumer_name() {
 /// Reads one incarnation of the stream over one connection.
 class GroupReader {
  public:
-  /// Everything added to the intake so far must be committed. @param read_bytes the size of a reply to aim for; kept from run to run
-  GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake, std::size_t& read_bytes)
-      : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)), intake_(intake), read_bytes_(read_bytes),
-        added_(intake.committed_count()), acknowledged_(added_) {}
+  /// Everything added to the intake so far must be committed. @param read_bytes the size of a reply to aim for; kept
+  /// from run to run
+  GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake,
+              std::size_t& read_bytes)
+      : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)),
+        intake_(intake), read_bytes_(read_bytes), added_(intake.committed_count()), acknowledged_(added_) {}
 
   /// @param resumes an earlier reader may have had the group
   /// @return not_found if the stream or the group has been deleted
@@ -112,16 +119,19 @@ class GroupReader {
     FLEXI_TRY(session_.open(deadline(), [this] { return intake_.stopping(); }));
     FLEXI_TRY(resumes ? core::ok() : warn_of_missing_stream(session_, intake_, deadline()));
     const auto candidate = "flexiconnect-stream:" + core::MessageId::generate().str();
-    FLEXI_TRY(const auto identity, session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
+    FLEXI_TRY(const auto identity,
+              session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
     identity_ = identity.front().text;
     if (resumes && identity_ == candidate)
-      intake_.report_notice("warning: the consumer group " + options_.group +
-                            " is new or has been lost. If the stream still has entries that were delivered, they are delivered again");
+      intake_.report_notice(
+          "warning: the consumer group " + options_.group +
+          " is new or has been lost. If the stream still has entries that were delivered, they are delivered again");
     intake_.report_connected();
     while (!intake_.stopping()) {
       auto stepped = step();
       // The server disconnects a client whose reply exceeds client-output-buffer-limit, without saying so.
-      if (!stepped && stepped.error().sent == core::Sent::maybe && expects_large_reply_) read_bytes_ = std::max(read_bytes_ / 4, kMinReadBytes);
+      if (!stepped && stepped.error().sent == core::Sent::maybe && expects_large_reply_)
+        read_bytes_ = std::max(read_bytes_ / 4, kMinReadBytes);
       FLEXI_TRY(stepped);
     }
     intake_.flush(kFinalCommitTimeout);
@@ -140,11 +150,13 @@ class GroupReader {
 
   Result<void> step() {
     const auto acks = queue_acks();
-    const auto count = std::min({read_size_, intake_.capacity(), core::Intake::kMaxUnacknowledged - static_cast<std::size_t>(added_ - acknowledged_)});
+    const auto count = std::min({read_size_, intake_.capacity(),
+                                 core::Intake::kMaxUnacknowledged - static_cast<std::size_t>(added_ - acknowledged_)});
     const bool claim_due = read_from_ == kNewEntries && Clock::now() >= next_claim_;
     if (count > 0 && !claim_due) return read(count, acks);
     FLEXI_TRY(skip_replies(acks));
-    if (!pending_.empty()) intake_.wait_committed(pending_.front().end, kIdleWait);  // XAUTOCLAIM would return our own pending entries too
+    // XAUTOCLAIM would return our own pending entries too.
+    if (!pending_.empty()) intake_.wait_committed(pending_.front().end, kIdleWait);
     else if (count == 0) intake_.sleep(kCommitWait);
     else return claim(count);
     return core::ok();
@@ -154,7 +166,8 @@ class GroupReader {
   std::size_t queue_acks() {
     std::size_t commands = 0;
     auto& out = session_.output();
-    for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed; pending_.pop_front()) {
+    for (const auto committed = intake_.committed_count(); !pending_.empty() && pending_.front().end <= committed;
+         pending_.pop_front()) {
       ++commands;
       append_word_count(out, 3 + pending_.front().count);
       append_word(out, "XACK");
@@ -183,7 +196,8 @@ class GroupReader {
   Result<void> read(std::size_t count, std::size_t queued_acks) {
     if (can_count_lost_) session_.queue({"EVAL", kCountLostScript, "1", stream_, options_.group});
     const auto block = std::to_string((pending_.empty() && !intake_.is_draining() ? kIdleWait : kCommitWait).count());
-    session_.queue({"XREADGROUP", "GROUP", options_.group, consumer_, "COUNT", std::to_string(count), "BLOCK", block, "STREAMS", stream_, read_from_});
+    session_.queue({"XREADGROUP", "GROUP", options_.group, consumer_, "COUNT", std::to_string(count), "BLOCK", block,
+                    "STREAMS", stream_, read_from_});
     FLEXI_TRY(skip_replies(queued_acks));
     if (can_count_lost_) {
       FLEXI_TRY(const auto reply, session_.read(deadline()));
@@ -206,7 +220,8 @@ class GroupReader {
   /// XAUTOCLAIM replies with [next id, entries], followed since 7.0 by the ids of deleted entries.
   Result<void> claim(std::size_t count) {
     const auto min_idle = std::to_string(options_.claim_after.count());
-    session_.queue({"XAUTOCLAIM", stream_, options_.group, consumer_, min_idle, claim_from_, "COUNT", std::to_string(count)});
+    session_.queue({"XAUTOCLAIM", stream_, options_.group, consumer_, min_idle, claim_from_, "COUNT",
+                    std::to_string(count)});
     FLEXI_TRY(const auto parts, read_array_size());
     FLEXI_TRY(const auto next, session_.read(deadline()));
     claim_from_ = next.front().text;
@@ -237,18 +252,29 @@ class GroupReader {
     push();
     if (deleted > 0) intake_.report_lost(deleted, "the entries were deleted before they were acknowledged");
     expects_large_reply_ = bytes * kReadGrowth > kMinReadBytes;
-    if (count > 0) read_size_ = std::clamp<std::size_t>(read_bytes_ * count / bytes, 1, std::min(read_size_ * kReadGrowth, kMaxReadEntries));
+    if (count > 0)
+      read_size_ =
+          std::clamp<std::size_t>(read_bytes_ * count / bytes, 1, std::min(read_size_ * kReadGrowth, kMaxReadEntries));
     return count;
   }
 
   /// @param id "1797881797883-2": milliseconds and a counter
   bool add(std::string_view id, Reply fields) {
     const auto dash = id.find('-');
-    const auto time = parse_decimal(id.substr(0, dash)).value_or(0), counter = parse_decimal(id.substr(dash + 1)).value_or(0);
-    core::Origin origin{.partition = identity_, .sequence = time << kCounterBits | (counter & ((1U << kCounterBits) - 1)), .topic = stream_};
+    const auto time = parse_decimal(id.substr(0, dash)).value_or(0),
+               counter = parse_decimal(id.substr(dash + 1)).value_or(0);
+    core::Origin origin{.partition = identity_,
+                        .sequence = time << kCounterBits | (counter & ((1U << kCounterBits) - 1)),
+                        .topic = stream_};
     // Ids chosen by the producer can use all 128 bits. Those that do not fit the sequence select a partition.
-    if (const auto high_time = time >> (64 - kCounterBits), high_counter = counter >> kCounterBits; high_time != 0 || high_counter != 0)
-      origin.partition = partition_.assign(identity_).append(":").append(std::to_string(high_time)).append("-").append(std::to_string(high_counter));
+    if (const auto high_time = time >> (64 - kCounterBits), high_counter = counter >> kCounterBits;
+        high_time != 0 || high_counter != 0)
+      origin.partition =
+          partition_.assign(identity_)
+              .append(":")
+              .append(std::to_string(high_time))
+              .append("-")
+              .append(std::to_string(high_counter));
     if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(identity_).append(":").append(id);
     ++added_;
     return intake_.add(record_of(fields, options_.field, record_buffer_), origin);
@@ -311,7 +337,8 @@ class RedisPeek final : public core::Source, public drivers::FirstRunProbe {
         FLEXI_TRY(const auto entry, session_.read(Clock::now() + kReplyTimeout));
         if (entry.size() < 3) continue;
         last = entry[1].text;
-        if (!intake.add(record_of(entry.subspan(3), field_, buffer), {.topic = session_.server().stream})) intake.push(last);
+        if (!intake.add(record_of(entry.subspan(3), field_, buffer), {.topic = session_.server().stream}))
+          intake.push(last);
       }
       intake.push(last);
     }
@@ -329,7 +356,8 @@ class RedisSource final : public core::Source, public drivers::QueueReader, publ
       : session_(std::move(server)), options_(std::move(options)), has_own_group_(has_own_group) {}
 
   Result<void> run(core::Intake& intake) override {
-    if (has_own_group_ && intake.member() != core::Intake::Member::only && options_.claim_after == SourceOptions::kDefaultClaimAfter)
+    if (has_own_group_ && intake.member() != core::Intake::Member::only &&
+        options_.claim_after == SourceOptions::kDefaultClaimAfter)
       options_.claim_after = kClaimAfterInCluster;
     auto consumer = intake.checkpoint();
     bool resumes = !consumer.empty();
@@ -366,9 +394,11 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   options.group = from.reader;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   FLEXI_TRY(auto server, server_of(from, options));
-  if (from.peek) return std::unique_ptr<core::Source>(std::make_unique<RedisPeek>(std::move(server), std::move(options.field)));
+  if (from.peek)
+    return std::unique_ptr<core::Source>(std::make_unique<RedisPeek>(std::move(server), std::move(options.field)));
   const bool has_own_group = options.group == from.reader;
-  return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options), has_own_group));
+  return std::unique_ptr<core::Source>(std::make_unique<RedisSource>(std::move(server), std::move(options),
+                                                                     has_own_group));
 }
 
 }  // namespace flexi::connectors::redis

@@ -27,13 +27,17 @@ struct KnownError {
   const char* remedy;
 };
 constexpr KnownError kKnownErrors[] = {
-    {.code = "InvalidAccessKeyId", .kind = ErrorKind::unauthenticated, .remedy = "check the key's id, and the endpoint"},
+    {.code = "InvalidAccessKeyId",
+     .kind = ErrorKind::unauthenticated,
+     .remedy = "check the key's id, and the endpoint"},
     {.code = "SignatureDoesNotMatch", .kind = ErrorKind::unauthenticated, .remedy = "check the secret key"},
     {.code = "ExpiredToken", .kind = ErrorKind::unauthenticated, .remedy = "renew the credentials"},
     {.code = "InvalidToken", .kind = ErrorKind::unauthenticated, .remedy = "check the session token"},
     {.code = "RequestTimeTooSkewed", .kind = ErrorKind::unauthenticated, .remedy = "correct this machine's clock"},
     {.code = "NoSuchBucket", .kind = ErrorKind::not_found, .remedy = "create the bucket, or correct its name"},
-    {.code = "InvalidObjectState", .kind = ErrorKind::permission_denied, .remedy = "restore the object from the archive"},
+    {.code = "InvalidObjectState",
+     .kind = ErrorKind::permission_denied,
+     .remedy = "restore the object from the archive"},
     {.code = "RequestTimeout", .kind = ErrorKind::unavailable, .remedy = "the connection is too slow"},
 };
 
@@ -42,7 +46,8 @@ constexpr KnownError kKnownErrors[] = {
 std::string error_code(const Response& response) { return response.ok() ? "" : element_text(response.body, "Code"); }
 
 std::unique_ptr<Client> Bucket::make_client() const {
-  return std::make_unique<Client>(drivers::http::ClientOptions{.tls = address_.tls.files, .idle_timeout = kIdleTimeout});
+  return std::make_unique<Client>(drivers::http::ClientOptions{.tls = address_.tls.files,
+                                                               .idle_timeout = kIdleTimeout});
 }
 
 Result<Credentials> Bucket::credentials(const Cancelled& cancelled) {
@@ -56,25 +61,34 @@ Result<Credentials> Bucket::credentials(const Cancelled& cancelled) {
 
 Result<Response> Bucket::send_signed(Client& client, Call call) {
   FLEXI_TRY(const auto login, credentials(call.cancelled));
-  CanonicalRequest canonical{.method = call.method, .path = address_.path, .query = canonical_query(call.query), .headers = std::move(call.headers)};
+  CanonicalRequest canonical{.method = call.method,
+                             .path = address_.path,
+                             .query = canonical_query(call.query),
+                             .headers = std::move(call.headers)};
   if (!call.key.empty() || canonical.path.empty()) canonical.path += "/" + runtime::percent_encode(call.key, "/");
   canonical.headers["host"] = address_.host;
-  sign(canonical, login, address_.region, std::chrono::time_point_cast<core::Timestamp::duration>(std::chrono::system_clock::now()));
-  drivers::http::Request request{.method = call.method,
-                                 .url = address_.scheme + address_.host + canonical.path + (canonical.query.empty() ? "" : "?") + canonical.query,
-                                 .headers = {canonical.headers.begin(), canonical.headers.end()},
-                                 .body_reader = std::move(call.body),
-                                 .cancelled = std::move(call.cancelled)};
+  sign(canonical, login, address_.region,
+       std::chrono::time_point_cast<core::Timestamp::duration>(std::chrono::system_clock::now()));
+  drivers::http::Request request{
+      .method = call.method,
+      .url = address_.scheme + address_.host + canonical.path + (canonical.query.empty() ? "" : "?") + canonical.query,
+      .headers = {canonical.headers.begin(), canonical.headers.end()},
+      .body_reader = std::move(call.body),
+      .cancelled = std::move(call.cancelled)};
   return call.streams ? client.open(std::move(request)) : client.send(std::move(request));
 }
 
 Result<Response> Bucket::send(Client& client, Call call) {
   const bool has_deadline = !call.cancelled, writes = call.method != "GET";
-  if (has_deadline) call.cancelled = [end = std::chrono::steady_clock::now() + core::Destination::kTimeout] { return std::chrono::steady_clock::now() > end; };
+  if (has_deadline)
+    call.cancelled = [end = std::chrono::steady_clock::now() + core::Destination::kTimeout] {
+      return std::chrono::steady_clock::now() > end;
+    };
   auto response = send_signed(client, std::move(call));
   if (!response) {
     auto& error = response.error();
-    if (has_deadline && error.kind == ErrorKind::cancelled) error = core::deadline_exceeded(address_.host + " did not answer in time");
+    if (has_deadline && error.kind == ErrorKind::cancelled)
+      error = core::deadline_exceeded(address_.host + " did not answer in time");
     if (!writes) error.sent = core::Sent::no;
     error.message.insert(0, address_.name + ": ");
   } else if (!response.value().ok() && error_of(response.value(), {}).kind == ErrorKind::unauthenticated) {
@@ -99,7 +113,8 @@ core::Error Bucket::error_of(const Response& response, const std::string& permis
   auto reason = code.empty() ? "" : (code + ": " + element_text(response.body, "Message")).substr(0, kMaxReasonBytes);
   if (known != std::end(kKnownErrors)) reason = code + " (" + known->remedy + ")";
   else if (code == "AccessDenied") reason += " (it needs the permission " + permission + ")";
-  else if (!region.empty() && region != address_.region && response.status <= 400) reason = "the bucket is in another region: add region=" + region;
+  else if (!region.empty() && region != address_.region && response.status <= 400)
+    reason = "the bucket is in another region: add region=" + region;
   std::ranges::replace_if(
       reason, [](unsigned char c) { return !std::isprint(c); }, '?');
 

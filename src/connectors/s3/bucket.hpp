@@ -36,9 +36,11 @@ class Bucket {
   /// Any status is a Response.
   core::Result<drivers::http::Response> send(drivers::http::Client& client, Call call);
   /// Asks for an object's first byte, because the answer to HEAD has no error code. An empty object gives 416.
-  core::Result<drivers::http::Response> inspect(drivers::http::Client& client, const std::string& key, Cancelled cancelled = {});
+  core::Result<drivers::http::Response> inspect(drivers::http::Client& client, const std::string& key,
+                                                Cancelled cancelled = {});
   /// @param permission that the request needed: "s3:GetObject" @param name of the object; empty: the address
-  core::Error error_of(const drivers::http::Response& response, const std::string& permission, const std::string& name = {}) const;
+  core::Error error_of(const drivers::http::Response& response, const std::string& permission,
+                       const std::string& name = {}) const;
 
  private:
   core::Result<Credentials> credentials(const Cancelled& cancelled);

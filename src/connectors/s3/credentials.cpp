@@ -37,8 +37,11 @@ Credentials credentials_in(const std::string& json) {
 Result<Credentials> of_instance(const Ask& ask) {
   auto base = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
   if (base.ends_with('/')) base.pop_back();
-  FLEXI_TRY(const auto token, (ask({.method = "PUT", .url = base + "/latest/api/token", .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}}})));
-  drivers::http::Request request{.url = base + "/latest/meta-data/iam/security-credentials/", .headers = {{"x-aws-ec2-metadata-token", token}}};
+  FLEXI_TRY(const auto token, (ask({.method = "PUT",
+                                    .url = base + "/latest/api/token",
+                                    .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}}})));
+  drivers::http::Request request{.url = base + "/latest/meta-data/iam/security-credentials/",
+                                 .headers = {{"x-aws-ec2-metadata-token", token}}};
   FLEXI_TRY(const auto role, ask(request));
   request.url += runtime::percent_encode(runtime::trimmed(role), "+=,@");
   FLEXI_TRY(const auto json, ask(request));
@@ -64,8 +67,12 @@ Result<Credentials> of_web_identity(const std::string& token_file, const std::st
                        {"RoleArn", variable("AWS_ROLE_ARN")},
                        {"RoleSessionName", variable("AWS_ROLE_SESSION_NAME", "flexiconnect")},
                        {"WebIdentityToken", token}});
-  const auto url = variable("AWS_ENDPOINT_URL_STS", variable("AWS_ENDPOINT_URL", "https://sts." + region + "." + amazon_domain(region)));
-  FLEXI_TRY(const auto xml, (ask({.method = "POST", .url = url, .headers = {{"content-type", "application/x-www-form-urlencoded"}}, .body = form})));
+  const auto url = variable("AWS_ENDPOINT_URL_STS",
+                            variable("AWS_ENDPOINT_URL", "https://sts." + region + "." + amazon_domain(region)));
+  FLEXI_TRY(const auto xml, (ask({.method = "POST",
+                                  .url = url,
+                                  .headers = {{"content-type", "application/x-www-form-urlencoded"}},
+                                  .body = form})));
   return Credentials{.key_id = element_text(xml, "AccessKeyId"),
                      .secret = element_text(xml, "SecretAccessKey"),
                      .session_token = element_text(xml, "SessionToken")};
@@ -78,32 +85,41 @@ Result<Credentials> find_credentials(const Address& address, const Ask& ask, std
 
   origin = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
   if (const auto id = variable("AWS_ACCESS_KEY_ID"); address.profile.empty() && !id.empty())
-    return Credentials{.key_id = id, .secret = variable("AWS_SECRET_ACCESS_KEY"), .session_token = variable("AWS_SESSION_TOKEN")};
+    return Credentials{.key_id = id,
+                       .secret = variable("AWS_SECRET_ACCESS_KEY"),
+                       .session_token = variable("AWS_SESSION_TOKEN")};
 
   origin = "the web identity";
-  if (const auto file = variable("AWS_WEB_IDENTITY_TOKEN_FILE"); address.profile.empty() && !file.empty()) return of_web_identity(file, address.region, ask);
+  if (const auto file = variable("AWS_WEB_IDENTITY_TOKEN_FILE"); address.profile.empty() && !file.empty())
+    return of_web_identity(file, address.region, ask);
 
   origin = "the profile";
   FLEXI_TRY(auto profile, load_profile(address.profile));
   for (const std::string setting : {"role_arn", "sso_account_id", "credential_process"})
     if (profile.contains(setting))
-      return core::unauthenticated(setting + " is not supported: set the variables that `aws configure export-credentials --format env` prints");
+      return core::unauthenticated(
+          setting + " is not supported: set the variables that `aws configure export-credentials --format env` prints");
   if (profile.contains("aws_access_key_id"))
-    return Credentials{.key_id = profile["aws_access_key_id"], .secret = profile["aws_secret_access_key"], .session_token = profile["aws_session_token"]};
+    return Credentials{.key_id = profile["aws_access_key_id"],
+                       .secret = profile["aws_secret_access_key"],
+                       .session_token = profile["aws_session_token"]};
 
   origin = "the container's agent";
-  if (const auto path = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"); path.starts_with('/')) return of_container("http://169.254.170.2" + path, ask);
+  if (const auto path = variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"); path.starts_with('/'))
+    return of_container("http://169.254.170.2" + path, ask);
   if (const auto url = variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"); !url.empty()) return of_container(url, ask);
 
   origin = "the address, variables or files";
-  return core::unauthenticated("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add credentials=instance on EC2, or credentials=none for a public bucket");
+  return core::unauthenticated("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add credentials=instance on EC2, "
+                               "or credentials=none for a public bucket");
 }
 
 }  // namespace
 
 Result<Credentials> load_credentials(const Address& address, const std::function<bool()>& cancelled) {
   if (address.credentials == "none" || !address.login.key_id.empty()) return address.login;
-  drivers::http::Client client({.tls = {.ca_file = variable("AWS_CA_BUNDLE")}, .idle_timeout = std::chrono::seconds(3)});
+  drivers::http::Client client({.tls = {.ca_file = variable("AWS_CA_BUNDLE")},
+                                .idle_timeout = std::chrono::seconds(3)});
   const auto ask = [&](drivers::http::Request request) -> Result<std::string> {
     request.cancelled = cancelled;
     FLEXI_TRY(auto response, client.send(std::move(request)));
@@ -112,7 +128,8 @@ Result<Credentials> load_credentials(const Address& address, const std::function
   };
   std::string origin;
   auto found = find_credentials(address, ask, origin);
-  if (found && (found.value().key_id.empty() || found.value().secret.empty())) found = core::unauthenticated("the key's id or its secret is missing");
+  if (found && (found.value().key_id.empty() || found.value().secret.empty()))
+    found = core::unauthenticated("the key's id or its secret is missing");
   if (found || found.error().kind == core::ErrorKind::cancelled) return found;
   const auto message = "no credentials from " + origin + ": " + found.error().message;
   return core::is_transient(found.error().kind) ? core::unavailable(message) : core::unauthenticated(message);

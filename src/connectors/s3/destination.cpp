@@ -29,7 +29,8 @@ std::string content_type_of(const std::string& key) {
 }
 
 drivers::http::BodyReader body_of(int fd) {
-  return {.size = static_cast<std::uint64_t>(::lseek(fd, 0, SEEK_END)), .read = [fd](std::uint64_t offset, std::span<char> buffer) -> Result<std::size_t> {
+  return {.size = static_cast<std::uint64_t>(::lseek(fd, 0, SEEK_END)),
+          .read = [fd](std::uint64_t offset, std::span<char> buffer) -> Result<std::size_t> {
             const auto count = ::pread(fd, buffer.data(), buffer.size(), static_cast<off_t>(offset));
             if (count <= 0) return core::unavailable("a temporary file can't be read");
             return static_cast<std::size_t>(count);
@@ -45,7 +46,8 @@ class BucketStore final : public formats::ObjectStore {
 
   Result<Found> find(const formats::ObjectName& name) override {
     FLEXI_TRY(const auto response, bucket_.inspect(*borrow_client(), name.key));
-    if (response.ok()) return name.token.empty() || response.header(kTokenHeader) == name.token ? Found::ours : Found::foreign;
+    if (response.ok())
+      return name.token.empty() || response.header(kTokenHeader) == name.token ? Found::ours : Found::foreign;
     if (response.status == 416) return Found::foreign;  // ours are never empty
     if (error_code(response) == "NoSuchKey") return Found::nothing;
     auto error = bucket_.error_of(response, "s3:GetObject");
@@ -53,11 +55,14 @@ class BucketStore final : public formats::ObjectStore {
     return error;
   }
 
-  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content, const std::atomic<bool>& cancelled) override {
+  Result<bool> create(const formats::ObjectName& name, const formats::TemporaryFile& content,
+                      const std::atomic<bool>& cancelled) override {
     FLEXI_TRY(const auto hash, payload_hash(content, cancelled));
     Call call{.method = "PUT",
               .key = name.key,
-              .headers = {{"if-none-match", "*"}, {"content-type", content_type_of(name.key)}, {"x-amz-content-sha256", hash}},
+              .headers = {{"if-none-match", "*"},
+                          {"content-type", content_type_of(name.key)},
+                          {"x-amz-content-sha256", hash}},
               .body = body_of(content.fd()),
               .cancelled = [&cancelled] { return cancelled.load(); }};
     if (!name.token.empty()) call.headers[kTokenHeader] = name.token;
@@ -66,14 +71,16 @@ class BucketStore final : public formats::ObjectStore {
     if (!response.ok()) return bucket_.error_of(response, "s3:PutObject");
     // A store's web console may answer 200 to anything.
     if (response.header("etag").empty())
-      return core::unavailable(bucket_.address().name + ": the answer to an upload has no ETag: check that the endpoint is an S3 server");
+      return core::unavailable(bucket_.address().name +
+                               ": the answer to an upload has no ETag: check that the endpoint is an S3 server");
     return true;
   }
 
   Result<std::string> probe() override {
     const Call call{.query = {{"list-type", "2"}, {"max-keys", "1"}}};
     FLEXI_TRY(const auto response, bucket_.send(*borrow_client(), call));
-    if (!response.ok() && error_code(response) != "AccessDenied") return bucket_.error_of(response, {});  // writing needs no listing
+    // Writing needs no listing.
+    if (!response.ok() && error_code(response) != "AccessDenied") return bucket_.error_of(response, {});
     return std::string();
   }
 
@@ -99,9 +106,12 @@ class BucketStore final : public formats::ObjectStore {
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   formats::ObjectOptions options;
   FLEXI_TRY(auto address, Address::of(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  if (to.path.size() > kMaxTargetKeyBytes) return to.wrong("the key has more than " + std::to_string(kMaxTargetKeyBytes) + " bytes");
-  if (to.path.find('*') != std::string::npos) return to.wrong("a destination cannot be a pattern: name a folder or an object");
-  auto destination = formats::make_object_destination(std::make_unique<BucketStore>(std::move(address)), to.path, std::move(options));
+  if (to.path.size() > kMaxTargetKeyBytes)
+    return to.wrong("the key has more than " + std::to_string(kMaxTargetKeyBytes) + " bytes");
+  if (to.path.find('*') != std::string::npos)
+    return to.wrong("a destination cannot be a pattern: name a folder or an object");
+  auto destination =
+      formats::make_object_destination(std::make_unique<BucketStore>(std::move(address)), to.path, std::move(options));
   if (!destination) return to.wrong(destination.error().message);
   return destination;
 }

@@ -41,7 +41,8 @@ void read_section(std::string_view text, std::string_view section, Profile& prof
       is_wanted = runtime::trimmed(line.substr(1, line.find(']') - 1)) == section;
       setting_indent = text.npos;
     } else if (is_wanted && equals != line.npos && indent <= setting_indent) {
-      profile[runtime::in_lower_case(runtime::trimmed(line.substr(0, equals)))] = runtime::trimmed(line.substr(equals + 1));
+      profile[runtime::in_lower_case(runtime::trimmed(line.substr(0, equals)))] =
+          runtime::trimmed(line.substr(equals + 1));
       setting_indent = indent;
     }
   }
@@ -49,11 +50,13 @@ void read_section(std::string_view text, std::string_view section, Profile& prof
 
 core::Result<Profile> load_profile(std::string name) {
   if (name.empty()) name = variable("AWS_PROFILE", "default");
-  const auto config = variable("AWS_CONFIG_FILE", "~/.aws/config"), credentials = variable("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");
+  const auto config = variable("AWS_CONFIG_FILE", "~/.aws/config"),
+             credentials = variable("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");
   Profile profile;
   FLEXI_TRY(read_profile_file(config, name == "default" ? name : "profile " + name, profile));
   FLEXI_TRY(read_profile_file(credentials, name, profile));
-  if (profile.empty() && name != "default") return core::invalid_argument("the profile " + name + " is in neither " + config + " nor " + credentials);
+  if (profile.empty() && name != "default")
+    return core::invalid_argument("the profile " + name + " is in neither " + config + " nor " + credentials);
   return profile;
 }
 

@@ -32,17 +32,23 @@ std::string ReadState::encode() const {
   core::append_varint(out, forgotten_);
   sketch_.append_to(out);
   for (const auto& [fingerprint, mark] : marks_)
-    for (const auto number : {fingerprint, static_cast<std::uint64_t>(mark.modified), mark.position ? *mark.position + 1 : 0}) core::append_varint(out, number);
+    for (const auto number :
+         {fingerprint, static_cast<std::uint64_t>(mark.modified), mark.position ? *mark.position + 1 : 0})
+      core::append_varint(out, number);
   return out;
 }
 
 std::string ReadState::describe() const {
-  const auto count = forgotten_ + static_cast<std::uint64_t>(std::ranges::count_if(marks_, [](auto& entry) { return !entry.second.position; }));
+  const auto count =
+      forgotten_ +
+      static_cast<std::uint64_t>(std::ranges::count_if(marks_, [](auto& entry) { return !entry.second.position; }));
   if (count == 0) return marks_.empty() ? "the beginning" : "in the first object";
   return "after " + std::to_string(count) + (count == 1 ? " object" : " objects");
 }
 
-std::uint64_t ReadState::fingerprint(const ListedObject& object) { return runtime::murmur64(object.key, runtime::murmur64(object.etag, object.bytes)); }
+std::uint64_t ReadState::fingerprint(const ListedObject& object) {
+  return runtime::murmur64(object.key, runtime::murmur64(object.etag, object.bytes));
+}
 
 bool ReadState::observe(const ListedObject& object) {
   if (const auto found = marks_.find(fingerprint(object)); found != marks_.end()) {
@@ -62,8 +68,9 @@ SetSketch::Additions ReadState::end_listing() {
     entry = is_gone ? marks_.erase(entry) : std::next(entry);
   }
   const bool lacks_sketch = sketch_.empty() && forgotten_ > 0;
-  auto late = lacks_sketch ? SetSketch::Additions{.unidentified = listed_forgotten_ - std::min(listed_forgotten_, forgotten_)}
-                           : listed_sketch_.additions_since(sketch_);
+  auto late = lacks_sketch
+                  ? SetSketch::Additions{.unidentified = listed_forgotten_ - std::min(listed_forgotten_, forgotten_)}
+                  : listed_sketch_.additions_since(sketch_);
   forgotten_ = std::exchange(listed_forgotten_, 0) - late.fingerprints.size();
   sketch_ = std::exchange(listed_sketch_, {});
   for (const auto fingerprint : late.fingerprints) {
@@ -90,7 +97,9 @@ void ReadState::forget_before(std::int64_t limit) {
   const auto oldest_kept = times.end() - kKeptMarks;
   std::ranges::nth_element(times, oldest_kept);
   horizon_ = std::max(horizon_, std::min(limit, *oldest_kept));
-  const auto is_forgotten = [this](const auto& entry) { return entry.second.modified < horizon_ && !entry.second.position; };
+  const auto is_forgotten = [this](const auto& entry) {
+    return entry.second.modified < horizon_ && !entry.second.position;
+  };
   for (const auto& entry : marks_)
     if (is_forgotten(entry)) sketch_.add(entry.first);
   forgotten_ += std::erase_if(marks_, is_forgotten);

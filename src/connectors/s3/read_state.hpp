@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The checkpoint of a source. It names the objects that have been read, because neither keys nor times arrive in order: a multipart upload
-// appears with the time at which it began. To bound its size, the oldest are replaced by a time, the horizon, and a sketch,
-// which identifies the objects that still appear before the horizon.
+// The checkpoint of a source. It names the objects that have been read, because neither keys nor times arrive in order:
+// a multipart upload appears with the time at which it began. To bound its size, the oldest are replaced by a time, the
+// horizon, and a sketch, which identifies the objects that still appear before the horizon.
 //
-// Format, in the primitives of core/bytes.hpp: "s1", the horizon, the number of objects before it, and for each mark its fingerprint, its time,
-// and its position plus one, or 0 if it is complete. With "s2", the sketch precedes the marks.
+// Format, in the primitives of core/bytes.hpp: "s1", the horizon, the number of objects before it, and for each mark
+// its fingerprint, its time, and its position plus one, or 0 if it is complete. With "s2", the sketch precedes the
+// marks.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,13 +34,15 @@ class ReadState {
 
   /// Call it for each object of a listing. @return whether it must be read
   bool observe(const ListedObject& object);
-  /// @return the objects that have appeared before the horizon. In the next listing, observe() accepts those that are identified
+  /// @return the objects that have appeared before the horizon. In the next listing, observe() accepts those that are
+  /// identified
   SetSketch::Additions end_listing();
 
   std::uint64_t position_of(const ListedObject& object) const;
   /// @param position none: it is complete
   void mark(const ListedObject& object, std::optional<std::uint64_t> position);
-  /// Advances the horizon if there are too many marks. @param limit every object before this time has a mark or has been read
+  /// Advances the horizon if there are too many marks. @param limit every object before this time has a mark or has
+  /// been read
   void forget_before(std::int64_t limit);
 
  private:

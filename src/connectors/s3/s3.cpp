@@ -25,18 +25,23 @@ bool reads_objects(const drivers::Endpoint& from, const drivers::TargetPattern& 
 }
 
 const drivers::TemplateSupport kKeyTemplates{
-    .part = "key", .forbidden = "/\\", .forbidden_first = ".", .max_target_bytes = kMaxTargetKeyBytes, .is_read_by = reads_objects};
+    .part = "key",
+    .forbidden = "/\\",
+    .forbidden_first = ".",
+    .max_target_bytes = kMaxTargetKeyBytes,
+    .is_read_by = reads_objects};
 
-const Guarantee kSourceGuarantee{.delivery = "each object once",
-                                 .conditions = {
-                                     "An object with a new ETag is read again. An interrupted one resumes at its next record.",
-                                 }};
+const Guarantee kSourceGuarantee{
+    .delivery = "each object once",
+    .conditions = {
+        "An object with a new ETag is read again. An interrupted one resumes at its next record.",
+    }};
 
 const Guarantee kDestinationGuarantee{
     .delivery = "once",
     .conditions = {
-        "That holds across kills and failovers, even if the settings change. An object that is deleted between a crash and the restart may be "
-        "written again.",
+        "That holds across kills and failovers, even if the settings change. An object that is deleted between a crash "
+        "and the restart may be written again.",
         "A replay, a reset source or a restored backup writes messages again, because objects hold no ids.",
     }};
 
@@ -51,7 +56,8 @@ const Connector kConnector{
     .describe_checkpoint = [](const std::string& checkpoint) { return ReadState::decode(checkpoint).describe(); },
     .can_peek = true,
     .templates = &kKeyTemplates,
-    .is_finite = [](const drivers::Endpoint& from) { return !runtime::parse_switch(from.option("follow")).value_or(false); },
+    .is_finite =
+        [](const drivers::Endpoint& from) { return !runtime::parse_switch(from.option("follow")).value_or(false); },
     .summary = "Objects in Amazon S3 or a compatible store, in any file format",
     .example = "s3://lake/orders/?format=jsonl",
     .order = "kept",

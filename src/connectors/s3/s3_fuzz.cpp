@@ -15,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   s3::Profile profile;
   s3::read_section(input, "default", profile);
   const auto checkpoint = s3::ReadState::decode(input).encode();
-  if (s3::element_text(input, "Key").size() > size || s3::ReadState::decode(checkpoint).encode() != checkpoint) std::abort();
+  if (s3::element_text(input, "Key").size() > size || s3::ReadState::decode(checkpoint).encode() != checkpoint)
+    std::abort();
   return 0;
 }

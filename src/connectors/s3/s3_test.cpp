@@ -29,7 +29,8 @@ TEST(S3Address, NamesTheBucketInTheHostOrThePath) {
 
 TEST(S3Listing, IsRefusedUnlessComplete) {
   const std::string xml =
-      "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>a+%41&amp;lt;&#xe4;&#128512;</Key><ETag>&#34;e&quot;</ETag><Size>7</Size>"
+      "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>a+%41&amp;lt;&#xe4;&#128512;</"
+      "Key><ETag>&#34;e&quot;</ETag><Size>7</Size>"
       "<LastModified>1970-01-01T00:01:00.500Z</LastModified></Contents></ListBucketResult>";
   const auto object = parse_listing(xml).value().objects.at(0);
   EXPECT_EQ(object.key, "a+%41&lt;ä😀");
@@ -39,7 +40,9 @@ TEST(S3Listing, IsRefusedUnlessComplete) {
   EXPECT_FALSE(parse_listing("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
 }
 
-ListedObject object_at(std::int64_t time, const std::string& prefix = "") { return {.key = prefix + std::to_string(time), .modified = time}; }
+ListedObject object_at(std::int64_t time, const std::string& prefix = "") {
+  return {.key = prefix + std::to_string(time), .modified = time};
+}
 
 TEST(S3ReadState, ForgetsOnlyWhatIsOldAndComplete) {
   constexpr std::int64_t kCount = ReadState::kKeptMarks + 5'000;
@@ -86,7 +89,8 @@ TEST(S3ReadState, FindsLateObjectsAmongDeletions) {
 
 TEST(S3ReadState, KeepsTheStoredFormatOfItsSketch) {
   ReadState state;
-  for (std::size_t time = 1; time <= ReadState::kKeptMarks + 3; ++time) state.mark(object_at(static_cast<std::int64_t>(time)), std::nullopt);
+  for (std::size_t time = 1; time <= ReadState::kKeptMarks + 3; ++time)
+    state.mark(object_at(static_cast<std::int64_t>(time)), std::nullopt);
   state.forget_before(4);
   EXPECT_EQ(state.encode().substr(0, 4), "s2\x04\x03");
   EXPECT_EQ(runtime::murmur64(state.encode()), 7270428739695381223U);

@@ -21,7 +21,8 @@ std::uint64_t member_checksum(std::uint64_t fingerprint) { return runtime::murmu
 SetSketch SetSketch::read(core::ByteReader& reader) {
   SetSketch sketch;
   sketch.cells_.resize(kSketchCells);
-  for (auto& cell : sketch.cells_) cell = {.count = reader.varint(), .fingerprints = reader.varint(), .checksums = reader.varint()};
+  for (auto& cell : sketch.cells_)
+    cell = {.count = reader.varint(), .fingerprints = reader.varint(), .checksums = reader.varint()};
   return sketch;
 }
 
@@ -64,7 +65,8 @@ SetSketch::Additions SetSketch::additions_since(const SetSketch& earlier) const 
     }
   }
   for (const auto& cell : std::span(difference.cells_).first(kRowCells))
-    additions.unidentified += static_cast<std::uint64_t>(std::max<std::int64_t>(static_cast<std::int64_t>(cell.count), 0));
+    additions.unidentified +=
+        static_cast<std::uint64_t>(std::max<std::int64_t>(static_cast<std::int64_t>(cell.count), 0));
   return additions;
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An invertible Bloom lookup table: a summary of a set, of fixed size, from which a small difference between two sets can be recovered.
+// An invertible Bloom lookup table: a summary of a set, of fixed size, from which a small difference between two sets
+// can be recovered.
 //
 // Format: the three fields of each of the 2,048 cells, as varints.
 

@@ -27,7 +27,8 @@ std::string sha256_hex(std::string_view text) {
 
 std::string hmac(std::string_view key, std::string_view text) {
   Digest digest{};
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data(), nullptr);
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()),
+       text.size(), digest.data(), nullptr);
   return {digest.begin(), digest.end()};
 }
 
@@ -35,7 +36,8 @@ std::string hmac(std::string_view key, std::string_view text) {
 
 std::string canonical_query(const Fields& query) {
   std::string text;
-  for (const auto& [name, value] : query) text.append(text.empty() ? "" : "&").append(name).append("=").append(runtime::percent_encode(value));
+  for (const auto& [name, value] : query)
+    text.append(text.empty() ? "" : "&").append(name).append("=").append(runtime::percent_encode(value));
   return text;
 }
 
@@ -58,13 +60,16 @@ void sign(CanonicalRequest& request, const Credentials& credentials, const std::
 
   const auto date = time.substr(0, time.find('T')), scope = date + "/" + region + "/s3/aws4_request";
   const auto key = hmac(hmac(hmac(hmac("AWS4" + credentials.secret, date), region), "s3"), "aws4_request");
-  const auto signature = runtime::to_hex(hmac(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical)));
-  headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.key_id + "/" + scope + ", SignedHeaders=" + names + ", Signature=" + signature;
+  const auto signature =
+      runtime::to_hex(hmac(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical)));
+  headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.key_id + "/" + scope +
+                             ", SignedHeaders=" + names + ", Signature=" + signature;
 }
 
 core::Result<std::string> payload_hash(const formats::TemporaryFile& file, const std::atomic<bool>& cancelled) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  if (!context || EVP_DigestInit(context.get(), EVP_sha256()) != 1) return core::internal("OpenSSL cannot compute SHA-256");
+  if (!context || EVP_DigestInit(context.get(), EVP_sha256()) != 1)
+    return core::internal("OpenSSL cannot compute SHA-256");
   const auto add = [&](std::string_view bytes) -> core::Result<void> {
     if (cancelled) return core::cancelled("the upload was cancelled");
     EVP_DigestUpdate(context.get(), bytes.data(), bytes.size());

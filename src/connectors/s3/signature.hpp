@@ -22,7 +22,7 @@ using Fields = std::map<std::string, std::string>;
 
 struct CanonicalRequest {
   std::string method, path, query;  ///< percent-encoded
-  Fields headers;                   ///< with names in lower case, including host; without x-amz-content-sha256, the body is empty
+  Fields headers;  ///< with names in lower case, including host; without x-amz-content-sha256, the body is empty
 };
 
 std::string canonical_query(const Fields& query);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each round lists the pattern, and reads the objects that the ReadState lacks: the oldest first, in groups that are sorted by key.
+// Each round lists the pattern, and reads the objects that the ReadState lacks: the oldest first, in groups that are
+// sorted by key.
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
@@ -61,7 +62,8 @@ class Lister {
     for (;;) {
       FLEXI_TRY(auto page, read_page(call));
       std::erase_if(page.objects, [&](auto& object) {
-        return !object.key.starts_with(prefix) || object.key.ends_with('/') || !drivers::matches_pattern(below, object.key.substr(folder_bytes));
+        return !object.key.starts_with(prefix) || object.key.ends_with('/') ||
+               !drivers::matches_pattern(below, object.key.substr(folder_bytes));
       });
       if (!visit(page.objects) || page.next.empty()) return core::ok();
       if (std::exchange(call.query["continuation-token"], page.next) == page.next)
@@ -78,7 +80,8 @@ class Lister {
     if (const auto code = error_code(response); code == "NoSuchKey" || code == "AccessDenied") return std::nullopt;
     if (!response.ok()) return bucket_.error_of(response, "s3:GetObject");
     const std::string range(response.header("content-range"));
-    const auto bytes = range.empty() ? response.body.size() : std::strtoull(range.c_str() + (range.find('/') + 1), nullptr, 10);
+    const auto bytes =
+        range.empty() ? response.body.size() : std::strtoull(range.c_str() + (range.find('/') + 1), nullptr, 10);
     if (bytes == 0) return std::nullopt;  // some servers show a folder as an empty object
     return ListedObject{.key = path_, .etag = unquoted_etag(response.header("etag")), .bytes = bytes};
   }
@@ -101,7 +104,8 @@ class Lister {
 class SourceRun {
  public:
   SourceRun(Bucket& bucket, const std::string& path, const SourceOptions& options, core::Intake& intake)
-      : bucket_(bucket), options_(options), intake_(intake), lister_(bucket, *client_, path, stopping_), state_(ReadState::decode(intake.checkpoint())) {}
+      : bucket_(bucket), options_(options), intake_(intake), lister_(bucket, *client_, path, stopping_),
+        state_(ReadState::decode(intake.checkpoint())) {}
 
   Result<void> run() {
     for (bool is_first = intake_.checkpoint().empty();; is_first = false) {
@@ -118,7 +122,8 @@ class SourceRun {
       if (round.has_more) continue;
       auto failure = failures_.empty() ? "" : failures_.begin()->second.reason;
       if (failures_.size() > 1) failure += " (" + std::to_string(failures_.size()) + " objects can't be read)";
-      if (!failure.empty() && (!options_.reading.follow || intake_.is_draining())) return core::invalid_argument(failure);
+      if (!failure.empty() && (!options_.reading.follow || intake_.is_draining()))
+        return core::invalid_argument(failure);
       intake_.report_partial_failure(failure);
       intake_.report_caught_up();
       if (!options_.reading.follow || !intake_.sleep(options_.interval)) return core::ok();
@@ -151,7 +156,8 @@ class SourceRun {
       round.has_match |= !page.empty();
       for (auto& object : page) {
         if (object.bytes == 0 || !state_.observe(object)) continue;
-        if (auto failure = failures.extract(ReadState::fingerprint(object)); failure && (!options_.reading.follow || Clock::now() < failure.mapped().retry_at)) {
+        if (auto failure = failures.extract(ReadState::fingerprint(object));
+            failure && (!options_.reading.follow || Clock::now() < failure.mapped().retry_at)) {
           failures_.insert(std::move(failure));
           continue;
         }
@@ -166,8 +172,9 @@ class SourceRun {
     const auto late = state_.end_listing();
     round.has_more |= !late.fingerprints.empty();
     if (late.unidentified > 0)
-      intake_.report_lost(0, "at least " + std::to_string(late.unidentified) +
-                                 " objects appeared later than the option late allows: raise it, and upload them again");
+      intake_.report_lost(0,
+                          "at least " + std::to_string(late.unidentified) +
+                              " objects appeared later than the option late allows: raise it, and upload them again");
     return round;
   }
 
@@ -187,7 +194,8 @@ class SourceRun {
     return core::ok();
   }
 
-  /// A damaged or forbidden object is noted, and holds up no other. @return false if it has been replaced or deleted since the listing
+  /// A damaged or forbidden object is noted, and holds up no other. @return false if it has been replaced or deleted
+  /// since the listing
   Result<bool> read_object(const ListedObject& object) {
     const auto name = "s3://" + bucket_.address().bucket + "/" + object.key;
     const auto fingerprint = ReadState::fingerprint(object);
@@ -198,7 +206,9 @@ class SourceRun {
     const auto read = response.ok() ? read_body(object, name) : bucket_.error_of(response, "s3:GetObject", name);
     if (read) return true;
     const bool is_gone = response.status == 412 || error_code(response) == "NoSuchKey";
-    if (!is_gone && read.error().kind != (response.ok() ? core::ErrorKind::invalid_argument : core::ErrorKind::permission_denied)) return read.error();
+    if (!is_gone &&
+        read.error().kind != (response.ok() ? core::ErrorKind::invalid_argument : core::ErrorKind::permission_denied))
+      return read.error();
     if (is_gone) intake_.report_notice("warning: " + name + " was replaced or deleted before it was read");
     failures_[fingerprint] = {.reason = read.error().message, .retry_at = Clock::now() + kFailedObjectRetry};
     return !is_gone;
@@ -207,7 +217,8 @@ class SourceRun {
   Result<void> read_body(const ListedObject& object, const std::string& name) {
     intake_.report_connected();
     const auto partition = std::to_string(ReadState::fingerprint(object));
-    formats::ObjectInput input{.name = name, .partition = partition, .folders = folders_, .position = state_.position_of(object)};
+    formats::ObjectInput input{
+        .name = name, .partition = partition, .folders = folders_, .position = state_.position_of(object)};
     input.read = [this, left = object.bytes]() mutable -> Result<std::string_view> {
       FLEXI_TRY(const auto bytes, client_->read());
       if (bytes.empty() && left > 0) return core::unavailable("the download ended early");
@@ -246,7 +257,8 @@ class SourceRun {
 
 class BucketSource final : public core::Source {
  public:
-  BucketSource(Address address, std::string path, SourceOptions options) : bucket_(std::move(address)), path_(std::move(path)), options_(std::move(options)) {}
+  BucketSource(Address address, std::string path, SourceOptions options)
+      : bucket_(std::move(address)), path_(std::move(path)), options_(std::move(options)) {}
 
   Result<void> run(core::Intake& intake) override {
     auto result = SourceRun(bucket_, path_, options_, intake).run();
@@ -273,7 +285,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   SourceOptions options;
   FLEXI_TRY(auto address, Address::of(from, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (const auto checked = options.reading.check(); !checked) return from.wrong(checked.error().message);
-  return std::unique_ptr<core::Source>(std::make_unique<BucketSource>(std::move(address), from.path, std::move(options)));
+  return std::unique_ptr<core::Source>(std::make_unique<BucketSource>(std::move(address), from.path,
+                                                                      std::move(options)));
 }
 
 }  // namespace flexi::connectors::s3

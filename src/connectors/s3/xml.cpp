@@ -31,7 +31,8 @@ std::optional<std::uint64_t> whole_number(std::string_view text, int base = 10) 
 
 /// @param name between & and ;
 std::optional<std::uint64_t> code_point_of(std::string_view name) {
-  constexpr std::pair<std::string_view, unsigned> kEntities[] = {{"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}};
+  constexpr std::pair<std::string_view, unsigned> kEntities[] = {
+      {"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}};
   for (const auto& [entity, code] : kEntities)
     if (entity == name) return code;
   if (name.starts_with("#x")) return whole_number(name.substr(2), 16);
@@ -71,16 +72,19 @@ core::Result<ListingPage> parse_listing(std::string_view xml) {
   if (xml.rfind("</ListBucketResult>") == xml.npos || (is_truncated != "true" && is_truncated != "false"))
     return core::unavailable("the answer is not a complete listing: check that the endpoint is an S3 server");
   ListingPage page{.next = is_truncated == "true" ? element_text(xml, "NextContinuationToken") : ""};
-  if (is_truncated == "true" && page.next.empty()) return core::unavailable("the listing has no continuation token: the server must support ListObjectsV2");
+  if (is_truncated == "true" && page.next.empty())
+    return core::unavailable("the listing has no continuation token: the server must support ListObjectsV2");
   const bool is_encoded = element_text(xml, "EncodingType") == "url";
   while (const auto entry = take_element(xml, "Contents")) {
     const auto key = element_text(*entry, "Key");
     const auto modified = core::parse_rfc3339(element_text(*entry, "LastModified"));
     const auto bytes = whole_number(element_text(*entry, "Size"));
-    if (key.empty() || !modified || !bytes) return core::unavailable("the listing has an object without a valid key, time or size");
+    if (key.empty() || !modified || !bytes)
+      return core::unavailable("the listing has an object without a valid key, time or size");
     page.objects.push_back({.key = is_encoded ? runtime::form_decode(key) : key,
                             .etag = unquoted_etag(element_text(*entry, "ETag")),
-                            .modified = std::chrono::floor<std::chrono::seconds>(modified.value().time_since_epoch()).count(),
+                            .modified =
+                                std::chrono::floor<std::chrono::seconds>(modified.value().time_since_epoch()).count(),
                             .bytes = *bytes});
   }
   return page;

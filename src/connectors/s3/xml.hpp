@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The subset of XML in S3's responses: the elements that we read have no attributes, and none contains another of its name.
+// The subset of XML in S3's responses: the elements that we read have no attributes, and none contains another of its
+// name.
 
 #include <cstdint>
 #include <string>

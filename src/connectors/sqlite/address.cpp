@@ -12,7 +12,8 @@ using core::Result;
 
 namespace {
 
-Result<void> refuse_options(const drivers::Endpoint& endpoint, std::initializer_list<std::string> names, const char* circumstance) {
+Result<void> refuse_options(const drivers::Endpoint& endpoint, std::initializer_list<std::string> names,
+                            const char* circumstance) {
   for (const auto& name : names)
     if (!endpoint.option(name).empty()) return endpoint.wrong("option " + name + " has no effect " + circumstance);
   return core::ok();
@@ -31,9 +32,11 @@ Result<Address> Address::of(const drivers::Endpoint& endpoint) {
 void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("table", table, "The table or view to read");
   v.field("query", query, "A SELECT statement to read instead of a table");
-  v.field("cursor", cursor, "An integer or time column that increases with each write; without it, the rows are read once");
+  v.field("cursor", cursor,
+          "An integer or time column that increases with each write; without it, the rows are read once");
   v.field("payload", payload, "The column that is the message; by default the whole row is");
-  v.field("changes", changes, "Tables or patterns with *, separated by commas, whose rows and changes are read as change events");
+  v.field("changes", changes,
+          "Tables or patterns with *, separated by commas, whose rows and changes are read as change events");
   v.field("exclude", exclude, "With changes: tables or patterns to leave out");
   v.field("poll", poll, "How often to check whether the database has changed", {.least = 10});
 }
@@ -43,7 +46,8 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (!options.table.empty() + !options.query.empty() + !options.changes.empty() != 1)
     return from.wrong("is an SQLite database: add one of ?table=NAME, ?query=SELECT… and ?changes=*");
-  FLEXI_TRY(options.changes.empty() ? refuse_options(from, {"exclude"}, "without changes") : refuse_options(from, {"cursor", "payload"}, "with changes"));
+  FLEXI_TRY(options.changes.empty() ? refuse_options(from, {"exclude"}, "without changes")
+                                    : refuse_options(from, {"cursor", "payload"}, "with changes"));
   if (options.cursor == "none") options.cursor.clear();
   if (options.payload == "none") options.payload.clear();
   return options;
@@ -53,10 +57,17 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("table", table, "The table to write; with apply=changes, by default the one that each event names");
   v.field("create", create, "Create the file and missing tables, add new columns and widen types");
   v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
-  v.field("id", id, "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates", {.never_empty = true});
-  v.field("payload", payload, "The column for the whole message; by default its fields go into the columns of the same names");
-  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes", {.one_of = "rows, changes"});
-  v.field("document", document, "With apply=changes, the column that receives the whole row or document as JSON; other fields then need no column");
+  v.field(
+      "id", id,
+      "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates",
+      {.never_empty = true});
+  v.field("payload", payload,
+          "The column for the whole message; by default its fields go into the columns of the same names");
+  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes",
+          {.one_of = "rows, changes"});
+  v.field("document", document,
+          "With apply=changes, the column that receives the whole row or document as JSON; other fields then need no "
+          "column");
   v.field("round", round, "A numeric column may round a number that has more digits than SQLite stores");
   events.describe(v);
   clear.describe(v);
@@ -66,11 +77,14 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
 Result<WriteOptions> WriteOptions::of(const drivers::Endpoint& to) {
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  FLEXI_TRY(options.is_mirror() ? refuse_options(to, {"id", "payload", "upsert", "dates", "decimal", "null"}, "with apply=changes")
-                                : refuse_options(to, {"document", "events", "own", "truncate"}, "without apply=changes"));
-  if (options.table.empty() && !options.is_mirror()) return to.wrong("is an SQLite database: add ?table=NAME, or ?table=NAME&create=yes for a new table");
+  FLEXI_TRY(options.is_mirror()
+                ? refuse_options(to, {"id", "payload", "upsert", "dates", "decimal", "null"}, "with apply=changes")
+                : refuse_options(to, {"document", "events", "own", "truncate"}, "without apply=changes"));
+  if (options.table.empty() && !options.is_mirror())
+    return to.wrong("is an SQLite database: add ?table=NAME, or ?table=NAME&create=yes for a new table");
   if (options.payload == "none") options.payload.clear();
-  if (!options.payload.empty() && !options.upsert.empty()) return to.wrong("option payload has no effect with upsert, where fields go into columns");
+  if (!options.payload.empty() && !options.upsert.empty())
+    return to.wrong("option payload has no effect with upsert, where fields go into columns");
   if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   return options;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Format: for a table without a key or control events, the row "snapshot:WRITER:LSN:TABLE" of `flexiconnect_cursors` records that it was empty when
-// that snapshot began.
+// Format: for a table without a key or control events, the row "snapshot:WRITER:LSN:TABLE" of `flexiconnect_cursors`
+// records that it was empty when that snapshot began.
 
 #include <algorithm>
 #include <map>
@@ -57,14 +57,16 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
       FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event(), *outgoing));
       FLEXI_TRY(auto query, sample_query(parsed, *mirror));
-      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()), std::move(query)));
+      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()),
+                                         std::move(query)));
     }
     return core::ok();
   }
 
  private:
   struct Mirror {
-    Mirror(Session& session, Table table, CatalogEntry stored) : writer(session, std::move(table), TableWriter::Purpose::mirror), entry(std::move(stored)) {}
+    Mirror(Session& session, Table table, CatalogEntry stored)
+        : writer(session, std::move(table), TableWriter::Purpose::mirror), entry(std::move(stored)) {}
     TableWriter writer;
     CatalogEntry entry;
     tables::ParsedSchemas schemas;
@@ -75,7 +77,8 @@ class ChangeApplier final : public Applier {
   Result<void> name_table(std::string_view schema, std::string_view table) {
     table_name_ = options_.table.empty() ? tables::display_name(schema, table) : options_.table;
     if (table_name_.empty()) return core::invalid_argument("the change names no table: add ?table=NAME");
-    if (runtime::in_lower_case(table_name_).starts_with("flexiconnect_")) return core::invalid_argument("the name is reserved");
+    if (runtime::in_lower_case(table_name_).starts_with("flexiconnect_"))
+      return core::invalid_argument("the name is reserved");
     return core::ok();
   }
 
@@ -94,7 +97,8 @@ class ChangeApplier final : public Applier {
     if (found == mirrors_.end()) {
       FLEXI_TRY(auto table, Table::describe(session_, table_name_));
       if (!table.exists())
-        return core::not_found("it is missing. Create it with the source's columns and key, or restart from the source database with ?create=yes");
+        return core::not_found("it is missing. Create it with the source's columns and key, or restart from the source "
+                               "database with ?create=yes");
       FLEXI_TRY(auto entry, CatalogEntry::load(session_, table));
       if (!options_.create && !entry.ownership.owner.empty() && entry.ownership.other_writer.empty()) {
         entry.ownership.other_writer = label_;
@@ -136,14 +140,20 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> check_source(Mirror& mirror, SourceMark mark) {
-    if (options_.create || writer_name_.empty() || !mirror.checked_sources.insert(mark).second || options_.clear.never_clears()) return core::ok();
+    if (options_.create || writer_name_.empty() || !mirror.checked_sources.insert(mark).second ||
+        options_.clear.never_clears())
+      return core::ok();
     const auto name = drivers::changes::mark_name(runtime::in_lower_case(table_name_));
     SourceMark stored;
-    FLEXI_TRY(stored.source, session_.run("SELECT last_offset FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
-    FLEXI_TRY(stored.snapshot, session_.run("SELECT accepted_until FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
-    FLEXI_TRY(const auto next, warnings_.check_source(table_name_, stored, mark, [this] { return has_rows(session_, table_name_); }));
+    FLEXI_TRY(stored.source,
+              session_.run("SELECT last_offset FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
+    FLEXI_TRY(stored.snapshot,
+              session_.run("SELECT accepted_until FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
+    FLEXI_TRY(const auto next,
+              warnings_.check_source(table_name_, stored, mark, [this] { return has_rows(session_, table_name_); }));
     if (!next) return core::ok();
-    FLEXI_TRY(session_.run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)", {text_value(name), integer_value(next->source), integer_value(next->snapshot)}));
+    FLEXI_TRY(session_.run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)",
+                           {text_value(name), integer_value(next->source), integer_value(next->snapshot)}));
     return core::ok();
   }
 
@@ -152,7 +162,8 @@ class ChangeApplier final : public Applier {
     warnings_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, has_rows(session_, table_name_));
-      FLEXI_TRY(tables::claim_table("it", tables::owner_name(action_, mirror.entry.definition), !is_filled, options_.clear, mirror.entry.ownership));
+      FLEXI_TRY(tables::claim_table("it", tables::owner_name(action_, mirror.entry.definition), !is_filled,
+                                    options_.clear, mirror.entry.ownership));
       FLEXI_TRY(mirror.entry.save(session_, table_name_));
     }
     return session_.execute("DELETE FROM " + quoted_name(table_name_));
@@ -161,7 +172,8 @@ class ChangeApplier final : public Applier {
   Result<void> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     FLEXI_TRY(auto* mirror, mirror_of(change.any_event(), outgoing));
     FLEXI_TRY(check_samples(*mirror, change, outgoing));
-    if (writer_name_.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
+    if (writer_name_.empty())
+      return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
     if (!change.snapshot_lsn.empty() && (!options_.create || mirror->entry.definition.columns.empty())) {
       FLEXI_TRY(check_first_snapshot(change.snapshot_lsn));
     }
@@ -169,7 +181,8 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(convert(change.before, *mirror));
       FLEXI_TRY(const bool was_there, mirror->writer.remove_one());
       if (!was_there)
-        return core::invalid_argument(drivers::changes::with_restart_advice("it has no key, and no row equals the one that was changed: restore the row, or"));
+        return core::invalid_argument(drivers::changes::with_restart_advice(
+            "it has no key, and no row equals the one that was changed: restore the row, or"));
     }
     if (!change.has_after()) return core::ok();
     FLEXI_TRY(convert(change.after, *mirror));
@@ -180,14 +193,16 @@ class ChangeApplier final : public Applier {
     const auto marker = "snapshot:" + writer_name_ + ":" + std::string(lsn) + ":" + table_name_;
     FLEXI_TRY(session_.run("INSERT OR IGNORE INTO flexiconnect_cursors VALUES (?, 0, 0)", {text_value(marker)}));
     FLEXI_TRY(const bool would_repeat, session_.changed_rows() > 0 ? has_rows(session_, table_name_) : false);
-    if (would_repeat) return core::unavailable("it has no key, so a snapshot would repeat its rows. To fix it: DELETE FROM " + quoted_name(table_name_));
+    if (would_repeat)
+      return core::unavailable("it has no key, so a snapshot would repeat its rows. To fix it: DELETE FROM " +
+                               quoted_name(table_name_));
     return core::ok();
   }
 
   core::Error missing_column(std::string_view name) const {
     return core::not_found("it has no column " + quoted_name(name) + drivers::changes::kIfRestored +
-                           ". Changes wait until you repeat the source's RENAME COLUMN, or run: ALTER TABLE " + quoted_name(table_name_) + " ADD COLUMN " +
-                           quoted_name(name));
+                           ". Changes wait until you repeat the source's RENAME COLUMN, or run: ALTER TABLE " +
+                           quoted_name(table_name_) + " ADD COLUMN " + quoted_name(name));
   }
 
   /// Fills `key_` and the writer's row.
@@ -202,13 +217,18 @@ class ChangeApplier final : public Applier {
       const auto* column = table.find_similar(field.name);
       if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
       if (!column) return missing_column(field.name);
-      if (has_document_key) field = {.name = field.name, .kind = JsonMember::Kind::string, .text = converter_.keep(tables::document_key(field))};
-      else if (event.is_document && event.key.size() == 1 && column->affinity != Affinity::none) warnings_.note_id(table_name_, field);
+      if (has_document_key)
+        field = {.name = field.name,
+                 .kind = JsonMember::Kind::string,
+                 .text = converter_.keep(tables::document_key(field))};
+      else if (event.is_document && event.key.size() == 1 && column->affinity != Affinity::none)
+        warnings_.note_id(table_name_, field);
       FLEXI_TRY(set_field(event, field, *column, mirror.writer));
       key_.push_back(column);
     }
     if (event.kind == ChangeEvent::Kind::remove) return core::ok();
-    return convert_after(event, options_.document.empty() ? mirror.entry.definition.document : options_.document, mirror.writer);
+    return convert_after(event, options_.document.empty() ? mirror.entry.definition.document : options_.document,
+                         mirror.writer);
   }
 
   Result<void> convert_after(const ChangeEvent& event, const std::string& document, TableWriter& writer) {
@@ -216,7 +236,8 @@ class ChangeApplier final : public Applier {
       const auto* column = writer.table().find(document);
       if (!column) return missing_column(document);
       if (!event.unchanged.empty())
-        return core::invalid_argument("the change lacks the unchanged column " + event.unchanged.front() + ": give the source table REPLICA IDENTITY FULL");
+        return core::invalid_argument("the change lacks the unchanged column " + event.unchanged.front() +
+                                      ": give the source table REPLICA IDENTITY FULL");
       FLEXI_TRY(writer.set(*column, text_value(converter_.keep(drivers::changes::object_of(event.after)))));
     }
     for (const auto& field : event.after) {
@@ -254,7 +275,8 @@ class ChangeApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings) {
+std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options,
+                                             drivers::changes::ChangeWarnings& warnings) {
   return std::make_unique<ChangeApplier>(session, options, warnings);
 }
 

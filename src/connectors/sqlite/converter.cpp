@@ -44,7 +44,9 @@ std::string bytes_of_hex(std::string_view text) {
 
 bool is_infinity(std::string_view text) { return text == "Infinity" || text == "-Infinity"; }
 
-Value of_boolean(std::string_view text, const Column& column) { return column.affinity == Affinity::text ? text_value(text) : integer_value(text == "true"); }
+Value of_boolean(std::string_view text, const Column& column) {
+  return column.affinity == Affinity::text ? text_value(text) : integer_value(text == "true");
+}
 
 }  // namespace
 
@@ -61,11 +63,22 @@ Result<Value> Converter::convert(const runtime::JsonMember& field, const Column&
 
 Result<Value> Converter::of_field(const runtime::JsonMember& field, const Column& column) {
   using Kind = runtime::JsonMember::Kind;
-  const auto marks_json_null = [&field](auto& object) { return object.kind == tables::kJsonNullKind && object.name == field.name; };
-  if (field.kind == Kind::null) return context_.schema && std::ranges::any_of(context_.schema->objects, marks_json_null) ? text_value("null") : Value();
-  if (field.kind == Kind::string) return of_string(field.text, column, context_.schema ? context_.schema->find(field.name) : nullptr);
-  if (field.kind == Kind::scalar) return field.text == "true" || field.text == "false" ? of_boolean(field.text, column) : of_number(field.text, column);
-  return context_.is_document && column.hint != Type::json ? of_extended_json(field.text, column) : text_value(field.text);
+  const auto marks_json_null = [&field](auto& object) {
+    return object.kind == tables::kJsonNullKind && object.name == field.name;
+  };
+  if (field.kind == Kind::null)
+    return context_.schema && std::ranges::any_of(context_.schema->objects, marks_json_null)
+               ? text_value("null")
+               : Value();
+  if (field.kind == Kind::string)
+    return of_string(field.text, column, context_.schema ? context_.schema->find(field.name) : nullptr);
+  if (field.kind == Kind::scalar)
+    return field.text == "true" || field.text == "false"
+               ? of_boolean(field.text, column)
+               : of_number(field.text, column);
+  return context_.is_document && column.hint != Type::json
+             ? of_extended_json(field.text, column)
+             : text_value(field.text);
 }
 
 Result<Value> Converter::of_string(std::string_view text, const Column& column, const tables::Column* source) {
@@ -74,7 +87,8 @@ Result<Value> Converter::of_string(std::string_view text, const Column& column, 
   if (context_.is_csv_row && text.empty() && type != Type::text) return Value();
   const bool is_mixed = source && type == Type::other && context_.schema->engine == kEngine;
   if ((type == Type::bytes || is_mixed) && is_hex_bytes(text)) return blob_value(keep(bytes_of_hex(text)));
-  if (type == Type::json && !(context_.is_csv_row && runtime::is_json(text))) return text_value(keep(runtime::JsonWriter().value(text).take()));
+  if (type == Type::json && !(context_.is_csv_row && runtime::is_json(text)))
+    return text_value(keep(runtime::JsonWriter().value(text).take()));
   if ((type == Type::real || type == Type::decimal) && is_infinity(text) && column.affinity != Affinity::text)
     return real_value(text.starts_with('-') ? -HUGE_VAL : HUGE_VAL);
   return context_.cells && !source ? of_cell(text, column) : of_text(text, column);
@@ -89,7 +103,8 @@ Result<Value> Converter::of_cell(std::string_view text, const Column& column) {
     return of_number(keep(std::move(number)), column);
   }
   const bool is_iso = text.size() >= 10 && text[4] == '-' && text[7] == '-';
-  if ((type == Type::date || type == Type::timestamp || type == Type::timestamptz) && !is_iso && !context_.cells->dates.empty()) {
+  if ((type == Type::date || type == Type::timestamp || type == Type::timestamptz) && !is_iso &&
+      !context_.cells->dates.empty()) {
     FLEXI_TRY(auto date, runtime::read_date(text, *context_.cells));
     if (date) return text_value(keep(std::move(*date)));
   }
@@ -97,15 +112,18 @@ Result<Value> Converter::of_cell(std::string_view text, const Column& column) {
 }
 
 Result<Value> Converter::of_text(std::string_view text, const Column& column) const {
-  if (column.affinity == Affinity::text || column.affinity == Affinity::none || !looks_numeric(text)) return text_value(text);
+  if (column.affinity == Affinity::text || column.affinity == Affinity::none || !looks_numeric(text))
+    return text_value(text);
   // A column that is declared STRING or UUID is numeric too, but "1e5" is no number there.
   const bool is_for_numbers = column.hint == Type::integer || column.hint == Type::decimal || column.hint == Type::real;
   if (runtime::is_json_number(text)) {
     auto number = of_number(text, column);
-    if (!number || is_for_numbers || text == std::to_string(number.value().integer) || (text == real_text(number.value().real) && !text.ends_with(".0")))
+    if (!number || is_for_numbers || text == std::to_string(number.value().integer) ||
+        (text == real_text(number.value().real) && !text.ends_with(".0")))
       return number;
   }
-  return core::conflict("would become a number in a column of type " + column.declared + ": declare it TEXT, or convert the value in a step");
+  return core::conflict("would become a number in a column of type " + column.declared +
+                        ": declare it TEXT, or convert the value in a step");
 }
 
 Result<Value> Converter::of_number(std::string_view text, const Column& column) const {
@@ -116,18 +134,23 @@ Result<Value> Converter::of_number(std::string_view text, const Column& column) 
   if (is_integer && column.affinity != Affinity::real) return integer_value(integer);
   double real = 0;
   const bool is_in_range = std::from_chars(text.begin(), text.end(), real).ec == std::errc();
-  const bool becomes_integer = column.affinity == Affinity::numeric && std::abs(real) >= 0x1p53 && std::abs(real) < 0x1p63;
+  const bool becomes_integer =
+      column.affinity == Affinity::numeric && std::abs(real) >= 0x1p53 && std::abs(real) < 0x1p63;
   const auto stored = becomes_integer ? std::to_string(static_cast<std::int64_t>(real)) : real_text(real);
   if (is_in_range && significant_digits(stored) == significant_digits(text)) return real_value(real);
   if (column.affinity == Affinity::none) return text_value(text);
   if (is_in_range && may_round_) return real_value(real);
-  return core::conflict("would be rounded in a column of type " + column.declared + ": declare it TEXT" + (is_in_range ? ", or add ?round=yes" : ""));
+  return core::conflict("would be rounded in a column of type " + column.declared + ": declare it TEXT" +
+                        (is_in_range ? ", or add ?round=yes" : ""));
 }
 
 Result<Value> Converter::of_extended_json(std::string_view object, const Column& column) {
-  if (!parser_.parse(object) || parser_.members().size() != 1 || parser_.members().front().kind != runtime::JsonMember::Kind::string) return text_value(object);
+  if (!parser_.parse(object) || parser_.members().size() != 1 ||
+      parser_.members().front().kind != runtime::JsonMember::Kind::string)
+    return text_value(object);
   const auto name = parser_.members().front().name, text = keep(std::string(parser_.members().front().text));
-  if (name.starts_with("$number")) return runtime::is_json_number(text) ? of_number(text, column) : of_string(text, column, nullptr);
+  if (name.starts_with("$number"))
+    return runtime::is_json_number(text) ? of_number(text, column) : of_string(text, column, nullptr);
   return name == "$oid" || name == "$date" || name == "$uuid" ? of_text(text, column) : text_value(object);
 }
 

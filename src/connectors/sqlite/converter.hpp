@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Invariant: a value is bound in the storage class that its column keeps, so affinity never changes it. What a column cannot keep is refused.
+// Invariant: a value is bound in the storage class that its column keeps, so affinity never changes it. What a column
+// cannot keep is refused.
 
 #include <deque>
 #include <string>

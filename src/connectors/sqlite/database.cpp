@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads tables for `verify`. Values are passed as they are stored, and only declared types are reported; the comparison normalises them.
+// Reads tables for `verify`. Values are passed as they are stored, and only declared types are reported; the comparison
+// normalises them.
 #include "tables/database.hpp"
 
 #include <sys/stat.h>
@@ -31,7 +32,8 @@ void write_stored_value(runtime::JsonWriter& json, const Value& value) {
 class FileDatabase final : public tables::Database {
  public:
   FileDatabase(Address address, const drivers::Endpoint& endpoint, std::unique_ptr<Session> live)
-      : address_(std::move(address)), table_(endpoint.option("table")), document_(endpoint.option("document")), live_(std::move(live)) {}
+      : address_(std::move(address)), table_(endpoint.option("table")), document_(endpoint.option("document")),
+        live_(std::move(live)) {}
 
   Result<std::string> identity() override {
     struct stat status {};
@@ -59,7 +61,8 @@ class FileDatabase final : public tables::Database {
 
   Result<void> read(const Schema& table, std::span<const std::string>, const RowHandler& handle) override {
     auto result = address_.about(scan(table, handle));
-    if (const auto has_wal = live_->is_wal(); !has_wal || has_wal.value()) snapshot_.reset();  // only a copy is worth keeping
+    // Only a copy is worth keeping.
+    if (const auto has_wal = live_->is_wal(); !has_wal || has_wal.value()) snapshot_.reset();
     return result;
   }
 
@@ -93,7 +96,8 @@ class FileDatabase final : public tables::Database {
       runtime::JsonWriter json;
       json.begin_object();
       for (std::size_t i = 0; i < table.columns.size(); ++i)
-        if (rows.row()[i].storage != Value::Class::null) write_stored_value(json.key(table.columns[i].name), rows.row()[i]);
+        if (rows.row()[i].storage != Value::Class::null)
+          write_stored_value(json.key(table.columns[i].name), rows.row()[i]);
       if (!handle(json.end_object().take())) return core::ok();
     }
   }
@@ -110,7 +114,8 @@ Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint&
   if (!endpoint.option("query").empty()) return endpoint.wrong("a query cannot be compared: name a table or view");
   FLEXI_TRY(auto address, Address::of(endpoint));
   FLEXI_TRY(auto live, Session::open(address.path, Session::Mode::read_only));
-  return std::unique_ptr<tables::Database>(std::make_unique<FileDatabase>(std::move(address), endpoint, std::move(live)));
+  return std::unique_ptr<tables::Database>(std::make_unique<FileDatabase>(std::move(address), endpoint,
+                                                                          std::move(live)));
 }
 
 }  // namespace flexi::connectors::sqlite

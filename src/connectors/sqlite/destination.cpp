@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Invariant: the writer's row of `flexiconnect_cursors` is read and updated in the transaction of its records, and never passes a rejected record
+// Invariant: the writer's row of `flexiconnect_cursors` is read and updated in the transaction of its records, and
+// never passes a rejected record
 //   whose outcome is not committed.
-// Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds. The row "WRITER/fence" has a cluster's token.
+// Format: writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds. The row "WRITER/fence" has a
+// cluster's token.
 #include "connectors/sqlite/destination.hpp"
 
 #include <unistd.h>
@@ -23,7 +25,8 @@ namespace {
 
 class DatabaseDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
-  DatabaseDestination(Address address, WriteOptions options) : address_(std::move(address)), options_(std::move(options)) {}
+  DatabaseDestination(Address address, WriteOptions options)
+      : address_(std::move(address)), options_(std::move(options)) {}
 
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
@@ -59,8 +62,10 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   bool file_exists() const { return ::access(address_.path.c_str(), F_OK) == 0; }
 
   Result<std::unique_ptr<Session>> connect() const {
-    if (!options_.create && !file_exists()) return core::not_found("there is no such file: to create it, add ?create=yes");
-    FLEXI_TRY(auto session, Session::open(address_.path, options_.create ? Session::Mode::read_write_create : Session::Mode::read_write));
+    if (!options_.create && !file_exists())
+      return core::not_found("there is no such file: to create it, add ?create=yes");
+    FLEXI_TRY(auto session, Session::open(address_.path, options_.create ? Session::Mode::read_write_create
+                                                                         : Session::Mode::read_write));
     if (session->is_read_only()) return core::not_found("the file is read-only");
     // EXTRA is FULL, and also syncs the folder after a rollback journal is deleted.
     FLEXI_TRY(session->execute("PRAGMA synchronous = EXTRA; PRAGMA foreign_keys = OFF; PRAGMA cache_size = -16384"));
@@ -68,7 +73,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   }
 
   Result<std::string> inspect() const {
-    if (::access(std::filesystem::path(address_.path).parent_path().c_str(), W_OK) != 0) return core::not_found("its folder is missing or read-only");
+    if (::access(std::filesystem::path(address_.path).parent_path().c_str(), W_OK) != 0)
+      return core::not_found("its folder is missing or read-only");
     if (options_.create && !file_exists()) return std::string("as a new file");
     FLEXI_TRY(const auto session, connect());
     FLEXI_TRY(options_.is_mirror() ? core::ok() : make_row_applier(*session, options_)->begin({}));
@@ -121,7 +127,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
       if (!outcome) return std::optional(Failure{.index = count, .error = std::move(outcome).error()});
       duplicates += outcome.value() == Applier::Outcome::duplicate;
       if (outcome.value() == Applier::Outcome::dropped)
-        warn_once(address_.name + ": a trigger or constraint has dropped a row, which counts as delivered (to get a dead letter, replace IGNORE with ABORT)");
+        warn_once(address_.name + ": a trigger or constraint has dropped a row, which counts as delivered (to get a "
+                                  "dead letter, replace IGNORE with ABORT)");
       cursor.pass(records[count]);
     }
     FLEXI_TRY(applier_->finish());
@@ -142,16 +149,19 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     FLEXI_TRY(session_->execute("BEGIN IMMEDIATE"));
     FLEXI_TRY(const auto version, session_->run("PRAGMA data_version"));
     if (std::exchange(data_version_, version) != version || !applier_)
-      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, change_warnings_) : make_row_applier(*session_, options_);
+      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, change_warnings_)
+                                      : make_row_applier(*session_, options_);
     FLEXI_TRY(applier_->begin(delivery));
     if (delivery.writer.empty()) return Cursor();
-    const std::string create_table = "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, last_offset INTEGER, accepted_until INTEGER)";
+    const std::string create_table =
+        "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, "
+        "last_offset INTEGER, accepted_until INTEGER)";
     FLEXI_TRY(session_->execute(create_table));
     FLEXI_TRY(fence_ ? check_fence(std::string(delivery.writer) + "/fence") : core::ok());
     FLEXI_TRY(const auto cursor, load_cursor(delivery.writer));
     if (applied_.writer != delivery.writer || cursor.last_offset >= applied_.offset) return cursor;
-    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its file was restored, replaced or deleted",
-                                                                            create_table + "; " + applied_.replace_statement()));
+    return core::unavailable(tables::MirrorCheckpoint::lost_changes_message(
+        "its file was restored, replaced or deleted", create_table + "; " + applied_.replace_statement()));
   }
 
   Result<void> check_fence(const std::string& row) {
@@ -161,20 +171,25 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   }
 
   Result<Cursor> load_cursor(std::string_view writer) {
-    FLEXI_TRY(auto query, session_->prepare("SELECT last_offset, accepted_until FROM flexiconnect_cursors WHERE writer = ?", {text_value(writer)}));
+    FLEXI_TRY(auto query,
+              session_->prepare("SELECT last_offset, accepted_until FROM flexiconnect_cursors WHERE writer = ?",
+                                {text_value(writer)}));
     FLEXI_TRY(const bool found, query.step());
     return found ? Cursor{.last_offset = query.row()[0].integer, .accepted_until = query.row()[1].integer} : Cursor();
   }
 
   Result<void> save_cursor(std::string_view writer, const Cursor& cursor) {
     FLEXI_TRY(session_->run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)",
-                            {text_value(writer), integer_value(cursor.last_offset), integer_value(cursor.accepted_until)}));
+                            {text_value(writer), integer_value(cursor.last_offset),
+                             integer_value(cursor.accepted_until)}));
     return core::ok();
   }
 
   const Address address_;
   const WriteOptions options_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address_.name + ": " + warning); }};
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
+    warn_once(address_.name + ": " + warning);
+  }};
   std::unique_ptr<Session> session_;
   std::unique_ptr<Applier> applier_;
   std::optional<std::int64_t> fence_;
@@ -189,7 +204,8 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
 Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
   FLEXI_TRY(auto options, WriteOptions::of(to));
   FLEXI_TRY(auto address, Address::of(to));
-  return std::unique_ptr<core::Destination>(std::make_unique<DatabaseDestination>(std::move(address), std::move(options)));
+  return std::unique_ptr<core::Destination>(std::make_unique<DatabaseDestination>(std::move(address),
+                                                                                  std::move(options)));
 }
 
 }  // namespace flexi::connectors::sqlite

@@ -15,7 +15,8 @@ namespace flexi::connectors::sqlite {
 
 core::Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to);
 
-/// Turns records into statements, inside the destination's transaction. It is replaced after a rollback, and when another connection has written.
+/// Turns records into statements, inside the destination's transaction. It is replaced after a rollback, and when
+/// another connection has written.
 class Applier {
  public:
   /// `dropped`: by a trigger or an ON CONFLICT clause
@@ -31,12 +32,15 @@ class Applier {
 };
 
 std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options);
-std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings);
+std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options,
+                                             drivers::changes::ChangeWarnings& warnings);
 
 /// Creates or widens the table of `options`, so that it takes these rows. @return whether it has changed
-core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options, std::span<const core::Outgoing> records);
+core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options,
+                                     std::span<const core::Outgoing> records);
 /// Applies a `snapshot` or `alter` event to a mirror's table.
-core::Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name, const tables::ControlEvent& event,
-                                       std::string_view action, const drivers::changes::ChangeWarnings& warnings);
+core::Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name,
+                                       const tables::ControlEvent& event, std::string_view action,
+                                       const drivers::changes::ChangeWarnings& warnings);
 
 }  // namespace flexi::connectors::sqlite

@@ -19,7 +19,8 @@ using tables::InferredType;
 namespace {
 
 Column inferred_column(const std::string& name, const InferredType& inferred) {
-  return inferred.type == tables::Type::other ? Column::of(name, "") : Column::like({.name = name, .type = inferred.type}, "");
+  return inferred.type == tables::Type::other ? Column::of(name, "")
+                                              : Column::like({.name = name, .type = inferred.type}, "");
 }
 
 /// The table that some rows need.
@@ -31,7 +32,8 @@ class TablePlan {
       const auto found = entry.inferred.find(column.name);
       if (found == entry.inferred.end()) continue;
       state.follows_schema = found->second.empty();
-      if (const auto type = InferredType::parse(found->second); type && inferred_column("", *type).declared == column.declared)
+      if (const auto type = InferredType::parse(found->second);
+          type && inferred_column("", *type).declared == column.declared)
         state = {.stored = *type, .wanted = type};
     }
   }
@@ -42,7 +44,8 @@ class TablePlan {
     if (!table_.find_similar(name)) add(Column::of(name, "TEXT"), {});
   }
 
-  void take(const runtime::JsonMember& field, const tables::Schema* schema, bool is_cell, const runtime::CellOptions& cells) {
+  void take(const runtime::JsonMember& field, const tables::Schema* schema, bool is_cell,
+            const runtime::CellOptions& cells) {
     const auto* source = schema ? schema->find(field.name) : nullptr;
     const auto* found = table_.find_similar(field.name);
     if (!found && field.name.find('\0') != field.name.npos) return;
@@ -108,7 +111,8 @@ Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options, st
   if (!plan.has_changed()) return false;
   if (!table.exists()) {
     table.key = runtime::parse_list(options.upsert);
-    if (table.key.empty() && options.id != WriteOptions::kDefaultId && options.id != "none") plan.add_text_column(table.key.emplace_back(options.id));
+    if (table.key.empty() && options.id != WriteOptions::kDefaultId && options.id != "none")
+      plan.add_text_column(table.key.emplace_back(options.id));
     for (const auto& name : table.key)
       if (!table.find(name)) return false;
   }

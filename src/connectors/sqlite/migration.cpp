@@ -10,19 +10,25 @@ using core::Result;
 
 namespace {
 
-std::string column_sql(const Column& column) { return quoted_name(column.name) + (column.declared.empty() ? "" : " " + column.declared); }
+std::string column_sql(const Column& column) {
+  return quoted_name(column.name) + (column.declared.empty() ? "" : " " + column.declared);
+}
 
 std::string create_sql(const std::string& name, const Table& table) {
   std::string list;
   for (const auto& column : table.columns) list += (list.empty() ? "" : ", ") + column_sql(column);
-  return "CREATE TABLE " + quoted_name(name) + " (" + list + (table.key.empty() ? ")" : ", PRIMARY KEY (" + quoted_names(table.key) + "))");
+  return "CREATE TABLE " + quoted_name(name) + " (" + list +
+         (table.key.empty() ? ")" : ", PRIMARY KEY (" + quoted_names(table.key) + "))");
 }
 
-/// The wanted column, or one without a type if that would change stored values. SQLite prints a REAL with only 15 digits.
-Result<Column> lossless_column(Session& session, const std::string& table, const Column& present, const Column& wanted) {
+/// The wanted column, or one without a type if that would change stored values. SQLite prints a REAL with only 15
+/// digits.
+Result<Column> lossless_column(Session& session, const std::string& table, const Column& present,
+                               const Column& wanted) {
   if (present.affinity == wanted.affinity) return wanted;
   const auto storage = "typeof(" + quoted_name(present.name) + ")";
-  FLEXI_TRY(const bool would_change, has_rows(session, table, storage + (wanted.affinity == Affinity::text ? " = 'real'" : " <> 'null'")));
+  FLEXI_TRY(const bool would_change,
+            has_rows(session, table, storage + (wanted.affinity == Affinity::text ? " = 'real'" : " <> 'null'")));
   if (!would_change) return wanted;
   return present.affinity == Affinity::text ? present : Column::of(present.name, "");
 }
@@ -31,21 +37,28 @@ Result<Column> lossless_column(Session& session, const std::string& table, const
 Result<void> rebuild_table(Session& session, const Table& present, const Table& wanted) {
   for (const auto& column : wanted.key) {
     FLEXI_TRY(const bool has_null, has_rows(session, present.name, quoted_name(column) + " IS NULL"));
-    if (has_null) return core::unavailable("its rows have no value for the new key " + quoted_name(column) + ": fill the column, or delete them");
+    if (has_null)
+      return core::unavailable("its rows have no value for the new key " + quoted_name(column) +
+                               ": fill the column, or delete them");
   }
   std::string values;
   for (const auto& column : present.columns) {
     const auto value = quoted_name(column.name);
-    const bool spells_out = column.hint == tables::Type::boolean && wanted.find(column.name)->affinity == Affinity::text;
-    values += (values.empty() ? "" : ", ") + (spells_out ? "CASE " + value + " WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE " + value + " END" : value);
+    const bool spells_out =
+        column.hint == tables::Type::boolean && wanted.find(column.name)->affinity == Affinity::text;
+    values += (values.empty() ? "" : ", ") +
+              (spells_out ? "CASE " + value + " WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE " + value + " END" : value);
   }
   FLEXI_TRY(const auto dependents,
-            session.texts("SELECT sql FROM sqlite_schema WHERE tbl_name = ?1 COLLATE NOCASE AND type <> 'table' AND sql NOT NULL", {text_value(present.name)}));
+            session.texts(
+                "SELECT sql FROM sqlite_schema WHERE tbl_name = ?1 COLLATE NOCASE AND type <> 'table' AND sql NOT NULL",
+                {text_value(present.name)}));
   const auto name = quoted_name(present.name);
-  FLEXI_TRY(session.execute(create_sql("flexiconnect_rebuilt", wanted) + "; INSERT INTO flexiconnect_rebuilt SELECT " + values + " FROM " + name +
-                            " NOT INDEXED"));
+  FLEXI_TRY(session.execute(create_sql("flexiconnect_rebuilt", wanted) + "; INSERT INTO flexiconnect_rebuilt SELECT " +
+                            values + " FROM " + name + " NOT INDEXED"));
   // Otherwise the rename would fail on each view of the dropped table.
-  FLEXI_TRY(session.execute("DROP TABLE " + name + "; PRAGMA legacy_alter_table = ON; ALTER TABLE flexiconnect_rebuilt RENAME TO " + name +
+  FLEXI_TRY(session.execute("DROP TABLE " + name +
+                            "; PRAGMA legacy_alter_table = ON; ALTER TABLE flexiconnect_rebuilt RENAME TO " + name +
                             "; PRAGMA legacy_alter_table = OFF"));
   for (const auto& sql : dependents) {
     FLEXI_TRY(session.execute(sql));
@@ -58,14 +71,17 @@ Result<void> rebuild_table(Session& session, const Table& present, const Table& 
 Result<CatalogEntry> CatalogEntry::load(Session& session, const Table& table) {
   FLEXI_TRY(const auto has_catalog, session.run("SELECT 1 FROM sqlite_schema WHERE name = 'flexiconnect_tables'"));
   if (!has_catalog || !table.exists()) return CatalogEntry();
-  FLEXI_TRY(auto query, session.prepare("SELECT owner, other_writer, definition, inferred FROM flexiconnect_tables WHERE name = ?1", {text_value(table.name)}));
+  FLEXI_TRY(auto query,
+            session.prepare("SELECT owner, other_writer, definition, inferred FROM flexiconnect_tables WHERE name = ?1",
+                            {text_value(table.name)}));
   FLEXI_TRY(const bool found, query.step());
   if (!found) return CatalogEntry();
   const auto& row = query.row();
   CatalogEntry entry{.ownership = {.owner = std::string(row[0].bytes), .other_writer = std::string(row[1].bytes)}};
   FLEXI_TRY(entry.definition, tables::Schema::parse(row[2].bytes));
   runtime::JsonMembers types;
-  if (!types.parse(row[3].bytes)) return core::internal("the entry of " + table.name + " in flexiconnect_tables is damaged");
+  if (!types.parse(row[3].bytes))
+    return core::internal("the entry of " + table.name + " in flexiconnect_tables is damaged");
   for (const auto& type : types.members()) entry.inferred.emplace(type.name, type.text);
   return entry;
 }
@@ -74,11 +90,12 @@ Result<void> CatalogEntry::save(Session& session, const std::string& table) cons
   runtime::JsonWriter types;
   types.begin_object();
   for (const auto& [column, type] : inferred) types.field(column, type);
-  FLEXI_TRY(session.execute("CREATE TABLE IF NOT EXISTS flexiconnect_tables "
-                            "(name TEXT COLLATE NOCASE PRIMARY KEY, owner TEXT, other_writer TEXT, definition TEXT, inferred TEXT)"));
+  FLEXI_TRY(session.execute(
+      "CREATE TABLE IF NOT EXISTS flexiconnect_tables "
+      "(name TEXT COLLATE NOCASE PRIMARY KEY, owner TEXT, other_writer TEXT, definition TEXT, inferred TEXT)"));
   FLEXI_TRY(session.run("REPLACE INTO flexiconnect_tables VALUES (?, ?, ?, ?, ?)",
-                        {text_value(table), text_value(ownership.owner), text_value(ownership.other_writer), text_value(definition.str()),
-                         text_value(types.end_object().take())}));
+                        {text_value(table), text_value(ownership.owner), text_value(ownership.other_writer),
+                         text_value(definition.str()), text_value(types.end_object().take())}));
   return core::ok();
 }
 
@@ -94,11 +111,14 @@ Result<void> migrate_table(Session& session, Table wanted) {
       FLEXI_TRY(column, lossless_column(session, present.name, *existing, column));
     }
   }
-  return !is_plain || create_sql("", present) == create_sql("", wanted) ? core::ok() : rebuild_table(session, present, wanted);
+  return !is_plain || create_sql("", present) == create_sql("", wanted)
+             ? core::ok()
+             : rebuild_table(session, present, wanted);
 }
 
 Result<void> rename_column(Session& session, const std::string& table, const std::string& from, const std::string& to) {
-  return session.execute("ALTER TABLE " + quoted_name(table) + " RENAME COLUMN " + quoted_name(from) + " TO " + quoted_name(to));
+  return session.execute("ALTER TABLE " + quoted_name(table) + " RENAME COLUMN " + quoted_name(from) + " TO " +
+                         quoted_name(to));
 }
 
 }  // namespace flexi::connectors::sqlite

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Creates and alters tables, within the caller's transaction. Invariant: no column is dropped, and no stored value changes its text.
-// Format: `flexiconnect_tables` has the members of CatalogEntry for each table, the last two as JSON.
+// Creates and alters tables, within the caller's transaction. Invariant: no column is dropped, and no stored value
+// changes its text. Format: `flexiconnect_tables` has the members of CatalogEntry for each table, the last two as JSON.
 
 #include <map>
 #include <string>
@@ -14,17 +14,20 @@ namespace flexi::connectors::sqlite {
 
 struct CatalogEntry {
   tables::Ownership ownership{};
-  tables::Schema definition{};                   ///< of a mirror's source, including the columns that it has dropped
-  std::map<std::string, std::string> inferred{};  ///< for each column that was created for rows: InferredType::str(), or empty if a schema gave its type
+  tables::Schema definition{};  ///< of a mirror's source, including the columns that it has dropped
+  /// For each column that was created for rows: InferredType::str(), or empty if a schema gave its type.
+  std::map<std::string, std::string> inferred{};
 
   /// Empty if the table has no entry, or does not exist.
   static core::Result<CatalogEntry> load(Session& session, const Table& table);
   core::Result<void> save(Session& session, const std::string& table) const;
 };
 
-/// Creates the table, or adds the missing columns. Other types and keys need a new table, so they are applied only if the table has no further clauses,
-/// such as constraints and defaults. Indexes and triggers are kept. @param wanted starts with the present columns
+/// Creates the table, or adds the missing columns. Other types and keys need a new table, so they are applied only if
+/// the table has no further clauses, such as constraints and defaults. Indexes and triggers are kept. @param wanted
+/// starts with the present columns
 core::Result<void> migrate_table(Session& session, Table wanted);
-core::Result<void> rename_column(Session& session, const std::string& table, const std::string& from, const std::string& to);
+core::Result<void> rename_column(Session& session, const std::string& table, const std::string& from,
+                                 const std::string& to);
 
 }  // namespace flexi::connectors::sqlite

@@ -15,7 +15,9 @@ std::istringstream fields_after(std::string_view kind, const std::string& text) 
 
 }  // namespace
 
-std::string ScanPosition::str() const { return "once " + std::to_string(read.rows) + " " + std::to_string(read.digest) + (is_complete ? " 1" : " 0"); }
+std::string ScanPosition::str() const {
+  return "once " + std::to_string(read.rows) + " " + std::to_string(read.digest) + (is_complete ? " 1" : " 0");
+}
 
 ScanPosition ScanPosition::parse(const std::string& text) {
   ScanPosition position;
@@ -32,7 +34,8 @@ Value CursorPosition::last() const {
 
 std::string CursorPosition::str() const {
   std::ostringstream out;
-  out << "cursor " << file << ' ' << restarts << ' ' << static_cast<int>(storage) << ' ' << std::quoted(value) << ' ' << ties.rows << ' ' << ties.digest;
+  out << "cursor " << file << ' ' << restarts << ' ' << static_cast<int>(storage) << ' ' << std::quoted(value) << ' '
+      << ties.rows << ' ' << ties.digest;
   if (hashes.size() <= kMaxStoredHashes)
     for (const auto hash : hashes) out << ' ' << hash;
   return out.str();
@@ -42,7 +45,8 @@ CursorPosition CursorPosition::parse(const std::string& text) {
   CursorPosition position;
   int storage = 0;
   auto in = fields_after("cursor ", text);
-  in >> position.file >> position.restarts >> storage >> std::quoted(position.value) >> position.ties.rows >> position.ties.digest;
+  in >> position.file >> position.restarts >> storage >> std::quoted(position.value) >> position.ties.rows >>
+      position.ties.digest;
   position.storage = static_cast<Value::Class>(storage);
   for (std::uint64_t hash = 0; in >> hash;) position.hashes.push_back(hash);
   return position;
@@ -52,8 +56,8 @@ std::string ChangePosition::str() const {
   std::ostringstream out;
   out << "changes " << is_settled;
   for (const auto& [name, sent] : tables)
-    out << ' ' << std::quoted(name) << ' ' << sent.definition << ' ' << sent.snapshot << ' ' << sent.rows.rows << ' ' << sent.rows.digest << ' '
-        << sent.is_copied;
+    out << ' ' << std::quoted(name) << ' ' << sent.definition << ' ' << sent.snapshot << ' ' << sent.rows.rows << ' '
+        << sent.rows.digest << ' ' << sent.is_copied;
   return out.str();
 }
 
@@ -62,7 +66,8 @@ ChangePosition ChangePosition::parse(const std::string& text) {
   auto in = fields_after("changes ", text);
   in >> position.is_settled;
   Sent sent;
-  for (std::string name; in >> std::quoted(name) >> sent.definition >> sent.snapshot >> sent.rows.rows >> sent.rows.digest >> sent.is_copied;)
+  for (std::string name; in >> std::quoted(name) >> sent.definition >> sent.snapshot >> sent.rows.rows >>
+                         sent.rows.digest >> sent.is_copied;)
     position.tables[name] = sent;
   return position;
 }

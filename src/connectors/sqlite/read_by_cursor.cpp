@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// SQLite has one writer at a time, so cursor values that are drawn inside transactions commit in order, although several rows may share one.
+// SQLite has one writer at a time, so cursor values that are drawn inside transactions commit in order, although
+// several rows may share one.
 //
 // Invariant: every row below the position's value has been read. Of the rows at that value, those in `ties` have.
 // Invariant: no lock on the user's database is held while a push waits.
@@ -26,8 +27,8 @@ constexpr std::size_t kMaxTieHashes = 250'000;
 std::uint64_t file_identity(const std::string& path) {
   struct statx status {};
   ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status);
-  return row_hash(std::array{integer_value(static_cast<std::int64_t>(status.stx_ino)), integer_value(status.stx_btime.tv_sec),
-                             integer_value(status.stx_btime.tv_nsec)});
+  return row_hash(std::array{integer_value(static_cast<std::int64_t>(status.stx_ino)),
+                             integer_value(status.stx_btime.tv_sec), integer_value(status.stx_btime.tv_nsec)});
 }
 
 std::string cursor_text(const Value& value) {
@@ -35,7 +36,8 @@ std::string cursor_text(const Value& value) {
   return value.storage == Value::Class::real ? real_text(value.real) : std::string(value.bytes);
 }
 
-/// The separator and the offset of a time such as "2026-04-03 10:00:00+02:00", which decide how it sorts. Empty: it is no such time.
+/// The separator and the offset of a time such as "2026-04-03 10:00:00+02:00", which decide how it sorts. Empty: it is
+/// no such time.
 std::string time_format_of(std::string_view text) {
   constexpr std::size_t kDateBytes = 10;
   if (text.size() < kDateBytes + 6 || text[4] != '-' || text[7] != '-' || text[kDateBytes + 3] != ':') return {};
@@ -46,7 +48,8 @@ std::string time_format_of(std::string_view text) {
 class CursorReader {
  public:
   CursorReader(const Address& address, const ReadOptions& options, core::Intake& intake)
-      : address_(address), options_(options), intake_(intake), column_(quoted_name(options.cursor)), position_(CursorPosition::parse(intake.checkpoint())) {}
+      : address_(address), options_(options), intake_(intake), column_(quoted_name(options.cursor)),
+        position_(CursorPosition::parse(intake.checkpoint())) {}
 
   Result<void> catch_up(Session& live) {
     auto rest = Rest::pages;
@@ -68,7 +71,9 @@ class CursorReader {
 
   bool has_started() const { return position_.storage != Value::Class::null; }
   bool knows_each_tie() const { return position_.hashes.size() == position_.ties.rows; }
-  bool is_key() const { return relation_->table().key.size() == 1 && is_same_name(relation_->table().key.front(), options_.cursor); }
+  bool is_key() const {
+    return relation_->table().key.size() == 1 && is_same_name(relation_->table().key.front(), options_.cursor);
+  }
 
   void start_again() {
     position_ = {.file = position_.file, .restarts = position_.restarts + 1};
@@ -77,15 +82,20 @@ class CursorReader {
 
   Result<Statement> select(Session& session, const std::string& comparison) {
     const auto rows = "SELECT * FROM " + relation_->from(), order = " ORDER BY " + column_;
-    return has_started() ? session.prepare(rows + " WHERE " + column_ + comparison + "?1" + order, {position_.last()}) : session.prepare(rows + order);
+    return has_started() ? session.prepare(rows + " WHERE " + column_ + comparison + "?1" + order, {position_.last()})
+                         : session.prepare(rows + order);
   }
 
   Result<void> describe(Session& session) {
     FLEXI_TRY(auto current, Relation::open(session, address_, options_));
-    const auto is_same = [](const Column& one, const Column& other) { return one.name == other.name && one.declared == other.declared; };
-    if (!relation_ || relation_->table().sql != current.table().sql || !std::ranges::equal(relation_->table().columns, current.table().columns, is_same))
+    const auto is_same = [](const Column& one, const Column& other) {
+      return one.name == other.name && one.declared == other.declared;
+    };
+    if (!relation_ || relation_->table().sql != current.table().sql ||
+        !std::ranges::equal(relation_->table().columns, current.table().columns, is_same))
       relation_ = std::move(current);
-    cursor_index_ = static_cast<std::size_t>(relation_->table().find(options_.cursor) - relation_->table().columns.data());
+    cursor_index_ =
+        static_cast<std::size_t>(relation_->table().find(options_.cursor) - relation_->table().columns.data());
     // NULLs and numbers sort before all text, so no later query would find them.
     FLEXI_TRY(auto lowest, session.prepare("SELECT " + column_ + " FROM " + relation_->from() + " ORDER BY 1 LIMIT 1"));
     FLEXI_TRY(const bool has_row, lowest.step());
@@ -93,10 +103,12 @@ class CursorReader {
   }
 
   Result<void> check_value(const Value& value) const {
-    const bool is_mixed = has_started() && (value.storage == Value::Class::text) != (position_.storage == Value::Class::text);
+    const bool is_mixed =
+        has_started() && (value.storage == Value::Class::text) != (position_.storage == Value::Class::text);
     if (!is_mixed && value.storage != Value::Class::null && value.storage != Value::Class::blob) return core::ok();
-    return core::invalid_argument("the cursor " + column_ +
-                                  " must have only numbers or only text, and no NULL: correct its values, or leave such rows out with ?query=");
+    return core::invalid_argument(
+        "the cursor " + column_ +
+        " must have only numbers or only text, and no NULL: correct its values, or leave such rows out with ?query=");
   }
 
   /// Whether the rows at the last value still start with those that were read.
@@ -117,12 +129,14 @@ class CursorReader {
     FLEXI_TRY(const bool is_unchanged, has_same_ties(session));
     if (is_unchanged) return core::ok();
     if (!is_same_file) {
-      intake_.report_notice("warning: " + address_.path + " was replaced by a file without the last row read, so all its rows are read");
+      intake_.report_notice("warning: " + address_.path +
+                            " was replaced by a file without the last row read, so all its rows are read");
       start_again();
     } else if (is_key() && position_.storage == Value::Class::integer) {
       return check_numbers(session);
     } else if (!knows_each_tie()) {
-      intake_.report_notice("warning: some of the " + std::to_string(position_.ties.rows) + " rows at the cursor value " + position_.value +
+      intake_.report_notice("warning: some of the " + std::to_string(position_.ties.rows) +
+                            " rows at the cursor value " + position_.value +
                             " have changed, so all of them are read again");
       position_.ties = {};
       position_.hashes.clear();
@@ -137,7 +151,8 @@ class CursorReader {
     FLEXI_TRY(auto rows, select(session, " >= "));
     FLEXI_TRY(const bool has_reached, rows.step());
     if (has_reached) {
-      if (is_tie(rows.row()[cursor_index_])) warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
+      if (is_tie(rows.row()[cursor_index_]))
+        warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
       return core::ok();
     }
     FLEXI_TRY(auto earlier, select(session, " < "));
@@ -146,34 +161,45 @@ class CursorReader {
     return core::ok();
   }
 
-  /// The last row read was changed or deleted. Without AUTOINCREMENT, SQLite reuses the numbers above the highest that is left.
+  /// The last row read was changed or deleted. Without AUTOINCREMENT, SQLite reuses the numbers above the highest that
+  /// is left.
   Result<void> check_numbers(Session& session) {
     const auto last = position_.last().integer;
-    const auto issued = session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
-    if (issued && issued.value() > 0 && issued.value() >= last) return check_last_row(session, tables::CursorWarnings::kContinues);
-    FLEXI_TRY(auto highest,
-              session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ + " <= ?1 ORDER BY " + column_ + " DESC", {position_.last()}));
+    const auto issued =
+        session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
+    if (issued && issued.value() > 0 && issued.value() >= last)
+      return check_last_row(session, tables::CursorWarnings::kContinues);
+    FLEXI_TRY(auto highest, session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ +
+                                                " <= ?1 ORDER BY " + column_ + " DESC",
+                                            {position_.last()}));
     FLEXI_TRY(const bool has_row, highest.step());
     start_again();
     if (!has_row) return core::ok();
     advance(highest.row()[cursor_index_], row_hash(highest.row()));
-    intake_.report_lost(0, "row " + std::to_string(last) + " was changed or deleted, so new rows may have reused numbers up to " + position_.value +
-                               ", which are not read again. If the table was replaced, reset the source; otherwise declare " + column_ +
-                               " AUTOINCREMENT, or use ?changes=");
+    intake_
+        .report_lost(0,
+                     "row " + std::to_string(last) +
+                         " was changed or deleted, so new rows may have reused numbers up to " + position_.value +
+                         ", which are not read again. If the table was replaced, reset the source; otherwise declare " +
+                         column_ + " AUTOINCREMENT, or use ?changes=");
     return core::ok();
   }
 
   bool is_tie(const Value& value) const {
     if (value.storage == position_.storage) return cursor_text(value) == position_.value;
     const auto last = position_.last();
-    return has_started() && static_cast<long double>(value.integer) + value.real == static_cast<long double>(last.integer) + last.real;
+    return has_started() &&
+           static_cast<long double>(value.integer) + value.real == static_cast<long double>(last.integer) + last.real;
   }
 
   void check_time_format(std::string_view time) {
     const auto format = time_format_of(time), last_format = time_format_of(position_.value);
-    if (format.empty() || last_format.empty() || format == last_format || std::exchange(has_mixed_formats_, true)) return;
-    intake_.report_notice("warning: the cursor " + column_ + " has times in several formats or zones, such as " + position_.value + " and " + std::string(time) +
-                          ". They are compared as text, so rows can be missed: use a ?query= that selects julianday(" + column_ + ") as its cursor");
+    if (format.empty() || last_format.empty() || format == last_format || std::exchange(has_mixed_formats_, true))
+      return;
+    intake_.report_notice("warning: the cursor " + column_ + " has times in several formats or zones, such as " +
+                          position_.value + " and " + std::string(time) +
+                          ". They are compared as text, so rows can be missed: use a ?query= that selects julianday(" +
+                          column_ + ") as its cursor");
   }
 
   void advance(const Value& value, std::uint64_t hash) {
@@ -216,7 +242,10 @@ class CursorReader {
       FLEXI_TRY(const bool has_room, add(rows.row()));
       if (has_room) continue;
       intake_.report_connected();
-      if (!is_snapshot) return rows.has_sorted() || position_.ties.rows > CursorPosition::kMaxStoredHashes ? Rest::snapshot : Rest::pages;
+      if (!is_snapshot)
+        return rows.has_sorted() || position_.ties.rows > CursorPosition::kMaxStoredHashes
+                   ? Rest::snapshot
+                   : Rest::pages;
       FLEXI_TRY(push_batch(intake_, position_.str()));
     }
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// SQLite has no log to read, and the user's database must not get triggers. So after each commit, a snapshot is compared with what was sent:
+// SQLite has no log to read, and the user's database must not get triggers. So after each commit, a snapshot is
+// compared with what was sent:
 //
 //   the table starts with the rows that were sent    the others are inserts
 //   this run has a hash of each row by key           the differences are deletes, inserts and updates
@@ -30,7 +31,8 @@ Result<std::vector<std::string>> selected_tables(Session& session, const ReadOpt
   FLEXI_TRY(auto names, list_tables(session));
   for (const auto& name : selection.included())
     if (!tables::Selection::is_pattern(name) && std::ranges::count(names, name) == 0)
-      return core::not_found("there is no table " + quoted_name(name) + ". The database has " + (names.empty() ? "none" : quoted_names(names)));
+      return core::not_found("there is no table " + quoted_name(name) + ". The database has " +
+                             (names.empty() ? "none" : quoted_names(names)));
   std::erase_if(names, [&selection](auto& name) { return !selection.contains("", name); });
   return names;
 }
@@ -62,7 +64,8 @@ class ChangeReader {
     if (names.empty()) return core::not_found("no table matches changes=" + options_.changes);
     for (auto& [name, sent] : position_.tables)
       if (!std::ranges::binary_search(names, name) && std::exchange(sent.definition, 0) != 0) {
-        intake_.report_notice("warning: the table " + name + " was dropped, renamed or excluded; a mirror keeps its rows");
+        intake_.report_notice("warning: the table " + name +
+                              " was dropped, renamed or excluded; a mirror keeps its rows");
         progress_.erase(name);
       }
     for (const auto& name : names) progress_[name].name = name;
@@ -76,7 +79,8 @@ class ChangeReader {
     }
     snapshot_.reset();
     if (!std::exchange(position_.is_settled, true)) {
-      FLEXI_TRY(add_control({.kind = tables::ControlEvent::Kind::settled, .definition = {.engine = kEngine, .origin = address_.path}}));
+      FLEXI_TRY(add_control({.kind = tables::ControlEvent::Kind::settled,
+                             .definition = {.engine = kEngine, .origin = address_.path}}));
     }
     return push();
   }
@@ -158,8 +162,10 @@ class ChangeReader {
       key_ = row.front().bytes;
       return add_event(table, 'd', {});
     };
-    FLEXI_TRY(for_each_row(*scratch_, "SELECT key FROM " + before + " WHERE key NOT IN (SELECT key FROM " + after + ")", send_delete));
-    const auto send_if_changed = [&, lookup = "SELECT hash FROM " + before + " WHERE key = ?1"](Row row) -> Result<void> {
+    FLEXI_TRY(for_each_row(*scratch_, "SELECT key FROM " + before + " WHERE key NOT IN (SELECT key FROM " + after + ")",
+                           send_delete));
+    const auto send_if_changed =
+        [&, lookup = "SELECT hash FROM " + before + " WHERE key = ?1"](Row row) -> Result<void> {
       FLEXI_TRY(read_key(table, row));
       FLEXI_TRY(const auto hash, scratch_->run(lookup, {text_value(key_)}));
       return hash == nonzero_hash(row) ? core::ok() : add_event(table, hash == 0 ? 'c' : 'u', row);
@@ -179,7 +185,8 @@ class ChangeReader {
   }
 
   Result<void> store_hash(const std::string& hashes, Row row) {
-    FLEXI_TRY(scratch_->run("INSERT INTO " + hashes + " VALUES (?1, ?2)", {text_value(key_), integer_value(nonzero_hash(row))}));
+    FLEXI_TRY(scratch_->run("INSERT INTO " + hashes + " VALUES (?1, ?2)",
+                            {text_value(key_), integer_value(nonzero_hash(row))}));
     return core::ok();
   }
 
@@ -202,8 +209,12 @@ class ChangeReader {
 
   void describe_source(const Survey& table, bool is_snapshot) {
     runtime::JsonWriter json;
-    json.begin_object().field("connector", kEngine).field("db", std::filesystem::path(address_.path).filename().string()).field("table", table.schema.table);
-    json.field("snapshot", is_snapshot).field("ts_ms", std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
+    json.begin_object()
+        .field("connector", kEngine)
+        .field("db", std::filesystem::path(address_.path).filename().string())
+        .field("table", table.schema.table);
+    json.field("snapshot", is_snapshot)
+        .field("ts_ms", std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
     source_ = json.field("lsn", position_.tables[table.schema.table].snapshot).end_object().take();
   }
 
@@ -211,7 +222,9 @@ class ChangeReader {
   Result<void> add_event(const Survey& table, char op, Row after) {
     const auto key = key_.empty() ? std::nullopt : std::optional<std::string_view>(key_);
     event_.assign("{\"op\":\"").append(1, op).append("\",\"key\":").append(key.value_or("null"));
-    event_.append(",\"before\":").append(op == 'd' ? *key : "null").append(after.empty() ? ",\"after\":null" : ",\"after\":");
+    event_.append(",\"before\":")
+        .append(op == 'd' ? *key : "null")
+        .append(after.empty() ? ",\"after\":null" : ",\"after\":");
     FLEXI_TRY(after.empty() ? core::ok() : table.format.append_row(event_, after));
     event_.append(",\"source\":").append(source_).push_back('}');
     auto& progress = progress_[table.schema.table];
@@ -221,7 +234,9 @@ class ChangeReader {
 
   Result<void> add_control(const tables::ControlEvent& event) {
     if (!intake_.needs_control_events()) return core::ok();
-    return intake_.add({.value = event.value()}, {.schema = event.definition.str(), .is_control = true}) ? core::ok() : push();
+    return intake_.add({.value = event.value()}, {.schema = event.definition.str(), .is_control = true})
+               ? core::ok()
+               : push();
   }
 
   void report() {
@@ -261,14 +276,19 @@ Result<core::SourcePlan> plan_changes(Session& session, const ReadOptions& optio
   for (const auto& name : names) {
     // Counting all rows of a large table would hold its lock for long.
     constexpr std::int64_t kMaxCounted = 1'000'000;
-    FLEXI_TRY(auto rows, session.run("SELECT count(*) FROM (SELECT 1 FROM " + quoted_name(name) + " LIMIT ?1)", {integer_value(kMaxCounted)}));
+    FLEXI_TRY(auto rows, session.run("SELECT count(*) FROM (SELECT 1 FROM " + quoted_name(name) + " LIMIT ?1)",
+                                     {integer_value(kMaxCounted)}));
     if (rows == kMaxCounted)
-      if (const auto highest = session.run("SELECT max(_rowid_) FROM " + quoted_name(name))) rows = std::max(rows, highest.value());
+      if (const auto highest = session.run("SELECT max(_rowid_) FROM " + quoted_name(name)))
+        rows = std::max(rows, highest.value());
     plan.tables.push_back({.name = name, .estimated_rows = static_cast<std::uint64_t>(rows)});
   }
-  for (const auto& [label, kind] : {std::pair("views", "view"), {"virtual tables", "table"}, {"triggers", "trigger"}, {"indexes", "index"}}) {
+  for (const auto& [label, kind] :
+       {std::pair("views", "view"), {"virtual tables", "table"}, {"triggers", "trigger"}, {"indexes", "index"}}) {
     FLEXI_TRY(const auto objects,
-              session.texts("SELECT group_concat(name, ', ') FROM sqlite_schema WHERE type = ?1 AND sql NOT LIKE 'CREATE TABLE%'", {text_value(kind)}));
+              session.texts(
+                  "SELECT group_concat(name, ', ') FROM sqlite_schema WHERE type = ?1 AND sql NOT LIKE 'CREATE TABLE%'",
+                  {text_value(kind)}));
     if (!objects.at(0).empty()) plan.not_copied.push_back(label + (": " + objects.at(0)));
   }
   plan.not_copied.emplace_back("defaults, collations, foreign keys, and unique and check constraints");

@@ -12,7 +12,9 @@ using core::Result;
 Result<void> read_once(const Address& address, const ReadOptions& options, core::Intake& intake) {
   auto position = ScanPosition::parse(intake.checkpoint());
   if (position.is_complete) {
-    intake.report_notice(address.name + " was read once, and later changes are not looked for (to follow them, use ?cursor= or ?changes=)");
+    intake.report_notice(
+        address.name +
+        " was read once, and later changes are not looked for (to follow them, use ?cursor= or ?changes=)");
     return core::ok();
   }
   FLEXI_TRY(const auto snapshot, Session::open_snapshot(address.path, stop_of(intake)));
@@ -26,9 +28,10 @@ Result<void> read_once(const Address& address, const ReadOptions& options, core:
   };
   FLEXI_TRY(for_each_row(*snapshot, sql, survey));
 
-  const auto changed = core::invalid_argument("the read was interrupted after row " + std::to_string(position.read.rows) +
-                                              ", and those rows have changed since. Remove them from the destination unless it has ?upsert=, and use "
-                                              "`copy --restart` or `flexiconnect sources reset`");
+  const auto changed =
+      core::invalid_argument("the read was interrupted after row " + std::to_string(position.read.rows) +
+                             ", and those rows have changed since. Remove them from the destination unless it has "
+                             "?upsert=, and use `copy --restart` or `flexiconnect sources reset`");
   const auto earlier = std::exchange(position.read, {});
   const auto send = [&](std::span<const Value> row) -> Result<void> {
     if (position.read.rows == earlier.rows) {

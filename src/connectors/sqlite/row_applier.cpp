@@ -19,12 +19,14 @@ namespace {
 
 class RowApplier final : public Applier {
  public:
-  RowApplier(Session& session, const WriteOptions& options) : session_(session), options_(options), converter_(options.round) {}
+  RowApplier(Session& session, const WriteOptions& options)
+      : session_(session), options_(options), converter_(options.round) {}
 
   /// Without records, it only checks the table.
   Result<void> begin(const core::Delivery& delivery) override {
     if (delivery.records.empty()) return options_.create ? core::ok() : describe();
-    FLEXI_TRY(const bool has_changed, options_.create ? fit_table_to_rows(session_, options_, delivery.records) : false);
+    FLEXI_TRY(const bool has_changed,
+              options_.create ? fit_table_to_rows(session_, options_, delivery.records) : false);
     if (has_changed || !writer_) {
       FLEXI_TRY(describe());
       FLEXI_TRY(register_with_mirror(delivery.label));
@@ -43,13 +45,16 @@ class RowApplier final : public Applier {
     }
     FLEXI_TRY(key_.empty() ? writer_->insert() : writer_->upsert(key_));
     // SQLite does not count the rows that a view's trigger writes.
-    return session_.changed_rows() == 0 && writer_->table().sql.starts_with("CREATE TABLE") ? Outcome::dropped : Outcome::written;
+    return session_.changed_rows() == 0 && writer_->table().sql.starts_with("CREATE TABLE")
+               ? Outcome::dropped
+               : Outcome::written;
   }
 
  private:
   Result<const Column*> column_of_option(const std::string& option, const std::string& name) const {
     if (const auto* column = writer_->table().find_similar(name)) return column;
-    return core::invalid_argument("the option " + option + " names the column " + quoted_name(name) + ", which the table does not have");
+    return core::invalid_argument("the option " + option + " names the column " + quoted_name(name) +
+                                  ", which the table does not have");
   }
 
   Result<void> describe() {
@@ -60,7 +65,8 @@ class RowApplier final : public Applier {
     if (!table.exists() && options_.create) return core::ok();  // no record was a row
     if (!table.exists()) {
       FLEXI_TRY(const auto names, list_tables(session_));
-      return core::not_found("there is no such table: to create it, add ?create=yes" + drivers::suggestion(options_.table, {names.begin(), names.end()}));
+      return core::not_found("there is no such table: to create it, add ?create=yes" +
+                             drivers::suggestion(options_.table, {names.begin(), names.end()}));
     }
     for (const auto& name : runtime::parse_list(options_.upsert)) {
       FLEXI_TRY(key_.emplace_back(), column_of_option("upsert", name));
@@ -78,7 +84,8 @@ class RowApplier final : public Applier {
 
   Result<const Column*> find_id_column() {
     FLEXI_TRY(const auto* column, column_of_option("id", options_.id));
-    if (column->affinity != Affinity::text) return core::invalid_argument("the column " + quoted_name(column->name) + " must be TEXT to hold ids");
+    if (column->affinity != Affinity::text)
+      return core::invalid_argument("the column " + quoted_name(column->name) + " must be TEXT to hold ids");
     FLEXI_TRY(writer_->check_unique({column}));
     return column;
   }
@@ -114,16 +121,20 @@ class RowApplier final : public Applier {
       return writer_->set(*payload_, value);
     }
     if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
-      return core::invalid_argument("a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
+      return core::invalid_argument(
+          "a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
     if (!writer_->table().exists()) return missing_key();
     FLEXI_TRY(const auto* schema, schemas_.get(outgoing.schema));
     cells_ = runtime::with_cell_format(options_.cells, outgoing.cell_format);
     converter_.begin_row({.schema = schema, .cells = &cells_, .is_csv_row = outgoing.is_csv_row});
     for (const auto& field : parser_.members()) {
       const auto* column = writer_->table().find_similar(field.name);
-      if (!column) return core::invalid_argument("the table has no column " + quoted_name(field.name) + " (?create=yes adds new columns)");
+      if (!column)
+        return core::invalid_argument("the table has no column " + quoted_name(field.name) +
+                                      " (?create=yes adds new columns)");
       if (column->is_generated)
-        return core::invalid_argument(runtime::cell_problem(column->name, field.text, "is for a generated column: remove the field in a step"));
+        return core::invalid_argument(runtime::cell_problem(column->name, field.text,
+                                                            "is for a generated column: remove the field in a step"));
       FLEXI_TRY(const auto value, converter_.convert(field, *column));
       FLEXI_TRY(column == id_ && value.bytes.empty() ? core::ok() : writer_->set(*column, value));
     }
@@ -143,6 +154,8 @@ class RowApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options) { return std::make_unique<RowApplier>(session, options); }
+std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options) {
+  return std::make_unique<RowApplier>(session, options);
+}
 
 }  // namespace flexi::connectors::sqlite

@@ -22,10 +22,13 @@ using tables::Type;
 
 namespace {
 
-bool is_numeric_type(Type type) { return type == Type::boolean || type == Type::integer || type == Type::decimal || type == Type::real; }
+bool is_numeric_type(Type type) {
+  return type == Type::boolean || type == Type::integer || type == Type::decimal || type == Type::real;
+}
 
 bool is_one_line_of_json(std::string_view text) {
-  const bool is_enclosed = (text.starts_with('{') && text.ends_with('}')) || (text.starts_with('[') && text.ends_with(']'));
+  const bool is_enclosed =
+      (text.starts_with('{') && text.ends_with('}')) || (text.starts_with('[') && text.ends_with(']'));
   return is_enclosed && text.find_first_of("\r\n") == text.npos && runtime::is_json(text);
 }
 
@@ -35,8 +38,10 @@ Type type_of_text(std::string_view text, const Column& column, bool is_key) {
   if (hint == Type::real && text == "NaN") return hint;
   if (hint == Type::decimal && column.affinity == Affinity::text && runtime::is_json_number(text)) return hint;
   if (hint == Type::json && is_one_line_of_json(text)) return hint;
-  if (hint != Type::date && hint != Type::timestamp && hint != Type::timestamptz && hint != Type::uuid) return Type::text;
-  const auto inferred = tables::infer_value({.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text}, false, {}).type;
+  if (hint != Type::date && hint != Type::timestamp && hint != Type::timestamptz && hint != Type::uuid)
+    return Type::text;
+  const auto inferred =
+      tables::infer_value({.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text}, false, {}).type;
   return inferred.type == hint && !inferred.is_rewritten ? hint : Type::text;
 }
 
@@ -59,7 +64,9 @@ Type common_type(Type one, Type other, bool has_only_text) {
 std::string_view append_json_value(std::string& out, const Value& value, Type type) {
   switch (value.storage) {
     case Value::Class::null: out += "null"; break;
-    case Value::Class::integer: out += type != Type::boolean ? std::to_string(value.integer) : value.integer != 0 ? "true" : "false"; break;
+    case Value::Class::integer:
+      out += type != Type::boolean ? std::to_string(value.integer) : value.integer != 0 ? "true" : "false";
+      break;
     case Value::Class::blob: out.append("\"\\\\x").append(runtime::to_hex(value.bytes)).push_back('"'); break;
     case Value::Class::real:
       if (std::isfinite(value.real)) out += real_text(value.real);
@@ -68,7 +75,8 @@ std::string_view append_json_value(std::string& out, const Value& value, Type ty
       break;
     case Value::Class::text:
       if (!runtime::is_utf8(value.bytes)) return "text that is not UTF-8";
-      if (type == Type::other && is_hex_bytes(value.bytes)) return "values of several types, and text that would be taken for a BLOB";
+      if (type == Type::other && is_hex_bytes(value.bytes))
+        return "values of several types, and text that would be taken for a BLOB";
       if (type == Type::json || (type == Type::decimal && value.bytes != "NaN")) out += value.bytes;
       else runtime::append_json_string(out, value.bytes);
   }
@@ -82,7 +90,8 @@ std::string real_text(double number) {
   char buffer[32];
   // The plain form of a large number has more digits than identify it.
   const auto written =
-      std::abs(number) < 1e15 ? std::to_chars(buffer, std::end(buffer), number) : std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific);
+      std::abs(number) < 1e15 ? std::to_chars(buffer, std::end(buffer), number)
+                              : std::to_chars(buffer, std::end(buffer), number, std::chars_format::scientific);
   const std::string text(buffer, written.ptr);
   return text.find_first_of(".e") == text.npos ? text + ".0" : text;
 }
@@ -152,12 +161,14 @@ tables::Schema RowFormat::schema() const {
   return result;
 }
 
-Result<void> RowFormat::append_columns(std::string& out, std::span<const Value> row, const std::vector<std::size_t>& indexes) const {
+Result<void> RowFormat::append_columns(std::string& out, std::span<const Value> row,
+                                       const std::vector<std::size_t>& indexes) const {
   for (const auto i : indexes) {
     out.append(i == indexes.front() ? "{" : ",").append(observed_[i].label);
     if (const auto problem = append_json_value(out, row[i], observed_[i].type.value_or(Type::other)); !problem.empty())
-      return core::invalid_argument("the column " + quoted_name(table_.columns[i].name) + (table_.name.empty() ? "" : " of " + table_.name) + " has " +
-                                    std::string(problem) + ": correct the value, or read the column with ?query= and CAST(… AS BLOB)");
+      return core::invalid_argument("the column " + quoted_name(table_.columns[i].name) +
+                                    (table_.name.empty() ? "" : " of " + table_.name) + " has " + std::string(problem) +
+                                    ": correct the value, or read the column with ?query= and CAST(… AS BLOB)");
   }
   out += '}';
   return core::ok();

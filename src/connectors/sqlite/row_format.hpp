@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Rows as JSON, and their schema. Invariant: the schema's types hold for every row that was observed, whatever the columns declare.
+// Rows as JSON, and their schema. Invariant: the schema's types hold for every row that was observed, whatever the
+// columns declare.
 
 #include <cstdint>
 #include <optional>
@@ -37,8 +38,12 @@ class RowFormat {
   /// A primary key that has NULLs or values of several types is left out, because it would not be unique elsewhere.
   tables::Schema schema() const;
   // These append an observed row or its key as a JSON object. @return invalid_argument if a value has no exact form
-  core::Result<void> append_row(std::string& out, std::span<const Value> row) const { return append_columns(out, row, all_); }
-  core::Result<void> append_key(std::string& out, std::span<const Value> row) const { return append_columns(out, row, key_); }
+  core::Result<void> append_row(std::string& out, std::span<const Value> row) const {
+    return append_columns(out, row, all_);
+  }
+  core::Result<void> append_key(std::string& out, std::span<const Value> row) const {
+    return append_columns(out, row, key_);
+  }
 
  private:
   struct Observed {
@@ -46,7 +51,8 @@ class RowFormat {
     std::optional<tables::Type> type{};  ///< none: only NULLs so far
     bool has_null = false, has_only_text = true, is_key = false;
   };
-  core::Result<void> append_columns(std::string& out, std::span<const Value> row, const std::vector<std::size_t>& indexes) const;
+  core::Result<void> append_columns(std::string& out, std::span<const Value> row,
+                                    const std::vector<std::size_t>& indexes) const;
 
   Table table_;
   std::string origin_;

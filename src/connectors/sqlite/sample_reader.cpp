@@ -9,7 +9,8 @@ namespace flexi::connectors::sqlite {
 drivers::changes::RowSamples::Reader sample_reader(Session& session, const Table& table) {
   using Digest = std::optional<std::uint64_t>;
   std::uint64_t definition = 0;
-  for (const auto& column : table.columns) definition = runtime::murmur64(column.name + " " + column.declared, definition);
+  for (const auto& column : table.columns)
+    definition = runtime::murmur64(column.name + " " + column.declared, definition);
   const auto read = [&session](const std::string& query) -> core::Result<Digest> {
     auto rows = session.prepare(query);
     if (!rows && rows.error().kind == core::ErrorKind::not_found) return Digest();  // an infinite key has no literal

@@ -41,7 +41,8 @@ int bind_value(sqlite3_stmt* statement, int index, const Value& value) {
   switch (value.storage) {
     case Value::Class::integer: return sqlite3_bind_int64(statement, index, value.integer);
     case Value::Class::real: return sqlite3_bind_double(statement, index, value.real);
-    case Value::Class::text: return sqlite3_bind_text64(statement, index, bytes, value.bytes.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+    case Value::Class::text:
+      return sqlite3_bind_text64(statement, index, bytes, value.bytes.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
     case Value::Class::blob: return sqlite3_bind_blob64(statement, index, bytes, value.bytes.size(), SQLITE_TRANSIENT);
     default: return sqlite3_bind_null(statement, index);
   }
@@ -52,8 +53,10 @@ Value column_value(sqlite3_stmt* statement, int index) {
   if (type == SQLITE_NULL) return {};
   if (type == SQLITE_INTEGER) return integer_value(sqlite3_column_int64(statement, index));
   if (type == SQLITE_FLOAT) return real_value(sqlite3_column_double(statement, index));
-  const void* data = type == SQLITE_TEXT ? sqlite3_column_text(statement, index) : sqlite3_column_blob(statement, index);
-  const std::string_view bytes(data ? static_cast<const char*>(data) : "", static_cast<std::size_t>(sqlite3_column_bytes(statement, index)));
+  const void* data =
+      type == SQLITE_TEXT ? sqlite3_column_text(statement, index) : sqlite3_column_blob(statement, index);
+  const std::string_view bytes(data ? static_cast<const char*>(data) : "",
+                               static_cast<std::size_t>(sqlite3_column_bytes(statement, index)));
   return type == SQLITE_TEXT ? text_value(bytes) : blob_value(bytes);
 }
 
@@ -72,7 +75,8 @@ std::string quoted_names(const std::vector<std::string>& names) {
 }
 
 bool is_same_name(std::string_view one, std::string_view other) {
-  return one.size() == other.size() && (one.empty() || sqlite3_strnicmp(one.data(), other.data(), static_cast<int>(one.size())) == 0);
+  return one.size() == other.size() &&
+         (one.empty() || sqlite3_strnicmp(one.data(), other.data(), static_cast<int>(one.size())) == 0);
 }
 
 Statement::Statement(sqlite3_stmt* statement) : statement_(statement, sqlite3_finalize) {}
@@ -81,7 +85,8 @@ Result<void> Statement::restart(std::span<const Value> parameters) {
   sqlite3_reset(statement_.get());
   sqlite3_clear_bindings(statement_.get());
   for (int index = 0; const auto& value : parameters)
-    if (bind_value(statement_.get(), ++index, value) != SQLITE_OK) return last_error(sqlite3_db_handle(statement_.get()));
+    if (bind_value(statement_.get(), ++index, value) != SQLITE_OK)
+      return last_error(sqlite3_db_handle(statement_.get()));
   return core::ok();
 }
 
@@ -106,18 +111,23 @@ std::vector<std::pair<std::string, std::string>> Statement::columns() const {
 bool Statement::has_sorted() const { return sqlite3_stmt_status(statement_.get(), SQLITE_STMTSTATUS_SORT, 0) > 0; }
 
 Result<std::unique_ptr<Session>> Session::open(const std::string& path, Mode mode, Stopping stopping) {
-  if (mode != Mode::read_write_create && ::access(path.c_str(), R_OK) != 0) return core::not_found(path + " cannot be opened: " + std::strerror(errno));
+  if (mode != Mode::read_write_create && ::access(path.c_str(), R_OK) != 0)
+    return core::not_found(path + " cannot be opened: " + std::strerror(errno));
   auto session = std::make_unique<Session>();
   session->stopping_ = std::move(stopping);
   FLEXI_TRY(session->connection_, drivers::sqlite::Connection::open(path, mode));
-  const auto on_lock = [](void* self, int attempt) -> int { return static_cast<Session*>(self)->wait_for_lock(attempt); };
+  const auto on_lock = [](void* self, int attempt) -> int {
+    return static_cast<Session*>(self)->wait_for_lock(attempt);
+  };
   const auto on_progress = [](void* self) -> int { return static_cast<Session*>(self)->is_stopping(); };
   sqlite3_busy_handler(session->connection_->handle(), on_lock, session.get());
   sqlite3_progress_handler(session->connection_->handle(), kInstructionsPerStopCheck, on_progress, session.get());
   return session;
 }
 
-Result<std::unique_ptr<Session>> Session::open_temporary(Stopping stopping) { return open("", Mode::read_write_create, std::move(stopping)); }
+Result<std::unique_ptr<Session>> Session::open_temporary(Stopping stopping) {
+  return open("", Mode::read_write_create, std::move(stopping));
+}
 
 Result<std::unique_ptr<Session>> Session::open_snapshot(const std::string& path, const Stopping& stopping) {
   FLEXI_TRY(auto live, open(path, Mode::read_only, stopping));
@@ -135,20 +145,25 @@ Result<std::unique_ptr<Session>> Session::open_snapshot(const std::string& path,
 Result<void> Session::copy_to(Session& copy) {
   FLEXI_TRY(const auto page_bytes, run("PRAGMA page_size"));
   FLEXI_TRY(const auto encoding, texts("PRAGMA encoding"));
-  FLEXI_TRY(copy.execute("PRAGMA encoding = '" + encoding.at(0) + "'; PRAGMA page_size = " + std::to_string(page_bytes)));
-  const std::unique_ptr<sqlite3_backup, int (*)(sqlite3_backup*)> backup(sqlite3_backup_init(copy.connection_->handle(), "main", connection_->handle(), "main"),
-                                                                         sqlite3_backup_finish);
+  FLEXI_TRY(copy.execute("PRAGMA encoding = '" + encoding.at(0) +
+                         "'; PRAGMA page_size = " + std::to_string(page_bytes)));
+  const std::unique_ptr<sqlite3_backup, int (*)(sqlite3_backup*)>
+      backup(sqlite3_backup_init(copy.connection_->handle(), "main", connection_->handle(), "main"),
+             sqlite3_backup_finish);
   if (!backup) return last_error(copy.connection_->handle());
   for (std::int64_t step_bytes = kFirstCopyBytes, copied = 0; step_bytes <= kMaxCopyBytes && !is_stopping();) {
     const auto pages = step_bytes / page_bytes;
     const int code = sqlite3_backup_step(backup.get(), static_cast<int>(pages));
     if (code == SQLITE_DONE) return core::ok();
-    if (code != SQLITE_OK) return core::unavailable(std::string("the database cannot be copied to the temporary folder: ") + sqlite3_errstr(code));
+    if (code != SQLITE_OK)
+      return core::unavailable(std::string("the database cannot be copied to the temporary folder: ") +
+                               sqlite3_errstr(code));
     const auto expected = copied + pages;
     copied = sqlite3_backup_pagecount(backup.get()) - sqlite3_backup_remaining(backup.get());
     if (copied < expected) step_bytes *= 4;
   }
-  return core::unavailable("the database changes too often to be read without blocking its writers. To fix it: PRAGMA journal_mode = WAL");
+  return core::unavailable(
+      "the database changes too often to be read without blocking its writers. To fix it: PRAGMA journal_mode = WAL");
 }
 
 bool Session::wait_for_lock(int attempt) {
@@ -161,14 +176,16 @@ bool Session::wait_for_lock(int attempt) {
 
 Result<Statement> Session::prepare(const std::string& sql, std::initializer_list<Value> parameters) {
   sqlite3_stmt* prepared = nullptr;
-  if (sqlite3_prepare_v2(connection_->handle(), sql.c_str(), -1, &prepared, nullptr) != SQLITE_OK) return last_error(connection_->handle());
+  if (sqlite3_prepare_v2(connection_->handle(), sql.c_str(), -1, &prepared, nullptr) != SQLITE_OK)
+    return last_error(connection_->handle());
   Statement statement(prepared);
   FLEXI_TRY(statement.restart(parameters));
   return statement;
 }
 
 Result<void> Session::execute(const std::string& sql) {
-  if (sqlite3_exec(connection_->handle(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) return last_error(connection_->handle());
+  if (sqlite3_exec(connection_->handle(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK)
+    return last_error(connection_->handle());
   return core::ok();
 }
 
@@ -216,6 +233,8 @@ bool Session::has_moved() {
 
 bool Session::is_read_only() { return sqlite3_db_readonly(connection_->handle(), "main") != 0; }
 
-void Session::disable_triggers() { sqlite3_db_config(connection_->handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr); }
+void Session::disable_triggers() {
+  sqlite3_db_config(connection_->handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+}
 
 }  // namespace flexi::connectors::sqlite

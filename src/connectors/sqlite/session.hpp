@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A connection to a user's database. Unlike the driver's errors, which concern our own storage, these carry SQLite's message:
-// invalid_argument: a row was refused; not_found: the SQL or the file is wrong; unavailable: a lock or the disk.
+// A connection to a user's database. Unlike the driver's errors, which concern our own storage, these carry SQLite's
+// message: invalid_argument: a row was refused; not_found: the SQL or the file is wrong; unavailable: a lock or the
+// disk.
 
 #include <chrono>
 #include <cstdint>
@@ -78,7 +79,9 @@ class Session {
   core::Result<void> execute(const std::string& sql);
   /// Keeps the statement prepared. @return the integer in its first row; 0 if there is none
   core::Result<std::int64_t> run(const std::string& sql, std::span<const Value> parameters);
-  core::Result<std::int64_t> run(const std::string& sql, std::initializer_list<Value> parameters = {}) { return run(sql, std::span(parameters)); }
+  core::Result<std::int64_t> run(const std::string& sql, std::initializer_list<Value> parameters = {}) {
+    return run(sql, std::span(parameters));
+  }
   /// The first column of all rows.
   core::Result<std::vector<std::string>> texts(const std::string& sql, std::initializer_list<Value> parameters = {});
   int changed_rows() const { return connection_->changes(); }

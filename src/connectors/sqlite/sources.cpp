@@ -65,7 +65,8 @@ Result<void> push_batch(core::Intake& intake, const std::string& checkpoint) {
   return core::ok();
 }
 
-Result<void> watch_database(const Address& address, const ReadOptions& options, core::Intake& intake, const std::function<Result<void>(Session&)>& read) {
+Result<void> watch_database(const Address& address, const ReadOptions& options, core::Intake& intake,
+                            const std::function<Result<void>(Session&)>& read) {
   std::unique_ptr<Session> live;
   std::optional<std::int64_t> read_version;
   do {
@@ -75,7 +76,8 @@ Result<void> watch_database(const Address& address, const ReadOptions& options, 
       FLEXI_TRY(live, Session::open(address.path, Session::Mode::read_only, stop_of(intake)));
       FLEXI_TRY(const bool has_wal, live->is_wal());
       if (!has_wal && !intake.is_draining())
-        intake.report_notice("warning: " + address.path + " is not in WAL mode, so a writer without a busy timeout can fail while it is read. " +
+        intake.report_notice("warning: " + address.path +
+                             " is not in WAL mode, so a writer without a busy timeout can fail while it is read. " +
                              "To fix it: PRAGMA journal_mode = WAL");
     }
     FLEXI_TRY(const auto version, live->run("PRAGMA data_version"));
@@ -88,7 +90,8 @@ Result<void> watch_database(const Address& address, const ReadOptions& options, 
   return core::ok();
 }
 
-Result<void> for_each_row(Session& session, const std::string& sql, const std::function<Result<void>(std::span<const Value>)>& visit) {
+Result<void> for_each_row(Session& session, const std::string& sql,
+                          const std::function<Result<void>(std::span<const Value>)>& visit) {
   FLEXI_TRY(auto statement, session.prepare(sql));
   for (;;) {
     FLEXI_TRY(const bool has_row, statement.step());
@@ -107,7 +110,8 @@ Result<Relation> Relation::open(Session& session, const Address& address, const 
     for (const auto& [name, declared] : statement.columns()) table.columns.push_back(Column::of(name, declared));
   } else if (!table.exists()) {
     FLEXI_TRY(const auto names, list_tables(session));
-    return core::not_found("there is no such table. The database has " + (names.empty() ? "none" : quoted_names(names)));
+    return core::not_found("there is no such table. The database has " +
+                           (names.empty() ? "none" : quoted_names(names)));
   }
   for (const auto& name : {options.cursor, options.payload})
     if (!name.empty() && !table.find(name)) return core::not_found("the rows have no column " + quoted_name(name));
@@ -120,7 +124,8 @@ void Relation::observe(std::span<const Value> row) {
   if (!payload_ && format_.observe(row)) schema_ = format_.schema().str();
 }
 
-Result<bool> Relation::add(core::Intake& intake, std::span<const Value> row, std::string_view partition, std::uint64_t sequence) {
+Result<bool> Relation::add(core::Intake& intake, std::span<const Value> row, std::string_view partition,
+                           std::uint64_t sequence) {
   observe(row);
   const auto dedup_key = intake.needs_dedup_keys() ? std::string(partition) + " " + std::to_string(sequence) : "";
   const core::Origin origin{.partition = partition, .sequence = sequence, .dedup_key = dedup_key, .schema = schema_};

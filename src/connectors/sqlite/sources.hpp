@@ -29,7 +29,8 @@ core::Result<void> push_batch(core::Intake& intake, const std::string& checkpoin
 /// Calls `read` at first and whenever the database has changed, until the source stops.
 core::Result<void> watch_database(const Address& address, const ReadOptions& options, core::Intake& intake,
                                   const std::function<core::Result<void>(Session&)>& read);
-core::Result<void> for_each_row(Session& session, const std::string& sql, const std::function<core::Result<void>(std::span<const Value>)>& visit);
+core::Result<void> for_each_row(Session& session, const std::string& sql,
+                                const std::function<core::Result<void>(std::span<const Value>)>& visit);
 
 /// The rows that `table` or `query` names, as messages.
 class Relation {
@@ -42,10 +43,12 @@ class Relation {
   const std::string& from() const { return from_; }
   void observe(std::span<const Value> row);
   /// @return as Intake::add()
-  core::Result<bool> add(core::Intake& intake, std::span<const Value> row, std::string_view partition, std::uint64_t sequence);
+  core::Result<bool> add(core::Intake& intake, std::span<const Value> row, std::string_view partition,
+                         std::uint64_t sequence);
 
  private:
-  Relation(const Table& table, std::string from, const std::string& origin) : table_(table), from_(std::move(from)), format_(table, origin) {}
+  Relation(const Table& table, std::string from, const std::string& origin)
+      : table_(table), from_(std::move(from)), format_(table, origin) {}
 
   Table table_;
   std::string from_;

@@ -24,14 +24,18 @@ bool is_database_path(const std::string& text) {
   std::string head(formats::kSqliteHeader.size(), ' ');
   if (std::ifstream(path).read(head.data(), std::ssize(head)).gcount() > 0) return head == formats::kSqliteHeader;
   const auto extension = runtime::in_lower_case(path.extension().string());
-  return text.find('*') == text.npos && (extension == ".sqlite" || extension == ".sqlite3" || extension == ".db" || extension == ".db3");
+  return text.find('*') == text.npos &&
+         (extension == ".sqlite" || extension == ".sqlite3" || extension == ".db" || extension == ".db3");
 }
 
 std::string describe_position(const std::string& checkpoint) {
-  if (const auto changes = ChangePosition::parse(checkpoint); !changes.tables.empty()) return changes.is_settled ? "after the snapshot" : "in the snapshot";
+  if (const auto changes = ChangePosition::parse(checkpoint); !changes.tables.empty())
+    return changes.is_settled ? "after the snapshot" : "in the snapshot";
   if (const auto cursor = CursorPosition::parse(checkpoint); cursor.ties.rows > 0) return "after " + cursor.value;
   const auto scan = ScanPosition::parse(checkpoint);
-  return scan.is_complete ? "the end" : scan.read.rows > 0 ? "after row " + std::to_string(scan.read.rows) : "the beginning";
+  return scan.is_complete     ? "the end"
+         : scan.read.rows > 0 ? "after row " + std::to_string(scan.read.rows)
+                              : "the beginning";
 }
 
 Result<std::string> reset_table(const std::string& checkpoint, const std::string& table) {
@@ -48,23 +52,26 @@ bool reads_once(const drivers::Endpoint& from) {
 
 std::string_view after_restore(const drivers::Endpoint& from) {
   if (from.option("changes").empty()) return kResumesAtBackup;
-  return "reads the rows appended since the backup again, and takes a new snapshot of each table that has other changes";
+  return "reads the rows appended since the backup again, and takes a new snapshot of each table that has other "
+         "changes";
 }
 
 const Guarantee kSourceGuarantee{
     .delivery = "each row once; `changes` skips the states between two polls",
     .conditions = {
         "An interrupted read without a cursor continues if the rows already read are unchanged, and otherwise stops.",
-        "A cursor misses deletes, and a row that is written with a lower value. It warns if an integer cursor seems to have been set back.",
-        "Without `AUTOINCREMENT`, SQLite reuses ids. If the last row read is deleted or changed, the source therefore warns of a possible loss.",
+        "A cursor misses deletes, and a row that is written with a lower value. It warns if an integer cursor seems to "
+        "have been set back.",
+        "Without `AUTOINCREMENT`, SQLite reuses ids. If the last row read is deleted or changed, the source therefore "
+        "warns of a possible loss.",
         "If more than 1,000 rows share the last value and one of them changes, all may be read again, with a warning.",
     }};
 
 const Guarantee kDestinationGuarantee{
     .delivery = "once",
     .conditions = {
-        "The position is synced to `flexiconnect_cursors` in the same transaction. That does not cover `--restart`, a new data folder, or RabbitMQ "
-        "as the buffer; `upsert=` or a column `message_id TEXT UNIQUE` does.",
+        "The position is synced to `flexiconnect_cursors` in the same transaction. That does not cover `--restart`, a "
+        "new data folder, or RabbitMQ as the buffer; `upsert=` or a column `message_id TEXT UNIQUE` does.",
     }};
 
 }  // namespace
@@ -72,7 +79,10 @@ const Guarantee kDestinationGuarantee{
 const Connector kConnector{
     .schemes = {"sqlite"},
     .addressing = {.path_is_file = true,
-                   .selectors = {{.option = "table"}, {.option = "query"}, {.option = "cursor", .default_value = "none"}, {.option = "changes"}}},
+                   .selectors = {{.option = "table"},
+                                 {.option = "query"},
+                                 {.option = "cursor", .default_value = "none"},
+                                 {.option = "changes"}}},
     .source = make_source,
     .destination = make_destination,
     .position = Connector::Position::checkpoint,

@@ -50,7 +50,8 @@ Affinity affinity_of(std::string_view declared) {
 bool is_plain_type(std::string_view declared) {
   const auto type = runtime::in_lower_case(declared);
   const auto end = type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_ ");
-  return end == type.npos || (type[end] == '(' && type.back() == ')' && type.find_first_not_of("0123456789, ", end + 1) == type.size() - 1);
+  return end == type.npos ||
+         (type[end] == '(' && type.back() == ')' && type.find_first_not_of("0123456789, ", end + 1) == type.size() - 1);
 }
 
 }  // namespace
@@ -58,7 +59,8 @@ bool is_plain_type(std::string_view declared) {
 Column Column::of(std::string name, std::string declared) {
   const auto affinity = affinity_of(declared);
   const auto base = runtime::trimmed(std::string_view(declared).substr(0, declared.find('(')));
-  const auto* known = std::ranges::find_if(kDeclaredTypes, [base](auto& entry) { return is_same_name(entry.first, base); });
+  const auto* known =
+      std::ranges::find_if(kDeclaredTypes, [base](auto& entry) { return is_same_name(entry.first, base); });
   auto hint = affinity == Affinity::text ? Type::text : affinity == Affinity::real ? Type::real : Type::other;
   if (known != std::end(kDeclaredTypes)) hint = known->second;
   return {.name = std::move(name), .declared = std::move(declared), .affinity = affinity, .hint = hint};
@@ -67,18 +69,25 @@ Column Column::of(std::string name, std::string declared) {
 Column Column::like(const tables::Column& source, std::string_view engine) {
   if (engine == kEngine) return of(source.name, is_plain_type(source.native_type) ? source.native_type : "");
   const auto type = source.is_array ? Type::json : source.type;
-  return of(source.name, std::string(std::ranges::find_if(kDeclaredTypes, [type](auto& entry) { return entry.second == type; })->first));
+  return of(source.name, std::string(std::ranges::find_if(kDeclaredTypes, [type](auto& entry) {
+                                       return entry.second == type;
+                                     })->first));
 }
 
 Result<Table> Table::describe(Session& session, const std::string& name) {
   const auto named = text_value(name);
-  FLEXI_TRY(auto entry, session.prepare("SELECT name, sql FROM sqlite_schema WHERE type IN ('table', 'view') AND name = ?1 COLLATE NOCASE", {named}));
+  FLEXI_TRY(auto entry,
+            session.prepare(
+                "SELECT name, sql FROM sqlite_schema WHERE type IN ('table', 'view') AND name = ?1 COLLATE NOCASE",
+                {named}));
   FLEXI_TRY(const bool found, entry.step());
   if (!found) return Table{.name = name};
   Table table{.name = std::string(entry.row()[0].bytes), .sql = std::string(entry.row()[1].bytes)};
   FLEXI_TRY(table.key, session.texts("SELECT name FROM pragma_table_info(?1) WHERE pk > 0 ORDER BY pk", {named}));
   FLEXI_TRY(const auto is_strict, session.run("SELECT strict FROM pragma_table_list(?1)", {named}));
-  FLEXI_TRY(auto list, session.prepare("SELECT name, type, \"notnull\", hidden FROM pragma_table_xinfo(?1) WHERE hidden <> 1", {named}));
+  FLEXI_TRY(auto list,
+            session.prepare("SELECT name, type, \"notnull\", hidden FROM pragma_table_xinfo(?1) WHERE hidden <> 1",
+                            {named}));
   for (;;) {
     FLEXI_TRY(const bool more, list.step());
     if (!more) return table;
@@ -105,7 +114,8 @@ const Column* Table::find_similar(std::string_view field) const {
 }
 
 Result<std::vector<std::string>> list_tables(Session& session) {
-  return session.texts("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT GLOB 'sqlite_*' ORDER BY name");
+  return session.texts("SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT GLOB "
+                       "'sqlite_*' ORDER BY name");
 }
 
 Result<bool> has_rows(Session& session, const std::string& table, const std::string& condition) {

@@ -20,11 +20,13 @@ std::string column_list(const TableWriter::Columns& columns) {
 Result<void> TableWriter::check_unique(const Columns& key) {
   if (key == unique_key_) return core::ok();
   const auto name = quoted_name(table_.name), list = column_list(key);
-  const auto trial = session_.prepare("INSERT INTO " + name + " (" + quoted_name(key.front()->name) + ") VALUES (0) ON CONFLICT (" + list + ") DO NOTHING");
+  const auto trial = session_.prepare("INSERT INTO " + name + " (" + quoted_name(key.front()->name) +
+                                      ") VALUES (0) ON CONFLICT (" + list + ") DO NOTHING");
   if (!trial && !trial.error().message.starts_with("ON CONFLICT")) return trial.error();
   if (!trial)
     return core::not_found("the table has no unique index on the key. To fix it: CREATE UNIQUE INDEX " +
-                           quoted_name(table_.name + "_" + key.back()->name + "_key") + " ON " + name + " (" + list + ")");
+                           quoted_name(table_.name + "_" + key.back()->name + "_key") + " ON " + name + " (" + list +
+                           ")");
   unique_key_ = key;
   return core::ok();
 }
@@ -34,12 +36,16 @@ void TableWriter::begin_row() {
   values_.clear();
 }
 
-std::size_t TableWriter::index_of(const Column* column) const { return static_cast<std::size_t>(std::ranges::find(columns_, column) - columns_.begin()); }
+std::size_t TableWriter::index_of(const Column* column) const {
+  return static_cast<std::size_t>(std::ranges::find(columns_, column) - columns_.begin());
+}
 
 bool TableWriter::has(const Column& column) const { return index_of(&column) < columns_.size(); }
 
 Result<void> TableWriter::set(const Column& column, const Value& value) {
-  if (has(column)) return core::invalid_argument("two fields match the column " + quoted_name(column.name) + ": rename or remove one in a step");
+  if (has(column))
+    return core::invalid_argument("two fields match the column " + quoted_name(column.name) +
+                                  ": rename or remove one in a step");
   columns_.push_back(&column);
   values_.push_back(value);
   return core::ok();
@@ -111,7 +117,9 @@ Result<bool> TableWriter::remove_one() {
   const auto name = quoted_name(table_.name);
   for (const std::string rowid : {"_rowid_", "rowid", "oid"}) {
     if (table_.find(rowid)) continue;
-    FLEXI_TRY(session_.run("DELETE FROM " + name + " WHERE " + rowid + " = (SELECT " + rowid + " FROM " + name + condition(columns_) + " LIMIT 1)", values_));
+    FLEXI_TRY(session_.run("DELETE FROM " + name + " WHERE " + rowid + " = (SELECT " + rowid + " FROM " + name +
+                               condition(columns_) + " LIMIT 1)",
+                           values_));
     return session_.changed_rows() > 0;
   }
   return core::not_found("its columns hide the row id: give the source table a primary key");
@@ -123,7 +131,8 @@ Result<std::string> TableWriter::sample_query(const Columns& key) {
     FLEXI_TRY(const auto quoted, session_.texts("SELECT quote(?)", {values_.at(index_of(column))}));
     literals.append(literals.empty() ? "" : ", ").append(quoted.at(0));
   }
-  return "SELECT " + column_list(columns_) + " FROM " + quoted_name(table_.name) + " WHERE (" + column_list(key) + ") = (" + literals + ")";
+  return "SELECT " + column_list(columns_) + " FROM " + quoted_name(table_.name) + " WHERE (" + column_list(key) +
+         ") = (" + literals + ")";
 }
 
 }  // namespace flexi::connectors::sqlite

@@ -15,7 +15,8 @@ class TableWriter {
   /// `mirror`: neither a column's collation nor its ON CONFLICT clause may merge or drop rows.
   enum class Purpose { rows, mirror };
 
-  TableWriter(Session& session, Table table, Purpose purpose) : session_(session), table_(std::move(table)), is_mirror_(purpose == Purpose::mirror) {}
+  TableWriter(Session& session, Table table, Purpose purpose)
+      : session_(session), table_(std::move(table)), is_mirror_(purpose == Purpose::mirror) {}
   const Table& table() const { return table_; }
   /// @return not_found, with the remedy, unless they are a unique key
   core::Result<void> check_unique(const Columns& key);

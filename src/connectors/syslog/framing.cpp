@@ -10,12 +10,14 @@ std::optional<Frame> Framer::take(std::string_view& input, bool has_ended) {
   if (input.empty()) return std::nullopt;
   std::size_t begin = 0, length = remaining_;
   if (!continues_) {
-    const auto digits = static_cast<std::size_t>(std::from_chars(input.begin(), input.end(), length).ptr - input.begin());
+    const auto digits =
+        static_cast<std::size_t>(std::from_chars(input.begin(), input.end(), length).ptr - input.begin());
     // A line of text may also begin with a number, so a large one counts only before a priority.
     const auto rest = input.substr(digits, 6);
     const auto priority_end = rest.find_first_not_of("0123456789", 2);
     const bool has_priority = priority_end > 2 && priority_end != rest.npos && rest[priority_end] == '>';
-    if (length > 0 && digits < 10 && rest.starts_with(" <") && (length <= kMaxFrameBytes || has_priority)) begin = digits + 1;
+    if (length > 0 && digits < 10 && rest.starts_with(" <") && (length <= kMaxFrameBytes || has_priority))
+      begin = digits + 1;
     else length = 0;
   }
   auto end = length > 0 ? input.npos : input.substr(0, kMaxFrameBytes).find('\n');

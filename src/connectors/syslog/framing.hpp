@@ -15,10 +15,12 @@ struct Frame {
   bool is_cut = false;           ///< the stream ended before the length that it announced
 };
 
-/// Splits a TCP stream into messages: each is its length, a space and its bytes, or else a line. Source: RFC 6587 section 3.4
+/// Splits a TCP stream into messages: each is its length, a space and its bytes, or else a line. Source: RFC 6587
+/// section 3.4
 class Framer {
  public:
-  /// Removes one frame. @param has_ended no more input follows, so whatever there is counts @return none: it is not complete yet
+  /// Removes one frame. @param has_ended no more input follows, so whatever there is counts @return none: it is not
+  /// complete yet
   std::optional<Frame> take(std::string_view& input, bool has_ended);
 
  private:

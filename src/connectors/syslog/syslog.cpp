@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Syslog has no acknowledgements. While the intake blocks, nothing is read: TCP then slows its senders down, and the kernel counts the datagrams it drops.
+// Syslog has no acknowledgements. While the intake blocks, nothing is read: TCP then slows its senders down, and the
+// kernel counts the datagrams it drops.
 #include "connectors/syslog/syslog.hpp"
 
 #include <linux/sock_diag.h>
@@ -34,7 +35,8 @@ struct Options {
 
   void describe(runtime::OptionVisitor& v) {
     v.field("protocol", protocol, "Without TLS: udp, tcp or both", {.one_of = "both, udp, tcp"});
-    v.field("format", format, "json: a message is an object with its parts; text: it is the line as it came", {.one_of = "json, text"});
+    v.field("format", format, "json: a message is an object with its parts; text: it is the line as it came",
+            {.one_of = "json, text"});
     listen.describe(v);
   }
 };
@@ -58,7 +60,9 @@ class Receiver {
       }
     }
     // What the kernel has already received would be lost with the sockets.
-    for (const auto until = SourceServer::Clock::now() + 500ms; accepts_ && SourceServer::Clock::now() < until && server_.run(0ms);) continue;
+    for (const auto until = SourceServer::Clock::now() + 500ms;
+         accepts_ && SourceServer::Clock::now() < until && server_.run(0ms);)
+      continue;
     report_drops();
     intake_.push();
     return core::ok();
@@ -87,10 +91,12 @@ class Receiver {
     asio::ip::udp::endpoint peer;
     std::optional<asio::ip::address> last_peer;
     for (boost::system::error_code error; error != asio::error::operation_aborted;) {
-      const auto size = co_await socket.async_receive_from(asio::buffer(buffer), peer, asio::redirect_error(asio::use_awaitable, error));
+      const auto size = co_await socket.async_receive_from(asio::buffer(buffer), peer,
+                                                           asio::redirect_error(asio::use_awaitable, error));
       now_ = std::chrono::system_clock::now();
       if (error) continue;
-      if (std::exchange(last_peer, peer.address()) != peer.address()) sender = drivers::tcp::sender_text(peer.address());
+      if (std::exchange(last_peer, peer.address()) != peer.address())
+        sender = drivers::tcp::sender_text(peer.address());
       add({.text = {buffer.data(), size}}, sender);
     }
   }
@@ -116,17 +122,21 @@ class Receiver {
     auto& last = warned_at_[problem];
     if (std::chrono::abs(now_ - last) < 1min) return;
     last = now_;
-    intake_.report_notice("warning: " + address_.name + ": a message from " + std::string(sender) + " " + std::string(problem));
+    intake_.report_notice("warning: " + address_.name + ": a message from " + std::string(sender) + " " +
+                          std::string(problem));
   }
 
   void add(const Frame& received, std::string_view sender) {
     const auto frame = received.text.substr(0, received.text.find_last_not_of(std::string_view("\r\n\0", 3)) + 1);
     if (frame.empty() || !accepts_) return;
-    auto line = parses_ && !received.is_continuation ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_) : std::nullopt;
+    auto line = parses_ && !received.is_continuation
+                    ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_)
+                    : std::nullopt;
     if (line && line->may_be_prose) line.reset();
     if (received.is_cut) warn(sender, "is incomplete, because its connection was closed");
     else if (received.is_continuation) warn(sender, "has more than 256 KiB, and is divided");
-    else if (parses_ && !line) warn(sender, "is not syslog, and is kept as text (if that is expected, add ?format=text)");
+    else if (parses_ && !line)
+      warn(sender, "is not syslog, and is kept as text (if that is expected, add ?format=text)");
     if (line) line->append_json(json_.erase());
     const bool was_stopping = intake_.stopping();
     if (intake_.add({.value = line ? json_ : frame}, {.sender = sender})) return;
@@ -139,8 +149,11 @@ class Receiver {
     std::uint32_t counters[SK_MEMINFO_VARS] = {};
     socklen_t size = sizeof counters;
     if (datagram_socket_ < 0 || ::getsockopt(datagram_socket_, SOL_SOCKET, SO_MEMINFO, counters, &size) != 0) return;
-    if (const std::uint32_t dropped = counters[SK_MEMINFO_DROPS] - std::exchange(drops_, counters[SK_MEMINFO_DROPS]); dropped > 0)
-      intake_.report_lost(dropped, "UDP datagrams came faster than they could be stored: send by TCP, or raise net.core.rmem_max");
+    if (const std::uint32_t dropped = counters[SK_MEMINFO_DROPS] - std::exchange(drops_, counters[SK_MEMINFO_DROPS]);
+        dropped > 0)
+      intake_
+          .report_lost(dropped,
+                       "UDP datagrams came faster than they could be stored: send by TCP, or raise net.core.rmem_max");
   }
 
   const ListenAddress& address_;
@@ -182,10 +195,11 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
 const Guarantee kSourceGuarantee{
     .delivery = "may miss messages",
     .conditions = {
-        "Syslog has no acknowledgements: a crash loses the messages that were not yet committed, and a sender may lose those that it sends while "
-        "the port is closed. Use OTLP or a file where that matters.",
-        "A slow or full flow slows TCP senders down. UDP datagrams that do not fit into the socket's buffer are dropped, counted in "
-        "`flexi_source_lost_total`, and reported by an alert; raise `net.core.rmem_max` for bursts.",
+        "Syslog has no acknowledgements: a crash loses the messages that were not yet committed, and a sender may lose "
+        "those that it sends while the port is closed. Use OTLP or a file where that matters.",
+        "A slow or full flow slows TCP senders down. UDP datagrams that do not fit into the socket's buffer are "
+        "dropped, counted in `flexi_source_lost_total`, and reported by an alert; raise `net.core.rmem_max` for "
+        "bursts.",
     }};
 
 }  // namespace

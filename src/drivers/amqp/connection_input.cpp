@@ -14,7 +14,8 @@ constexpr std::uint16_t kLeastMajor = 3, kLeastMinor = 10;
 
 std::string_view text_of(const amqp_table_t& table, std::string_view name) {
   for (int i = 0; i < table.num_entries; ++i)
-    if (view_of(table.entries[i].key) == name && table.entries[i].value.kind == AMQP_FIELD_KIND_UTF8) return view_of(table.entries[i].value.value.bytes);
+    if (view_of(table.entries[i].key) == name && table.entries[i].value.kind == AMQP_FIELD_KIND_UTF8)
+      return view_of(table.entries[i].value.value.bytes);
   return {};
 }
 
@@ -52,9 +53,10 @@ Result<void> Connection::check_server(const amqp_table_t& properties) {
   const char* const end = version_.data() + version_.size();
   auto first = std::from_chars(version_.data(), end, major);
   if (first.ec == std::errc() && first.ptr != end) std::from_chars(first.ptr + 1, end, minor);
-  if (product == "RabbitMQ" && (major > kLeastMajor || (major == kLeastMajor && minor >= kLeastMinor))) return core::ok();
-  return core::unavailable("RabbitMQ 3.10 or later is required, but the server is " + (product.empty() ? "something else" : std::string(product)) + " " +
-                           version_);
+  if (product == "RabbitMQ" && (major > kLeastMajor || (major == kLeastMajor && minor >= kLeastMinor)))
+    return core::ok();
+  return core::unavailable("RabbitMQ 3.10 or later is required, but the server is " +
+                           (product.empty() ? "something else" : std::string(product)) + " " + version_);
 }
 
 void Connection::take(const Frame& frame) {
@@ -73,7 +75,8 @@ void Connection::take(const Frame& frame) {
     channel.missing = message.body_bytes;
     channel.has_header = true;
   } else if (channel.has_header) {
-    if (frame.payload.size() > channel.missing) return fail(core::unavailable("the server is not RabbitMQ", "a body is longer than announced"));
+    if (frame.payload.size() > channel.missing)
+      return fail(core::unavailable("the server is not RabbitMQ", "a body is longer than announced"));
     channel.missing -= frame.payload.size();
     // One byte more than is allowed shows that it is too long; the rest is not kept.
     const auto limit = static_cast<std::size_t>(options_.max_body_bytes);
@@ -90,7 +93,9 @@ void Connection::content_complete(Channel& channel) {
   if (!channel.user) return;
   if (content == Channel::Content::delivery) channel.user->on_delivery(std::move(delivery));
   else if (content == Channel::Content::got) channel.user->on_got(std::move(delivery));
-  else channel.user->on_return(channel.return_code, std::move(channel.return_text), std::move(delivery.routing_key), std::move(delivery.message));
+  else
+    channel.user->on_return(channel.return_code, std::move(channel.return_text), std::move(delivery.routing_key),
+                            std::move(delivery.message));
 }
 
 void Connection::answer(Channel& channel, const Result<MethodReply>& reply) {
@@ -110,7 +115,11 @@ void Connection::take_method(Channel& channel, std::uint16_t number, std::string
     case AMQP_BASIC_DELIVER_METHOD: {
       auto& m = *static_cast<amqp_basic_deliver_t*>(decoded.value());
       channel.content = Channel::Content::delivery;
-      channel.delivery = {m.delivery_tag, m.redelivered != 0, std::string(view_of(m.consumer_tag)), std::string(view_of(m.routing_key)), {}};
+      channel.delivery = {m.delivery_tag,
+                          m.redelivered != 0,
+                          std::string(view_of(m.consumer_tag)),
+                          std::string(view_of(m.routing_key)),
+                          {}};
       return;
     }
     case AMQP_BASIC_GET_OK_METHOD: {
@@ -142,7 +151,9 @@ void Connection::take_method(Channel& channel, std::uint16_t number, std::string
       return;
     }
     case AMQP_BASIC_CANCEL_METHOD:
-      if (channel.user) channel.user->on_consumer_cancelled(std::string(view_of(static_cast<amqp_basic_cancel_t*>(decoded.value())->consumer_tag)));
+      if (channel.user)
+        channel.user->on_consumer_cancelled(std::string(view_of(static_cast<amqp_basic_cancel_t*>(decoded.value())
+                                                                    ->consumer_tag)));
       return;
     case AMQP_CHANNEL_CLOSE_METHOD: {
       auto& m = *static_cast<amqp_channel_close_t*>(decoded.value());
@@ -186,7 +197,8 @@ void Connection::take_connection_method(amqp_method_number_t method, void* decod
       return;
     case AMQP_CONNECTION_CLOSE_METHOD: {
       auto& m = *static_cast<amqp_connection_close_t*>(decoded);
-      closed_ = Closed{m.reply_code, std::string(view_of(m.reply_text)), static_cast<amqp_method_number_t>(m.class_id) << 16 | m.method_id};
+      closed_ = Closed{m.reply_code, std::string(view_of(m.reply_text)),
+                       static_cast<amqp_method_number_t>(m.class_id) << 16 | m.method_id};
       return fail(closed_error(m.reply_code, view_of(m.reply_text), endpoint_));
     }
     default: return answer(channel, MethodReply{});

@@ -15,7 +15,9 @@ using runtime::JsonMember;
 
 namespace {
 
-core::Error not_an_event() { return core::invalid_argument("apply=changes takes change events: JSON objects whose \"op\" is c, r, u, d or t"); }
+core::Error not_an_event() {
+  return core::invalid_argument("apply=changes takes change events: JSON objects whose \"op\" is c, r, u, d or t");
+}
 
 std::int64_t mark_digest(std::initializer_list<std::string_view> parts) {
   std::uint64_t digest = 0;
@@ -59,7 +61,9 @@ class EventSource {
     mark.source = mark_digest({member_text(members, "db"), schema, table});
     // Other programs' positions can differ between the rows of one snapshot.
     if (!is_ours) mark.snapshot = mark_digest({});
-    else mark.snapshot = is_document ? mark_digest({member_text(members, "ts_ms"), member_text(members, "ord")}) : mark_digest({lsn});
+    else
+      mark.snapshot =
+          is_document ? mark_digest({member_text(members, "ts_ms"), member_text(members, "ord")}) : mark_digest({lsn});
   }
 
   std::string text_;
@@ -71,14 +75,16 @@ class EventSource {
 
 class ChangeParser::Impl {
  public:
-  explicit Impl(const AppliedFormat& format) : is_plain_(format.name == "plain"), is_declared_(format.name == "debezium") {}
+  explicit Impl(const AppliedFormat& format)
+      : is_plain_(format.name == "plain"), is_declared_(format.name == "debezium") {}
 
   Result<ParsedChange> parse(const core::Record& record, bool takes_keyless) {
     event_.kind = Kind::none;
     const ParsedChange keyed{.event = &event_};
     if (record.value_bytes().empty()) return keyed;
     if (!json_.parse(record.value_bytes())) return not_an_event();
-    const bool is_wrapped = member("op").empty() && find_member(json_.members, "schema") && find_member(json_.members, "payload");
+    const bool is_wrapped =
+        member("op").empty() && find_member(json_.members, "schema") && find_member(json_.members, "payload");
     if (is_wrapped && member("payload").empty()) return keyed;
     debezium_.reset();
     FLEXI_TRY(is_wrapped ? debezium_.unwrap(json_) : core::ok());
@@ -101,9 +107,11 @@ class ChangeParser::Impl {
   core::Error no_key() const {
     const std::string table(source_.table);
     if (source_.is_debezium && !source_.is_ours)
-      return core::invalid_argument("the change of " + table + " has no key. Debezium sends it as the record's key, which a file does not keep. " +
+      return core::invalid_argument("the change of " + table +
+                                    " has no key. Debezium sends it as the record's key, which a file does not keep. " +
                                     "If the table has none, add ?events=debezium");
-    return core::invalid_argument("the change has no key: give the table " + table + " a primary key that is not deferrable");
+    return core::invalid_argument("the change has no key: give the table " + table +
+                                  " a primary key that is not deferrable");
   }
 
   static void read_text(std::string_view text, runtime::JsonMembers& parser, EventJson::Row& row) {
@@ -115,13 +123,17 @@ class ChangeParser::Impl {
   Result<void> read_rows(const core::Record& record, bool is_wrapped) {
     const bool has_key_member = json_.key.is_object || find_member(json_.members, "key");
     const bool is_own = !is_wrapped && !source_.is_debezium && (source_.is_ours || (has_key_member && !is_declared_));
-    if (!json_.key.is_object) read_text(member("key").empty() ? record.key_bytes() : member("key"), key_parser_, json_.key);
+    if (!json_.key.is_object)
+      read_text(member("key").empty() ? record.key_bytes() : member("key"), key_parser_, json_.key);
     if (!json_.after.is_object) read_text(member("after"), after_parser_, json_.after);
     if (is_own) return core::ok();
     if (source_.is_document) return debezium_.convert_documents(json_, source_.is_ours);
-    origin_ = {.row_type = debezium_.row_type(), .is_debezium = source_.is_debezium || is_declared_, .is_declared = is_declared_};
+    origin_ = {.row_type = debezium_.row_type(),
+               .is_debezium = source_.is_debezium || is_declared_,
+               .is_declared = is_declared_};
     if (origin_.row_type || !is_plain_) foreign_ = &origin_;
-    if (origin_.row_type && source_.is_postgres && !source_.is_ours) origin_.loss = find_postgres_loss(*origin_.row_type, json_.after.fields);
+    if (origin_.row_type && source_.is_postgres && !source_.is_ours)
+      origin_.loss = find_postgres_loss(*origin_.row_type, json_.after.fields);
     return debezium_.convert_rows(json_, op_);
   }
 
@@ -140,7 +152,9 @@ class ChangeParser::Impl {
   Result<void> add_names(std::string_view name, std::vector<std::string>& names) const {
     const auto text = member(name);
     if (text.empty()) return core::ok();
-    const auto wrong = [name] { return core::invalid_argument("the change's \"" + std::string(name) + "\" must be an array of strings"); };
+    const auto wrong = [name] {
+      return core::invalid_argument("the change's \"" + std::string(name) + "\" must be an array of strings");
+    };
     auto array = JsonNode::parse(text);
     if (!array || array->kind != JsonNode::Kind::array) return wrong();
     for (auto& element : array->children) {
@@ -157,8 +171,9 @@ class ChangeParser::Impl {
     if (op_ == 'u' && source_.is_document && !json_.after.is_object && member("after").empty()) {
       event_.kind = Kind::none;  // the document has since been deleted
       if (!source_.is_debezium || source_.is_ours || is_plain_) return core::ok();
-      return core::invalid_argument("the update has no document. If Debezium's capture.mode is change_streams_update_full, "
-                                    "the document has since been deleted, and ?events=plain skips such updates; otherwise set that mode");
+      return core::invalid_argument(
+          "the update has no document. If Debezium's capture.mode is change_streams_update_full, the document has "
+          "since been deleted, and ?events=plain skips such updates; otherwise set that mode");
     }
     if (!json_.after.is_object) return core::invalid_argument("the change's \"after\" must be a JSON object");
     event_.is_insert = op_ != 'u';
@@ -171,7 +186,8 @@ class ChangeParser::Impl {
 
   Result<ParsedChange> read_keyless(const core::Record& record) {
     const auto* key = find_member(json_.members, "key");
-    const bool is_keyless = key ? key->kind == JsonMember::Kind::null : record.key_bytes().empty() && (debezium_.is_keyless() || is_declared_);
+    const bool is_keyless = key ? key->kind == JsonMember::Kind::null
+                                : record.key_bytes().empty() && (debezium_.is_keyless() || is_declared_);
     const bool has_before = op_ == 'u' || op_ == 'd', has_after = op_ != 'd';
     if (!is_keyless || !source_.allows_keyless) return no_key();
     if ((has_before && json_.before.fields.empty()) || (has_after && json_.after.fields.empty())) return no_key();
@@ -184,7 +200,8 @@ class ChangeParser::Impl {
     before.json_nulls.swap(debezium_.before_json_nulls);
     after.json_nulls.swap(debezium_.json_nulls);
     if (!debezium_.unchanged.empty())
-      return core::invalid_argument("the change has no key, and lacks the value of \"" + debezium_.unchanged.front() + "\": give its table a primary key");
+      return core::invalid_argument("the change has no key, and lacks the value of \"" + debezium_.unchanged.front() +
+                                    "\": give its table a primary key");
     FLEXI_TRY(add_names("before_json_nulls", before.json_nulls));
     FLEXI_TRY(add_names("json_nulls", after.json_nulls));
     return ParsedChange{.keyless = &keyless_};
@@ -211,6 +228,8 @@ Result<const ChangeEvent*> ChangeParser::parse(const core::Record& record) {
   return parsed.event;
 }
 
-Result<ParsedChange> ChangeParser::parse_any(const core::Record& record, bool takes_keyless) { return impl_->parse(record, takes_keyless); }
+Result<ParsedChange> ChangeParser::parse_any(const core::Record& record, bool takes_keyless) {
+  return impl_->parse(record, takes_keyless);
+}
 
 }  // namespace flexi::drivers::changes

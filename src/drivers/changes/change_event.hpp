@@ -21,9 +21,9 @@ struct ConnectType;
 /// What is known of the values of another program's event.
 struct ForeignOrigin {
   const ConnectType* row_type = nullptr;  ///< the schema by which they were converted; null: it had none
-  bool is_debezium = false;  ///< by its source or the option
-  bool is_declared = false;  ///< by events=debezium
-  std::string_view loss{};   ///< a warning, if the event shows that a setting of Debezium changes values
+  bool is_debezium = false;               ///< by its source or the option
+  bool is_declared = false;               ///< by events=debezium
+  std::string_view loss{};                ///< a warning, if the event shows that a setting of Debezium changes values
 };
 
 /// Where a change comes from, as positive digests, which destinations store.
@@ -45,7 +45,8 @@ struct ChangeEvent {
   std::vector<runtime::JsonMember> key{}, after{};
   std::vector<std::string> unchanged{};   ///< columns that keep their values, and are not in `after`
   std::vector<std::string> json_nulls{};  ///< columns whose null is JSON's, not SQL's
-  const ForeignOrigin* foreign = nullptr;  ///< if set, a destination with typed columns passes the values through ForeignValues
+  /// If set, a destination with typed columns passes the values through ForeignValues.
+  const ForeignOrigin* foreign = nullptr;
 };
 
 /// A change of a table without a key. It is not idempotent, so only a destination with a cursor row can apply it.

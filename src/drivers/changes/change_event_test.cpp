@@ -25,10 +25,14 @@ std::string summary(ChangeParser& parser, std::string_view value, std::string_vi
 
 TEST(ChangeParser, KeepsNothingOfThePreviousEvent) {
   ChangeParser parser;
-  EXPECT_EQ(summary(parser, R"({"op":"u","key":{"k":2},"after":{"a":[1, 2] ,"n":1.50 },"unchanged":["b"],"source":{"table":"t"}})"),
-            "t k=2 a=[1, 2] n=1.50 ~b");
-  EXPECT_EQ(summary(parser, R"({"op":"u","after":{"a":"__debezium_unavailable_value"},"source":{"table":"u"}})"), "u id=1 ~a");
-  EXPECT_EQ(summary(parser, R"({"op":"u","key":{"k":2},"after":{"a":"__debezium_unavailable_value"}})"), " k=2 a=__debezium_unavailable_value");
+  EXPECT_EQ(
+      summary(parser,
+              R"({"op":"u","key":{"k":2},"after":{"a":[1, 2] ,"n":1.50 },"unchanged":["b"],"source":{"table":"t"}})"),
+      "t k=2 a=[1, 2] n=1.50 ~b");
+  EXPECT_EQ(summary(parser, R"({"op":"u","after":{"a":"__debezium_unavailable_value"},"source":{"table":"u"}})"),
+            "u id=1 ~a");
+  EXPECT_EQ(summary(parser, R"({"op":"u","key":{"k":2},"after":{"a":"__debezium_unavailable_value"}})"),
+            " k=2 a=__debezium_unavailable_value");
   EXPECT_EQ(summary(parser, R"({"op":"c"})"), "refused");
 }
 
@@ -50,7 +54,8 @@ TEST(ChangeParser, TakesEventsWithoutAKeyOnlyIfThatIsDeclared) {
 TEST(ChangeParser, ReadsDebeziumsDocuments) {
   const std::string start = R"({"source":{"version":"3","connector":"mongodb","collection":"c"},)";
   ChangeParser parser, plain(AppliedFormat{.name = "plain"});
-  EXPECT_EQ(summary(parser, start + R"("op":"c","after":"{\"_id\": \"a\",\"d\": {\"$date\": 1500}}"})", R"({"id":"\"a\""})"),
+  EXPECT_EQ(summary(parser, start + R"("op":"c","after":"{\"_id\": \"a\",\"d\": {\"$date\": 1500}}"})",
+                    R"({"id":"\"a\""})"),
             R"(c _id=a _id=a d={"$date":"1970-01-01T00:00:01.500Z"})");
   EXPECT_EQ(summary(parser, start + R"("op":"d"})", R"({"id":"{\"$oid\": \"ab\"}"})"), R"(c _id={"$oid":"ab"})");
   EXPECT_EQ(summary(parser, start + R"("op":"u","after":null})"), "refused");
@@ -83,7 +88,8 @@ TEST(ConnectType, ConvertsLogicalTypes) {
 
 TEST(ConnectDecimal, KeepsEveryNumberAroundTheByteLimits) {
   for (const int limit : {0, 1 << 15, 1 << 16, -(1 << 15), -(1 << 16)})
-    for (int number = limit - 300; number < limit + 300; ++number) EXPECT_EQ(ConnectDecimal::parse(std::to_string(number))->str(), std::to_string(number));
+    for (int number = limit - 300; number < limit + 300; ++number)
+      EXPECT_EQ(ConnectDecimal::parse(std::to_string(number))->str(), std::to_string(number));
   EXPECT_EQ(ConnectDecimal::parse("-0.0050")->str(), "-0.0050");
 }
 

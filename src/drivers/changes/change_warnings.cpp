@@ -8,11 +8,13 @@ namespace flexi::drivers::changes {
 std::string mark_name(std::string_view table) { return "source:" + std::to_string(runtime::murmur64(table)); }
 
 std::string with_restart_advice(const std::string& problem) {
-  return problem + " use --restart. In a server, discard its backlog as in \"Restored tables\" (docs/guides/changes.md)";
+  return problem +
+         " use --restart. In a server, discard its backlog as in \"Restored tables\" (docs/guides/changes.md)";
 }
 
 std::string omitted_column_warning(const std::string& table, const std::string& column) {
-  return "the generated column \"" + column + "\" is not copied to " + table + ". If it is needed there, compute it from the other columns";
+  return "the generated column \"" + column + "\" is not copied to " + table +
+         ". If it is needed there, compute it from the other columns";
 }
 
 std::string dropped_column_warning(const std::string& table, const std::string& column) {
@@ -22,18 +24,25 @@ std::string dropped_column_warning(const std::string& table, const std::string& 
 void ChangeWarnings::note_id(const std::string& table, const runtime::JsonMember& id) {
   const bool is_text = id.kind == runtime::JsonMember::Kind::string;
   if (has_text_ids_.try_emplace(table, is_text).first->second == is_text || !mixed_tables_.insert(table).second) return;
-  warn_("the table " + table + " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use `flexiconnect mirror`");
+  warn_("the table " + table +
+        " gets ids of several types, so the documents 1 and \"1\" would share a row. To keep them apart, use "
+        "`flexiconnect mirror`");
 }
 
-core::Result<std::optional<SourceMark>> ChangeWarnings::check_source(const std::string& table, SourceMark stored, SourceMark next,
-                                                                     const std::function<core::Result<bool>()>& has_rows) const {
-  if (stored.source == next.source && (next.snapshot == 0 || next.snapshot == stored.snapshot)) return std::optional<SourceMark>();
+core::Result<std::optional<SourceMark>>
+ChangeWarnings::check_source(const std::string& table, SourceMark stored, SourceMark next,
+                             const std::function<core::Result<bool>()>& has_rows) const {
+  if (stored.source == next.source && (next.snapshot == 0 || next.snapshot == stored.snapshot))
+    return std::optional<SourceMark>();
   const bool has_other_source = stored.source > 0 && stored.source != next.source;
   FLEXI_TRY(const bool is_at_risk, has_other_source || next.snapshot != 0 ? has_rows() : false);
   if (is_at_risk && has_other_source) {
-    warn_(table + " gets the changes of several source tables, and a truncate of one deletes the rows of all. To skip truncates, add ?own=no");
+    warn_(table + " gets the changes of several source tables, and a truncate of one deletes the rows of all. To skip "
+                  "truncates, add ?own=no");
   } else if (is_at_risk) {
-    warn_(table + " is not empty at the start of a snapshot, so it keeps rows that the source has deleted: empty it, and reset the source. " +
+    warn_(table +
+          " is not empty at the start of a snapshot, so it keeps rows that the source has deleted: empty it, and reset "
+          "the source. " +
           "If other sources write it, add ?own=no, or a truncate deletes their rows too");
   }
   return std::optional(next);

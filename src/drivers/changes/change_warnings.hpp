@@ -3,9 +3,11 @@
 
 // Finds changes that apply without an error, but leave a mirror different from its source.
 //
-// Format: without `create=yes`, the entry mark_name() of `flexiconnect_cursors` has the SourceMark of a table's latest changes. In SQL, its source is in
+// Format: without `create=yes`, the entry mark_name() of `flexiconnect_cursors` has the SourceMark of a table's latest
+// changes. In SQL, its source is in
 //   last_offset and its snapshot in accepted_until.
-// Invariant: the mark is stored no later than the first of those changes, so a resumed snapshot does not pass for a new one.
+// Invariant: the mark is stored no later than the first of those changes, so a resumed snapshot does not pass for a new
+// one.
 
 #include <functional>
 #include <map>
@@ -22,7 +24,8 @@
 namespace flexi::drivers::changes {
 
 std::string mark_name(std::string_view table);
-/// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them. @param problem ends where a verb can follow
+/// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them. @param
+/// problem ends where a verb can follow
 std::string with_restart_advice(const std::string& problem);
 
 /// For a generated column of the source, whose values no change event has.
@@ -43,9 +46,14 @@ class ChangeWarnings {
   }
   /// For a document's id, if its column does not keep the type.
   void note_id(const std::string& table, const runtime::JsonMember& id);
-  void note_dropped_column(const std::string& table, const std::string& column) const { warn_(dropped_column_warning(table, column)); }
-  void note_omitted_column(const std::string& table, const std::string& column) const { warn_(omitted_column_warning(table, column)); }
-  /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none: it stays
+  void note_dropped_column(const std::string& table, const std::string& column) const {
+    warn_(dropped_column_warning(table, column));
+  }
+  void note_omitted_column(const std::string& table, const std::string& column) const {
+    warn_(omitted_column_warning(table, column));
+  }
+  /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none:
+  /// it stays
   core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
                                                        const std::function<core::Result<bool>()>& has_rows) const;
   RowSamples& samples() { return samples_; }

@@ -13,7 +13,8 @@ struct WrittenFormat {
 
   bool is_debezium() const { return name == "debezium"; }
   void describe(runtime::OptionVisitor& v) {
-    v.field("events", name, "The format of change events; debezium has Kafka Connect schemas and tombstones", {.one_of = "plain, debezium"});
+    v.field("events", name, "The format of change events; debezium has Kafka Connect schemas and tombstones",
+            {.one_of = "plain, debezium"});
   }
 };
 
@@ -22,8 +23,10 @@ struct AppliedFormat {
   std::string name = "auto";
 
   void describe(runtime::OptionVisitor& v) {
-    v.field("events", name, "With apply=changes, the format of events without a schema; plain takes ambiguous values as they are written",
-            {.one_of = "auto, plain, debezium"});
+    v.field(
+        "events", name,
+        "With apply=changes, the format of events without a schema; plain takes ambiguous values as they are written",
+        {.one_of = "auto, plain, debezium"});
   }
 };
 

@@ -26,7 +26,8 @@ struct PaddedParser {
 
   bool start(ondemand::object& object) {
     text.reserve(text.size() + simdjson::SIMDJSON_PADDING);
-    return !parser.iterate(text.data(), text.size(), text.capacity()).get(document) && !document.get_object().get(object);
+    return !parser.iterate(text.data(), text.size(), text.capacity()).get(document) &&
+           !document.get_object().get(object);
   }
   bool is_at_end() { return document.current_location().error() == simdjson::OUT_OF_BOUNDS; }
 };
@@ -46,7 +47,8 @@ bool read_token(ondemand::value& value, JsonMember& member) {
   member.kind = type == Type::string ? Kind::string : type == Type::null ? Kind::null : Kind::scalar;
   if (type == Type::string) return !value.get_string().get(member.text);
   member.text = runtime::without_trailing_space(value.raw_json_token());
-  return type == Type::number ? runtime::is_json_number(member.text) : member.text == "null" || member.text == "true" || member.text == "false";
+  return type == Type::number ? runtime::is_json_number(member.text)
+                              : member.text == "null" || member.text == "true" || member.text == "false";
 }
 
 bool skip_container(ondemand::value& value, JsonMember& member) {
@@ -59,7 +61,9 @@ bool for_each_member(ondemand::object& object, auto visit) {
   for (auto field : object) {
     JsonMember member;
     ondemand::value value;
-    if (field.unescaped_key().get(member.name) || field.value().get(value) || !read_token(value, member) || !visit(value, member)) return false;
+    if (field.unescaped_key().get(member.name) || field.value().get(value) || !read_token(value, member) ||
+        !visit(value, member))
+      return false;
   }
   return true;
 }
@@ -75,15 +79,20 @@ bool split_row(ondemand::value& json, EventJson::Row& row) {
 }
 
 JsonNode node_of_token(const JsonMember& token) {
-  return {.name = std::string(token.name), .kind = token.kind, .text = std::string(token.kind == JsonMember::Kind::null ? "" : token.text)};
+  return {.name = std::string(token.name),
+          .kind = token.kind,
+          .text = std::string(token.kind == JsonMember::Kind::null ? "" : token.text)};
 }
 
 bool add_child(JsonNode& parent, ondemand::value& json, const JsonMember& token, int depth) {
   auto& node = parent.children.emplace_back(node_of_token(token));
   if (!is_container(token.kind)) return true;
   if (depth == kMaxJsonDepth) return false;
-  const auto add = [&node, depth](ondemand::value& value, const JsonMember& member) { return add_child(node, value, member, depth + 1); };
-  if (ondemand::object object; token.kind == JsonMember::Kind::object) return !json.get_object().get(object) && for_each_member(object, add);
+  const auto add = [&node, depth](ondemand::value& value, const JsonMember& member) {
+    return add_child(node, value, member, depth + 1);
+  };
+  if (ondemand::object object; token.kind == JsonMember::Kind::object)
+    return !json.get_object().get(object) && for_each_member(object, add);
   ondemand::array array;
   if (json.get_array().get(array)) return false;
   for (auto element : array) {
@@ -141,9 +150,13 @@ bool EventJson::parse(std::string_view json) {
   const auto add = [this](ondemand::value& value, JsonMember& member) {
     if (is_container(member.kind)) {
       const bool is_object = member.kind == JsonMember::Kind::object;
-      auto* row = member.name == "key" ? &key : member.name == "before" ? &before : member.name == "after" ? &after : nullptr;
+      auto* row = member.name == "key"      ? &key
+                  : member.name == "before" ? &before
+                  : member.name == "after"  ? &after
+                                            : nullptr;
       if (is_object && row && !row->is_object) return split_row(value, *row);
-      if (!skip_container(value, member) || !((is_object && member.name == "source") || runtime::is_json(member.text))) return false;
+      if (!skip_container(value, member) || !((is_object && member.name == "source") || runtime::is_json(member.text)))
+        return false;
     }
     members.push_back(member);
     return true;
@@ -156,7 +169,9 @@ bool EventJson::parse(std::string_view json) {
   if (!impl_->start(object) || !for_each_member(object, add) || !impl_->is_at_end()) return false;
   if (has_same_tail) {
     const auto source = std::string_view(tail).substr(Impl::kSourceName.size());
-    members.push_back({.name = "source", .kind = JsonMember::Kind::object, .text = source.substr(0, source.size() - 1)});
+    members.push_back({.name = "source",
+                       .kind = JsonMember::Kind::object,
+                       .text = source.substr(0, source.size() - 1)});
   } else if (!members.empty() && members.back().name == "source" && members.back().kind == JsonMember::Kind::object) {
     tail.assign(Impl::kSourceName).append(members.back().text).push_back('}');
   }
@@ -168,12 +183,17 @@ std::optional<JsonNode> JsonNode::parse(std::string_view json) {
   parser.text.assign("{\"\":").append(json).append("}");  // simdjson has another interface for a scalar at the root
   JsonNode root;
   ondemand::object object;
-  const auto add = [&root](ondemand::value& value, const JsonMember& member) { return add_child(root, value, member, 0); };
-  if (!parser.start(object) || !for_each_member(object, add) || !parser.is_at_end() || root.children.size() != 1) return std::nullopt;
+  const auto add = [&root](ondemand::value& value, const JsonMember& member) {
+    return add_child(root, value, member, 0);
+  };
+  if (!parser.start(object) || !for_each_member(object, add) || !parser.is_at_end() || root.children.size() != 1)
+    return std::nullopt;
   return std::move(root.children.front());
 }
 
-std::optional<JsonNode> JsonNode::of(const JsonMember& member) { return is_container(member.kind) ? parse(member.text) : node_of_token(member); }
+std::optional<JsonNode> JsonNode::of(const JsonMember& member) {
+  return is_container(member.kind) ? parse(member.text) : node_of_token(member);
+}
 
 const JsonNode& JsonNode::operator[](std::string_view member) const {
   static const JsonNode kMissing;

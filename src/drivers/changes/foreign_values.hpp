@@ -13,12 +13,14 @@ struct SqlType {
   std::string_view declared;  ///< "numeric(10,2)[]"
 };
 
-/// Fits the values of another program's events to their columns. Without a schema, 1000000 for an interval may be seconds or microseconds.
-/// Lifetime/threads: one thread
+/// Fits the values of another program's events to their columns. Without a schema, 1000000 for an interval may be
+/// seconds or microseconds. Lifetime/threads: one thread
 class ForeignValues {
  public:
-  /// @return the field in the form of our events, except that JSON's null is a scalar; valid until the next call. invalid_argument if it is ambiguous
-  core::Result<runtime::JsonMember> fit(const ForeignOrigin& origin, const runtime::JsonMember& field, const SqlType& type);
+  /// @return the field in the form of our events, except that JSON's null is a scalar; valid until the next call.
+  /// invalid_argument if it is ambiguous
+  core::Result<runtime::JsonMember> fit(const ForeignOrigin& origin, const runtime::JsonMember& field,
+                                        const SqlType& type);
 
  private:
   runtime::JsonMembers parser_;

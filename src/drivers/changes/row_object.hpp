@@ -13,7 +13,8 @@ namespace flexi::drivers::changes {
 inline std::string object_of(const std::vector<runtime::JsonMember>& members) {
   runtime::JsonWriter json;
   json.begin_object();
-  for (const auto& [name, kind, text] : members) kind == runtime::JsonMember::Kind::string ? json.field(name, text) : json.key(name).raw(text);
+  for (const auto& [name, kind, text] : members)
+    kind == runtime::JsonMember::Kind::string ? json.field(name, text) : json.key(name).raw(text);
   return json.end_object().take();
 }
 

@@ -25,7 +25,9 @@ void RowSamples::begin(bool is_only_writer) {
 }
 
 bool RowSamples::note(const std::string& table, const ChangeEvent& event, const core::Outgoing& outgoing) {
-  RowChange change{.outgoing = &outgoing, .inserts = event.is_insert, .removes = event.kind == ChangeEvent::Kind::remove};
+  RowChange change{.outgoing = &outgoing,
+                   .inserts = event.is_insert,
+                   .removes = event.kind == ChangeEvent::Kind::remove};
   for (const auto& field : event.key) change.key = runtime::murmur64(field.text, change.key);
   return note(table, change, event.mark.snapshot != 0);
 }
@@ -45,10 +47,12 @@ bool RowSamples::note(const std::string& table, const RowChange& change, bool is
   return is_first && samples_.contains(table);
 }
 
-core::Result<std::optional<std::uint64_t>> RowSamples::read(const std::string& table, const Reader& reader, const std::string& query) {
+core::Result<std::optional<std::uint64_t>> RowSamples::read(const std::string& table, const Reader& reader,
+                                                            const std::string& query) {
   auto row = reader.read(query);
   if (row) return row;
-  if (row.error().kind == core::ErrorKind::invalid_argument) forget(table);  // the key's type has changed, so a retry would fail too
+  // The key's type has changed, so a retry would fail too.
+  if (row.error().kind == core::ErrorKind::invalid_argument) forget(table);
   // No record is at fault, so none may become a dead letter.
   return core::unavailable("cannot read a row of " + table + ": " + row.error().message, row.error().detail);
 }
@@ -60,7 +64,8 @@ core::Result<void> RowSamples::check(const std::string& table, const Reader& rea
     if (row.value_or(sample.row) != sample.row) {
       samples_.erase(table);
       if (const auto times = mismatches_[table].count())
-        warn_(table + " was restored, emptied or written by another program" + *times + ", and may lack earlier changes. Compare it with `flexiconnect verify`");
+        warn_(table + " was restored, emptied or written by another program" + *times +
+              ", and may lack earlier changes. Compare it with `flexiconnect verify`");
       break;
     }
     if (sample.row != 0) break;
@@ -76,7 +81,9 @@ const core::Outgoing* RowSamples::best_evidence(const std::vector<RowChange>& ch
     else if (!removed.contains(change->key)) return change->outgoing;
     else if (change->inserts) inserted.insert(change->key);
   }
-  const auto older = std::find_if(changes.rbegin(), changes.rend(), [&inserted](auto& change) { return !inserted.contains(change.key); });
+  const auto older = std::find_if(changes.rbegin(), changes.rend(), [&inserted](auto& change) {
+    return !inserted.contains(change.key);
+  });
   return older == changes.rend() ? changes.back().outgoing : older->outgoing;
 }
 
@@ -101,15 +108,20 @@ core::Result<void> RowSamples::take(const std::string& table, const Reader& read
   return core::ok();
 }
 
-/// Appends the committed samples. Those that check() will compare are read again, because this transaction may have changed their rows.
-/// So are those whose rows it may have deleted, or they would displace better ones.
-core::Result<void> RowSamples::keep_earlier(const std::string& table, const Reader& reader, std::vector<Sample>& taken) {
+/// Appends the committed samples. Those that check() will compare are read again, because this transaction may have
+/// changed their rows. So are those whose rows it may have deleted, or they would displace better ones.
+core::Result<void> RowSamples::keep_earlier(const std::string& table, const Reader& reader,
+                                            std::vector<Sample>& taken) {
   const auto committed = samples_.find(table);
   if (committed == samples_.end()) return core::ok();
-  const auto count = [&taken](bool has_row) { return std::ranges::count_if(taken, [has_row](auto& sample) { return (sample.row != 0) == has_row; }); };
+  const auto count = [&taken](bool has_row) {
+    return std::ranges::count_if(taken, [has_row](auto& sample) { return (sample.row != 0) == has_row; });
+  };
   const bool has_removed = std::ranges::any_of(changes_.at(table).rows, &RowChange::removes);
   for (auto sample : committed->second.newest_first) {
-    if (sample.definition != reader.definition || sample.query == taken.front().query || count(sample.row != 0) >= kMaxSamplesOfAKind) continue;
+    if (sample.definition != reader.definition || sample.query == taken.front().query ||
+        count(sample.row != 0) >= kMaxSamplesOfAKind)
+      continue;
     if (count(true) == 0 || (has_removed && sample.row != 0)) {
       FLEXI_TRY(const auto row, read(table, reader, sample.query));
       if (!row || (*row == 0 && sample.row != 0)) continue;
@@ -137,7 +149,8 @@ std::string RowSamples::str() const {
   if (samples_.empty()) return {};
   std::map<std::pair<std::size_t, std::int64_t>, std::pair<const std::string*, const Sample*>> by_priority;
   for (const auto& [table, samples] : samples_)
-    for (std::size_t age = 0; const auto& sample : samples.newest_first) by_priority[{age++, -samples.sequence}] = {&table, &sample};
+    for (std::size_t age = 0; const auto& sample : samples.newest_first)
+      by_priority[{age++, -samples.sequence}] = {&table, &sample};
   runtime::JsonWriter json;
   json.begin_object();
   std::size_t bytes = 0;
@@ -160,7 +173,8 @@ void RowSamples::resume(std::string_view stored) {
     std::istringstream text{std::string(member.text)};
     if (!(text >> sample.definition >> sample.row) || text.get() != ' ') continue;
     sample.query = member.text.substr(static_cast<std::size_t>(text.tellg()));
-    auto& samples = samples_.try_emplace(std::string(member.name), TableSamples{.sequence = -std::ssize(samples_)}).first->second;
+    auto& samples =
+        samples_.try_emplace(std::string(member.name), TableSamples{.sequence = -std::ssize(samples_)}).first->second;
     samples.newest_first.push_back(std::move(sample));
   }
 }

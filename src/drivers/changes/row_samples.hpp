@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Detects that one table of an SQL mirror was restored or emptied, which the database's cursor row does not show. Each transaction reads back one row
-// that it has changed in each table, and the next one on that table expects the same result. Unlike a table's id, a row survives VACUUM and dumps.
-// A deleted row is weak evidence, because an old backup may lack it too. So after a delete, earlier samples are read too, up to the first that has a row.
-// In a table without a key, finding a row would take a scan, so its sample is a limited count.
+// Detects that one table of an SQL mirror was restored or emptied, which the database's cursor row does not show. Each
+// transaction reads back one row that it has changed in each table, and the next one on that table expects the same
+// result. Unlike a table's id, a row survives VACUUM and dumps. A deleted row is weak evidence, because an old backup
+// may lack it too. So after a delete, earlier samples are read too, up to the first that has a row. In a table without
+// a key, finding a row would take a scan, so its sample is a limited count.
 //
-// Invariant: a table's samples, up to the first that has a row, show it after our last commit. The others are read again before they are compared.
-// Invariant: if a commit's outcome was lost, its records come again, and all samples are dropped.
-// Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are decimal. Earlier samples repeat their table's name.
+// Invariant: a table's samples, up to the first that has a row, show it after our last commit. The others are read
+// again before they are compared. Invariant: if a commit's outcome was lost, its records come again, and all samples
+// are dropped. Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are
+// decimal. Earlier samples repeat their table's name.
 
 #include <cstddef>
 #include <cstdint>
@@ -83,7 +85,8 @@ class RowSamples {
   };
 
   bool note(const std::string& table, const RowChange& change, bool is_snapshot);
-  core::Result<std::optional<std::uint64_t>> read(const std::string& table, const Reader& reader, const std::string& query);
+  core::Result<std::optional<std::uint64_t>> read(const std::string& table, const Reader& reader,
+                                                  const std::string& query);
   core::Result<void> keep_earlier(const std::string& table, const Reader& reader, std::vector<Sample>& taken);
   static const core::Outgoing* best_evidence(const std::vector<RowChange>& changes);
 

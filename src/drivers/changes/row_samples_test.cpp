@@ -83,7 +83,8 @@ struct SampledTable {
   void apply(const std::vector<Change>& changes) {
     const RowSamples::Reader reader{.read = [this](const std::string& key) {
       ++reads;
-      return core::Result<std::optional<std::uint64_t>>(std::optional<std::uint64_t>(rows.contains(key) ? rows.at(key) : 0));
+      return core::Result<std::optional<std::uint64_t>>(std::optional<std::uint64_t>(rows.contains(key) ? rows.at(key)
+                                                                                                        : 0));
     }};
     const std::vector<core::Outgoing> records(changes.size());
     samples.resume(samples.str());
@@ -96,7 +97,8 @@ struct SampledTable {
       if (removes) rows.erase(key);
       else rows[key] = ++version;
     }
-    EXPECT_TRUE(samples.take("t", reader, changes.at(static_cast<std::size_t>(samples.last_changes().at(0) - records.data())).key));
+    EXPECT_TRUE(samples.take("t", reader,
+                             changes.at(static_cast<std::size_t>(samples.last_changes().at(0) - records.data())).key));
     samples.commit();
   }
 

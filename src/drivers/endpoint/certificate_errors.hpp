@@ -37,8 +37,10 @@ inline core::Error explain_certificate_error(const std::string& name, core::Erro
   if (const auto at = error.message.find(kUnreachable); at != std::string::npos && is_about_certificate(error.message))
     cause = error.message.substr(at + kUnreachable.size());
   if (is_about_certificate(cause))
-    error.message =
-        name + " answers, but a TLS certificate is not accepted (check the CA file, the host name, the expiry date and any client certificate): " + cause;
+    error.message = name +
+                    " answers, but a TLS certificate is not accepted (check the CA file, the host name, the expiry "
+                    "date and any client certificate): " +
+                    cause;
   return error;
 }
 

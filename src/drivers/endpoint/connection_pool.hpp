@@ -12,8 +12,8 @@
 
 namespace flexi::drivers {
 
-/// One destination's access to the connections that this process keeps to a server. It never waits: the pipeline limits the deliveries to a
-/// server, and the pool closes idle connections to stay within the same number.
+/// One destination's access to the connections that this process keeps to a server. It never waits: the pipeline limits
+/// the deliveries to a server, and the pool closes idle connections to stay within the same number.
 /// @tparam Connection has `bool is_alive()`, which does not block
 /// Lifetime/threads: one thread at a time; at most one connection is borrowed
 template <class Connection>
@@ -41,7 +41,8 @@ class ConnectionPool {
 
   struct Loan {
     std::unique_ptr<Connection> connection{};  ///< null: the borrower opens one
-    /// No connection was opened since the last loan. Otherwise the server may have been replaced, so what was read from it is stale.
+    /// No connection was opened since the last loan. Otherwise the server may have been replaced, so what was read from
+    /// it is stale.
     bool is_continuous = false;
   };
 
@@ -53,7 +54,8 @@ class ConnectionPool {
     if (!std::exchange(has_loan_, true)) ++loans;
     auto& generation = logins[login_].generation;
     Loan loan;
-    if (const auto found = std::ranges::find(idle, login_, &Idle::login); found != idle.end() && found->connection->is_alive()) {
+    if (const auto found = std::ranges::find(idle, login_, &Idle::login);
+        found != idle.end() && found->connection->is_alive()) {
       loan = {.connection = std::move(found->connection), .is_continuous = generation == generation_};
       idle.erase(found);
     } else {
@@ -61,7 +63,8 @@ class ConnectionPool {
       ++generation;
     }
     generation_ = generation;
-    while (!idle.empty() && idle.size() + loans > kMaxPerServer) closed.splice(closed.end(), idle, std::prev(idle.end()));
+    while (!idle.empty() && idle.size() + loans > kMaxPerServer)
+      closed.splice(closed.end(), idle, std::prev(idle.end()));
     return loan;
   }
 

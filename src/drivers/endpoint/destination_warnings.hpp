@@ -17,7 +17,10 @@ class DestinationWarnings : public WarningReporter {
 
   /// Called before a replayed record is delivered. @param name the destination's
   void note_replay(const std::string& name) {
-    if (overwrites_by_key()) warn_once(name + ": a replayed message overwrites later changes of its key. If there were any, send the current values again");
+    if (overwrites_by_key())
+      warn_once(
+          name +
+          ": a replayed message overwrites later changes of its key. If there were any, send the current values again");
   }
 
  protected:

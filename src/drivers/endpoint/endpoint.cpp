@@ -21,14 +21,15 @@ using core::Result;
 
 namespace {
 
-/// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two queues of one server would be
-/// the same. Of no other: a web address has its secrets there.
+/// Options that say where in a system its messages are, by how its schemes begin: they belong to the name, or two
+/// queues of one server would be the same. Of no other: a web address has its secrets there.
 constexpr std::pair<std::string_view, std::string_view> kPlaces[] = {
     {"amqp", "queue"},       {"amqp", "exchange"}, {"amqp", "key"},       {"postgres", "table"},
     {"postgres", "changes"}, {"sqlite", "table"},  {"sqlite", "changes"}, {"mysql", "changes"}};
 
 bool is_place(std::string_view scheme, std::string_view option) {
-  return std::any_of(std::begin(kPlaces), std::end(kPlaces), [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
+  return std::any_of(std::begin(kPlaces), std::end(kPlaces),
+                     [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
 }
 
 /// Calls `each` with every part of `text` between `separator`s.
@@ -54,12 +55,16 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   }
   const auto parts = runtime::split_url(url);
   const auto scheme = parts.scheme;
-  const bool letters = std::all_of(scheme.begin(), scheme.end(), [](unsigned char c) { return std::isalnum(c) || c == '+'; });
+  const bool letters =
+      std::all_of(scheme.begin(), scheme.end(), [](unsigned char c) { return std::isalnum(c) || c == '+'; });
   if (scheme.size() < 2 || !letters || !std::isalpha(static_cast<unsigned char>(scheme.front())))
-    return core::invalid_argument("\"" + runtime::without_login(url) + "\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
+    return core::invalid_argument("\"" + runtime::without_login(url) +
+                                  "\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   for (char c : scheme) endpoint.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  if (endpoint.scheme == "jdbc" && runtime::split_url(parts.target).has_authority)  // its login would be shown as part of a path
-    return core::invalid_argument("JDBC URLs are not supported: remove \"jdbc:\", as in mysql://user:password@host/database");
+  // Its login would be shown as part of a path.
+  if (endpoint.scheme == "jdbc" && runtime::split_url(parts.target).has_authority)
+    return core::invalid_argument(
+        "JDBC URLs are not supported: remove \"jdbc:\", as in mysql://user:password@host/database");
   add_options(endpoint, parts.query);
   std::string place;
   auto query = parts.query;
@@ -82,7 +87,8 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   return endpoint;
 }
 
-/// The options of an HTTP address are those of its fragment. The names of its query get the prefix '?', so that none is taken for ours.
+/// The options of an HTTP address are those of its fragment. The names of its query get the prefix '?', so that none is
+/// taken for ours.
 Result<Endpoint> parse_with_fragment(std::string_view url) {
   const auto fragment = runtime::find_option_fragment(url);
   FLEXI_TRY(auto endpoint, parse_expanded(url.substr(0, fragment)));
@@ -96,12 +102,14 @@ Result<Endpoint> parse_masked(std::string_view url) {
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
   auto parsed = parse_with_fragment(expanded);
   const auto written = runtime::name_of_address(url);
-  if (!parsed && expanded != url) return core::invalid_argument(runtime::mask_secrets(written) + " does not expand to a valid address");
+  if (!parsed && expanded != url)
+    return core::invalid_argument(runtime::mask_secrets(written) + " does not expand to a valid address");
   FLEXI_TRY(auto endpoint, std::move(parsed));
   // A reference in the login or in an option that the name leaves out does not change the name.
   if (expanded != url && runtime::has_references(written)) endpoint.name = written;
   endpoint.plain_name = endpoint.name;
-  if (endpoint.scheme.starts_with("http") || endpoint.scheme.starts_with("ws")) endpoint.name = runtime::mask_secrets(endpoint.name);
+  if (endpoint.scheme.starts_with("http") || endpoint.scheme.starts_with("ws"))
+    endpoint.name = runtime::mask_secrets(endpoint.name);
   return endpoint;
 }
 
@@ -112,7 +120,8 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
   auto parsed = parse_masked(masked.text);
   if (!parsed) return core::invalid_argument(masked.unmask(parsed.error().message));
   auto& endpoint = parsed.value();
-  for (auto* text : {&endpoint.user, &endpoint.password, &endpoint.path, &endpoint.name, &endpoint.plain_name}) *text = masked.unmask(*text);
+  for (auto* text : {&endpoint.user, &endpoint.password, &endpoint.path, &endpoint.name, &endpoint.plain_name})
+    *text = masked.unmask(*text);
   for (auto& host : endpoint.hosts) host = masked.unmask(host);
   for (auto& option : endpoint.options) option = {masked.unmask(option.first), masked.unmask(option.second)};
   return parsed;

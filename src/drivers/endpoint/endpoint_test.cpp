@@ -13,14 +13,24 @@ TEST(Endpoint, IsReadAsPeopleWriteIt) {
   };
   const Row table[] = {
       {"kafka://one:9092,two/orders?group=erp",
-       {.scheme = "kafka", .hosts = {"one:9092", "two"}, .path = "orders", .options = {{"group", "erp"}}, .name = "kafka://one:9092,two/orders"}},
+       {.scheme = "kafka",
+        .hosts = {"one:9092", "two"},
+        .path = "orders",
+        .options = {{"group", "erp"}},
+        .name = "kafka://one:9092,two/orders"}},
       {"NATS://localhost", {.scheme = "nats", .hosts = {"localhost"}, .name = "nats://localhost"}},
       {"mqtt://me:p%40ss@host/sensors/+/#",
-       {.scheme = "mqtt", .user = "me", .password = "p@ss", .hosts = {"host"}, .path = "sensors/+/#", .name = "mqtt://host/sensors/+/#"}},
+       {.scheme = "mqtt",
+        .user = "me",
+        .password = "p@ss",
+        .hosts = {"host"},
+        .path = "sensors/+/#",
+        .name = "mqtt://host/sensors/+/#"}},
       {"file:to day.jsonl", {.scheme = "file", .path = "to day.jsonl", .name = "file:to day.jsonl"}},
       {"file:///tmp/a%3Fb", {.scheme = "file", .path = "/tmp/a?b", .name = "file:///tmp/a%3Fb"}},
       {"file:100%.txt", {.scheme = "file", .path = "100%.txt", .name = "file:100%.txt"}},
-      {"cron:0 7 * * 1-5?zone=Europe/Berlin", {.scheme = "cron", .path = "0 7 * * 1-5", .options = {{"zone", "Europe/Berlin"}}, .name = "cron:0 7 * * 1-5"}},
+      {"cron:0 7 * * 1-5?zone=Europe/Berlin",
+       {.scheme = "cron", .path = "0 7 * * 1-5", .options = {{"zone", "Europe/Berlin"}}, .name = "cron:0 7 * * 1-5"}},
       {"amqp://me:secret@host/erp?queue=orders&prefetch=5",
        {.scheme = "amqp",
         .user = "me",
@@ -30,28 +40,36 @@ TEST(Endpoint, IsReadAsPeopleWriteIt) {
         .options = {{"queue", "orders"}, {"prefetch", "5"}},
         .name = "amqp://host/erp?queue=orders"}},
       {"https://host/hook?key=secret#id=n",
-       {.scheme = "https", .hosts = {"host"}, .path = "hook", .options = {{"?key", "secret"}, {"id", "n"}}, .name = "https://host/hook"}},
+       {.scheme = "https",
+        .hosts = {"host"},
+        .path = "hook",
+        .options = {{"?key", "secret"}, {"id", "n"}},
+        .name = "https://host/hook"}},
       {"-", {.scheme = "file", .path = "-", .name = "-"}}};
   for (auto& [url, wanted] : table) {
     auto read = Endpoint::parse(url);
     ASSERT_TRUE(read) << url << ": " << read.error().message;
     auto& got = read.value();
     EXPECT_EQ(std::tie(got.scheme, got.user, got.password, got.hosts, got.path, got.options, got.name),
-              std::tie(wanted.scheme, wanted.user, wanted.password, wanted.hosts, wanted.path, wanted.options, wanted.name))
+              std::tie(wanted.scheme, wanted.user, wanted.password, wanted.hosts, wanted.path, wanted.options,
+                       wanted.name))
         << url << ": " << got.name << " " << got.path;
   }
 }
 
 TEST(Endpoint, SaysWhatIsWrongAndNoPassword) {
-  EXPECT_EQ(Endpoint::parse("orders.jsonl").error().message, "\"orders.jsonl\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
+  EXPECT_EQ(Endpoint::parse("orders.jsonl").error().message,
+            "\"orders.jsonl\" is not an address such as kafka://host:9092/topic or file:orders.jsonl");
   const auto wrong = Endpoint::parse("nats://me:se/cret@host/x");
   ASSERT_FALSE(wrong);
   EXPECT_EQ(wrong.error().message.find("cret"), std::string::npos) << wrong.error().message;
 }
 
 TEST(Endpoint, HostsGetTheirPort) {
-  EXPECT_EQ(Endpoint::parse("nats://one,[::1],two:1/x").value().hosts_or("localhost", 4222), (std::vector<std::string>{"one:4222", "[::1]:4222", "two:1"}));
-  EXPECT_EQ(Endpoint::parse("nats:///x").value().hosts_or("localhost", 4222), std::vector<std::string>{"localhost:4222"});
+  EXPECT_EQ(Endpoint::parse("nats://one,[::1],two:1/x").value().hosts_or("localhost", 4222),
+            (std::vector<std::string>{"one:4222", "[::1]:4222", "two:1"}));
+  EXPECT_EQ(Endpoint::parse("nats:///x").value().hosts_or("localhost", 4222),
+            std::vector<std::string>{"localhost:4222"});
 }
 
 TEST(Endpoint, OptionsAreReadLikeSettings) {
@@ -66,7 +84,8 @@ TEST(Endpoint, OptionsAreReadLikeSettings) {
   EXPECT_TRUE(read("x2://h/t?max_wait=5s&count=7"));
   EXPECT_EQ(wait, std::chrono::seconds(5));
   EXPECT_EQ(count, 7);
-  EXPECT_EQ(read("x2://h/t?cuont=7").error().message, "x2://h/t: has no option \"cuont\": the options are max_wait, count; did you mean count?");
+  EXPECT_EQ(read("x2://h/t?cuont=7").error().message,
+            "x2://h/t: has no option \"cuont\": the options are max_wait, count; did you mean count?");
   EXPECT_EQ(read("x2://h/t?count=70").error().message, "x2://h/t: option count must be 1 to 10, not 70");
 }
 

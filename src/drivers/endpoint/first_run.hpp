@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Optional interfaces of sources and destinations, which a copy uses before it reads anything. Each call takes at most five seconds.
+// Optional interfaces of sources and destinations, which a copy uses before it reads anything. Each call takes at most
+// five seconds.
 
 #include <string>
 

@@ -26,11 +26,15 @@ std::vector<std::string> pattern_names(const std::string& pattern) {
   return names;
 }
 
-bool matches_name(const std::string& pattern, const std::string& name) { return ::fnmatch(pattern.c_str(), name.c_str(), FNM_PERIOD) == 0; }
+bool matches_name(const std::string& pattern, const std::string& name) {
+  return ::fnmatch(pattern.c_str(), name.c_str(), FNM_PERIOD) == 0;
+}
 
-void expand_below(const std::filesystem::path& path, PathNames names, std::vector<std::string>& found, std::string& problem) {
+void expand_below(const std::filesystem::path& path, PathNames names, std::vector<std::string>& found,
+                  std::string& problem) {
   if (names.empty()) return found.push_back(path);
-  if (names.front().find_first_of("*?[\\") == std::string::npos) return expand_below(path / names.front(), names.subspan(1), found, problem);
+  if (names.front().find_first_of("*?[\\") == std::string::npos)
+    return expand_below(path / names.front(), names.subspan(1), found, problem);
   const bool recurses = names.front() == "**";
   if (recurses) expand_below(path, names.subspan(1), found, problem);
   std::error_code error;
@@ -49,7 +53,8 @@ bool matches_names(PathNames pattern, PathNames path) {
   if (pattern.empty() || path.empty()) return pattern.empty() && path.empty();
   const bool recurses = pattern.front() == "**";
   if (recurses && matches_names(pattern.subspan(1), path)) return true;
-  return matches_name(pattern.front(), path.front()) && matches_names(pattern.subspan(recurses ? 0 : 1), path.subspan(1));
+  return matches_name(pattern.front(), path.front()) &&
+         matches_names(pattern.subspan(recurses ? 0 : 1), path.subspan(1));
 }
 
 }  // namespace
@@ -74,7 +79,8 @@ std::string widened_pattern(std::string glob) {
 
 void note_unreadable(const std::string& path, int error, std::string& problem) {
   if (!problem.empty() || error == ENOENT || error == ENOTDIR || error == ELOOP) return;
-  problem = path + ": can't be read: " + std::strerror(error) + (error == EACCES ? " (grant access to it, or name other files)" : "");
+  problem = path + ": can't be read: " + std::strerror(error) +
+            (error == EACCES ? " (grant access to it, or name other files)" : "");
 }
 
 }  // namespace flexi::drivers

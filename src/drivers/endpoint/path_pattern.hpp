@@ -6,7 +6,8 @@
 
 namespace flexi::drivers {
 
-// Patterns have *, ? and […] within a name, and ** for any number of folders. Wildcards match no hidden names, and ** follows no symbolic links.
+// Patterns have *, ? and […] within a name, and ** for any number of folders. Wildcards match no hidden names, and **
+// follows no symbolic links.
 
 /// The paths that may match, unsorted; they need not exist. @param problem see note_unreadable()
 std::vector<std::string> expand_pattern(const std::string& pattern, std::string& problem);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The first few sources of a login keep a connection each. Further ones take turns, and borrow a connection for each poll.
+// The first few sources of a login keep a connection each. Further ones take turns, and borrow a connection for each
+// poll.
 //
-// Invariants: a source stays with one server instance, because what it has read from the catalog holds only there. A poll that stalls, on a lock or
-// a full quota, stops counting against the limit, so it cannot starve the others.
+// Invariants: a source stays with one server instance, because what it has read from the catalog holds only there. A
+// poll that stalls, on a lock or a full quota, stops counting against the limit, so it cannot starve the others.
 
 #include <algorithm>
 #include <chrono>
@@ -32,8 +33,8 @@ class PollingPool {
   using Pointer = std::unique_ptr<Connection>;
   using Interrupted = std::function<bool()>;
   struct Options {
-    std::string name;   ///< of the source, for errors
-    std::string login;  ///< everything in which connections differ, including the server
+    std::string name;         ///< of the source, for errors
+    std::string login;        ///< everything in which connections differ, including the server
     Interrupted interrupted;  ///< empty for a probe, which never waits for a turn
     std::function<core::Result<Pointer>(const Interrupted&)> connect;
     /// Prepares a connection for sharing. @return what tells its server from others behind the same address
@@ -52,7 +53,8 @@ class PollingPool {
     std::list<Idle> closed;
     const std::lock_guard lock(group_->mutex);
     --(is_shared_ ? group_->sharers : group_->dedicated);
-    if (turn_ || group_->sharers == 0) closed.swap(group_->idle);  // after a failed poll, they may lead to a server that is gone
+    // After a failed poll, they may lead to a server that is gone.
+    if (turn_ || group_->sharers == 0) closed.swap(group_->idle);
     end_turn();
   }
 
@@ -89,8 +91,11 @@ class PollingPool {
     const std::lock_guard lock(group_->mutex);
     end_turn();
     auto& idle = group_->idle;
-    idle.push_front({.connection = std::move(connection), .instance = instance_, .interrupted = std::move(interrupted_)});
-    while (!idle.empty() && idle.size() + group_->active_turns() > group_->limit()) closed.splice(closed.end(), idle, std::prev(idle.end()));
+    idle.push_front({.connection = std::move(connection),
+                     .instance = instance_,
+                     .interrupted = std::move(interrupted_)});
+    while (!idle.empty() && idle.size() + group_->active_turns() > group_->limit())
+      closed.splice(closed.end(), idle, std::prev(idle.end()));
   }
 
  private:
@@ -112,7 +117,9 @@ class PollingPool {
 
     std::size_t limit() const { return std::min(sharers, kMaxShared); }
     std::size_t active_turns() const {
-      return static_cast<std::size_t>(std::ranges::count_if(turns, [since = Clock::now() - kStallTime](auto began) { return began > since; }));
+      return static_cast<std::size_t>(std::ranges::count_if(turns, [since = Clock::now() - kStallTime](auto began) {
+        return began > since;
+      }));
     }
     void wake_next() {
       if (!waiting.empty()) waiting.front().notify_one();
@@ -125,7 +132,8 @@ class PollingPool {
     const auto place = group_->waiting.emplace(group_->waiting.end());
     const auto is_due = [&] { return place == group_->waiting.begin() && group_->active_turns() < group_->limit(); };
     while (!turn_ && !options_.interrupted())
-      if (place->wait_for(lock, kCheckInterval, is_due)) turn_ = group_->turns.insert(group_->turns.end(), Clock::now());
+      if (place->wait_for(lock, kCheckInterval, is_due))
+        turn_ = group_->turns.insert(group_->turns.end(), Clock::now());
     group_->waiting.erase(place);
     group_->wake_next();
     return turn_.has_value();

@@ -25,7 +25,8 @@ inline std::string suggestion(const std::string& typed, std::set<std::string> kn
 inline std::string missing_upsert_field(const std::string& name, const std::vector<runtime::JsonMember>& fields) {
   std::set<std::string> names;
   for (const auto& field : fields) names.emplace(field.name);
-  return "the option upsert names the field \"" + name + "\", which the message does not have" + suggestion(name, std::move(names));
+  return "the option upsert names the field \"" + name + "\", which the message does not have" +
+         suggestion(name, std::move(names));
 }
 
 }  // namespace flexi::drivers

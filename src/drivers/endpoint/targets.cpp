@@ -16,7 +16,9 @@ struct GlobToken {
   char literal = 0;  ///< 0: a wildcard
   bool repeats = false, crosses_separator = false;
 
-  bool accepts(char c, char separator) const { return literal != 0 ? literal == c : crosses_separator || c != separator; }
+  bool accepts(char c, char separator) const {
+    return literal != 0 ? literal == c : crosses_separator || c != separator;
+  }
 };
 
 std::vector<GlobToken> glob_tokens(std::string_view glob) {
@@ -53,14 +55,17 @@ bool TargetPattern::overlaps(std::string_view glob, char separator) const {
       if (j < theirs.size() && theirs[j].repeats) reached[i][j + 1] = true;
       if (i == ours.size() || j == theirs.size()) continue;
       const auto &a = ours[i], &b = theirs[j];
-      if (a.literal != 0 ? b.accepts(a.literal, separator) : b.literal == 0 || a.accepts(b.literal, separator)) reached[i + !a.repeats][j + !b.repeats] = true;
+      if (a.literal != 0 ? b.accepts(a.literal, separator) : b.literal == 0 || a.accepts(b.literal, separator))
+        reached[i + !a.repeats][j + !b.repeats] = true;
     }
   }
   return reached.back().back();
 }
 
-core::Result<void> deliver_by_target(const core::Delivery& delivery, std::chrono::steady_clock::time_point last_start,
-                                     const std::function<core::Result<void>(const std::string&, const core::Delivery&)>& deliver, std::size_t concurrency) {
+core::Result<void>
+deliver_by_target(const core::Delivery& delivery, std::chrono::steady_clock::time_point last_start,
+                  const std::function<core::Result<void>(const std::string&, const core::Delivery&)>& deliver,
+                  std::size_t concurrency) {
   std::vector<std::vector<core::Outgoing*>> groups;
   std::unordered_map<std::string_view, std::size_t> group_of;
   for (auto& outgoing : delivery.records) {
@@ -84,7 +89,8 @@ core::Result<void> deliver_by_target(const core::Delivery& delivery, std::chrono
     return result;
   };
   std::vector<std::future<core::Result<void>>> others;
-  while (others.size() + 1 < std::min(concurrency, groups.size())) others.push_back(std::async(std::launch::async, work));
+  while (others.size() + 1 < std::min(concurrency, groups.size()))
+    others.push_back(std::async(std::launch::async, work));
   auto result = work();
   for (auto& other : others)
     if (auto outcome = other.get(); result) result = std::move(outcome);

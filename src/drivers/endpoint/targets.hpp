@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What connectors share to support address templates. A target is the path, topic or key that a template gives for one record.
+// What connectors share to support address templates. A target is the path, topic or key that a template gives for one
+// record.
 
 #include <chrono>
 #include <functional>
@@ -22,7 +23,8 @@ struct TargetPattern {
 
   /// The target in which every expression has this value.
   std::string with(std::string_view value) const;
-  /// Whether any target matches `glob`, in which ? and * match anything but the separator, and ** anything. No value contains the separator.
+  /// Whether any target matches `glob`, in which ? and * match anything but the separator, and ** anything. No value
+  /// contains the separator.
   bool overlaps(std::string_view glob, char separator = '\0') const;
 };
 
@@ -36,17 +38,20 @@ struct TemplateSupport {
   bool drops_leading_slash = false;  ///< of the path of an address without a host
   /// Why a whole target is invalid: "has …". Null or empty: it is valid.
   std::string (*target_problem)(std::string_view target) = nullptr;
-  /// A destination that honours Outgoing::target. Null: the connector's usual one does. @param to has a sample value in place of each expression
-  core::Result<std::unique_ptr<core::Destination>> (*destination)(const Endpoint& to, const TargetPattern& pattern) = nullptr;
+  /// A destination that honours Outgoing::target. Null: the connector's usual one does. @param to has a sample value in
+  /// place of each expression
+  core::Result<std::unique_ptr<core::Destination>> (*destination)(const Endpoint& to,
+                                                                  const TargetPattern& pattern) = nullptr;
   /// Whether a source of the same server could read one of the targets. Null: its address does not tell.
   bool (*is_read_by)(const Endpoint& from, const TargetPattern& pattern) = nullptr;
 };
 
-/// Calls `deliver` with the records of each target, in their order, beginning with the target of the oldest. Stops at an error, and
-/// begins no further target after `last_start`.
+/// Calls `deliver` with the records of each target, in their order, beginning with the target of the oldest. Stops at
+/// an error, and begins no further target after `last_start`.
 /// @param concurrency how many threads may call it at once
 core::Result<void> deliver_by_target(const core::Delivery& delivery, std::chrono::steady_clock::time_point last_start,
-                                     const std::function<core::Result<void>(const std::string& target, const core::Delivery& part)>& deliver,
+                                     const std::function<core::Result<void>(const std::string& target,
+                                                                            const core::Delivery& part)>& deliver,
                                      std::size_t concurrency = 1);
 
 /// For a target that cannot be written, although others can.

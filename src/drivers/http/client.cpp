@@ -39,18 +39,24 @@ core::Error transfer_error(CURLcode code, std::string reason) {
   // Equal failures must have equal messages, or each would be logged as a new one.
   if (code == CURLE_COULDNT_CONNECT) return core::unavailable(reason.substr(0, reason.find(" after ")));
   if (code == CURLE_PEER_FAILED_VERIFICATION)
-    return core::unavailable("the server's certificate is not trusted: " + reason + " (check the host name, or set ca_file to its authority)");
-  if (reason.find(" alert ") != reason.npos && (reason.find("certificate") != reason.npos || reason.find("unknown ca") != reason.npos))
-    return core::unavailable("the server requires a client certificate that it trusts: " + reason + " (set certificate_file and key_file)");
-  if (code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE) return core::unavailable("a certificate file cannot be used: " + reason);
-  if (code == CURLE_SSL_CONNECT_ERROR) return core::unavailable("the TLS handshake failed: " + reason + " (does the server use TLS on this port?)");
+    return core::unavailable("the server's certificate is not trusted: " + reason +
+                             " (check the host name, or set ca_file to its authority)");
+  if (reason.find(" alert ") != reason.npos &&
+      (reason.find("certificate") != reason.npos || reason.find("unknown ca") != reason.npos))
+    return core::unavailable("the server requires a client certificate that it trusts: " + reason +
+                             " (set certificate_file and key_file)");
+  if (code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE)
+    return core::unavailable("a certificate file cannot be used: " + reason);
+  if (code == CURLE_SSL_CONNECT_ERROR)
+    return core::unavailable("the TLS handshake failed: " + reason + " (does the server use TLS on this port?)");
   if (code == CURLE_URL_MALFORMAT) return core::invalid_argument("the address is not a valid URL");
   return core::unavailable(reason);
 }
 
 }  // namespace
 
-/// One request at a time. It uses libcurl's multi interface, which returns between reads, so that callers can pull the body and cancel.
+/// One request at a time. It uses libcurl's multi interface, which returns between reads, so that callers can pull the
+/// body and cancel.
 class Client::Transfer {
  public:
   explicit Transfer(const ClientOptions& options) : options_(options) {}
@@ -66,7 +72,8 @@ class Client::Transfer {
     FLEXI_TRY(set_headers());
     set_connection();
     set_bodies();
-    if (curl_multi_add_handle(multi_.get(), easy_.get()) != CURLM_OK) return core::internal("libcurl cannot start a request");
+    if (curl_multi_add_handle(multi_.get(), easy_.get()) != CURLM_OK)
+      return core::internal("libcurl cannot start a request");
     attached_ = true;
     FLEXI_TRY(run_until([this] { return is_streaming(); }));
     auto response = state_.head;
@@ -105,7 +112,8 @@ class Client::Transfer {
 
   Result<void> set_target() {
     const auto& url = request_.url;
-    if (!(url.starts_with("http://") || url.starts_with("https://")) || has_control_character(url) || url.find_first_of(" \t") != url.npos)
+    if (!(url.starts_with("http://") || url.starts_with("https://")) || has_control_character(url) ||
+        url.find_first_of(" \t") != url.npos)
       return core::invalid_argument("the address must be an http:// or https:// URL without spaces");
     const auto parts = runtime::split_url(url);
     set(CURLOPT_URL, std::string(parts.origin).c_str());
@@ -117,9 +125,12 @@ class Client::Transfer {
 
   Result<void> set_headers() {
     headers_.reset();
-    const auto add = [this](const std::string& line) { headers_.reset(curl_slist_append(headers_.release(), line.c_str())); };
+    const auto add = [this](const std::string& line) {
+      headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
+    };
     for (const auto& [name, value] : request_.headers) {
-      if (has_control_character(name) || has_control_character(value)) return core::invalid_argument("a request header has a control character");
+      if (has_control_character(name) || has_control_character(value))
+        return core::invalid_argument("a request header has a control character");
       add(value.empty() ? name + ";" : name + ": " + value);
     }
     // These remove libcurl's defaults.
@@ -161,14 +172,16 @@ class Client::Transfer {
     set(CURLOPT_WRITEFUNCTION, on_body);
     set(CURLOPT_READFUNCTION, on_upload);
     set(CURLOPT_SEEKFUNCTION, on_seek);
-    for (const auto option : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_READDATA, CURLOPT_SEEKDATA}) set(option, this);
+    for (const auto option : {CURLOPT_HEADERDATA, CURLOPT_WRITEDATA, CURLOPT_READDATA, CURLOPT_SEEKDATA})
+      set(option, this);
     set(CURLOPT_BUFFERSIZE, state_.streams ? kStreamBufferBytes : kBufferBytes);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kBufferBytes);
     if (request_.decompress && !state_.streams) set(CURLOPT_ACCEPT_ENCODING, "gzip");
     if (request_.method == "HEAD") set(CURLOPT_NOBODY, 1L);
     auto& reader = request_.body_reader;
     if (!reader.read)
-      reader = {.size = request_.body.size(), .read = [body = request_.body](std::uint64_t offset, std::span<char> buffer) -> Result<std::size_t> {
+      reader = {.size = request_.body.size(),
+                .read = [body = request_.body](std::uint64_t offset, std::span<char> buffer) -> Result<std::size_t> {
                   return body.copy(buffer.data(), buffer.size(), offset);
                 }};
     if (reader.size == 0 && request_.method != "POST" && request_.method != "PUT" && request_.method != "PATCH") return;
@@ -177,7 +190,8 @@ class Client::Transfer {
   }
 
   std::uint64_t moved_bytes() const {
-    return state_.head_bytes + static_cast<std::uint64_t>(info<curl_off_t>(CURLINFO_SIZE_UPLOAD_T) + info<curl_off_t>(CURLINFO_SIZE_DOWNLOAD_T));
+    return state_.head_bytes + static_cast<std::uint64_t>(info<curl_off_t>(CURLINFO_SIZE_UPLOAD_T) +
+                                                          info<curl_off_t>(CURLINFO_SIZE_DOWNLOAD_T));
   }
 
   /// Also returns when the transfer ends.
@@ -186,11 +200,13 @@ class Client::Transfer {
     for (auto moved = moved_bytes(); attached_ && !is_ready();) {
       if (request_.cancelled && request_.cancelled()) return fail(core::cancelled("the request was cancelled"));
       int count = 0;
-      if (curl_multi_perform(multi_.get(), &count) != CURLM_OK) return fail(core::internal("libcurl cannot continue a request"));
+      if (curl_multi_perform(multi_.get(), &count) != CURLM_OK)
+        return fail(core::internal("libcurl cannot continue a request"));
       if (const auto* done = curl_multi_info_read(multi_.get(), &count)) return finish(done->data.result);
       if (const auto total = moved_bytes(); std::exchange(moved, total) != total) last_progress = Clock::now();
       else if (Clock::now() - last_progress > options_.idle_timeout)
-        return fail(core::deadline_exceeded("the server did not respond for " + runtime::to_text(options_.idle_timeout)));
+        return fail(core::deadline_exceeded("the server did not respond for " +
+                                            runtime::to_text(options_.idle_timeout)));
       if (!is_ready()) curl_multi_poll(multi_.get(), nullptr, 0, kPollMilliseconds, nullptr);
     }
     if (state_.failure) return *state_.failure;
@@ -235,7 +251,8 @@ class Client::Transfer {
     auto& self = *static_cast<Transfer*>(user);
     self.state_.head_bytes += size;
     if (self.state_.head_bytes > kMaxHeadBytes) {
-      self.state_.failure = core::invalid_argument("the response's headers are larger than " + std::to_string(kMaxHeadBytes) + " bytes");
+      self.state_.failure =
+          core::invalid_argument("the response's headers are larger than " + std::to_string(kMaxHeadBytes) + " bytes");
       return 0;
     }
     self.add_header({data, size});
@@ -245,7 +262,8 @@ class Client::Transfer {
   static std::size_t on_body(char* data, std::size_t, std::size_t size, void* user) {
     auto& self = *static_cast<Transfer*>(user);
     if (!self.is_streaming() && self.state_.received.size() + size > self.request_.max_response_bytes) {
-      self.state_.failure = core::invalid_argument("the response is larger than " + std::to_string(self.request_.max_response_bytes) + " bytes");
+      self.state_.failure = core::invalid_argument("the response is larger than " +
+                                                   std::to_string(self.request_.max_response_bytes) + " bytes");
       return 0;
     }
     self.state_.received.append(data, size);
@@ -275,7 +293,8 @@ class Client::Transfer {
     auto& self = *static_cast<Transfer*>(user);
     if (self.options_.check_address) {
       char ip[NI_MAXHOST];
-      if (::getnameinfo(&address->addr, address->addrlen, ip, sizeof ip, nullptr, 0, NI_NUMERICHOST) != 0) return CURL_SOCKET_BAD;
+      if (::getnameinfo(&address->addr, address->addrlen, ip, sizeof ip, nullptr, 0, NI_NUMERICHOST) != 0)
+        return CURL_SOCKET_BAD;
       if (const auto allowed = self.options_.check_address(ip); !allowed) {
         self.state_.refused_address = allowed.error();
         return CURL_SOCKET_BAD;

@@ -21,7 +21,8 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 
 struct ClientOptions {
   runtime::net::TlsFiles tls{};  ///< EndpointTls::files
-  /// How long a request may go without sending or receiving a byte, connecting included. A transfer that progresses has no limit.
+  /// How long a request may go without sending or receiving a byte, connecting included. A transfer that progresses has
+  /// no limit.
   std::chrono::milliseconds idle_timeout{5000};
   /// Checks each IP address before it is dialled. Null: all are allowed.
   std::function<core::Result<void>(const std::string& ip)> check_address{};
@@ -61,11 +62,12 @@ struct Response {
   core::Error error(std::string_view reason = {}) const;
 };
 
-/// A blocking HTTP/1.1 client with keep-alive. It follows no redirects and uses no proxy. A request is repeated only if a kept connection
-/// turns out to be closed before any of the response arrives; the server may then see it twice.
+/// A blocking HTTP/1.1 client with keep-alive. It follows no redirects and uses no proxy. A request is repeated only if
+/// a kept connection turns out to be closed before any of the response arrives; the server may then see it twice.
 ///
-/// Any status is a Response. Errors never contain the path or the query, and `sent` says whether the server may have got the request:
-/// unavailable (connection, certificate), deadline_exceeded, cancelled, invalid_argument (malformed request, oversized response).
+/// Any status is a Response. Errors never contain the path or the query, and `sent` says whether the server may have
+/// got the request: unavailable (connection, certificate), deadline_exceeded, cancelled, invalid_argument (malformed
+/// request, oversized response).
 ///
 /// Lifetime/threads: any thread, one at a time. The first request loads libcurl
 class Client {
@@ -75,7 +77,8 @@ class Client {
 
   /// Reads the whole response.
   core::Result<Response> send(Request request);
-  /// Leaves the body of a 2xx response to read(), without a size limit; any other is read whole. The next request abandons what is unread.
+  /// Leaves the body of a 2xx response to read(), without a size limit; any other is read whole. The next request
+  /// abandons what is unread.
   core::Result<Response> open(Request request);
   /// The next part of that body, valid until the next call. Time between calls is not idle time.
   /// @return empty at the end; an Error if the body is truncated

@@ -13,7 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Accepts one connection, expects each request byte for byte, and closes after the last response. Without a script, it never answers.
+/// Accepts one connection, expects each request byte for byte, and closes after the last response. Without a script, it
+/// never answers.
 class ScriptedServer {
  public:
   explicit ScriptedServer(Headers script = {}) {
@@ -51,17 +52,25 @@ class ScriptedServer {
 };
 
 const std::string kHead = " HTTP/1.1\r\nHost: h\r\nUser-Agent: flexiconnect\r\n", kGet = "GET /" + kHead + "\r\n";
-std::string ok_with(const std::string& body) { return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body; }
+std::string ok_with(const std::string& body) {
+  return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+}
 
 TEST(BlockingHttp, SendsExactRequestsOnOneConnection) {
   const std::string large(3 << 20, 'x');
-  ScriptedServer server({{"PUT /a/../b//%3d%3D?z=&a" + kHead + "Accept: a/b\r\nx-empty:\r\nContent-Length: 3145728\r\n\r\n" + large, ok_with("one")},
-                         {"POST /" + kHead + "Content-Length: 0\r\n\r\n", ok_with("two")},
-                         {"HEAD /" + kHead + "\r\n",
-                          "HTTP/1.1 103 Hints\r\nLink: x\r\n\r\nHTTP/1.1 404 No\r\nLink: a\r\nLINK: b\r\nContent-Length: 9\r\n\r\n"}});
+  ScriptedServer server(
+      {{"PUT /a/../b//%3d%3D?z=&a" + kHead + "Accept: a/b\r\nx-empty:\r\nContent-Length: 3145728\r\n\r\n" + large,
+        ok_with("one")},
+       {"POST /" + kHead + "Content-Length: 0\r\n\r\n", ok_with("two")},
+       {"HEAD /" + kHead + "\r\n",
+        "HTTP/1.1 103 Hints\r\nLink: x\r\n\r\nHTTP/1.1 404 No\r\nLink: a\r\nLINK: b\r\nContent-Length: 9\r\n\r\n"}});
   Client client;
   const Headers headers{{"Host", "h"}, {"Accept", "a/b"}, {"x-empty", ""}};
-  EXPECT_EQ(client.send({.method = "PUT", .url = server.url + "/a/../b//%3d%3D?z=&a", .headers = headers, .body = large}).value().body, "one");
+  EXPECT_EQ(client
+                .send({.method = "PUT", .url = server.url + "/a/../b//%3d%3D?z=&a", .headers = headers, .body = large})
+                .value()
+                .body,
+            "one");
   EXPECT_EQ(client.send({.method = "POST", .url = server.url, .headers = {{"Host", "h"}}}).value().body, "two");
   const auto head = client.send({.method = "HEAD", .url = server.url, .headers = {{"Host", "h"}}}).value();
   EXPECT_EQ(head.header("link"), "a, b");
@@ -92,15 +101,21 @@ TEST(BlockingHttp, ATruncatedResponseIsAnError) {
 TEST(BlockingHttp, TimesOutCancelsAndRefuses) {
   ScriptedServer silent;
   EXPECT_EQ(Client({.idle_timeout = 20ms}).send(silent.get()).error().kind, core::ErrorKind::deadline_exceeded);
-  EXPECT_EQ(Client().send({.url = silent.url, .cancelled = [calls = 0]() mutable { return ++calls > 2; }}).error().kind, core::ErrorKind::cancelled);
-  EXPECT_EQ(Client().send({.url = silent.url, .headers = {{"a", "b\r\nc: d"}}}).error().kind, core::ErrorKind::invalid_argument);
-  const auto refused = Client({.check_address = [](const std::string& ip) { return core::permission_denied(ip); }}).send(silent.get()).error();
+  EXPECT_EQ(Client().send({.url = silent.url, .cancelled = [calls = 0]() mutable { return ++calls > 2; }}).error().kind,
+            core::ErrorKind::cancelled);
+  EXPECT_EQ(Client().send({.url = silent.url, .headers = {{"a", "b\r\nc: d"}}}).error().kind,
+            core::ErrorKind::invalid_argument);
+  const auto refused = Client({.check_address = [](const std::string& ip) { return core::permission_denied(ip); }})
+                           .send(silent.get())
+                           .error();
   EXPECT_EQ(refused.message, "127.0.0.1");
   EXPECT_EQ(refused.sent, core::Sent::no);
 }
 
 TEST(BlockingHttp, ReadsRetryAfter) {
-  const auto after = [](const char* text) { return Response{.headers = {{"retry-after", text}, {"date", "Sun, 06 Nov 1994 08:49:37 GMT"}}}.retry_after(); };
+  const auto after = [](const char* text) {
+    return Response{.headers = {{"retry-after", text}, {"date", "Sun, 06 Nov 1994 08:49:37 GMT"}}}.retry_after();
+  };
   EXPECT_TRUE(after("7") == 7s);
   EXPECT_TRUE(after("99999999999999999999999") == 24h);
   EXPECT_TRUE(after("Sun, 06 Nov 1994 08:50:37 GMT") == 60s);

@@ -66,6 +66,8 @@ core::Error Response::error(std::string_view reason) const {
           .status = status};
 }
 
-std::string basic_authorization(const std::string& user, const std::string& password) { return "Basic " + runtime::base64_encode(user + ":" + password); }
+std::string basic_authorization(const std::string& user, const std::string& password) {
+  return "Basic " + runtime::base64_encode(user + ":" + password);
+}
 
 }  // namespace flexi::drivers::http

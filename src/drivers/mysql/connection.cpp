@@ -19,15 +19,19 @@ namespace {
 
 /// A slow destination can hold up a streamed result for any time, hence the time-outs.
 constexpr std::string_view kSessionSettings =
-    "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, sql_safe_updates = 0, sql_auto_is_null = 0, sql_notes = 1, "
-    "sql_select_limit = 18446744073709551615, net_write_timeout = 2147483, wait_timeout = 2147483, "
-    "sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'";
+    "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, sql_safe_updates = 0, "
+    "sql_auto_is_null = 0, sql_notes = 1, sql_select_limit = 18446744073709551615, net_write_timeout = 2147483, "
+    "wait_timeout = 2147483, sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'";
 
-/// Peeks at the server's greeting: a header of 4 bytes, the protocol, the version and a NUL, 13 further bytes, and the capabilities.
+/// Peeks at the server's greeting: a header of 4 bytes, the protocol, the version and a NUL, 13 further bytes, and the
+/// capabilities.
 bool greets_without_tls(int socket) {
   constexpr char kProtocol = 10;
   char buffer[512];
-  const std::string_view greeting(buffer, static_cast<std::size_t>(std::max<ssize_t>(::recv(socket, buffer, sizeof buffer, MSG_PEEK | MSG_DONTWAIT), 0)));
+  const std::string_view greeting(buffer,
+                                  static_cast<std::size_t>(std::max<ssize_t>(::recv(socket, buffer, sizeof buffer,
+                                                                                    MSG_PEEK | MSG_DONTWAIT),
+                                                                             0)));
   const auto version_end = greeting.find('\0', 5);
   if (version_end == greeting.npos || greeting[4] != kProtocol || version_end + 15 >= greeting.size()) return false;
   return (static_cast<unsigned char>(greeting[version_end + 15]) << 8 & CLIENT_SSL) == 0;
@@ -58,7 +62,8 @@ class WaitLimit {
         current->accepts_greeting_ = nullptr;
         return 1;
       }
-      // A blocked TLS write may be reported as a read, so a "read" also ends when a full socket drains, and after each slice.
+      // A blocked TLS write may be reported as a read, so a "read" also ends when a full socket drains, and after each
+      // slice.
       pollfd watched{.fd = socket, .events = POLLOUT, .revents = 0};
       if (is_read) watched.events = ::poll(&watched, 1, 0) > 0 ? POLLIN : POLLIN | POLLOUT;
       if (::poll(&watched, 1, kSliceMs) > 0 || is_read) return 1;
@@ -123,7 +128,9 @@ std::string type_of(const MYSQL_FIELD& field) {
     default: break;
   }
   MARIADB_CONST_STRING format{};
-  if (mariadb_field_attr(&format, &field, MARIADB_FIELD_ATTR_FORMAT_NAME) == 0 && std::string_view(format.str, format.length) == "json") return "json";
+  if (mariadb_field_attr(&format, &field, MARIADB_FIELD_ATTR_FORMAT_NAME) == 0 &&
+      std::string_view(format.str, format.length) == "json")
+    return "json";
   return field.charsetnr == kBinaryCharset && field.type != MYSQL_TYPE_NULL ? "longblob" : "longtext";
 }
 
@@ -138,13 +145,18 @@ struct Connection::Impl {
   std::string sql_state;
   bool is_broken = false;
 
-  core::Error failure(const WaitLimit& limit) { return failure(limit, mysql_errno(handle.get()), mysql_sqlstate(handle.get()), mysql_error(handle.get())); }
+  core::Error failure(const WaitLimit& limit) {
+    return failure(limit, mysql_errno(handle.get()), mysql_sqlstate(handle.get()), mysql_error(handle.get()));
+  }
 
   core::Error failure(const WaitLimit& limit, unsigned number, const char* state, const char* message) {
     error_number = number;
     sql_state = state;
-    is_broken |= limit.has_expired() || number == 0 || (number >= CR_MIN_ERROR && number <= CR_MAX_ERROR) || sql_state.starts_with("08");
-    auto error = core::unavailable(limit.has_expired() ? "the server did not answer in time" : number == 0 ? "the connection was closed" : message);
+    is_broken |= limit.has_expired() || number == 0 || (number >= CR_MIN_ERROR && number <= CR_MAX_ERROR) ||
+                 sql_state.starts_with("08");
+    auto error = core::unavailable(limit.has_expired() ? "the server did not answer in time"
+                                   : number == 0       ? "the connection was closed"
+                                                       : message);
     if (is_broken) error.sent = core::Sent::maybe;
     else error.kind = kind_of(number, sql_state);
     return error;
@@ -168,7 +180,8 @@ struct Connection::Impl {
     if (uses_tls && !login.sslcert.empty()) set(MYSQL_OPT_SSL_CERT, login.sslcert.c_str());
     if (uses_tls && !login.sslkey.empty()) set(MYSQL_OPT_SSL_KEY, login.sslkey.c_str());
     WaitLimit limit(kTimeout, interrupted);
-    // If TLS is requested and not offered, the library continues without it, but caching_sha2_password logs in as if it had it.
+    // If TLS is requested and not offered, the library continues without it, but caching_sha2_password logs in as if it
+    // had it.
     const bool requires_tls = uses_tls && (login.sslmode != "prefer" || !login.sslcert.empty());
     bool lacks_tls = false;
     limit.inspect_greeting([&](int socket) {
@@ -177,8 +190,8 @@ struct Connection::Impl {
       return !lacks_tls || !requires_tls;
     });
     const bool is_connected =
-        mysql_real_connect(handle.get(), login.host.c_str(), login.user.c_str(), login.password.c_str(), login.database.c_str(), login.port, nullptr, 0) !=
-        nullptr;
+        mysql_real_connect(handle.get(), login.host.c_str(), login.user.c_str(), login.password.c_str(),
+                           login.database.c_str(), login.port, nullptr, 0) != nullptr;
     if (requires_tls && (is_connected ? !mysql_get_ssl_cipher(handle.get()) : lacks_tls))
       return core::unavailable("the server offers no TLS: enable it there, or remove the address's ssl options");
     if (!is_connected) return failure(limit);
@@ -196,7 +209,8 @@ Result<std::unique_ptr<Connection>> Connection::open(const Login& login, std::fu
   auto impl = std::make_unique<Impl>();
   impl->interrupted = std::move(interrupted);
   auto ready = impl->connect(login, login.sslmode != "disable");
-  if (!ready && login.sslmode == "prefer" && impl->error_number == CR_SSL_CONNECTION_ERROR) ready = impl->connect(login, false);
+  if (!ready && login.sslmode == "prefer" && impl->error_number == CR_SSL_CONNECTION_ERROR)
+    ready = impl->connect(login, false);
   std::unique_ptr<Connection> connection(new Connection(std::move(impl)));
   if (ready) ready = connection->execute(kSessionSettings);
   if (ready) return connection;
@@ -221,7 +235,8 @@ Result<void> Connection::receive(milliseconds timeout, const RowHandler& handle)
   if (!result) return impl_->failure(limit);
   while (const auto* row = mysql_fetch_row(result.get())) {
     const auto* lengths = mysql_fetch_lengths(result.get());
-    for (std::size_t i = 0; i < cells.size(); ++i) cells[i] = row[i] ? Cell(std::in_place, row[i], lengths[i]) : std::nullopt;
+    for (std::size_t i = 0; i < cells.size(); ++i)
+      cells[i] = row[i] ? Cell(std::in_place, row[i], lengths[i]) : std::nullopt;
     if (handle && !handle(cells)) {
       ::shutdown(mysql_get_socket(session), SHUT_RDWR);  // freeing the result would otherwise read the rest of it
       impl_->is_broken = true;
@@ -253,11 +268,13 @@ Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {
 
 Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
   WaitLimit limit(kTimeout, impl_->interrupted);
-  const std::unique_ptr<MYSQL_STMT, my_bool (*)(MYSQL_STMT*)> owner(mysql_stmt_init(impl_->handle.get()), mysql_stmt_close);
+  const std::unique_ptr<MYSQL_STMT, my_bool (*)(MYSQL_STMT*)> owner(mysql_stmt_init(impl_->handle.get()),
+                                                                    mysql_stmt_close);
   auto* statement = owner.get();
   if (!statement) return impl_->failure(limit);
   if (mysql_stmt_prepare(statement, sql.data(), sql.size()) != 0)
-    return impl_->failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement));
+    return impl_->failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement),
+                          mysql_stmt_error(statement));
   std::vector<ResultColumn> columns;
   for (const auto& field : std::span(mariadb_stmt_fetch_fields(statement), mysql_stmt_field_count(statement)))
     columns.push_back({.name = field.name, .type = type_of(field), .collation_id = field.charsetnr});
@@ -267,7 +284,8 @@ Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
 Result<void> Connection::send_command(std::uint8_t command, std::string_view payload) {
   auto* session = impl_->handle.get();
   WaitLimit limit(kTimeout, impl_->interrupted);
-  if (session->methods->db_command(session, static_cast<enum_server_command>(command), payload.data(), payload.size(), 1, nullptr) != 0)
+  if (session->methods->db_command(session, static_cast<enum_server_command>(command), payload.data(), payload.size(),
+                                   1, nullptr) != 0)
     return impl_->failure(limit);
   return core::ok();
 }

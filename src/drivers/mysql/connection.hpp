@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Invariant: whatever the server's defaults, a session has utf8mb4, UTC, autocommit and a strict sql_mode that accepts zero dates.
+// Invariant: whatever the server's defaults, a session has utf8mb4, UTC, autocommit and a strict sql_mode that accepts
+// zero dates.
 
 #include <chrono>
 #include <cstdint>
@@ -32,14 +33,14 @@ using Rows = std::vector<std::vector<std::string>>;
 
 struct ResultColumn {
   std::string name;
-  std::string type;  ///< one that holds its values, written as in information_schema: "decimal(10,2)"
+  std::string type;           ///< one that holds its values, written as in information_schema: "decimal(10,2)"
   unsigned collation_id = 0;  ///< the column's own only if character_set_results is NULL
 };
 
 bool is_installed();
 
-/// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is broken.
-/// Lifetime/threads: one thread at a time
+/// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is
+/// broken. Lifetime/threads: one thread at a time
 class Connection {
  public:
   /// The cells are valid during the call. @return whether to continue; stopping breaks the connection

@@ -36,17 +36,20 @@ Result<Options> options_of(const Server& server) {
   };
   set(natsOptions_SetServers, made, urls.data(), static_cast<int>(urls.size()));
   set(natsOptions_SetName, made, "flexiconnect");
-  set(natsOptions_SetTimeout, made, std::max<std::int64_t>(kConnectMilliseconds / static_cast<std::int64_t>(urls.size()), 250));
+  set(natsOptions_SetTimeout, made,
+      std::max<std::int64_t>(kConnectMilliseconds / static_cast<std::int64_t>(urls.size()), 250));
   set(natsOptions_SetWriteDeadline, made, kWriteMilliseconds);
   set(natsOptions_SetPingInterval, made, kPingMilliseconds);
   set(natsOptions_SetAllowReconnect, made, false);
   if (!server.password.empty()) set(natsOptions_SetUserInfo, made, server.user.c_str(), server.password.c_str());
   else if (!server.user.empty()) set(natsOptions_SetToken, made, server.user.c_str());
-  if (!own.credentials_file.empty()) set(natsOptions_SetUserCredentialsFromFiles, made, own.credentials_file.c_str(), nullptr);
+  if (!own.credentials_file.empty())
+    set(natsOptions_SetUserCredentialsFromFiles, made, own.credentials_file.c_str(), nullptr);
   if (server.secure) {
     set(natsOptions_SetSecure, made, true);
     if (!tls.ca_file.empty()) set(natsOptions_LoadCATrustedCertificates, made, tls.ca_file.c_str());
-    if (!tls.certificate_file.empty()) set(natsOptions_LoadCertificatesChain, made, tls.certificate_file.c_str(), tls.key_file.c_str());
+    if (!tls.certificate_file.empty())
+      set(natsOptions_LoadCertificatesChain, made, tls.certificate_file.c_str(), tls.key_file.c_str());
     if (!tls.verify) set(natsOptions_SkipServerVerification, made, true);
   }
   if (status != NATS_OK) return core::invalid_argument(server.name + ": " + last_error(status));
@@ -59,7 +62,8 @@ Result<Connection> Connection::open(const Server& server) {
   FLEXI_TRY(auto options, options_of(server));
   Connection connection(server);
   natsConnection* client = nullptr;
-  if (const auto status = natsConnection_Connect(&client, options.get()); status != NATS_OK) return connection.error_of(status);
+  if (const auto status = natsConnection_Connect(&client, options.get()); status != NATS_OK)
+    return connection.error_of(status);
   connection.client_.reset(client);
   return connection;
 }
@@ -79,7 +83,8 @@ core::Error Connection::error_of(natsStatus status) const {
   const auto because = last_error(status);
   switch (status) {
     case NATS_CONNECTION_AUTH_FAILED: return core::permission_denied(server_->name + " refuses the login: " + because);
-    case NATS_MAX_PAYLOAD: return core::invalid_argument(server_->name + " does not accept a message of this size: " + because);
+    case NATS_MAX_PAYLOAD:
+      return core::invalid_argument(server_->name + " does not accept a message of this size: " + because);
     case NATS_NO_SERVER_SUPPORT: return core::invalid_argument(server_->name + " does not support headers: " + because);
     case NATS_NO_SERVER: return core::unavailable(server_->name + " can't be reached: " + because);
     default: return core::unavailable(server_->name + ": " + because);

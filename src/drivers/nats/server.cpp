@@ -19,7 +19,8 @@ std::string problem_of(std::string_view subject, Server::Subject kind) {
     const auto token = subject.substr(begin, end - begin);
     const bool last = end == subject.size();
     if (token.empty() || subject.ends_with('.')) return "has a subject with an empty part between its dots";
-    if (std::any_of(token.begin(), token.end(), [](unsigned char c) { return c <= ' ' || c == 0x7f; })) return "has a subject that contains a space";
+    if (std::any_of(token.begin(), token.end(), [](unsigned char c) { return c <= ' ' || c == 0x7f; }))
+      return "has a subject that contains a space";
     if (token == "*" || token == ">") {
       if (kind == Server::Subject::one) return "is a pattern: a destination must be one subject, without * and >";
       if (token == ">" && !last) return "has a subject with > before its end";
@@ -33,9 +34,14 @@ std::string problem_of(std::string_view subject, Server::Subject kind) {
 bool is_valid_name(std::string_view name) { return name.find_first_of(". *>/\\\t\r\n") == name.npos; }
 
 core::Result<Server> Server::of(const Endpoint& endpoint, CommonOptions options, Subject subject) {
-  if (!is_valid_name(options.stream)) return endpoint.wrong("option stream must be a name without dots, spaces, slashes and wildcards");
+  if (!is_valid_name(options.stream))
+    return endpoint.wrong("option stream must be a name without dots, spaces, slashes and wildcards");
   if (auto problem = problem_of(endpoint.path, subject); !problem.empty()) return endpoint.wrong(problem);
-  Server server{.name = endpoint.name, .user = endpoint.user, .password = endpoint.password, .secure = endpoint.scheme == "natss", .subject = endpoint.path};
+  Server server{.name = endpoint.name,
+                .user = endpoint.user,
+                .password = endpoint.password,
+                .secure = endpoint.scheme == "natss",
+                .subject = endpoint.path};
   server.hosts = endpoint.hosts_or("localhost", 4222);
   if (auto problem = options.problem(server.secure); !problem.empty()) return endpoint.wrong(problem);
   if (auto& file = options.credentials_file; !file.empty()) {

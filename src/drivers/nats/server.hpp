@@ -34,9 +34,9 @@ struct CommonOptions : LoginOptions {
 struct Server {
   enum class Subject { one, pattern };
 
-  std::string name;  ///< Endpoint::name
+  std::string name;                ///< Endpoint::name
   std::vector<std::string> hosts;  ///< with ports
-  std::string user, password;  ///< a user without a password is a token
+  std::string user, password;      ///< a user without a password is a token
   bool secure = false;
   std::string subject;
   CommonOptions options;

@@ -27,7 +27,8 @@ struct BlockingConnection::Impl {
   bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
     constexpr milliseconds kSlice{250};
     for (;;) {
-      const auto left = std::min(std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()), kSlice).count();
+      const auto left =
+          std::min(std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()), kSlice).count();
       if (left <= 0 || (interrupted && interrupted())) return false;
       pollfd ready{.fd = PQsocket(connection.get()), .events = events, .revents = 0};
       if (::poll(&ready, 1, static_cast<int>(left)) != 0) return true;
@@ -38,7 +39,8 @@ struct BlockingConnection::Impl {
 BlockingConnection::BlockingConnection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 BlockingConnection::~BlockingConnection() = default;
 
-Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<std::string, std::string> keywords, milliseconds patience, std::string& state,
+Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<std::string, std::string> keywords,
+                                                                     milliseconds patience, std::string& state,
                                                                      std::function<bool()> interrupted) {
   auto impl = std::make_unique<Impl>();
   impl->interrupted = std::move(interrupted);
@@ -70,7 +72,9 @@ core::Error BlockingConnection::lost(const std::string& words) {
   return error;
 }
 
-bool BlockingConnection::is_broken() const { return impl_->broken || PQstatus(impl_->connection.get()) != CONNECTION_OK; }
+bool BlockingConnection::is_broken() const {
+  return impl_->broken || PQstatus(impl_->connection.get()) != CONNECTION_OK;
+}
 
 Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<Value>& values, milliseconds patience) {
   const auto until = std::chrono::steady_clock::now() + patience;
@@ -79,7 +83,8 @@ Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<V
   return read_answer(until);
 }
 
-Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundStatement> statements, milliseconds timeout) {
+Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundStatement> statements,
+                                                      milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   if (!PQenterPipelineMode(connection)) return lost(words_of(connection));
@@ -106,7 +111,8 @@ Result<std::vector<ResultColumn>> BlockingConnection::columns_of(const std::stri
   return columns;
 }
 
-Result<void> BlockingConnection::send(const std::string& sql, const std::string& name, const std::vector<Value>& values) {
+Result<void> BlockingConnection::send(const std::string& sql, const std::string& name,
+                                      const std::vector<Value>& values) {
   auto* connection = impl_->connection.get();
   std::vector<const char*> texts;
   std::vector<int> lengths, formats;
@@ -116,13 +122,16 @@ Result<void> BlockingConnection::send(const std::string& sql, const std::string&
     formats.push_back(value.binary);
   }
   const auto count = static_cast<int>(values.size());
-  const bool sent = name.empty() ? PQsendQueryParams(connection, sql.c_str(), count, nullptr, texts.data(), lengths.data(), formats.data(), 1)
-                                 : PQsendQueryPrepared(connection, name.c_str(), count, texts.data(), lengths.data(), formats.data(), 1);
+  const bool sent =
+      name.empty()
+          ? PQsendQueryParams(connection, sql.c_str(), count, nullptr, texts.data(), lengths.data(), formats.data(), 1)
+          : PQsendQueryPrepared(connection, name.c_str(), count, texts.data(), lengths.data(), formats.data(), 1);
   if (!sent) return lost(words_of(connection));
   return core::ok();
 }
 
-Result<std::string> BlockingConnection::prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline) {
+Result<std::string> BlockingConnection::prepared_name(const std::string& sql, std::size_t parameters,
+                                                      Deadline deadline) {
   auto* connection = impl_->connection.get();
   if (!impl_->statements) return std::string();
   if (impl_->statements->expire()) {
@@ -132,7 +141,8 @@ Result<std::string> BlockingConnection::prepared_name(const std::string& sql, st
   auto& entry = impl_->statements->use(sql);
   if (!entry.name.empty() || !entry.is_frequent()) return entry.name;
   auto name = impl_->statements->new_name();
-  if (!PQsendPrepare(connection, name.c_str(), sql.c_str(), static_cast<int>(parameters), nullptr)) return lost(words_of(connection));
+  if (!PQsendPrepare(connection, name.c_str(), sql.c_str(), static_cast<int>(parameters), nullptr))
+    return lost(words_of(connection));
   FLEXI_TRY(read_answer(deadline));
   return entry.name = std::move(name);
 }
@@ -154,7 +164,9 @@ Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeou
   return read_answer(std::chrono::steady_clock::now() + timeout);
 }
 
-Result<std::size_t> BlockingConnection::copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, milliseconds timeout) {
+Result<std::size_t> BlockingConnection::copy_in(const std::string& sql,
+                                                const std::function<std::string_view()>& next_chunk,
+                                                milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
@@ -168,7 +180,8 @@ Result<std::size_t> BlockingConnection::copy_in(const std::string& sql, const st
   return static_cast<std::size_t>(answer.touched());
 }
 
-Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, milliseconds idle_timeout) {
+Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,
+                                          milliseconds idle_timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
   if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
@@ -207,7 +220,8 @@ Result<std::string_view> BlockingConnection::read_stream(milliseconds timeout) {
 }
 
 Result<void> BlockingConnection::write_stream(std::string_view message, milliseconds timeout) {
-  if (PQputCopyData(impl_->connection.get(), message.data(), static_cast<int>(message.size())) != 1) return lost(words_of(impl_->connection.get()));
+  if (PQputCopyData(impl_->connection.get(), message.data(), static_cast<int>(message.size())) != 1)
+    return lost(words_of(impl_->connection.get()));
   return flush(std::chrono::steady_clock::now() + timeout);
 }
 
@@ -218,9 +232,13 @@ Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
   return core::ok();
 }
 
-bool BlockingConnection::is_in_transaction() const { return PQtransactionStatus(impl_->connection.get()) != PQTRANS_IDLE; }
+bool BlockingConnection::is_in_transaction() const {
+  return PQtransactionStatus(impl_->connection.get()) != PQTRANS_IDLE;
+}
 
-void BlockingConnection::set_interrupted(std::function<bool()> interrupted) { impl_->interrupted = std::move(interrupted); }
+void BlockingConnection::set_interrupted(std::function<bool()> interrupted) {
+  impl_->interrupted = std::move(interrupted);
+}
 
 bool BlockingConnection::is_alive() {
   pollfd closed{.fd = PQsocket(impl_->connection.get()), .events = POLLRDHUP, .revents = 0};
@@ -257,7 +275,9 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline, std::vector<Resu
     if (status == PGRES_PIPELINE_ABORTED) continue;
     for (int i = 0; columns && i < PQnfields(result); ++i)
       columns->push_back({.name = PQfname(result, i), .type = PQftype(result, i), .modifier = PQfmod(result, i)});
-    if (status == PGRES_PIPELINE_SYNC || status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) break;
+    if (status == PGRES_PIPELINE_SYNC || status == PGRES_COPY_IN || status == PGRES_COPY_OUT ||
+        status == PGRES_COPY_BOTH)
+      break;
     if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK) {
       if (answer) answer = std::move(rows);
     } else {

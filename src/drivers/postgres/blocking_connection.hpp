@@ -28,36 +28,44 @@ struct ResultColumn {
   friend bool operator==(const ResultColumn&, const ResultColumn&) = default;
 };
 
-/// A connection for a thread that may wait: what the sources and destinations of others have. Each statement is a transaction unless it is told otherwise.
-/// Lifetime/threads: one thread at a time
+/// A connection for a thread that may wait: what the sources and destinations of others have. Each statement is a
+/// transaction unless it is told otherwise. Lifetime/threads: one thread at a time
 class BlockingConnection {
  public:
   /// @param keywords libpq's, of one host
   /// @param state    the SQLSTATE, where the server refuses
   /// @param interrupted polled during every wait of this connection; true ends the wait like a timeout
-  static core::Result<std::unique_ptr<BlockingConnection>> open(std::map<std::string, std::string> keywords, std::chrono::milliseconds patience,
-                                                                std::string& state, std::function<bool()> interrupted = {});
+  static core::Result<std::unique_ptr<BlockingConnection>> open(std::map<std::string, std::string> keywords,
+                                                                std::chrono::milliseconds patience, std::string& state,
+                                                                std::function<bool()> interrupted = {});
   ~BlockingConnection();
 
   /// One statement; binary results.
-  /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the connection is of no use any more
+  /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the
+  /// connection is of no use any more
   core::Result<Rows> ask(const std::string& sql, const std::vector<Value>& values, std::chrono::milliseconds patience);
-  /// As ask() for each, in one round trip and one transaction. @return the first error, after which no statement has run
-  core::Result<std::vector<Rows>> ask_all(std::span<const BoundStatement> statements, std::chrono::milliseconds timeout);
+  /// As ask() for each, in one round trip and one transaction. @return the first error, after which no statement has
+  /// run
+  core::Result<std::vector<Rows>> ask_all(std::span<const BoundStatement> statements,
+                                          std::chrono::milliseconds timeout);
   /// Runs one query, and describes its result.
   core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
   /// Runs COPY … FROM STDIN. @param next_chunk empty at the end. @return how many rows it has inserted
-  core::Result<std::size_t> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk, std::chrono::milliseconds timeout);
+  core::Result<std::size_t> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk,
+                                    std::chrono::milliseconds timeout);
   /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
-  core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row, std::chrono::milliseconds idle_timeout);
-  /// After run() of START_REPLICATION. @return the next message, valid until the next call; empty: none came in time; an Error if the stream has ended
+  core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,
+                              std::chrono::milliseconds idle_timeout);
+  /// After run() of START_REPLICATION. @return the next message, valid until the next call; empty: none came in time;
+  /// an Error if the stream has ended
   core::Result<std::string_view> read_stream(std::chrono::milliseconds timeout);
   core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
   /// Does nothing behind a pooler, where the setting would leak to other clients.
   core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
-  /// From now on, ask() prepares the statements that it is given often. Does nothing behind a pooler, where each may reach another session.
+  /// From now on, ask() prepares the statements that it is given often. Does nothing behind a pooler, where each may
+  /// reach another session.
   core::Result<void> cache_statements(std::chrono::milliseconds timeout);
   /// The SQLSTATE of the last statement that failed; empty: the connection did.
   const std::string& state() const { return state_; }

@@ -15,7 +15,8 @@ using core::Result;
 namespace {
 
 std::string select_from(std::string_view table) {
-  return "SELECT seq, id, action, payload, reason, attempts, accepted_at, dead_at, answer FROM " + std::string(table) + " WHERE ";
+  return "SELECT seq, id, action, payload, reason, attempts, accepted_at, dead_at, answer FROM " + std::string(table) +
+         " WHERE ";
 }
 
 Result<DeadLetterRow> read_row(const Statement& row) {
@@ -46,8 +47,10 @@ Result<std::pair<std::int64_t, std::int64_t>> parse_cursor(std::string_view text
 
 }  // namespace
 
-Result<core::KnownIds> find_ids(Connection& connection, const std::vector<core::MessageId>& ids, std::string_view query) {
-  if (ids.size() > core::KnownIds::kMost) return core::invalid_argument("at most " + std::to_string(core::KnownIds::kMost) + " ids at once");
+Result<core::KnownIds> find_ids(Connection& connection, const std::vector<core::MessageId>& ids,
+                                std::string_view query) {
+  if (ids.size() > core::KnownIds::kMost)
+    return core::invalid_argument("at most " + std::to_string(core::KnownIds::kMost) + " ids at once");
   core::KnownIds known;
   auto row = connection.use(query);
   for (auto& id : ids) {
@@ -59,7 +62,8 @@ Result<core::KnownIds> find_ids(Connection& connection, const std::vector<core::
   return known;
 }
 
-Result<core::DeadLetterPage> list_dead_letters(Connection& connection, std::string_view table, unsigned limit, std::string_view cursor) {
+Result<core::DeadLetterPage> list_dead_letters(Connection& connection, std::string_view table, unsigned limit,
+                                               std::string_view cursor) {
   std::pair before(std::numeric_limits<std::int64_t>::max(), std::numeric_limits<std::int64_t>::max());
   if (!cursor.empty()) {
     FLEXI_TRY(before, parse_cursor(cursor));
@@ -86,7 +90,8 @@ Result<DeadLetterRow> find_dead_letter(Connection& connection, std::string_view 
   DeadLetterRow row;
   std::optional<DeadLetterRow> exact;  // an action's name otherwise also selects the labels of its destinations
   std::set<std::string> actions;
-  auto rows = connection.use(select_from(table) + "id = ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1)");
+  auto rows =
+      connection.use(select_from(table) + "id = ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1)");
   rows.bind(1, key.id.str()).bind(2, std::string_view(key.action));
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
@@ -101,11 +106,12 @@ Result<DeadLetterRow> find_dead_letter(Connection& connection, std::string_view 
   return row;
 }
 
-Result<std::vector<core::DeadLetterKey>> next_dead_letters(Connection& connection, std::string_view table, const core::DeadLetterSweep& sweep,
-                                                           std::int64_t limit) {
+Result<std::vector<core::DeadLetterKey>> next_dead_letters(Connection& connection, std::string_view table,
+                                                           const core::DeadLetterSweep& sweep, std::int64_t limit) {
   std::vector<core::DeadLetterKey> keys;
-  auto rows = connection.use("SELECT id, action, reason FROM " + std::string(table) +
-                             " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1) ORDER BY dead_at, seq");
+  auto rows = connection.use(
+      "SELECT id, action, reason FROM " + std::string(table) +
+      " WHERE dead_at <= ?1 AND (?2 = '' OR action = ?2 OR instr(action, ?2 || '@') = 1) ORDER BY dead_at, seq");
   rows.bind(1, core::to_unix_micros(sweep.before)).bind(2, std::string_view(sweep.action));
   for (;;) {
     FLEXI_TRY(auto found, rows.step());

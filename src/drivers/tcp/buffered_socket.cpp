@@ -66,7 +66,8 @@ Result<bool> BufferedSocket::wait_for(const bool& done, Clock::time_point deadli
     const auto now = Clock::now();
     if (now >= deadline) return false;
     const auto check_at = now + kInterruptInterval;
-    if (context.run_one_until(std::min(deadline, check_at)) == 0 && check_at < deadline && impl_->interrupted && impl_->interrupted())
+    if (context.run_one_until(std::min(deadline, check_at)) == 0 && check_at < deadline && impl_->interrupted &&
+        impl_->interrupted())
       return core::unavailable("stopped while waiting for the server");
   }
   return true;
@@ -78,7 +79,8 @@ Result<void> BufferedSocket::connect(std::string_view address, Clock::time_point
   if (!authority) return core::unavailable(authority.error().message);
   state.host = authority.value().host;
   error_code error;
-  const auto entries = asio::ip::tcp::resolver(state.context).resolve(state.host, std::to_string(authority.value().port), error);
+  const auto entries =
+      asio::ip::tcp::resolver(state.context).resolve(state.host, std::to_string(authority.value().port), error);
   auto failure = error.message();
   auto untried = static_cast<int>(entries.size());
   for (auto& entry : entries) {
@@ -103,10 +105,11 @@ Result<void> BufferedSocket::start_tls(std::shared_ptr<const runtime::net::Tls> 
   auto& state = *impl_;
   if (!input_.empty()) return core::unavailable("TLS: the server sent unexpected plain text");
   state.setup_done = false;
-  asio::co_spawn(state.context, state.stream->connect(std::move(tls), state.host), [&state](std::exception_ptr thrown, std::string failure) {
-    state.setup_failure = thrown ? "the handshake failed" : std::move(failure);
-    state.setup_done = true;
-  });
+  asio::co_spawn(state.context, state.stream->connect(std::move(tls), state.host),
+                 [&state](std::exception_ptr thrown, std::string failure) {
+                   state.setup_failure = thrown ? "the handshake failed" : std::move(failure);
+                   state.setup_done = true;
+                 });
   FLEXI_TRY(const bool done, wait_for(state.setup_done, deadline));
   if (done && state.setup_failure.empty()) return core::ok();
   return core::unavailable("TLS: " + (done ? state.setup_failure : "the handshake timed out"));
@@ -116,11 +119,12 @@ void BufferedSocket::start_write() {
   auto& state = *impl_;
   if (output_.empty() || !state.write_buffer.empty() || state.write_error) return;
   state.write_buffer.swap(output_);
-  asio::co_spawn(state.context, state.stream->write(asio::buffer(state.write_buffer), state.write_error), [this](std::exception_ptr thrown, std::size_t) {
-    if (thrown) impl_->stream->close();
-    impl_->write_buffer.clear();
-    start_write();
-  });
+  asio::co_spawn(state.context, state.stream->write(asio::buffer(state.write_buffer), state.write_error),
+                 [this](std::exception_ptr thrown, std::size_t) {
+                   if (thrown) impl_->stream->close();
+                   impl_->write_buffer.clear();
+                   start_write();
+                 });
 }
 
 void BufferedSocket::start_read() {
@@ -131,10 +135,11 @@ void BufferedSocket::start_read() {
   if (input_.data() != buffer.data()) std::memmove(buffer.data(), input_.data(), kept);
   if (buffer.size() - kept < kMinReadBytes) buffer.resize(2 * buffer.size());
   input_ = {buffer.data(), kept};
-  asio::co_spawn(state.context, state.stream->read_some(asio::buffer(buffer) + kept, state.read_error), [&state](std::exception_ptr, std::size_t bytes) {
-    state.read_bytes = bytes;
-    state.read_done = true;
-  });
+  asio::co_spawn(state.context, state.stream->read_some(asio::buffer(buffer) + kept, state.read_error),
+                 [&state](std::exception_ptr, std::size_t bytes) {
+                   state.read_bytes = bytes;
+                   state.read_done = true;
+                 });
 }
 
 void BufferedSocket::send() {
@@ -149,7 +154,9 @@ Result<bool> BufferedSocket::receive(Clock::time_point deadline) {
   start_read();
   FLEXI_TRY(const bool done, wait_for(state.read_done, deadline));
   if (!done) return false;
-  if (state.read_bytes == 0) return core::unavailable(state.read_error == asio::error::eof ? "the server closed the connection" : state.read_error.message());
+  if (state.read_bytes == 0)
+    return core::unavailable(state.read_error == asio::error::eof ? "the server closed the connection"
+                                                                  : state.read_error.message());
   state.read_started = state.read_done = false;
   input_ = {input_.data(), input_.size() + state.read_bytes};
   return true;

@@ -14,8 +14,8 @@ namespace flexi::drivers::tcp {
 
 using Clock = std::chrono::steady_clock;
 
-/// A blocking client connection for pipelined protocols. It reads while it writes, so a large request cannot deadlock against its replies.
-/// Every error is `unavailable`, states only the cause, and leaves the socket unusable.
+/// A blocking client connection for pipelined protocols. It reads while it writes, so a large request cannot deadlock
+/// against its replies. Every error is `unavailable`, states only the cause, and leaves the socket unusable.
 /// Lifetime/threads: one thread, which it blocks
 class BufferedSocket {
  public:

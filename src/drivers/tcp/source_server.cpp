@@ -17,26 +17,32 @@ using namespace std::chrono_literals;
 void ListenOptions::describe(runtime::OptionVisitor& v) {
   v.field("certificate_file", tls.certificate_file, "With TLS: PEM file with the certificate chain");
   v.field("key_file", tls.key_file, "With TLS: PEM file with its key");
-  v.field("ca_file", tls.ca_file, "With TLS: PEM file with the authorities that must have signed a client's certificate; empty: clients need none");
+  v.field(
+      "ca_file", tls.ca_file,
+      "With TLS: PEM file with the authorities that must have signed a client's certificate; empty: clients need none");
   v.field("max_connections", max_connections, "Open connections; further ones wait", {.least = 1, .most = 50'000});
 }
 
-Result<ListenAddress> ListenAddress::of(const Endpoint& endpoint, std::uint16_t default_port, bool secure, ListenOptions options) {
+Result<ListenAddress> ListenAddress::of(const Endpoint& endpoint, std::uint16_t default_port, bool secure,
+                                        ListenOptions options) {
   if (endpoint.hosts.size() != 1 || !endpoint.user.empty())
-    return endpoint.wrong("needs one address to listen on, such as 127.0.0.1:" + std::to_string(default_port) + ", or 0.0.0.0 for all");
+    return endpoint.wrong("needs one address to listen on, such as 127.0.0.1:" + std::to_string(default_port) +
+                          ", or 0.0.0.0 for all");
   const auto local = runtime::net::parse_listen(endpoint.hosts.front(), default_port);
   if (!local) return endpoint.wrong(local.error().message);
   const auto& files = options.tls;
   if (!secure && !(files.certificate_file + files.key_file + files.ca_file).empty())
     return endpoint.wrong("options of TLS require the scheme " + endpoint.scheme + "s");
-  if (secure && (files.certificate_file.empty() || files.key_file.empty())) return endpoint.wrong("TLS requires the options certificate_file and key_file");
+  if (secure && (files.certificate_file.empty() || files.key_file.empty()))
+    return endpoint.wrong("TLS requires the options certificate_file and key_file");
   if (const auto problems = secure ? Tls::check(Tls::End::server, files) : runtime::Problems(); !problems.empty())
     return endpoint.wrong(problems.front().path + ": " + problems.front().message);
   return ListenAddress{endpoint.name, local.value(), secure, std::move(options)};
 }
 
 core::Error ListenAddress::cannot_listen(const boost::system::error_code& error) const {
-  return core::unavailable(name + ": cannot listen there: " + error.message() + (error == asio::error::access_denied ? " (choose a port above 1023)" : ""));
+  return core::unavailable(name + ": cannot listen there: " + error.message() +
+                           (error == asio::error::access_denied ? " (choose a port above 1023)" : ""));
 }
 
 Result<std::string> ListenAddress::probe() const {
@@ -79,7 +85,9 @@ Result<void> SourceServer::listen(Serve serve, std::string protocol) {
 }
 
 std::string sender_text(const asio::ip::address& address) {
-  return address.is_v6() && address.to_v6().is_v4_mapped() ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string() : address.to_string();
+  return address.is_v6() && address.to_v6().is_v4_mapped()
+             ? asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6()).to_string()
+             : address.to_string();
 }
 
 asio::awaitable<void> SourceServer::accept() {
@@ -94,11 +102,13 @@ asio::awaitable<void> SourceServer::accept() {
         socket.set_option(asio::socket_base::keep_alive(true), error);
         socket.set_option(asio::ip::tcp::no_delay(true), error);
         tasks_.spawn(serve(connections_.insert(connections_.end(),
-                                               Connection{.stream = runtime::net::Stream(std::move(socket)), .sender = sender_text(peer.address())})));
+                                               Connection{.stream = runtime::net::Stream(std::move(socket)),
+                                                          .sender = sender_text(peer.address())})));
         continue;
       }
     }
-    warn(error ? "connections cannot be accepted: " + error.message() : "max_connections is reached, and further connections wait");
+    warn(error ? "connections cannot be accepted: " + error.message()
+               : "max_connections is reached, and further connections wait");
     pause.expires_after(50ms);
     co_await pause.async_wait(asio::use_awaitable);
   }
@@ -108,7 +118,8 @@ asio::awaitable<void> SourceServer::serve(std::list<Connection>::iterator connec
   const std::shared_ptr<void> erase(nullptr, [this, connection](void*) { connections_.erase(connection); });
   if (tls_) {
     connection->deadline = Clock::now() + 10s;
-    if (const auto failure = co_await connection->stream.accept(tls_); !failure.empty()) co_return warn("a TLS handshake has failed: " + failure);
+    if (const auto failure = co_await connection->stream.accept(tls_); !failure.empty())
+      co_return warn("a TLS handshake has failed: " + failure);
     connection->deadline = Clock::time_point::max();
   }
   co_await serve_(*connection);

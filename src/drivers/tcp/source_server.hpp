@@ -24,8 +24,10 @@ struct ListenAddress {
   bool secure;
   ListenOptions options;
 
-  /// @return invalid_argument unless it has one host, which is an IP address, "*" or "localhost", and the files that its scheme needs
-  static core::Result<ListenAddress> of(const Endpoint& endpoint, std::uint16_t default_port, bool secure, ListenOptions options);
+  /// @return invalid_argument unless it has one host, which is an IP address, "*" or "localhost", and the files that
+  /// its scheme needs
+  static core::Result<ListenAddress> of(const Endpoint& endpoint, std::uint16_t default_port, bool secure,
+                                        ListenOptions options);
   /// Whether this machine has the address. One that is in use counts, because our own server may be running.
   core::Result<std::string> probe() const;
   core::Error cannot_listen(const boost::system::error_code& error) const;
@@ -37,8 +39,8 @@ bool accepts_any_sender(const Endpoint& endpoint);
 /// For Origin::sender. An IPv4 peer of an IPv6 socket is written as IPv4.
 std::string sender_text(const boost::asio::ip::address& address);
 
-/// Serves the connections of a source that listens. They are coroutines on the source's thread, and run only within run().
-/// Lifetime/threads: the source's thread; the destructor closes all connections
+/// Serves the connections of a source that listens. They are coroutines on the source's thread, and run only within
+/// run(). Lifetime/threads: the source's thread; the destructor closes all connections
 class SourceServer {
  public:
   using Clock = std::chrono::steady_clock;
@@ -46,13 +48,14 @@ class SourceServer {
   struct Connection {
     runtime::net::Stream stream;
     Clock::time_point deadline = Clock::time_point::max();  ///< it is closed then
-    std::string sender{};  ///< sender_text() of the peer
+    std::string sender{};                                   ///< sender_text() of the peer
   };
   /// Returns a coroutine, and must not be one with captures.
   using Serve = std::function<boost::asio::awaitable<void>(Connection&)>;
 
   /// @param notice receives a warning about a refused connection, at most once a minute
-  SourceServer(ListenAddress address, std::function<void(std::string_view)> notice) : address_(std::move(address)), notice_(std::move(notice)) {}
+  SourceServer(ListenAddress address, std::function<void(std::string_view)> notice)
+      : address_(std::move(address)), notice_(std::move(notice)) {}
   ~SourceServer();
 
   /// @param protocol offered by ALPN

@@ -24,25 +24,34 @@ constexpr std::int64_t kLatestMicros = 8'000'000'000'000'000;  // the year 2223;
 bool is_secret(std::string_view given, std::string_view secret) {
   if (secret.empty() || given.size() != secret.size()) return false;
   volatile unsigned char difference = 0;
-  for (std::size_t i = 0; i < given.size(); ++i) difference = difference | static_cast<unsigned char>(given[i] ^ secret[i]);
+  for (std::size_t i = 0; i < given.size(); ++i)
+    difference = difference | static_cast<unsigned char>(given[i] ^ secret[i]);
   return difference == 0;
 }
 
-/// By its looks: three parts of base64url, of which the first is a JSON object (JWT). Whether it is valid only the authentication service can say.
+/// By its looks: three parts of base64url, of which the first is a JSON object (JWT). Whether it is valid only the
+/// authentication service can say.
 bool may_be_login_token(std::string_view text) {
-  if (!text.starts_with("eyJ") || text.size() > CallContext::kMaxBearerBytes || std::count(text.begin(), text.end(), '.') != 2) return false;
-  return std::all_of(text.begin(), text.end(),
-                     [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.'; });
+  if (!text.starts_with("eyJ") || text.size() > CallContext::kMaxBearerBytes ||
+      std::count(text.begin(), text.end(), '.') != 2)
+    return false;
+  return std::all_of(text.begin(), text.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+           c == '.';
+  });
 }
 
 bool may_be_credential(std::string_view text) {
   return text.starts_with(core::kKeyPrefix) ? text.size() <= CallContext::kMaxBearerBytes : may_be_login_token(text);
 }
 
-core::Error wrong(std::string_view name, std::string_view what) { return core::invalid_argument(std::string(name).append(what)); }
+core::Error wrong(std::string_view name, std::string_view what) {
+  return core::invalid_argument(std::string(name).append(what));
+}
 
 core::Error differ(const Claims& claims, std::string_view name, std::string_view own) {
-  return wrong(name, std::string(" and ").append(claims.names.message).append("'s ").append(own).append(" differ: give one"));
+  return wrong(name,
+               std::string(" and ").append(claims.names.message).append("'s ").append(own).append(" differ: give one"));
 }
 
 Result<void> read_caller(const Claims& claims, const House& house, bool has_token, CallContext& context) {
@@ -62,18 +71,21 @@ Result<void> read_caller(const Claims& claims, const House& house, bool has_toke
 }
 
 Result<void> read_id(const Claims& claims, bool believed, Admitted& out) {
-  if (claims.key.data() && claims.own_key.data() && claims.key != claims.own_key) return differ(claims, claims.names.key, "id");
+  if (claims.key.data() && claims.own_key.data() && claims.key != claims.own_key)
+    return differ(claims, claims.names.key, "id");
   const auto& caller = out.context.caller;
   const bool queued = claims.from == From::queue;
   out.id_from_caller = claims.key.data() || claims.own_key.data();
   if (claims.peer_id.data() && (claims.door == Door::services || (queued && !out.id_from_caller))) {
     // A broker has scoped the key already; a stranger must not name an administrator's.
     const bool is_forwarded = believed && (claims.peer_id.starts_with("~user:") || claims.peer_id.starts_with("~key:"));
-    if (!queued && !is_forwarded && caller.empty() && claims.peer_id.starts_with('~')) return wrong(claims.names.peer_id, " must not begin with '~'");
+    if (!queued && !is_forwarded && caller.empty() && claims.peer_id.starts_with('~'))
+      return wrong(claims.names.peer_id, " must not begin with '~'");
     FLEXI_TRY(out.id, core::MessageId::parse(claims.peer_id, claims.names.peer_id));
   } else if (out.id_from_caller) {
     const bool own = claims.own_key.data();
-    FLEXI_TRY(out.id, core::MessageId::from_key(own ? claims.own_key : claims.key, caller, own ? "id" : claims.names.key));
+    FLEXI_TRY(out.id,
+              core::MessageId::from_key(own ? claims.own_key : claims.key, caller, own ? "id" : claims.names.key));
   } else {
     out.id = core::MessageId::generate();
   }
@@ -113,7 +125,8 @@ Result<core::Timestamp> read_time(const Claims& claims, core::Timestamp otherwis
     return otherwise;
   }
   if (micros >= 0 && micros <= kLatestMicros) return core::from_unix_micros(micros);
-  return wrong(claims.names.accepted_at, " must be an RFC 3339 time such as 2026-11-24T09:30:00Z, or microseconds since 1970");
+  return wrong(claims.names.accepted_at,
+               " must be an RFC 3339 time such as 2026-11-24T09:30:00Z, or microseconds since 1970");
 }
 
 /// What a broker says of the message: when it was accepted, where it has been, and who logs in from where.
@@ -124,14 +137,16 @@ Result<void> read_journey(const Claims& claims, bool believed, const Now& now, A
   out.accepted_at = std::min(now.wall, then);  // a peer's clock may be ahead of ours
   if (claims.door == Door::broker) return core::ok();
   if (core::may_be_hops(claims.hops)) out.context.hops = claims.hops;
-  if (claims.action == core::actions::kAuth && !claims.client.empty() && claims.client.size() <= kMaxAddressBytes) out.context.client = claims.client;
+  if (claims.action == core::actions::kAuth && !claims.client.empty() && claims.client.size() <= kMaxAddressBytes)
+    out.context.client = claims.client;
   return core::ok();
 }
 
 Result<void> read_delay(const Claims& claims, const Now& now, Admitted& out) {
   if (!claims.deliver_at.data()) return core::ok();
   constexpr auto kLongest = std::chrono::hours(24 * 366);
-  if (claims.door != Door::broker) return wrong(claims.names.deliver_at, " is for the broker, whose queue keeps the message: POST /handle");
+  if (claims.door != Door::broker)
+    return wrong(claims.names.deliver_at, " is for the broker, whose queue keeps the message: POST /handle");
   auto time = core::parse_rfc3339(claims.deliver_at);
   if (!time) return wrong(claims.names.deliver_at, " must be an RFC 3339 time such as 2026-11-24T09:30:00Z");
   if (time.value() > now.wall + kLongest) return wrong(claims.names.deliver_at, " must be within a year");
@@ -143,7 +158,8 @@ Steady deadline_of(const Claims& claims, const House& house, const Now& now) {
   // A tail goes on until somebody leaves.
   if (claims.action == core::actions::kLogsTail) return claims.latest;
   if (!claims.timeout && claims.latest != Steady::max()) return claims.latest;
-  return std::min(claims.latest, now.steady + (claims.timeout ? std::min(*claims.timeout, house.max_timeout) : house.default_timeout));
+  return std::min(claims.latest,
+                  now.steady + (claims.timeout ? std::min(*claims.timeout, house.max_timeout) : house.default_timeout));
 }
 
 bool is_of_a_service(std::string_view action) { return core::find_action(action) || core::is_administrative(action); }
@@ -161,7 +177,8 @@ core::Handler& Handlers::handler_of(std::string_view action) const {
   return door_to(action) == Door::broker ? *broker : *services;
 }
 
-House house_of(const Ingress& ingress, core::Via way, std::chrono::milliseconds default_timeout, std::chrono::milliseconds max_timeout) {
+House house_of(const Ingress& ingress, core::Via way, std::chrono::milliseconds default_timeout,
+               std::chrono::milliseconds max_timeout) {
   const auto& process = ingress.process;
   return {.way = way,
           .admin_token = process.admin_token,
@@ -200,7 +217,8 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   out.context.from_this_machine = claims.from == From::here;
   out.context.preauthorized = is_ours && claims.peer_id.data();
   out.context.deadline = deadline_of(claims, house, now);
-  if (out.context.deadline <= now.steady) return core::deadline_exceeded("the request's deadline passed before it was handled");
+  if (out.context.deadline <= now.steady)
+    return core::deadline_exceeded("the request's deadline passed before it was handled");
   return out;
 }
 
@@ -215,7 +233,8 @@ Result<void> check_administrator(const Claims& claims, const House& house) {
   if (house.admin_token.empty() && house.token_always)
     return core::unauthenticated("in production, administration requires a token: set admin_token_file on the server");
   if (house.admin_token.empty())
-    return core::permission_denied("administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE on the server");
+    return core::permission_denied(
+        "administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE on the server");
   return core::unauthenticated(std::string("administration requires ").append(claims.names.token));
 }
 
@@ -235,7 +254,8 @@ std::string_view bearer_of(std::string_view authorization) {
 }
 
 void log_failure(runtime::LogSink& log, const Failed& failed, const core::Error& error) {
-  if (error.detail.empty() && error.kind != core::ErrorKind::internal && error.kind != core::ErrorKind::unavailable) return;
+  if (error.detail.empty() && error.kind != core::ErrorKind::internal && error.kind != core::ErrorKind::unavailable)
+    return;
   log.write(failed.own_call ? runtime::LogLevel::debug : runtime::LogLevel::warning, "request failed",
             {{"action", failed.action},
              {"id", error.id.empty() ? failed.id : std::string_view(error.id)},

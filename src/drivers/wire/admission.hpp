@@ -5,8 +5,8 @@
 
 #include "drivers/wire/ingress.hpp"
 
-// Whom to believe about a message, by whichever transport it comes: who calls, its id, its time, its way, its deadline. A transport says what its
-// wire said, and has nothing of this to decide. Any thread; nothing here waits.
+// Whom to believe about a message, by whichever transport it comes: who calls, its id, its time, its way, its deadline.
+// A transport says what its wire said, and has nothing of this to decide. Any thread; nothing here waits.
 
 namespace flexi::drivers::wire {
 
@@ -38,8 +38,8 @@ enum class From {
 /// What a wire calls the words of a caller, for errors.
 struct Names {
   std::string_view key, peer_id, via, ack, accepted_at;
-  std::string_view message;  ///< in which a caller may say the same: "the body"
-  std::string_view token;    ///< what administration wants
+  std::string_view message;       ///< in which a caller may say the same: "the body"
+  std::string_view token;         ///< what administration wants
   std::string_view deliver_at{};  ///< empty: a message can't be delayed by this wire
 };
 
@@ -49,21 +49,22 @@ struct Claims {
   Door door = Door::broker;
   From from = From::elsewhere;
   std::string_view action{};
-  std::string_view bearer{};       ///< what stands behind "Bearer"
-  std::string_view process_key{};  ///< Process::process_key, of who knows it
-  std::string_view address{};      ///< of who connects, without a port
+  std::string_view bearer{};          ///< what stands behind "Bearer"
+  std::string_view process_key{};     ///< Process::process_key, of who knows it
+  std::string_view address{};         ///< of who connects, without a port
   std::string_view key{}, own_key{};  ///< the caller's own id of the message: beside it, and in it
   std::string_view peer_id{};         ///< the id that a broker, or a queue, knows the message by
   std::string_view via{}, ack{};
   std::optional<core::Via> own_via{};  ///< as it stands in the message
   std::optional<core::Ack> own_ack{};
-  std::string_view accepted_at{};         ///< RFC 3339, or microseconds since 1970
-  std::int64_t accepted_at_micros = 0;    ///< the same where the wire has a number; 0: nothing was said
-  std::string_view deliver_at{};          ///< RFC 3339
-  std::string_view hops{}, client{};      ///< as in CallContext
+  std::string_view accepted_at{};       ///< RFC 3339, or microseconds since 1970
+  std::int64_t accepted_at_micros = 0;  ///< the same where the wire has a number; 0: nothing was said
+  std::string_view deliver_at{};        ///< RFC 3339
+  std::string_view hops{}, client{};    ///< as in CallContext
   core::TraceContext trace{};
   std::optional<std::chrono::milliseconds> timeout{};
-  core::CallContext::Clock::time_point latest = core::CallContext::Clock::time_point::max();  ///< a deadline that the transport keeps itself
+  /// A deadline that the transport keeps itself.
+  core::CallContext::Clock::time_point latest = core::CallContext::Clock::time_point::max();
 };
 
 /// What the rules of one server are.
@@ -74,7 +75,8 @@ struct House {
   bool peers = true;  ///< whoever calls the services is a broker: false where the broker is here, and strangers with it
   std::chrono::milliseconds default_timeout{10'000}, max_timeout{60'000};
 };
-House house_of(const Ingress& ingress, core::Via way, std::chrono::milliseconds default_timeout, std::chrono::milliseconds max_timeout);
+House house_of(const Ingress& ingress, core::Via way, std::chrono::milliseconds default_timeout,
+               std::chrono::milliseconds max_timeout);
 
 struct Now {
   core::Timestamp wall = std::chrono::system_clock::now();
@@ -95,7 +97,8 @@ struct Admitted {
   void complete(core::Request& request, core::CallContext& beside) &&;
 };
 
-/// @return invalid_argument that names what is wrong; unauthenticated or permission_denied where the action is not for this caller;
+/// @return invalid_argument that names what is wrong; unauthenticated or permission_denied where the action is not for
+/// this caller;
 ///         deadline_exceeded where its time is over
 core::Result<Admitted> admit(const Claims& claims, const House& house, const Now& now = {});
 
@@ -113,8 +116,8 @@ struct Failed {
   const core::TraceContext& trace;
   bool own_call = false;
 };
-/// Writes what its caller must not read, every bug, and every service that is down. One warning per failed request: where this process is the
-/// broker that calls, the broker's door says it.
+/// Writes what its caller must not read, every bug, and every service that is down. One warning per failed request:
+/// where this process is the broker that calls, the broker's door says it.
 void log_failure(runtime::LogSink& log, const Failed& failed, const core::Error& error);
 
 }  // namespace flexi::drivers::wire

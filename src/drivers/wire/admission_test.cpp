@@ -14,12 +14,19 @@ using namespace std::chrono_literals;
 using core::Ack;
 using core::Via;
 
-constexpr Names kNames{.key = "Key", .peer_id = "Peer-Id", .via = "Via", .ack = "Ack", .accepted_at = "Accepted-At", .message = "the body", .token = "a token"};
+constexpr Names kNames{.key = "Key",
+                       .peer_id = "Peer-Id",
+                       .via = "Via",
+                       .ack = "Ack",
+                       .accepted_at = "Accepted-At",
+                       .message = "the body",
+                       .token = "a token"};
 constexpr std::string_view kLogin = "eyJhbGciOiJIUzI1NiJ9.e30.x";
 const Now kNow{core::from_unix_micros(1'795'000'000'000'000), core::CallContext::Clock::time_point(1000s)};
 
 /// A process with a broker, which strangers reach; and a service alone, which only brokers reach.
-const House kBroker{.way = Via::grpc, .admin_token = "token", .process_key = "own", .login_tokens = true, .peers = false};
+const House kBroker{
+    .way = Via::grpc, .admin_token = "token", .process_key = "own", .login_tokens = true, .peers = false};
 const House kAlone{.way = Via::grpc, .admin_token = "token", .process_key = "own"};
 
 struct Row {
@@ -32,13 +39,17 @@ template <std::size_t size>
 void check(const House& house, const Row (&rows)[size], std::string (*tell)(const Admitted&)) {
   for (auto& row : rows) {
     const auto admitted = admit(row.claims, house, kNow);
-    const auto became = admitted ? tell(admitted.value()) : std::string(core::to_string(admitted.error().kind)) + ": " + admitted.error().message;
+    const auto became =
+        admitted ? tell(admitted.value())
+                 : std::string(core::to_string(admitted.error().kind)) + ": " + admitted.error().message;
     if (admitted) EXPECT_EQ(became, row.becomes) << row.what;
     else EXPECT_THAT(became, testing::StartsWith(row.becomes)) << row.what;
   }
 }
 
-std::string tell_caller(const Admitted& admitted) { return admitted.context.caller + (admitted.context.bearer.empty() ? "" : "to be asked"); }
+std::string tell_caller(const Admitted& admitted) {
+  return admitted.context.caller + (admitted.context.bearer.empty() ? "" : "to be asked");
+}
 
 TEST(Admission, WhoCalls) {
   check(kBroker,
@@ -46,13 +57,21 @@ TEST(Admission, WhoCalls) {
             {"a stranger", {.names = kNames, .action = "log"}, ""},
             {"the administrator", {.names = kNames, .action = "log", .bearer = "token"}, "admin"},
             {"a wrong token where none is wanted", {.names = kNames, .action = "log", .bearer = "tokem"}, ""},
-            {"a wrong token in a queue where none is wanted", {.names = kNames, .from = From::queue, .action = "log", .bearer = "tokem"}, ""},
+            {"a wrong token in a queue where none is wanted",
+             {.names = kNames, .from = From::queue, .action = "log", .bearer = "tokem"},
+             ""},
             {"a user", {.names = kNames, .action = "log", .bearer = kLogin}, "to be asked"},
-            {"a user in a queue", {.names = kNames, .from = From::queue, .action = "resize", .bearer = kLogin}, "to be asked"},
+            {"a user in a queue",
+             {.names = kNames, .from = From::queue, .action = "resize", .bearer = kLogin},
+             "to be asked"},
             {"nearly a user", {.names = kNames, .action = "log", .bearer = "eyJ.x.y.z"}, ""},
             {"administration from here", {.names = kNames, .from = From::here, .action = "logs.list"}, "admin"},
-            {"administration from elsewhere", {.names = kNames, .action = "logs.list"}, "unauthenticated: administration requires a token"},
-            {"administration from elsewhere, token", {.names = kNames, .action = "logs.list", .bearer = "token"}, "admin"},
+            {"administration from elsewhere",
+             {.names = kNames, .action = "logs.list"},
+             "unauthenticated: administration requires a token"},
+            {"administration from elsewhere, token",
+             {.names = kNames, .action = "logs.list", .bearer = "token"},
+             "admin"},
             {"administration with a wrong token",
              {.names = kNames, .from = From::here, .action = "logs.list", .bearer = "tokem"},
              "unauthenticated: the administrator's token is wrong"},
@@ -62,9 +81,15 @@ TEST(Admission, WhoCalls) {
             {"administration with an empty token",
              {.names = kNames, .from = From::here, .action = "logs.list", .bearer = ""},
              "unauthenticated: the administrator's token is wrong"},
-            {"administration by a user", {.names = kNames, .from = From::here, .action = "users.list", .bearer = kLogin}, "to be asked"},
-            {"administration by a queue", {.names = kNames, .from = From::queue, .action = "users.list"}, "unauthenticated: administration requires a token"},
-            {"administration by a queue, token", {.names = kNames, .from = From::queue, .action = "users.list", .bearer = "token"}, "admin"},
+            {"administration by a user",
+             {.names = kNames, .from = From::here, .action = "users.list", .bearer = kLogin},
+             "to be asked"},
+            {"administration by a queue",
+             {.names = kNames, .from = From::queue, .action = "users.list"},
+             "unauthenticated: administration requires a token"},
+            {"administration by a queue, token",
+             {.names = kNames, .from = From::queue, .action = "users.list", .bearer = "token"},
+             "admin"},
             {"administration by a user in a queue",
              {.names = kNames, .from = From::queue, .action = "users.list", .bearer = kLogin},
              "permission_denied: administration through a queue"},
@@ -73,34 +98,52 @@ TEST(Admission, WhoCalls) {
 }
 
 TEST(Admission, WhoCallsUnderOtherRules) {
-  const Claims here{.names = kNames, .from = From::here, .action = "logs.list"}, elsewhere{.names = kNames, .action = "logs.list"};
-  const Claims user{.names = kNames, .from = From::here, .action = "logs.list", .bearer = kLogin}, empty{.names = kNames, .action = "logs.list", .bearer = ""};
+  const Claims here{.names = kNames, .from = From::here, .action = "logs.list"},
+      elsewhere{.names = kNames, .action = "logs.list"};
+  const Claims user{.names = kNames, .from = From::here, .action = "logs.list", .bearer = kLogin},
+      empty{.names = kNames, .action = "logs.list", .bearer = ""};
   check({.way = Via::http},
         {{"no token, here", here, "admin"},
-         {"no token, elsewhere", elsewhere, "permission_denied: administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE"},
+         {"no token, elsewhere", elsewhere,
+          "permission_denied: administration from another machine requires a token: set FLEXI_ADMIN_TOKEN_FILE"},
          {"no token is nobody's", empty, "unauthenticated"}},
         tell_caller);
   check({.way = Via::http, .admin_token = "token", .token_always = true},
         {{"a token is always wanted", here, "unauthenticated: administration requires a token"}}, tell_caller);
-  check(kAlone, {{"nobody asks whose a login's token is", user, "unauthenticated: the administrator's token is wrong"}}, tell_caller);
+  check(kAlone, {{"nobody asks whose a login's token is", user, "unauthenticated: the administrator's token is wrong"}},
+        tell_caller);
 }
 
 TEST(Admission, WhereALoginComesFrom) {
   const auto tell = [](const Admitted& admitted) { return admitted.context.client; };
   const std::string long_address(65, '1');
-  const Claims login{.names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = "203.0.113.66"};
+  const Claims login{
+      .names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = "203.0.113.66"};
   check(kBroker,
         {{"a stranger does not say it", login, "192.0.2.1"},
          {"this process does",
-          {.names = kNames, .door = Door::services, .action = "auth", .process_key = "own", .address = "192.0.2.1", .client = "203.0.113.66"},
+          {.names = kNames,
+           .door = Door::services,
+           .action = "auth",
+           .process_key = "own",
+           .address = "192.0.2.1",
+           .client = "203.0.113.66"},
           "203.0.113.66"},
-         {"at the broker nobody does", {.names = kNames, .action = "auth", .process_key = "own", .address = "192.0.2.1", .client = "203.0.113.66"}, "192.0.2.1"}},
+         {"at the broker nobody does",
+          {.names = kNames, .action = "auth", .process_key = "own", .address = "192.0.2.1", .client = "203.0.113.66"},
+          "192.0.2.1"}},
         tell);
   check(kAlone,
         {{"a broker does", login, "203.0.113.66"},
-         {"a broker that says nothing", {.names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = ""}, "192.0.2.1"},
-         {"no address", {.names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = long_address}, "192.0.2.1"},
-         {"of a login alone", {.names = kNames, .door = Door::services, .action = "log", .address = "192.0.2.1", .client = "203.0.113.66"}, ""}},
+         {"a broker that says nothing",
+          {.names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = ""},
+          "192.0.2.1"},
+         {"no address",
+          {.names = kNames, .door = Door::services, .action = "auth", .address = "192.0.2.1", .client = long_address},
+          "192.0.2.1"},
+         {"of a login alone",
+          {.names = kNames, .door = Door::services, .action = "log", .address = "192.0.2.1", .client = "203.0.113.66"},
+          ""}},
         tell);
 }
 
@@ -114,9 +157,13 @@ TEST(Admission, UnderWhichId) {
             {"a key", {.names = kNames, .key = "k"}, "k, a key"},
             {"a key in the message", {.names = kNames, .own_key = "k"}, "k, a key"},
             {"the same twice", {.names = kNames, .key = "k", .own_key = "k"}, "k, a key"},
-            {"two keys", {.names = kNames, .key = "k", .own_key = "l"}, "invalid_argument: Key and the body's id differ: give one"},
+            {"two keys",
+             {.names = kNames, .key = "k", .own_key = "l"},
+             "invalid_argument: Key and the body's id differ: give one"},
             {"an administrator's key", {.names = kNames, .bearer = "token", .key = "k"}, "~admin~k, a key"},
-            {"a key that looks so", {.names = kNames, .key = "~admin~k"}, "invalid_argument: Key must not begin with '~'"},
+            {"a key that looks so",
+             {.names = kNames, .key = "~admin~k"},
+             "invalid_argument: Key must not begin with '~'"},
             {"a key that is none", {.names = kNames, .key = "a b"}, "invalid_argument: Key may contain"},
             {"an empty key", {.names = kNames, .own_key = ""}, "invalid_argument: id must not be empty"},
             {"a peer's id is nothing to the broker", {.names = kNames, .peer_id = "p"}, "new"},
@@ -126,10 +173,14 @@ TEST(Admission, UnderWhichId) {
             {"an administrator's id of a stranger",
              {.names = kNames, .door = Door::services, .peer_id = "~admin~k"},
              "invalid_argument: Peer-Id must not begin with '~'"},
-            {"an administrator's id", {.names = kNames, .door = Door::services, .bearer = "token", .peer_id = "~admin~k"}, "~admin~k"},
+            {"an administrator's id",
+             {.names = kNames, .door = Door::services, .bearer = "token", .peer_id = "~admin~k"},
+             "~admin~k"},
             {"the id that a queue knows it by", {.names = kNames, .from = From::queue, .peer_id = "q"}, "q"},
             {"a key in a queue", {.names = kNames, .from = From::queue, .key = "k", .peer_id = "q"}, "k, a key"},
-            {"an administrator's, queued by a broker", {.names = kNames, .door = Door::services, .from = From::queue, .peer_id = "~admin~k"}, "~admin~k"},
+            {"an administrator's, queued by a broker",
+             {.names = kNames, .door = Door::services, .from = From::queue, .peer_id = "~admin~k"},
+             "~admin~k"},
         },
         tell);
 }
@@ -142,13 +193,19 @@ TEST(Admission, ByWhichWay) {
             {"nothing is wished", {.names = kNames}, "auto"},
             {"a wish", {.names = kNames, .via = "rpc"}, "rpc"},
             {"a wish in the message", {.names = kNames, .own_via = Via::amqp}, "amqp"},
-            {"two wishes", {.names = kNames, .via = "rpc", .own_via = Via::amqp}, "invalid_argument: Via and the body's via differ: give one"},
+            {"two wishes",
+             {.names = kNames, .via = "rpc", .own_via = Via::amqp},
+             "invalid_argument: Via and the body's via differ: give one"},
             {"no way", {.names = kNames, .via = "pigeon"}, kWrong},
             {"past the broker: the way that it came", {.names = kNames, .door = Door::services}, "grpc"},
             {"a stranger does not say by which", {.names = kNames, .door = Door::services, .via = "amqp"}, "grpc"},
             {"nor is he corrected", {.names = kNames, .door = Door::services, .via = "pigeon"}, "grpc"},
-            {"this process does", {.names = kNames, .door = Door::services, .process_key = "own", .via = "amqp"}, "amqp"},
-            {"and is corrected", {.names = kNames, .door = Door::services, .process_key = "own", .via = "pigeon"}, kWrong},
+            {"this process does",
+             {.names = kNames, .door = Door::services, .process_key = "own", .via = "amqp"},
+             "amqp"},
+            {"and is corrected",
+             {.names = kNames, .door = Door::services, .process_key = "own", .via = "pigeon"},
+             kWrong},
         },
         tell);
   check(kAlone,
@@ -158,13 +215,17 @@ TEST(Admission, ByWhichWay) {
 }
 
 TEST(Admission, WhatTheAnswerMeans) {
-  const auto tell = [](const Admitted& admitted) { return std::string(admitted.ack ? core::to_string(*admitted.ack) : "the action's"); };
+  const auto tell = [](const Admitted& admitted) {
+    return std::string(admitted.ack ? core::to_string(*admitted.ack) : "the action's");
+  };
   check(kBroker,
         {{"nothing is said", {.names = kNames}, "the action's"},
          {"beside the message", {.names = kNames, .ack = "stored"}, "stored"},
          {"in the message", {.names = kNames, .own_ack = Ack::accepted}, "accepted"},
          {"past the broker", {.names = kNames, .door = Door::services, .ack = "stored"}, "stored"},
-         {"both", {.names = kNames, .ack = "stored", .own_ack = Ack::accepted}, "invalid_argument: Ack and the body's ack differ: give one"},
+         {"both",
+          {.names = kNames, .ack = "stored", .own_ack = Ack::accepted},
+          "invalid_argument: Ack and the body's ack differ: give one"},
          {"neither", {.names = kNames, .ack = "perhaps"}, "invalid_argument: Ack must be accepted or stored"}},
         tell);
 }
@@ -172,9 +233,11 @@ TEST(Admission, WhatTheAnswerMeans) {
 TEST(Admission, WhenItWasAcceptedAndWhereItHasBeen) {
   const auto tell = [](const Admitted& admitted) {
     const auto micros = core::to_unix_micros(admitted.accepted_at);
-    return (admitted.accepted_at == kNow.wall ? "now" : std::to_string(micros)) + (admitted.context.hops.empty() ? "" : " " + admitted.context.hops);
+    return (admitted.accepted_at == kNow.wall ? "now" : std::to_string(micros)) +
+           (admitted.context.hops.empty() ? "" : " " + admitted.context.hops);
   };
-  constexpr const char* kWrong = "invalid_argument: Accepted-At must be an RFC 3339 time such as 2026-11-24T09:30:00Z, or microseconds since 1970";
+  constexpr const char* kWrong =
+      "invalid_argument: Accepted-At must be an RFC 3339 time such as 2026-11-24T09:30:00Z, or microseconds since 1970";
   const std::string long_hops(core::CallContext::kMaxHopsBytes + 1, 'x');
   const auto said = [](Door door, std::string_view process_key, std::string_view bearer, From from = From::elsewhere) {
     return Claims{.names = kNames,
@@ -206,8 +269,12 @@ TEST(Admission, WhenItWasAcceptedAndWhereItHasBeen) {
             {"nothing is said", {.names = kNames, .door = Door::services}, "now"},
             {"a text", {.names = kNames, .door = Door::services, .accepted_at = "1970-01-01T00:00:01Z"}, "1000000"},
             {"a number as text", {.names = kNames, .door = Door::services, .accepted_at = "12"}, "12"},
-            {"in the time to come", {.names = kNames, .door = Door::services, .accepted_at = "2199-01-01T00:00:00Z"}, "now"},
-            {"in the time to come, as number", {.names = kNames, .door = Door::services, .accepted_at_micros = 7'000'000'000'000'000}, "now"},
+            {"in the time to come",
+             {.names = kNames, .door = Door::services, .accepted_at = "2199-01-01T00:00:00Z"},
+             "now"},
+            {"in the time to come, as number",
+             {.names = kNames, .door = Door::services, .accepted_at_micros = 7'000'000'000'000'000},
+             "now"},
             {"no time", {.names = kNames, .door = Door::services, .accepted_at = "yesterday"}, kWrong},
             {"an empty one", {.names = kNames, .door = Door::services, .accepted_at = ""}, kWrong},
             {"before all", {.names = kNames, .door = Door::services, .accepted_at_micros = -1}, kWrong},
@@ -220,7 +287,8 @@ TEST(Admission, WhenItWasAcceptedAndWhereItHasBeen) {
 
 TEST(Admission, HowLongItMayTake) {
   const auto tell = [](const Admitted& admitted) {
-    return admitted.context.has_deadline() ? std::to_string((admitted.context.deadline - kNow.steady) / 1s) + " s" : "for ever";
+    return admitted.context.has_deadline() ? std::to_string((admitted.context.deadline - kNow.steady) / 1s) + " s"
+                                           : "for ever";
   };
   constexpr const char* kOver = "deadline_exceeded: the request's deadline passed before it was handled";
   check(kBroker,
@@ -232,7 +300,9 @@ TEST(Admission, HowLongItMayTake) {
          {"both", {.names = kNames, .timeout = 40s, .latest = kNow.steady + 30s}, "30 s"},
          {"it is over", {.names = kNames, .latest = kNow.steady}, kOver},
          {"a tail", {.names = kNames, .from = From::here, .action = "logs.tail", .timeout = 1s}, "for ever"},
-         {"a tail that its transport ends", {.names = kNames, .from = From::here, .action = "logs.tail", .latest = kNow.steady + 30s}, "30 s"}},
+         {"a tail that its transport ends",
+          {.names = kNames, .from = From::here, .action = "logs.tail", .latest = kNow.steady + 30s},
+          "30 s"}},
         tell);
 }
 
@@ -262,7 +332,9 @@ TEST(Admission, ASchemeHasNoCase) {
 
 /// Says which of them it is.
 class Somebody final : public core::Handler {
-  core::awaitable<core::Result<core::Reply>> handle(core::Request, core::CallContext) override { co_return core::Reply{}; }
+  core::awaitable<core::Result<core::Reply>> handle(core::Request, core::CallContext) override {
+    co_return core::Reply{};
+  }
 };
 
 TEST(Admission, WhoAnswers) {
@@ -276,7 +348,8 @@ TEST(Admission, WhoAnswers) {
   EXPECT_EQ(both.door_to("resize"), Door::broker);
   EXPECT_EQ(&both.handler_of("logs.list"), &broker);
   const std::string added[] = {"notify"};
-  EXPECT_EQ((Handlers{&broker, &services, added}.door_to("notify")), Door::services) << "a service that the contract does not have";
+  EXPECT_EQ((Handlers{&broker, &services, added}.door_to("notify")), Door::services)
+      << "a service that the contract does not have";
   for (auto action : {"log", "resize", "logs.list"}) {
     EXPECT_EQ(&only_broker.handler_of(action), &broker) << action;
     EXPECT_EQ(only_broker.door_to(action), Door::broker) << action;

@@ -30,9 +30,11 @@ std::string name_of(std::string_view text) {
 /// "iso-8859-1" of "text/plain; charset=ISO-8859-1". Source: RFC 9110 section 8.3.2
 std::string declared_charset(std::string_view content_type) {
   constexpr std::string_view kParameter = "charset=";
-  const auto at =
-      std::search(content_type.begin(), content_type.end(), kParameter.begin(), kParameter.end(), [](char a, char b) { return (a | 0x20) == (b | 0x20); });
-  return at == content_type.end() ? std::string() : name_of(content_type.substr(static_cast<std::size_t>(at - content_type.begin()) + kParameter.size()));
+  const auto at = std::search(content_type.begin(), content_type.end(), kParameter.begin(), kParameter.end(),
+                              [](char a, char b) { return (a | 0x20) == (b | 0x20); });
+  return at == content_type.end()
+             ? std::string()
+             : name_of(content_type.substr(static_cast<std::size_t>(at - content_type.begin()) + kParameter.size()));
 }
 
 /// JSON begins with two characters of ASCII, and a zero among them is UTF-16. Source: RFC 4627 section 3
@@ -50,14 +52,16 @@ std::string_view utf16_of(std::string_view& body) {
 }
 
 /// The charset to read the body by; empty: UTF-8.
-core::Result<std::string> charset_of(std::string_view body, std::string_view content_type, std::string_view content_encoding) {
+core::Result<std::string> charset_of(std::string_view body, std::string_view content_type,
+                                     std::string_view content_encoding) {
   auto declared = declared_charset(content_type);
   if (declared.empty()) declared = name_of(content_encoding);  // where clients of RabbitMQ put it
   if (runtime::is_many_byte_charset(declared)) return declared;
   // Many programs declare ISO-8859-1 whatever they send, and what is written in it is next to never valid UTF-8.
   if (declared.empty() || simdjson::validate_utf8(body)) return std::string();
   if (runtime::is_one_byte_charset(declared)) return declared;
-  return core::invalid_argument("the body's encoding is not supported (" + declared + "): send UTF-8, uncompressed or compressed with gzip or deflate");
+  return core::invalid_argument("the body's encoding is not supported (" + declared +
+                                "): send UTF-8, uncompressed or compressed with gzip or deflate");
 }
 
 core::Error too_large(std::size_t max_bytes) {
@@ -72,7 +76,8 @@ bool is_packed(std::string_view body) {
 
 }  // namespace
 
-core::Result<std::string_view> body_text(std::string_view body, std::string_view content_type, std::string_view content_encoding, std::size_t max_bytes,
+core::Result<std::string_view> body_text(std::string_view body, std::string_view content_type,
+                                         std::string_view content_encoding, std::size_t max_bytes,
                                          std::string& buffer) {
   constexpr std::string_view kMark = "\xef\xbb\xbf";
   if (is_packed(body)) {

@@ -35,12 +35,14 @@ TEST(BodyText, AByteOrderMarkIsNoPartOfTheText) {
 
 TEST(BodyText, Utf16IsSeenByItsBytes) {
   const auto little = "{\0\"\0n\0\"\0:\0\"\0\xac\x20\"\0}\0"s, big = "\0{\0\"\0n\0\"\0:\0\"\x20\xac\0\"\0}"s;
-  for (auto& body : {"\xff\xfe"s + little, little, "\xfe\xff"s + big, big}) EXPECT_EQ(read(body), "{\"n\":\"\xe2\x82\xac\"}");
+  for (auto& body : {"\xff\xfe"s + little, little, "\xfe\xff"s + big, big})
+    EXPECT_EQ(read(body), "{\"n\":\"\xe2\x82\xac\"}");
   EXPECT_EQ(read("\xff\xfe"), "\xff\xfe");
 }
 
 TEST(BodyText, WhatIsPackedIsUnpackedWhateverIsSaidOfIt) {
-  for (auto encoding : {"gzip", "x-gzip", "", "identity"}) EXPECT_EQ(read(runtime::gzip(kJson), "", encoding), kJson) << encoding;
+  for (auto encoding : {"gzip", "x-gzip", "", "identity"})
+    EXPECT_EQ(read(runtime::gzip(kJson), "", encoding), kJson) << encoding;
   EXPECT_EQ(read(runtime::gzip("\xef\xbb\xbf" + kJson)), kJson);
   EXPECT_EQ(read(kJson, "", "gzip"), kJson) << "a proxy unpacked it and left the header";
 }
@@ -67,9 +69,10 @@ TEST(BodyText, WhatIsNotKnownIsNamed) {
 }
 
 TEST(BodyText, AWrongWordAboutUtf8DoesNoHarm) {
-  for (auto type : {"application/json; charset=iso-8859-1", "text/plain; charset=utf-8", "text/plain; charset=utf-16", "x; charset=", "x; charset=no such",
-                    "x; charset=UTF-8//IGNORE"})
-    for (auto encoding : {"", "utf-8", "binary", "br"}) EXPECT_EQ(read(kJson, type, encoding), kJson) << type << " " << encoding;
+  for (auto type : {"application/json; charset=iso-8859-1", "text/plain; charset=utf-8", "text/plain; charset=utf-16",
+                    "x; charset=", "x; charset=no such", "x; charset=UTF-8//IGNORE"})
+    for (auto encoding : {"", "utf-8", "binary", "br"})
+      EXPECT_EQ(read(kJson, type, encoding), kJson) << type << " " << encoding;
 }
 
 }  // namespace

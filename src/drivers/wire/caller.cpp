@@ -30,7 +30,8 @@ std::string with_minimal_escapes(std::string_view encoded) {
 CallerHeaders split_caller(std::string_view caller) {
   if (caller.size() > kMaxCallerBytes || !std::ranges::all_of(caller, is_visible_ascii)) return {};
   const auto name = core::caller_name(caller);
-  return {.name = std::string(name), .email = with_minimal_escapes(caller.substr(std::min(name.size() + 1, caller.size())))};
+  return {.name = std::string(name),
+          .email = with_minimal_escapes(caller.substr(std::min(name.size() + 1, caller.size())))};
 }
 
 CallerHeaders caller_for_service(const core::Request& request, const core::CallContext& context) {
@@ -41,7 +42,8 @@ CallerHeaders caller_for_service(const core::Request& request, const core::CallC
 }
 
 bool needs_admin_token(const core::Request& request, const core::CallContext& context) {
-  return core::is_administrative(request.action) || context.caller == "admin" || context.caller == "service" || request.id.str().starts_with('~');
+  return core::is_administrative(request.action) || context.caller == "admin" || context.caller == "service" ||
+         request.id.str().starts_with('~');
 }
 
 }  // namespace flexi::drivers::wire

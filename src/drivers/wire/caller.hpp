@@ -23,7 +23,8 @@ CallerHeaders split_caller(std::string_view caller);
 /// As split_caller(), but empty for built-in actions, whose services may be of a release that refuses unknown fields.
 CallerHeaders caller_for_service(const core::Request& request, const core::CallContext& context);
 
-/// Whether a call to one of our own processes needs the administrator's token: it is the administrator's, or the token vouches for a scoped id.
+/// Whether a call to one of our own processes needs the administrator's token: it is the administrator's, or the token
+/// vouches for a scoped id.
 bool needs_admin_token(const core::Request& request, const core::CallContext& context);
 
 }  // namespace flexi::drivers::wire

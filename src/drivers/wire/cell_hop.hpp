@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Carries Outgoing::is_csv_row and cell_format with a request, from a source or a hook. Only hops pass through the spool, RabbitMQ and its
-// dead letters without changing a message's body or id.
+// Carries Outgoing::is_csv_row and cell_format with a request, from a source or a hook. Only hops pass through the
+// spool, RabbitMQ and its dead letters without changing a message's body or id.
 //
-// Format: the hop "cells:" + ("1" for a CSV row, else "0") + the cell format in hexadecimal + "@-1". Receipts leave out a hop with that time.
+// Format: the hop "cells:" + ("1" for a CSV row, else "0") + the cell format in hexadecimal + "@-1". Receipts leave out
+// a hop with that time.
 
 #include <charconv>
 #include <string>
@@ -26,9 +27,13 @@ struct CellHop {
   static core::Result<std::string> hops_of(const core::Outgoing& record) {
     std::string hops(record.hops);
     if (!record.is_csv_row && record.cell_format.empty()) return hops;
-    hops.append(kPrefix).append(record.is_csv_row ? "1" : "0").append(runtime::to_hex(record.cell_format)).append(kSuffix);
+    hops.append(kPrefix)
+        .append(record.is_csv_row ? "1" : "0")
+        .append(runtime::to_hex(record.cell_format))
+        .append(kSuffix);
     if (hops.size() > core::CallContext::kMaxHopsBytes)
-      return core::invalid_argument("the source's option null is too long to pass through RabbitMQ: set it on the destination instead");
+      return core::invalid_argument(
+          "the source's option null is too long to pass through RabbitMQ: set it on the destination instead");
     return hops;
   }
 

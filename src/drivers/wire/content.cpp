@@ -56,22 +56,27 @@ Result<void> check_headers(const Content& content) {
   std::size_t bytes = content.key.size() + content.type.size();
   for (auto& [name, value] : content.headers) bytes += name.size() + value.size();
   if (content.headers.size() <= Content::kMaxHeaders && bytes <= Content::kMaxHeaderBytes) return core::ok();
-  return core::invalid_argument("a message may have " + std::to_string(Content::kMaxHeaders) + " headers of " + std::to_string(Content::kMaxHeaderBytes) +
-                                " bytes in all, with its key");
+  return core::invalid_argument("a message may have " + std::to_string(Content::kMaxHeaders) + " headers of " +
+                                std::to_string(Content::kMaxHeaderBytes) + " bytes in all, with its key");
 }
 
 /// Embedded as JSON, it would not be read back.
 bool has_outer_whitespace(std::string_view bytes) {
   constexpr std::string_view kWhitespace = " \t\r\n";
-  return !bytes.empty() && (kWhitespace.find(bytes.front()) != kWhitespace.npos || kWhitespace.find(bytes.back()) != kWhitespace.npos);
+  return !bytes.empty() &&
+         (kWhitespace.find(bytes.front()) != kWhitespace.npos || kWhitespace.find(bytes.back()) != kWhitespace.npos);
 }
 
 core::Json wrap(const Content& content, bool embeds_json) {
-  const bool json = runtime::is_json(content.bytes), has_type = !content.type.empty() && !(json && is_json_type(content.type));
-  if (json && !has_type && content.key.empty() && content.headers.empty() && !looks_wrapped(content.bytes)) return core::Json{content.bytes};
+  const bool json = runtime::is_json(content.bytes),
+             has_type = !content.type.empty() && !(json && is_json_type(content.type));
+  if (json && !has_type && content.key.empty() && content.headers.empty() && !looks_wrapped(content.bytes))
+    return core::Json{content.bytes};
   std::string out(kBegin);
   out += '{';
-  const auto member = [&out](std::string_view name) { out.append(out.ends_with('{') ? "\"" : ",\"").append(name).append("\":"); };
+  const auto member = [&out](std::string_view name) {
+    out.append(out.ends_with('{') ? "\"" : ",\"").append(name).append("\":");
+  };
   if (!content.key.empty()) {
     member("key");
     append_bytes(out, content.key);
@@ -172,7 +177,9 @@ Result<Content> content_of(const core::Json& payload) {
 }
 
 std::string key_of(const core::Json& payload) {
-  if (!looks_wrapped(std::string_view(payload.text).substr(0, kBegin.size() + 16)) || payload.text.find("\"key\"") == std::string::npos) return {};
+  if (!looks_wrapped(std::string_view(payload.text).substr(0, kBegin.size() + 16)) ||
+      payload.text.find("\"key\"") == std::string::npos)
+    return {};
   auto content = content_of(payload);
   return content ? std::move(content.value().key) : std::string();
 }
@@ -183,6 +190,8 @@ std::string type_of(const core::Record& record) {
   return runtime::is_utf8(record.value_bytes()) ? "text/plain; charset=utf-8" : "application/octet-stream";
 }
 
-std::string type_of(const Content& content) { return type_of(core::Record{.value = content.bytes, .content_type = content.type}); }
+std::string type_of(const Content& content) {
+  return type_of(core::Record{.value = content.bytes, .content_type = content.type});
+}
 
 }  // namespace flexi::drivers::wire

@@ -7,7 +7,8 @@ namespace flexi::drivers::wire {
 namespace {
 
 TEST(Content, JsonAloneStaysAsItIs) {
-  for (auto* text : {R"({"a": 1.0,  "b":[12345678901234567890123]})", "17", "\"text\"", " {} "}) EXPECT_EQ(payload_of({.bytes = text}).text, text);
+  for (auto* text : {R"({"a": 1.0,  "b":[12345678901234567890123]})", "17", "\"text\"", " {} "})
+    EXPECT_EQ(payload_of({.bytes = text}).text, text);
   EXPECT_EQ(payload_of({.bytes = "{}", .type = "application/json; charset=utf-8"}).text, "{}");
 }
 
@@ -17,14 +18,18 @@ TEST(Content, ComesBackWhole) {
     for (int i = 0; i < 256; ++i) bytes += static_cast<char>(i);
     return bytes;
   }();
-  const Content table[] = {{.bytes = "plain text\n\"quoted\""},
-                           {.bytes = ""},
-                           {.bytes = all_bytes},
-                           {.bytes = R"({"n": 1.000, "big": 123456789012345678901234567890})", .key = "one"},
-                           {.bytes = "null", .key = "one"},
-                           {.bytes = "a;b", .type = "text/csv", .key = all_bytes, .headers = {{"trace", "1"}, {"trace", "2"}, {"raw", "\xff"}}},
-                           {.bytes = R"({"$message":{"json":1}})"},
-                           {.bytes = R"({"a":"$message"})"}};
+  const Content table[] = {
+      {.bytes = "plain text\n\"quoted\""},
+      {.bytes = ""},
+      {.bytes = all_bytes},
+      {.bytes = R"({"n": 1.000, "big": 123456789012345678901234567890})", .key = "one"},
+      {.bytes = "null", .key = "one"},
+      {.bytes = "a;b",
+       .type = "text/csv",
+       .key = all_bytes,
+       .headers = {{"trace", "1"}, {"trace", "2"}, {"raw", "\xff"}}},
+      {.bytes = R"({"$message":{"json":1}})"},
+      {.bytes = R"({"a":"$message"})"}};
   for (auto& content : table) {
     const auto payload = payload_of(content);
     auto read = content_of(payload);
@@ -40,7 +45,8 @@ TEST(Content, WhatIsWrongIsNamed) {
       {R"({"$message":{"text":"a","json":1}})", "$message requires exactly one of json, text and base64"},
       {R"({"$message":{"base64":"§"}})", "$message.base64 must be base64"},
       {R"({"$message":{"text":"a","headers":{"a":1}}})", "$message.headers.a must be a string, or {\"base64\":\"…\"}"},
-      {R"({"$message":{"text":"a","kee":1}})", "$message.kee is unknown: the fields are key, type, headers, and one of json, text, base64"}};
+      {R"({"$message":{"text":"a","kee":1}})",
+       "$message.kee is unknown: the fields are key, type, headers, and one of json, text, base64"}};
   for (auto& [text, message] : table) {
     auto read = content_of({text});
     ASSERT_FALSE(read) << text;

@@ -11,11 +11,13 @@
 namespace flexi::drivers::wire {
 
 std::string digest_id(std::initializer_list<std::string_view> parts) {
-  static EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // looking it up costs more than a short digest
+  // Looking it up costs more than a short digest.
+  static EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   std::string input;
   for (auto part : parts) input.append(std::to_string(part.size())).append(":").append(part);
   std::array<std::uint8_t, EVP_MAX_MD_SIZE> digest{};
-  if (!EVP_Digest(input.data(), input.size(), digest.data(), nullptr, sha256, nullptr)) throw std::runtime_error("OpenSSL cannot compute SHA-256");
+  if (!EVP_Digest(input.data(), input.size(), digest.data(), nullptr, sha256, nullptr))
+    throw std::runtime_error("OpenSSL cannot compute SHA-256");
   return runtime::to_hex(std::span(digest).first(16));
 }
 

@@ -3,7 +3,8 @@
 
 // Requests to a hook that have one delivery id and different stored query fields are different messages.
 //
-// Format: such a message's id is the delivery id + "-q" + a digest in 16 hexadecimal digits. So that the delivery id finds its receipt, the
+// Format: such a message's id is the delivery id + "-q" + a digest in 16 hexadecimal digits. So that the delivery id
+// finds its receipt, the
 //   journal has a further key, the alias, whose KeyRow::digest is that digest. An alias ends in " q", which no id does.
 
 #include <charconv>
@@ -18,7 +19,8 @@ namespace flexi::drivers::wire {
 
 struct QueryId {
   static constexpr std::string_view kMarker = "-q";
-  static constexpr std::size_t kDigits = 16, kSuffixBytes = kMarker.size() + kDigits, kMaxPrefixBytes = core::MessageId::kMaxBytes - kSuffixBytes;
+  static constexpr std::size_t kDigits = 16, kSuffixBytes = kMarker.size() + kDigits,
+                               kMaxPrefixBytes = core::MessageId::kMaxBytes - kSuffixBytes;
 
   std::string_view delivery_id;
   std::uint64_t digest = 0;

@@ -44,7 +44,8 @@ std::string other_members(std::string_view json, std::initializer_list<std::stri
   for (auto at = json.find('"'); at != json.npos;) {
     const auto name = json.substr(at + 1, runtime::closing_quote(json, at + 1) - at - 1);
     const auto end = end_of_member(json, at);
-    if (std::ranges::find(known, name) == known.end()) others.append(others.empty() ? "{" : ",").append(json.substr(at, end - at));
+    if (std::ranges::find(known, name) == known.end())
+      others.append(others.empty() ? "{" : ",").append(json.substr(at, end - at));
     at = json.find('"', end);
   }
   return others.empty() ? others : others + "}";
@@ -61,14 +62,21 @@ std::string answer_of(std::string_view body, std::string_view message) {
   body = body.substr(first, body.find_last_not_of(kJsonSpace) + 1 - first);
   if (!runtime::is_json(body)) return runtime::JsonWriter().value(body).take();
   const auto envelope = read_envelope(body);
-  const bool repeats = envelope && (envelope.value().message == message || runtime::text_of_field(body, "message").empty());
+  const bool repeats =
+      envelope && (envelope.value().message == message || runtime::text_of_field(body, "message").empty());
   return repeats && other_members(body, {"error", "message"}).empty() ? std::string() : std::string(body);
 }
 
 std::string limited_answer(std::string_view answer, std::size_t max_bytes) {
   if (answer.size() <= max_bytes) return std::string(answer);
   const auto start = answer.substr(0, max_bytes / 4);  // escaping JSON text at most doubles it
-  return runtime::JsonWriter().begin_object().field("truncated", true).field("bytes", answer.size()).field("start", start).end_object().take();
+  return runtime::JsonWriter()
+      .begin_object()
+      .field("truncated", true)
+      .field("bytes", answer.size())
+      .field("start", start)
+      .end_object()
+      .take();
 }
 
 bool is_envelope(std::string_view answer) {

@@ -12,7 +12,8 @@
 
 namespace flexi::drivers::wire {
 
-inline constexpr std::size_t kMaxStoredAnswerBytes = 64 << 10;  ///< in a dead letter; RabbitMQ's headers must fit one frame of 128 KiB
+/// In a dead letter; RabbitMQ's headers must fit one frame of 128 KiB.
+inline constexpr std::size_t kMaxStoredAnswerBytes = 64 << 10;
 
 /// @return a JSON object with the members that are not `known`; empty if there are none, or `json` is not an object
 std::string other_members(std::string_view json, std::initializer_list<std::string_view> known);
@@ -20,7 +21,8 @@ std::string other_members(std::string_view json, std::initializer_list<std::stri
 /// Reply::extra: the members of an envelope that Reply has no field for.
 std::string extra_of(std::string_view envelope);
 
-/// Error::answer of a response body: JSON as it is, other text as a JSON string, and empty if it only repeats `message`.
+/// Error::answer of a response body: JSON as it is, other text as a JSON string, and empty if it only repeats
+/// `message`.
 std::string answer_of(std::string_view body, std::string_view message);
 
 /// @return `answer`, or if it has more than `max_bytes`, {"truncated":true,"bytes":…,"start":"…"}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The input is a container file, or three parts separated by line ends: a writer's schema, a reader's schema and data.
-// Whatever is decoded must be JSON. The lines are also taken as rows, which must fit the schema that is derived from them.
+// Whatever is decoded must be JSON. The lines are also taken as rows, which must fit the schema that is derived from
+// them.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -65,7 +66,9 @@ void read_parts(std::string_view input) {
     return line;
   };
   const auto first = take_line(), second = take_line();
-  derive_schema({{.value = first}, {.value = second, .is_csv_row = true}, {.value = input, .is_csv_row = input.size() % 2 == 0}});
+  derive_schema({{.value = first},
+                 {.value = second, .is_csv_row = true},
+                 {.value = input, .is_csv_row = input.size() % 2 == 0}});
   const auto writer = Schema::parse(first), reader = Schema::parse(second);
   if (!writer) return;
   round_trip(writer.value(), {.value = input});

@@ -13,7 +13,8 @@
 
 namespace flexi::formats::avro {
 
-static_assert(std::endian::native == std::endian::little, "floating-point numbers and durations are copied as they are");
+static_assert(std::endian::native == std::endian::little,
+              "floating-point numbers and durations are copied as they are");
 
 inline constexpr std::size_t kMaxRecordBytes = 16 << 20;  ///< both in Avro and as JSON
 inline constexpr int kMaxDepth = 100;
@@ -49,7 +50,9 @@ inline std::optional<std::string_view> take_fixed(std::string_view& input, std::
   return bytes;
 }
 
-inline std::optional<std::string_view> take_bytes(std::string_view& input) { return take_fixed(input, take_long(input).value_or(-1)); }
+inline std::optional<std::string_view> take_bytes(std::string_view& input) {
+  return take_fixed(input, take_long(input).value_or(-1));
+}
 
 /// The number of items in the next block of an array or a map. A negative count is followed by the block's size.
 inline std::optional<std::int64_t> take_block_count(std::string_view& input) {

@@ -28,7 +28,8 @@ Bytef* zlib_bytes(std::string_view bytes) { return reinterpret_cast<Bytef*>(cons
 
 std::string snappy_checksum(std::string_view block) {
   const auto sum = crc32_z(0, zlib_bytes(block), block.size());
-  return {static_cast<char>(sum >> 24), static_cast<char>(sum >> 16), static_cast<char>(sum >> 8), static_cast<char>(sum)};
+  return {static_cast<char>(sum >> 24), static_cast<char>(sum >> 16), static_cast<char>(sum >> 8),
+          static_cast<char>(sum)};
 }
 
 /// The room after `used` bytes. Empty: the limit is exceeded.
@@ -59,7 +60,8 @@ bool decompress_snappy(std::string_view stored, std::string& block) {
   std::size_t size = 0;
   if (snappy_uncompressed_length(data.data(), data.size(), &size) != SNAPPY_OK || size > kMaxBlockBytes) return false;
   block.resize(size);
-  return snappy_uncompress(data.data(), data.size(), block.data(), &size) == SNAPPY_OK && stored.ends_with(snappy_checksum(block));
+  return snappy_uncompress(data.data(), data.size(), block.data(), &size) == SNAPPY_OK &&
+         stored.ends_with(snappy_checksum(block));
 }
 
 bool decompress_zstandard(std::string_view stored, std::string& block) {
@@ -93,7 +95,8 @@ core::Result<std::string> compress_block(std::string_view block, Codec codec) {
   auto size = codec == Codec::snappy ? snappy_max_compressed_length(block.size()) : compressBound(block.size());
   std::string stored(size, '\0');
   if (codec == Codec::snappy) {
-    if (snappy_compress(block.data(), block.size(), stored.data(), &size) == SNAPPY_OK) return stored.erase(size) + snappy_checksum(block);
+    if (snappy_compress(block.data(), block.size(), stored.data(), &size) == SNAPPY_OK)
+      return stored.erase(size) + snappy_checksum(block);
   } else if (compress2(zlib_bytes(stored), &size, zlib_bytes(block), block.size(), Z_BEST_SPEED) == Z_OK) {
     return stored.substr(2, size - 2 - kChecksumBytes);  // without zlib's header and trailer
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Format: the magic, a map with the schema and the codec, and a marker; then blocks of a count, the compressed records and the marker.
-// Source: Apache Avro 1.12 specification, "Object Container Files"
+// Format: the magic, a map with the schema and the codec, and a marker; then blocks of a count, the compressed records
+// and the marker. Source: Apache Avro 1.12 specification, "Object Container Files"
 
 #include <cstdint>
 #include <memory>
@@ -20,8 +20,11 @@ inline constexpr std::size_t kMarkerBytes = 16;
 core::Result<std::unique_ptr<ContainerReader>> open_reader(int fd, std::uint64_t skip);
 std::unique_ptr<FileWriter> make_writer(std::string_view codec, ByteSink sink);
 
-inline constexpr ContainerFormat kAvro{
-    .name = "avro", .magic = kMagic, .codecs = "deflate, snappy, zstd, none", .open_reader = open_reader, .make_writer = make_writer};
+inline constexpr ContainerFormat kAvro{.name = "avro",
+                                       .magic = kMagic,
+                                       .codecs = "deflate, snappy, zstd, none",
+                                       .open_reader = open_reader,
+                                       .make_writer = make_writer};
 
 /// @return a view of `buffer`, which is shorter than `size` only at the end of the file; unavailable
 core::Result<std::string_view> read_range(int fd, std::uint64_t offset, std::size_t size, std::string& buffer);

@@ -17,8 +17,11 @@ namespace flexi::formats::avro {
 
 namespace {
 
-/// The type that says what a value means. The writer's unit and scale apply, unless only the reader has a logical type, or it has none.
-const Type& meaning_of(const Type& written, const Type& wanted) { return written.logical == wanted.logical ? written : wanted; }
+/// The type that says what a value means. The writer's unit and scale apply, unless only the reader has a logical type,
+/// or it has none.
+const Type& meaning_of(const Type& written, const Type& wanted) {
+  return written.logical == wanted.logical ? written : wanted;
+}
 
 bool append_big_decimal(std::string& json, std::string_view bytes) {
   const auto unscaled = take_bytes(bytes);
@@ -38,16 +41,20 @@ std::string duration_json(std::string_view bytes) {
   return json.end_object().take();
 }
 
-/// Named types whose values can look the same in JSON have the same digest. All enums that share a symbol with any other count as alike.
+/// Named types whose values can look the same in JSON have the same digest. All enums that share a symbol with any
+/// other count as alike.
 std::map<const Type*, std::uint64_t> value_digests(const Schema& schema) {
   std::map<const Type*, std::uint64_t> digests;
   std::map<std::string_view, const Type*> enums_by_symbol;
   for (const auto& type : schema.types()) {
-    if (type.kind == Kind::fixed) digests[&type] = runtime::murmur64(std::to_string(type.size), static_cast<std::uint64_t>(type.logical));
+    if (type.kind == Kind::fixed)
+      digests[&type] = runtime::murmur64(std::to_string(type.size), static_cast<std::uint64_t>(type.logical));
     if (type.kind == Kind::record) digests[&type] = 0;
-    for (const auto& field : type.fields) digests[&type] += runtime::murmur64(field.json_name, static_cast<std::uint64_t>(field.type->without_null().kind));
+    for (const auto& field : type.fields)
+      digests[&type] += runtime::murmur64(field.json_name, static_cast<std::uint64_t>(field.type->without_null().kind));
     for (const auto symbol : type.symbols)
-      if (const auto [first, is_new] = enums_by_symbol.emplace(symbol, &type); !is_new) digests[&type] = digests[first->second] = 1;
+      if (const auto [first, is_new] = enums_by_symbol.emplace(symbol, &type); !is_new)
+        digests[&type] = digests[first->second] = 1;
   }
   return digests;
 }
@@ -61,8 +68,9 @@ std::string union_warning(const Schema& schema) {
       const auto [twin, is_new] = by_digest.emplace(digests.at(branch), branch);
       if (is_new) continue;
       const bool is_record = branch->kind == Kind::record;
-      return (is_record ? "the records " : "the types ") + twin->second->name + " and " + branch->name + " of a union " +
-             (is_record ? "have the same fields" : "may have equal values") + ", and messages do not name their branch: add a field that distinguishes them";
+      return (is_record ? "the records " : "the types ") + twin->second->name + " and " + branch->name +
+             " of a union " + (is_record ? "have the same fields" : "may have equal values") +
+             ", and messages do not name their branch: add a field that distinguishes them";
     }
   }
   return {};
@@ -71,7 +79,8 @@ std::string union_warning(const Schema& schema) {
 }  // namespace
 
 Decoder::Decoder(SchemaPtr writer, SchemaPtr reader)
-    : writer_(std::move(writer)), reader_(reader && (reader->text() != writer_->text() || reader->has_references()) ? std::move(reader) : writer_),
+    : writer_(std::move(writer)),
+      reader_(reader && (reader->text() != writer_->text() || reader->has_references()) ? std::move(reader) : writer_),
       table_schema_(table_schema_of(*reader_)), warning_(union_warning(*reader_)) {}
 
 core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::string& json) {
@@ -84,7 +93,8 @@ core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::stri
   const bool is_intact = read(writer_->root(), reader_->root(), 0);
   if (!is_intact) {
     defect_.clear();
-    set_defect(is_too_large_ ? "the Avro record has more than 16 MiB or 100 levels as JSON" : "the Avro data is damaged, or was written with another schema");
+    set_defect(is_too_large_ ? "the Avro record has more than 16 MiB or 100 levels as JSON"
+                             : "the Avro data is damaged, or was written with another schema");
     return core::invalid_argument(defect_);
   }
   if (json.size() > kMaxRecordBytes) set_defect("the Avro record has more than 16 MiB as JSON");
@@ -116,7 +126,8 @@ bool Decoder::read(const Type& written, const Type& wanted, int depth) {
   if (is_too_large_) return false;
   if (written.kind == Kind::choice) {
     const auto index = static_cast<std::size_t>(take_long(input_).value_or(-1));
-    return index < written.branches.size() && read(*written.branches[index], &written == &wanted ? *written.branches[index] : wanted, depth);
+    return index < written.branches.size() &&
+           read(*written.branches[index], &written == &wanted ? *written.branches[index] : wanted, depth);
   }
   const auto* resolved = &written == &wanted ? &wanted : resolve_type(written, wanted);
   if (!resolved && defect_.empty()) set_defect("the writer's " + written.str() + " can't be read as " + wanted.str());
@@ -137,7 +148,8 @@ bool Decoder::read(const Type& written, const Type& wanted, int depth) {
     case Kind::enumeration: return read_symbol(written, type);
     case Kind::array:
     case Kind::map: return read_items(written, type, depth + 1);
-    case Kind::record: return &written == &type ? read_record(type, depth + 1) : read_evolved_record(written, type, depth + 1);
+    case Kind::record:
+      return &written == &type ? read_record(type, depth + 1) : read_evolved_record(written, type, depth + 1);
     default: *json_ += "null"; return true;
   }
 }
@@ -146,7 +158,8 @@ bool Decoder::read_integer(const Type& written, const Type& wanted) {
   const auto number = take_long(input_);
   if (!number || (written.kind == Kind::int32 && !std::in_range<std::int32_t>(*number))) return false;
   const auto& meaning = meaning_of(written, wanted);
-  const auto text = meaning.logical == Logical::none ? std::string() : temporal_text(*number, meaning.logical, meaning.per_second);
+  const auto text =
+      meaning.logical == Logical::none ? std::string() : temporal_text(*number, meaning.logical, meaning.per_second);
   if (!text.empty()) json_->append(1, '"').append(text).append(1, '"');
   else if (wanted.kind == Kind::float32) append_real(*json_, static_cast<float>(*number));
   else if (wanted.kind == Kind::float64) append_real(*json_, static_cast<double>(*number));
@@ -181,7 +194,8 @@ bool Decoder::read_bytes(const Type& written, const Type& wanted) {
     append_text(uuid_text(*bytes));
   } else if (meaning.logical == Logical::duration) {
     *json_ += duration_json(*bytes);
-  } else if (!(meaning.logical == Logical::decimal ? append_decimal(*json_, *bytes, meaning.scale) : append_big_decimal(*json_, *bytes))) {
+  } else if (!(meaning.logical == Logical::decimal ? append_decimal(*json_, *bytes, meaning.scale)
+                                                   : append_big_decimal(*json_, *bytes))) {
     set_defect("a decimal is malformed, or has more than 1,000 digits");
   }
   return true;
@@ -194,7 +208,8 @@ bool Decoder::read_symbol(const Type& written, const Type& wanted) {
   if (&written != &wanted && !wanted.positions.contains(symbol)) {
     const auto fallback = (*wanted.definition)["default"].text;
     if (wanted.positions.contains(fallback)) symbol = fallback;
-    else set_defect("the reader's " + wanted.str() + " has neither the symbol " + std::string(symbol) + " nor a default");
+    else
+      set_defect("the reader's " + wanted.str() + " has neither the symbol " + std::string(symbol) + " nor a default");
   }
   runtime::append_json_string(*json_, symbol);
   return true;

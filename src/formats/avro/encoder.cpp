@@ -38,21 +38,28 @@ void Encoder::reset(const JsonValue& value, std::string& out) {
 core::Result<void> Encoder::encode(const Schema& schema, const Row& row, std::string& out) {
   const auto start = out.size();
   reset(*row.value, out);
-  if (put(schema.root(), *row.value, {.fit = schema.is_derived() ? Fit::exact : Fit::counts, .cells = row.cells}) && out.size() <= max_size_) return core::ok();
+  if (put(schema.root(), *row.value, {.fit = schema.is_derived() ? Fit::exact : Fit::counts, .cells = row.cells}) &&
+      out.size() <= max_size_)
+    return core::ok();
   auto error = core::invalid_argument(problem());
   out.resize(start);
   return error;
 }
 
-bool Encoder::encode(const Type& type, const JsonValue& value, Fit fit, const runtime::CellOptions* cells, std::string& out) {
+bool Encoder::encode(const Type& type, const JsonValue& value, Fit fit, const runtime::CellOptions* cells,
+                     std::string& out) {
   reset(value, out);
-  return cells && value.kind == JsonValue::Kind::string ? put_cell(type, value, {.fit = fit, .cells = cells}) : put(type, value, {.fit = fit});
+  return cells && value.kind == JsonValue::Kind::string
+             ? put_cell(type, value, {.fit = fit, .cells = cells})
+             : put(type, value, {.fit = fit});
 }
 
 std::string Encoder::problem() const {
-  if (steps_left_ < 0 || out_->size() > max_size_) return "the message has more than 16 MiB or 100 levels in Avro, or its unions are too ambiguous";
+  if (steps_left_ < 0 || out_->size() > max_size_)
+    return "the message has more than 16 MiB or 100 levels in Avro, or its unions are too ambiguous";
   std::string path, text = path_.empty() ? "the message" : "field ";
-  for (auto name = path_.rbegin(); name != path_.rend(); ++name) path.append(path.empty() ? "" : ".").append(name->substr(0, 100));
+  for (auto name = path_.rbegin(); name != path_.rend(); ++name)
+    path.append(path.empty() ? "" : ".").append(name->substr(0, 100));
   if (!path_.empty()) runtime::append_json_string(text, path);
   if (!wanted_) return text.append(" ").append(found_);
   return text.append(": ")
@@ -101,7 +108,8 @@ bool Encoder::put_union(const Type& type, const JsonValue& value, Place place) {
         if (encode_scalar(*branch, value, wants_natural ? Fit::natural : place.fit, *out_)) return true;
       } else if (const bool is_natural = branch->kind != Kind::record || branch->fields.size() == value.size;
                  is_natural == wants_natural || place.fit == Fit::schema) {
-        if (put(*branch, value, place)) return check_unambiguous(type, static_cast<std::size_t>(index - 1), value, place);
+        if (put(*branch, value, place))
+          return check_unambiguous(type, static_cast<std::size_t>(index - 1), value, place);
         ++containers;
       }
       out_->resize(start);
@@ -115,7 +123,8 @@ bool Encoder::check_unambiguous(const Type& type, std::size_t chosen, const Json
   if (first.kind != Kind::record || place.fit == Fit::schema) return true;
   const auto end = out_->size();
   for (const auto* other : std::span(type.branches).subspan(chosen + 1)) {
-    const bool fits = other->kind == Kind::record && other->fields.size() == first.fields.size() && put(*other, value, place);
+    const bool fits =
+        other->kind == Kind::record && other->fields.size() == first.fields.size() && put(*other, value, place);
     out_->resize(end);
     if (!fits) continue;
     wanted_ = nullptr;
@@ -145,7 +154,8 @@ bool Encoder::put_record(const Type& type, const JsonValue& value, Place place) 
   for (const auto& member : value) {
     if (position == type.fields.size() || type.fields[position].json_name != member.name) {
       const auto found = type.positions.find(member.name);
-      if (found == type.positions.end()) return fail("is not in the Avro schema: add it there, or remove it with a step", member.name);
+      if (found == type.positions.end())
+        return fail("is not in the Avro schema: add it there, or remove it with a step", member.name);
       position = found->second;
     }
     if (members_[slot + position]) return fail("occurs twice", member.name);
@@ -153,7 +163,8 @@ bool Encoder::put_record(const Type& type, const JsonValue& value, Place place) 
   }
   for (const auto& field : type.fields) {
     const auto* member = members_[slot++];
-    if (!member && !field.default_value && !field.type->is_nullable()) return fail("is missing, and the Avro schema has no default for it", field.json_name);
+    if (!member && !field.default_value && !field.type->is_nullable())
+      return fail("is missing, and the Avro schema has no default for it", field.json_name);
     if (put_field(field, member, place)) continue;
     path_.push_back(field.json_name);
     return false;
@@ -162,7 +173,9 @@ bool Encoder::put_record(const Type& type, const JsonValue& value, Place place) 
 }
 
 bool Encoder::put_field(const Field& field, const JsonValue* value, Place place) {
-  if (!value) return put(*field.type, field.default_value ? *field.default_value : kNullValue, {.fit = Fit::schema, .depth = place.depth});
+  if (!value)
+    return put(*field.type, field.default_value ? *field.default_value : kNullValue,
+               {.fit = Fit::schema, .depth = place.depth});
   if (place.cells && value->kind == JsonValue::Kind::string) return put_cell(*field.type, *value, place);
   return put(*field.type, *value, {.fit = place.fit, .depth = place.depth});
 }
@@ -170,7 +183,8 @@ bool Encoder::put_field(const Field& field, const JsonValue* value, Place place)
 bool Encoder::put_cell(const Type& type, const JsonValue& cell, Place place) {
   const Cell meaning(cell, *place.cells);
   auto typed = meaning.value();
-  const bool stays_text = typed.kind == JsonValue::Kind::string && type.without_null().kind == Kind::string;  // a date keeps its spelling
+  // A date keeps its spelling.
+  const bool stays_text = typed.kind == JsonValue::Kind::string && type.without_null().kind == Kind::string;
   if ((!stays_text && put(type, typed, place)) || put(type, cell, place)) return true;
   // Only the user's schema can say that 1e5 is a number.
   typed.kind = JsonValue::Kind::number;

@@ -13,8 +13,8 @@
 
 namespace flexi::formats::avro {
 
-/// Converts JSON to Avro's binary encoding. It drops no field and rounds no value. A missing field takes its default, or else null.
-/// Lifetime/threads: one thread at a time
+/// Converts JSON to Avro's binary encoding. It drops no field and rounds no value. A missing field takes its default,
+/// or else null. Lifetime/threads: one thread at a time
 class Encoder {
  public:
   /// Appends the row. @return invalid_argument that names the field; `out` is then unchanged
@@ -43,7 +43,7 @@ class Encoder {
 
   std::string* out_ = nullptr;
   std::size_t max_size_ = 0;
-  std::int64_t steps_left_ = 0;             ///< bounds the backtracking in nested unions
+  std::int64_t steps_left_ = 0;            ///< bounds the backtracking in nested unions
   std::vector<const JsonValue*> members_;  ///< a stack: the open records' members, in the order of their fields
   // The last failure. Trying a branch is common, so its text is built only at the end.
   const Type* wanted_ = nullptr;

@@ -45,7 +45,8 @@ class BlockReader final : public ContainerReader {
   Result<void> read_header() {
     for (const auto size : {std::size_t{16 << 10}, 2 * kMaxSchemaBytes}) {
       FLEXI_TRY(auto input, read_range(fd_, 0, size, stored_));
-      if (!input.starts_with(kMagic)) return core::invalid_argument("it is not an Avro file, which begins with \"Obj\"");
+      if (!input.starts_with(kMagic))
+        return core::invalid_argument("it is not an Avro file, which begins with \"Obj\"");
       if (const auto header = take_header(input)) {
         FLEXI_TRY(codec_, codec_named(header->codec));
         FLEXI_TRY(auto schema, Schema::parse(header->schema));
@@ -84,11 +85,14 @@ class BlockReader final : public ContainerReader {
     block_start_ = next_block_;
     FLEXI_TRY(auto prefix, read_range(fd_, block_start_, kMaxPrefixBytes, stored_));
     if (prefix.empty()) return false;
-    const auto count = static_cast<std::uint64_t>(take_long(prefix).value_or(-1)), size = static_cast<std::uint64_t>(take_long(prefix).value_or(-1));
-    if (count > kMaxBlockBytes || size > kMaxBlockBytes) return block_error("is incomplete, damaged or larger than 64 MiB");
+    const auto count = static_cast<std::uint64_t>(take_long(prefix).value_or(-1)),
+               size = static_cast<std::uint64_t>(take_long(prefix).value_or(-1));
+    if (count > kMaxBlockBytes || size > kMaxBlockBytes)
+      return block_error("is incomplete, damaged or larger than 64 MiB");
     const auto start = block_start_ + stored_.size() - prefix.size();
     FLEXI_TRY(const auto marker, read_range(fd_, start + size, kMarkerBytes, stored_));
-    if (marker != marker_) return block_error(marker.size() < kMarkerBytes ? "is incomplete" : "is damaged: it lacks its sync marker");
+    if (marker != marker_)
+      return block_error(marker.size() < kMarkerBytes ? "is incomplete" : "is damaged: it lacks its sync marker");
     if (count > 0 && count <= skip_) {
       skip_ -= count;
     } else if (count > 0 || size > 0) {
@@ -116,7 +120,8 @@ Result<std::string_view> read_range(int fd, std::uint64_t offset, std::size_t si
   buffer.resize(size);
   for (std::size_t done = 0; done < buffer.size();) {
     const auto count = ::pread(fd, buffer.data() + done, size - done, static_cast<off_t>(offset + done));
-    if (count < 0 && errno != EINTR) return core::unavailable(std::string("the file can't be read: ") + std::strerror(errno));
+    if (count < 0 && errno != EINTR)
+      return core::unavailable(std::string("the file can't be read: ") + std::strerror(errno));
     if (count == 0) buffer.resize(done);
     if (count > 0) done += static_cast<std::size_t>(count);
   }

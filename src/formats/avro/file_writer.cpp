@@ -31,7 +31,8 @@ class SpoolingWriter final : public FileWriter {
         sink_(std::move(sink)) {}
 
   Result<void> add(const FileRecord& record) override {
-    if (record.value.size() > kMaxRecordBytes / 2) return core::invalid_argument("a message in an Avro file may have at most 8 MiB");
+    if (record.value.size() > kMaxRecordBytes / 2)
+      return core::invalid_argument("a message in an Avro file may have at most 8 MiB");
     FLEXI_TRY(const auto row, parser_.parse(record));
     FLEXI_TRY(builder_.add(row));
     check_original(row);
@@ -48,7 +49,8 @@ class SpoolingWriter final : public FileWriter {
 
   Result<void> finish() override {
     auto written = is_empty() ? core::ok() : write_file();
-    if (!written && written.error().kind == core::ErrorKind::invalid_argument) written.error().kind = core::ErrorKind::internal;
+    if (!written && written.error().kind == core::ErrorKind::invalid_argument)
+      written.error().kind = core::ErrorKind::internal;
     return written;
   }
 
@@ -70,7 +72,8 @@ class SpoolingWriter final : public FileWriter {
     for (std::random_device random; marker_.size() < kMarkerBytes;) marker_ += static_cast<char>(random());
     std::string buffer(kMagic);
     append_long(buffer, 2);
-    for (const auto text : {kSchemaKey, schema_->text(), kCodecKey, std::string_view(codec_name_)}) append_bytes(buffer, text);
+    for (const auto text : {kSchemaKey, schema_->text(), kCodecKey, std::string_view(codec_name_)})
+      append_bytes(buffer, text);
     append_long(buffer, 0);
     FLEXI_TRY(sink_(buffer + marker_));
     std::uint64_t offset = 0;
@@ -87,7 +90,9 @@ class SpoolingWriter final : public FileWriter {
     for (core::ByteReader records(chunk); records.remaining() > 0;) {
       std::int64_t count = 0;
       for (block_.clear(); records.remaining() > 0 && block_.size() < kChunkBytes; ++count) {
-        FLEXI_TRY(const auto row, parser_.parse({.value = records.sized(), .is_csv_row = records.varint() != 0, .cell_format = records.sized()}));
+        FLEXI_TRY(const auto row, parser_.parse({.value = records.sized(),
+                                                 .is_csv_row = records.varint() != 0,
+                                                 .cell_format = records.sized()}));
         FLEXI_TRY(encoder_.encode(*schema_, row, block_));
       }
       FLEXI_TRY(const auto stored, compress_block(block_, codec));
@@ -111,6 +116,8 @@ class SpoolingWriter final : public FileWriter {
 
 }  // namespace
 
-std::unique_ptr<FileWriter> make_writer(std::string_view codec, ByteSink sink) { return std::make_unique<SpoolingWriter>(codec, std::move(sink)); }
+std::unique_ptr<FileWriter> make_writer(std::string_view codec, ByteSink sink) {
+  return std::make_unique<SpoolingWriter>(codec, std::move(sink));
+}
 
 }  // namespace flexi::formats::avro

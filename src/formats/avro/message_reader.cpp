@@ -25,7 +25,8 @@ core::Result<Decoder*> MessageReader::decoder_for(std::uint32_t id) {
 
 core::Result<ContainerRecord> MessageReader::read(std::string_view message) {
   if (message.size() < kPrefixBytes || message.front() != 0)
-    return core::invalid_argument("it is not Avro in Confluent's format, which begins with a zero byte and a schema id");
+    return core::invalid_argument(
+        "it is not Avro in Confluent's format, which begins with a zero byte and a schema id");
   std::uint32_t id = 0;
   for (const unsigned char byte : message.substr(1, kPrefixBytes - 1)) id = id << 8 | byte;
   message.remove_prefix(kPrefixBytes);

@@ -25,7 +25,8 @@ Result<MessageWriter::Messages> MessageWriter::write(std::span<const FileRecord>
   if (is_done) return messages;
   FLEXI_TRY(refresh());
   FLEXI_TRY(is_done, encode_rest(records, messages));
-  if (is_done || choice_.fixed || choice_.is_latest || (current_.schema && !current_.schema->is_derived())) return messages;
+  if (is_done || choice_.fixed || choice_.is_latest || (current_.schema && !current_.schema->is_derived()))
+    return messages;
   FLEXI_TRY(extend_schema(records, messages));
   // One record may have caused the refusal, so each gets its own attempt.
   for (std::size_t i = 0; i < records.size() && !refused_.empty() && refused_.size() < kMaxRefusedExtensions; ++i) {
@@ -40,7 +41,8 @@ Result<void> MessageWriter::refresh() {
     if (choice_.is_latest && !current_.schema) return registry_.missing(choice_.subject);
   } else if (!current_.schema) {
     auto added = registry_.add(choice_.subject, choice_.fixed);
-    if (!added && !must_wait(added)) added.error().kind = core::ErrorKind::conflict;  // the settings are at fault, and no record is
+    // The settings are at fault, and no record is.
+    if (!added && !must_wait(added)) added.error().kind = core::ErrorKind::conflict;
     FLEXI_TRY(current_, std::move(added));
   }
   return core::ok();
@@ -58,10 +60,12 @@ Result<const RegisteredSchema*> MessageWriter::registered_original(std::string_v
 Result<std::string> MessageWriter::encode(const RegisteredSchema& registered, const Row& row) {
   if (!registered.schema) return core::invalid_argument("the subject has no schema");
   const auto id = registered.id;
-  std::string message{'\0', static_cast<char>(id >> 24), static_cast<char>(id >> 16), static_cast<char>(id >> 8), static_cast<char>(id)};
+  std::string message{'\0', static_cast<char>(id >> 24), static_cast<char>(id >> 16), static_cast<char>(id >> 8),
+                      static_cast<char>(id)};
   message.reserve(row.value->json.size());
   if (const auto encoded = encoder_.encode(*registered.schema, row, message); !encoded)
-    return core::invalid_argument("schema " + std::to_string(id) + " of " + choice_.subject + ": " + encoded.error().message);
+    return core::invalid_argument("schema " + std::to_string(id) + " of " + choice_.subject + ": " +
+                                  encoded.error().message);
   if (auto body = std::string_view(message).substr(kPrefixBytes); registered.schema->root().kind == Kind::bytes)
     return message.substr(0, kPrefixBytes).append(take_bytes(body).value_or(""));
   return message;
@@ -86,7 +90,8 @@ Result<bool> MessageWriter::encode_rest(std::span<const FileRecord> records, Mes
   return is_done;
 }
 
-Result<void> MessageWriter::extend_schema(std::span<const FileRecord> records, std::span<Result<std::string>> messages) {
+Result<void> MessageWriter::extend_schema(std::span<const FileRecord> records,
+                                          std::span<Result<std::string>> messages) {
   SchemaBuilder builder(SchemaBuilder::Rows::sample, current_.schema);
   std::vector<std::size_t> sampled;
   for (std::size_t i = 0; i < records.size(); ++i) {

@@ -16,9 +16,9 @@
 
 namespace flexi::formats::avro {
 
-/// Encodes the messages of one subject. Unless the schema is chosen, it takes the first of these that a record fits: the Avro schema that it was
-/// read with, the subject's latest, and a derived one. A subject whose latest schema we did not derive is never extended.
-/// Lifetime/threads: one thread at a time; the registry outlives it
+/// Encodes the messages of one subject. Unless the schema is chosen, it takes the first of these that a record fits:
+/// the Avro schema that it was read with, the subject's latest, and a derived one. A subject whose latest schema we did
+/// not derive is never extended. Lifetime/threads: one thread at a time; the registry outlives it
 class MessageWriter {
  public:
   using Messages = std::vector<core::Result<std::string>>;
@@ -40,8 +40,9 @@ class MessageWriter {
   RegistryClient& registry_;
   const SchemaChoice choice_;
   RegisteredSchema current_;
-  std::map<std::string, RegisteredSchema, std::less<>> originals_;  ///< without a schema: the registry has refused it in this batch
-  std::map<std::string, core::Error, std::less<>> refused_;        ///< extensions, in this batch
+  /// Without a schema: the registry has refused it in this batch.
+  std::map<std::string, RegisteredSchema, std::less<>> originals_;
+  std::map<std::string, core::Error, std::less<>> refused_;  ///< extensions, in this batch
   RowParser parser_;
   Encoder encoder_;
 };

@@ -53,7 +53,9 @@ std::optional<Real> exact_real(std::string_view number) {
     const auto end = std::to_chars(text.begin(), text.end(), real, std::chars_format::scientific, precision...);
     return end.ec == std::errc() && ExactNumber::of({text.begin(), end.ptr}).digits == wanted.digits;
   };
-  return prints_as_wanted() || prints_as_wanted(static_cast<int>(wanted.digits.size()) - 1) ? std::optional(real) : std::nullopt;
+  return prints_as_wanted() || prints_as_wanted(static_cast<int>(wanted.digits.size()) - 1)
+             ? std::optional(real)
+             : std::nullopt;
 }
 template std::optional<float> exact_real(std::string_view);
 template std::optional<double> exact_real(std::string_view);
@@ -80,7 +82,8 @@ template void append_real(std::string&, double);
 
 std::string twos_complement(std::string_view integer) {
   const auto small = parse_long(integer);
-  if (!small) return runtime::base64_decode(ConnectDecimal::parse(integer).value_or(ConnectDecimal{}).unscaled).value_or("");
+  if (!small)
+    return runtime::base64_decode(ConnectDecimal::parse(integer).value_or(ConnectDecimal{}).unscaled).value_or("");
   std::string bytes;
   for (auto rest = *small;; rest >>= 8) {
     bytes.insert(bytes.begin(), static_cast<char>(rest));
@@ -100,7 +103,9 @@ bool append_decimal(std::string& json, std::string_view twos_complement, std::in
   std::uint64_t bits = is_negative ? UINT64_MAX : 0;
   for (const unsigned char byte : twos_complement) bits = bits << 8 | byte;
   const auto digits = std::to_string(is_negative ? -bits : bits);
-  json.append(is_negative ? "-" : "").append(static_cast<std::size_t>(std::max<std::int64_t>(scale + 1 - std::ssize(digits), 0)), '0').append(digits);
+  json.append(is_negative ? "-" : "")
+      .append(static_cast<std::size_t>(std::max<std::int64_t>(scale + 1 - std::ssize(digits), 0)), '0')
+      .append(digits);
   if (scale > 0) json.insert(json.end() - scale, '.');
   return true;
 }

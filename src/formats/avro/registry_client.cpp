@@ -26,7 +26,8 @@ std::optional<RegistryAddress> RegistryAddress::parse(std::string_view url, runt
   const auto [prefix, has_login, user, password, rest] = runtime::split_at_login(url);
   if (prefix != "http://" && prefix != "https://") return std::nullopt;
   if (rest.empty() || rest.starts_with('/') || rest.find_first_of("?#, ") != rest.npos) return std::nullopt;
-  RegistryAddress address{.url = std::string(prefix).append(rest.substr(0, rest.find_last_not_of('/') + 1)), .tls = std::move(tls)};
+  RegistryAddress address{.url = std::string(prefix).append(rest.substr(0, rest.find_last_not_of('/') + 1)),
+                          .tls = std::move(tls)};
   if (has_login) address.authorization = drivers::http::basic_authorization(std::string(user), std::string(password));
   return address;
 }
@@ -36,19 +37,25 @@ RegistryClient::RegistryClient(RegistryAddress address, std::function<bool()> ca
       http_({.tls = address_.tls, .idle_timeout = kRegistryTimeout}) {}
 
 core::Error RegistryClient::unexpected_answer() const {
-  return core::unavailable(name_ + " does not answer like Confluent's: check its address (Apicurio's ends with /apis/ccompat/v6 or v7)");
+  return core::unavailable(
+      name_ + " does not answer like Confluent's: check its address (Apicurio's ends with /apis/ccompat/v6 or v7)");
 }
 
 core::Error RegistryClient::missing(const std::string& subject) const {
-  return core::not_found(name_ + " has no subject \"" + subject + "\": register a schema there, or name another with ?subject=");
+  return core::not_found(name_ + " has no subject \"" + subject +
+                         "\": register a schema there, or name another with ?subject=");
 }
 
-Result<std::unique_ptr<RegistryClient::Answer>> RegistryClient::request(const std::string& path, std::string_view body) {
+Result<std::unique_ptr<RegistryClient::Answer>> RegistryClient::request(const std::string& path,
+                                                                        std::string_view body) {
   drivers::http::Headers headers{{"Accept", "application/vnd.schemaregistry.v1+json, application/json"}};
   if (!body.empty()) headers.emplace_back("Content-Type", "application/vnd.schemaregistry.v1+json");
   if (!address_.authorization.empty()) headers.emplace_back("Authorization", address_.authorization);
-  auto sent =
-      http_.send({.method = body.empty() ? "GET" : "POST", .url = address_.url + path, .headers = std::move(headers), .body = body, .cancelled = cancelled_});
+  auto sent = http_.send({.method = body.empty() ? "GET" : "POST",
+                          .url = address_.url + path,
+                          .headers = std::move(headers),
+                          .body = body,
+                          .cancelled = cancelled_});
   if (!sent) return core::unavailable(name_ + ": " + sent.error().message, sent.error().detail);
   const auto& response = sent.value();
   auto answer = std::make_unique<Answer>();
@@ -58,10 +65,14 @@ Result<std::unique_ptr<RegistryClient::Answer>> RegistryClient::request(const st
   const auto code = answer->json ? parse_long((*answer->json)["error_code"].text).value_or(-1) : -1;
   if (response.status == 404 && code >= 40401 && code <= 40403) return std::unique_ptr<Answer>();
   if (response.status == 404 || response.ok()) return unexpected_answer();
-  const auto problem = name_ + ": " + response.error(answer->json ? (*answer->json)["message"].text.substr(0, 500) : "").message;
-  if (response.status == 401) return core::unauthenticated(problem + " (write the login as ?registry=https://user:password@host)");
+  const auto problem =
+      name_ + ": " + response.error(answer->json ? (*answer->json)["message"].text.substr(0, 500) : "").message;
+  if (response.status == 401)
+    return core::unauthenticated(problem + " (write the login as ?registry=https://user:password@host)");
   if (response.status == 403)
-    return core::permission_denied(problem + (body.empty() ? " (grant this login the subject)" : " (to write without registering a schema, add ?schema=latest)"));
+    return core::permission_denied(problem +
+                                   (body.empty() ? " (grant this login the subject)"
+                                                 : " (to write without registering a schema, add ?schema=latest)"));
   // Apicurio's code may be 0. Confluent's higher ones concern the registry, such as its read-only mode.
   if (!body.empty() && code >= 0 && (response.status == 409 || (response.status == 422 && code <= 42201)))
     return core::invalid_argument("the message's schema is refused by " + problem);
@@ -72,7 +83,8 @@ Result<std::unique_ptr<RegistryClient::Answer>> RegistryClient::request(const st
 
 Result<void> RegistryClient::fetch_references(const JsonValue& answer, References& references) {
   for (const auto& reference : answer["references"]) {
-    const auto path = subject_path(reference["subject"].text) + "/versions/" + runtime::percent_encode(reference["version"].text);
+    const auto path =
+        subject_path(reference["subject"].text) + "/versions/" + runtime::percent_encode(reference["version"].text);
     if (!references.paths.insert(path).second) continue;
     FLEXI_TRY(const auto found, request(path));
     if (!found) return core::invalid_argument(name_ + " lacks the referenced schema " + path);
@@ -88,7 +100,8 @@ Result<void> RegistryClient::fetch_references(const JsonValue& answer, Reference
 Result<SchemaPtr> RegistryClient::schema_in(const JsonValue& answer) {
   if (answer["schema"].kind != JsonValue::Kind::string) return unexpected_answer();
   if (const auto& type = answer["schemaType"]; type.kind == JsonValue::Kind::string && type.text != "AVRO")
-    return core::invalid_argument("the schema in " + name_ + " is " + std::string(type.text.substr(0, 40)) + ", not Avro");
+    return core::invalid_argument("the schema in " + name_ + " is " + std::string(type.text.substr(0, 40)) +
+                                  ", not Avro");
   References references;
   FLEXI_TRY(fetch_references(answer, references));
   return Schema::parse(answer["schema"].text, references.texts);
@@ -102,8 +115,11 @@ Result<std::uint32_t> RegistryClient::id_in(const JsonValue& answer) const {
 
 Result<SchemaPtr> RegistryClient::by_id(std::uint32_t id) {
   // Registries take a larger id for a wrong path.
-  FLEXI_TRY(const auto answer, std::in_range<std::int32_t>(id) ? request("/schemas/ids/" + std::to_string(id)) : std::unique_ptr<Answer>());
-  if (!answer) return core::invalid_argument(name_ + " has no schema with the id " + std::to_string(id) + ": check that the producer uses this registry");
+  FLEXI_TRY(const auto answer, std::in_range<std::int32_t>(id) ? request("/schemas/ids/" + std::to_string(id))
+                                                               : std::unique_ptr<Answer>());
+  if (!answer)
+    return core::invalid_argument(name_ + " has no schema with the id " + std::to_string(id) +
+                                  ": check that the producer uses this registry");
   return schema_in(*answer->json);
 }
 
@@ -112,7 +128,8 @@ Result<RegisteredSchema> RegistryClient::latest(const std::string& subject) {
   if (!answer) return RegisteredSchema();
   FLEXI_TRY(const auto id, id_in(*answer->json));
   auto schema = schema_in(*answer->json);
-  if (!schema) return core::unavailable("subject \"" + subject + "\": " + schema.error().message);  // no record is at fault
+  // No record is at fault.
+  if (!schema) return core::unavailable("subject \"" + subject + "\": " + schema.error().message);
   return RegisteredSchema{.id = id, .schema = std::move(schema).value()};
 }
 

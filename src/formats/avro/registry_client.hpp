@@ -18,7 +18,8 @@
 
 namespace flexi::formats::avro {
 
-/// A message is a zero byte, the schema's id in four big-endian bytes, and one record. If the whole schema is "bytes", their length is omitted.
+/// A message is a zero byte, the schema's id in four big-endian bytes, and one record. If the whole schema is "bytes",
+/// their length is omitted.
 inline constexpr std::size_t kPrefixBytes = 5;
 
 struct RegistryAddress {
@@ -35,8 +36,8 @@ struct RegisteredSchema {
   SchemaPtr schema{};  ///< null: there is none
 };
 
-/// Its errors are invalid_argument only if they concern one schema. All others concern the registry, and records must wait.
-/// Lifetime/threads: one thread at a time, which it blocks
+/// Its errors are invalid_argument only if they concern one schema. All others concern the registry, and records must
+/// wait. Lifetime/threads: one thread at a time, which it blocks
 class RegistryClient {
  public:
   explicit RegistryClient(RegistryAddress address, std::function<bool()> cancelled = {});

@@ -27,7 +27,8 @@ bool is_promotion(Kind from, Kind to) {
 int closeness(const Type& written, const Type& wanted) {
   if (written.logical != Logical::none && wanted.logical != Logical::none) {
     // The value keeps its meaning, so the reader's type must be able to hold it.
-    if (written.logical != wanted.logical || written.per_second > wanted.per_second || written.scale > wanted.scale) return 0;
+    if (written.logical != wanted.logical || written.per_second > wanted.per_second || written.scale > wanted.scale)
+      return 0;
     if (written.precision - written.scale > wanted.precision - wanted.scale) return 0;
   }
   if (written.kind != wanted.kind) return is_promotion(written.kind, wanted.kind) ? 1 : 0;

@@ -7,14 +7,17 @@ namespace flexi::formats::avro {
 
 core::Result<Row> RowParser::parse(const FileRecord& record) {
   const auto* value = tree_.parse(record.value);
-  if (!value) return core::invalid_argument("the message can't be written as Avro: it " + std::string(JsonTree::kRefusal));
+  if (!value)
+    return core::invalid_argument("the message can't be written as Avro: it " + std::string(JsonTree::kRefusal));
   FLEXI_TRY(const auto* table, schemas_.get(record.schema));
   if (record.is_csv_row) cells_ = runtime::with_cell_format({}, record.cell_format);
   return Row{.value = value, .table = table, .cells = record.is_csv_row ? &cells_ : nullptr};
 }
 
 Cell::Cell(const JsonValue& cell, const runtime::CellOptions& options)
-    : cell_(cell), inferred_(tables::infer_value({.name = cell.name, .kind = runtime::JsonMember::Kind::string, .text = cell.text}, true, options)) {}
+    : cell_(cell),
+      inferred_(tables::infer_value({.name = cell.name, .kind = runtime::JsonMember::Kind::string, .text = cell.text},
+                                    true, options)) {}
 
 JsonValue Cell::value() const {
   auto typed = cell_;

@@ -15,7 +15,8 @@ namespace {
 
 std::optional<std::int64_t> integer_for(const Type& type, const JsonValue& value, Fit fit) {
   const bool is_temporal = type.logical != Logical::none;
-  if (is_temporal && value.kind == JsonValue::Kind::string) return temporal_count(value.text, type.logical, type.per_second);
+  if (is_temporal && value.kind == JsonValue::Kind::string)
+    return temporal_count(value.text, type.logical, type.per_second);
   if (value.kind != JsonValue::Kind::number || (is_temporal && fit < Fit::counts)) return std::nullopt;
   const auto number = parse_long(value.text);
   return number || fit == Fit::natural ? number : parse_long(ExactNumber::of(value.text).unscaled(19, 0).value_or(""));
@@ -36,9 +37,12 @@ std::optional<std::string> decimal_bytes(const Type& type, std::string_view text
   const bool has_own_scale = type.logical == Logical::big_decimal;
   const auto scale = has_own_scale ? number.written_scale : type.scale;
   const auto unscaled = number.unscaled(has_own_scale ? kMaxPrecision : type.precision, scale);
-  if (!unscaled || scale > kMaxPrecision || type.size > kMaxPrecision || (fit == Fit::natural && scale != number.written_scale)) return std::nullopt;
+  if (!unscaled || scale > kMaxPrecision || type.size > kMaxPrecision ||
+      (fit == Fit::natural && scale != number.written_scale))
+    return std::nullopt;
   auto bytes = twos_complement(*unscaled);
-  if (std::ssize(bytes) < type.size) bytes.insert(0, static_cast<std::size_t>(type.size) - bytes.size(), unscaled->starts_with('-') ? '\xff' : '\0');
+  if (std::ssize(bytes) < type.size)
+    bytes.insert(0, static_cast<std::size_t>(type.size) - bytes.size(), unscaled->starts_with('-') ? '\xff' : '\0');
   if (!has_own_scale) return bytes;
   std::string both;
   append_bytes(both, bytes);
@@ -60,7 +64,8 @@ std::optional<std::string> bytes_for(const Type& type, const JsonValue& value, F
   if (fit == Fit::schema && value.kind == JsonValue::Kind::string) return parse_default_bytes(value.text);
   switch (type.logical) {
     case Logical::decimal:
-    case Logical::big_decimal: return value.kind == JsonValue::Kind::number ? decimal_bytes(type, value.text, fit) : std::nullopt;
+    case Logical::big_decimal:
+      return value.kind == JsonValue::Kind::number ? decimal_bytes(type, value.text, fit) : std::nullopt;
     case Logical::duration: return duration_bytes(value);
     case Logical::uuid: return parse_uuid(value.text);
     default: return parse_bytes(value.text);
@@ -96,7 +101,9 @@ bool encode_scalar(const Type& type, const JsonValue& value, Fit fit, std::strin
     }
     case Kind::string: {
       const auto logical = fit == Fit::schema ? Logical::none : type.logical;
-      if (logical == Logical::json ? fit == Fit::natural : !is_string || (logical == Logical::uuid && !parse_uuid(value.text))) return false;
+      if (logical == Logical::json ? fit == Fit::natural
+                                   : !is_string || (logical == Logical::uuid && !parse_uuid(value.text)))
+        return false;
       append_bytes(out, logical == Logical::json ? value.json : value.text);
       return true;
     }

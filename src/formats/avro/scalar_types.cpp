@@ -23,12 +23,15 @@ Branch text_branch() { return {.kind = Kind::string, .json = R"("string")"}; }
 
 }  // namespace
 
-void ScalarTypes::set_string_type(Common type) { string_type_ = string_type_ == Common::other || string_type_ == type ? type : Common::text; }
+void ScalarTypes::set_string_type(Common type) {
+  string_type_ = string_type_ == Common::other || string_type_ == type ? type : Common::text;
+}
 
 void ScalarTypes::declare(const tables::Column& column) {
   if (column.type == Common::other || column.type == Common::json) return;
   has_only_cells_ = false;
-  const bool is_number = column.type == Common::integer || column.type == Common::decimal || column.type == Common::real;
+  const bool is_number =
+      column.type == Common::integer || column.type == Common::decimal || column.type == Common::real;
   has_number_ |= is_number;
   if (is_number) number_type_ = std::max(number_type_, column.type);
   else if (column.type == Common::boolean) has_boolean_ = true;
@@ -48,7 +51,8 @@ void ScalarTypes::add(const JsonValue& value, Common type, bool is_cell) {
   if (value.kind == JsonValue::Kind::null) return;
   has_only_cells_ &= is_cell;
   if (value.kind == JsonValue::Kind::boolean) has_boolean_ = true;
-  if (value.kind == JsonValue::Kind::string) add_string(value.text, is_cell && type == Common::uuid ? Common::text : type);
+  if (value.kind == JsonValue::Kind::string)
+    add_string(value.text, is_cell && type == Common::uuid ? Common::text : type);
   if (value.kind != JsonValue::Kind::number) return;
   const auto number = ExactNumber::of(value.text);
   has_number_ = true;
@@ -64,7 +68,8 @@ void ScalarTypes::add_string(std::string_view text, Common type) {
     return;
   }
   bool is_typed = (type == Common::bytes && parse_bytes(text)) || (type == Common::uuid && parse_uuid(text)) ||
-                  (type == Common::date && temporal_count(text, Logical::date, 0)) || (type == Common::time && temporal_count(text, Logical::time, kMicros));
+                  (type == Common::date && temporal_count(text, Logical::date, 0)) ||
+                  (type == Common::time && temporal_count(text, Logical::time, kMicros));
   if (type == Common::timestamp || type == Common::timestamptz) {
     const auto logical = type == Common::timestamp ? Logical::local_timestamp : Logical::timestamp;
     const auto micros = temporal_count(text, logical, kMicros);
@@ -79,16 +84,19 @@ void ScalarTypes::add_string(std::string_view text, Common type) {
 Branch ScalarTypes::number_branch(bool is_sample) const {
   const auto digits = integer_digits_ + scale_;
   if (fits_long_ && number_type_ < Common::decimal) return {.kind = Kind::int64, .json = R"("long")"};
-  const bool prefers_double = number_type_ == Common::real || (number_type_ != Common::decimal && (is_sample || digits > kPortablePrecision));
+  const bool prefers_double =
+      number_type_ == Common::real || (number_type_ != Common::decimal && (is_sample || digits > kPortablePrecision));
   if (fits_double_ && (prefers_double || digits > kMaxPrecision)) return {.kind = Kind::float64, .json = R"("double")"};
   const auto precision = has_declared_scale_ ? digits : std::max(digits, kPortablePrecision);
   const auto scale = is_sample ? std::clamp(kSampleScale, scale_, precision - integer_digits_) : scale_;
   return {.kind = Kind::bytes,
-          .json = R"({"type":"bytes","logicalType":"decimal","precision":)" + std::to_string(precision) + R"(,"scale":)" + std::to_string(scale) + "}"};
+          .json = R"({"type":"bytes","logicalType":"decimal","precision":)" + std::to_string(precision) +
+                  R"(,"scale":)" + std::to_string(scale) + "}"};
 }
 
 Branch ScalarTypes::typed_string_branch() const {
-  if (has_number_ || (!fits_micros_ && !fits_nanos_)) return text_branch();  // a union has at most one long and one bytes
+  // A union has at most one long and one bytes.
+  if (has_number_ || (!fits_micros_ && !fits_nanos_)) return text_branch();
   const std::string unit = fits_micros_ ? "micros" : "nanos";
   switch (string_type_) {
     case Common::bytes: return {.kind = Kind::bytes, .json = R"("bytes")"};

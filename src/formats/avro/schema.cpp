@@ -52,7 +52,9 @@ Result<void> read_logical_type(Type& type) {
   const auto& json = *type.definition;
   if (type.kind == Kind::string && json[kJsonProperty].text == "true") type.logical = Logical::json;
   const auto name = json["logicalType"].text;
-  const auto* found = std::ranges::find_if(kLogicalNames, [&](const auto& known) { return known.kind == type.kind && known.name == name; });
+  const auto* found = std::ranges::find_if(kLogicalNames, [&](const auto& known) {
+    return known.kind == type.kind && known.name == name;
+  });
   if (found == std::end(kLogicalNames)) return core::ok();
   if (found->logical == Logical::decimal) {
     type.precision = parse_long(json["precision"].text).value_or(0);
@@ -75,8 +77,10 @@ std::string qualified_name(std::string_view name, std::string_view space) {
 
 std::string Type::str() const {
   if (logical == Logical::decimal) return "decimal(" + std::to_string(precision) + "," + std::to_string(scale) + ")";
-  if (logical != Logical::none) return std::string(logical == Logical::json ? "json" : (*definition)["logicalType"].text);
-  if (kind != Kind::choice) return std::string(kKindNames[static_cast<std::size_t>(kind)]) + (name.empty() ? "" : " " + name);
+  if (logical != Logical::none)
+    return std::string(logical == Logical::json ? "json" : (*definition)["logicalType"].text);
+  if (kind != Kind::choice)
+    return std::string(kKindNames[static_cast<std::size_t>(kind)]) + (name.empty() ? "" : " " + name);
   std::string text;
   for (const auto* branch : branches) {
     if (text.size() > 200) return text + " or others";
@@ -124,8 +128,10 @@ Result<const Type*> Schema::read_type(const JsonValue& json, std::string_view sp
   }
   const bool is_object = json.kind == JsonValue::Kind::object;
   const auto& name = is_object ? json["type"] : json;
-  if (name.kind != JsonValue::Kind::string) return is_object ? read_type(name, space) : invalid_schema("lacks the type of a field, an array or a map");
-  const auto kind = static_cast<Kind>(std::ranges::find(kKindNames, name.text == "error" ? "record" : name.text) - kKindNames.begin());
+  if (name.kind != JsonValue::Kind::string)
+    return is_object ? read_type(name, space) : invalid_schema("lacks the type of a field, an array or a map");
+  const auto kind = static_cast<Kind>(std::ranges::find(kKindNames, name.text == "error" ? "record" : name.text) -
+                                      kKindNames.begin());
   if (kind > (is_object ? Kind::record : Kind::string)) {
     auto found = named_.find(qualified_name(name.text, space));
     if (found == named_.end()) found = named_.find(name.text);
@@ -145,8 +151,10 @@ Result<const Type*> Schema::read_type(const JsonValue& json, std::string_view sp
 
 Result<void> Schema::read_named(Type& type, std::string_view space) {
   const auto& json = *type.definition;
-  type.name = qualified_name(json["name"].text, json["namespace"].kind == JsonValue::Kind::string ? json["namespace"].text : space);
-  if (json["name"].text.empty() || type.name.size() > kMaxNameBytes) return invalid_schema("has a type without a name of 1 to 1,024 bytes");
+  type.name = qualified_name(json["name"].text,
+                             json["namespace"].kind == JsonValue::Kind::string ? json["namespace"].text : space);
+  if (json["name"].text.empty() || type.name.size() > kMaxNameBytes)
+    return invalid_schema("has a type without a name of 1 to 1,024 bytes");
   if (!named_.emplace(type.name, &type).second) return invalid_schema("has two types named", type.name);
   if (type.kind == Kind::fixed) {
     type.size = parse_long(json["size"].text).value_or(-1);
@@ -161,7 +169,8 @@ Result<void> Schema::read_named(Type& type, std::string_view space) {
       FLEXI_TRY(read_field(type, member, std::string_view(type.name).substr(0, dot == std::string::npos ? 0 : dot)));
     }
     const auto name = type.kind == Kind::record ? type.fields.back().json_name : type.symbols.emplace_back(member.text);
-    if (!type.positions.emplace(name, type.positions.size()).second) return invalid_schema("repeats the field or symbol", name);
+    if (!type.positions.emplace(name, type.positions.size()).second)
+      return invalid_schema("repeats the field or symbol", name);
   }
   return core::ok();
 }
@@ -174,7 +183,12 @@ Result<void> Schema::read_field(Type& record, const JsonValue& json, std::string
   is_derived_ &= type->kind == Kind::choice && json["default"].json == "null";
   std::string key;
   runtime::append_json_string(key, json_name);
-  record.fields.push_back({.name = name, .json_name = json_name, .key = key + ':', .type = type, .default_value = json.find("default"), .definition = &json});
+  record.fields.push_back({.name = name,
+                           .json_name = json_name,
+                           .key = key + ':',
+                           .type = type,
+                           .default_value = json.find("default"),
+                           .definition = &json});
   return core::ok();
 }
 

@@ -25,7 +25,22 @@ inline constexpr std::string_view kDerivedNamespace = "flexiconnect";
 inline constexpr std::string_view kNameProperty = "flexiconnect.name";  ///< of a field whose name Avro does not allow
 inline constexpr std::string_view kJsonProperty = "flexiconnect.json";  ///< of a string that holds any JSON value
 
-enum class Kind { null, boolean, int32, int64, float32, float64, bytes, string, fixed, enumeration, array, map, record, choice };
+enum class Kind {
+  null,
+  boolean,
+  int32,
+  int64,
+  float32,
+  float64,
+  bytes,
+  string,
+  fixed,
+  enumeration,
+  array,
+  map,
+  record,
+  choice
+};
 enum class Logical { none, decimal, big_decimal, uuid, date, time, timestamp, local_timestamp, duration, json };
 
 struct Type;
@@ -65,7 +80,8 @@ using SchemaPtr = std::shared_ptr<const Schema>;
 /// Immutable. As the specification requires, an unknown or invalid logical type is ignored.
 class Schema {
  public:
-  /// @param references schemas whose named types it may use, each after those that it uses itself @return invalid_argument
+  /// @param references schemas whose named types it may use, each after those that it uses itself @return
+  /// invalid_argument
   static core::Result<SchemaPtr> parse(std::string_view text, std::span<const std::string> references = {});
 
   const Type& root() const { return *root_; }

@@ -15,7 +15,8 @@ namespace flexi::formats::avro {
 namespace {
 
 // Together, these keep a schema below kMaxSchemaBytes.
-constexpr std::size_t kMaxTopFields = 2'000, kMaxNestedFields = 256, kMaxFieldNameBytes = 255, kMaxNestedBytes = 1 << 20, kBytesPerType = 250;
+constexpr std::size_t kMaxTopFields = 2'000, kMaxNestedFields = 256, kMaxFieldNameBytes = 255,
+                      kMaxNestedBytes = 1 << 20, kBytesPerType = 250;
 constexpr int kMaxShapeDepth = 12;
 
 std::string valid_name(std::string_view name) {
@@ -27,7 +28,8 @@ std::string valid_name(std::string_view name) {
 
 /// A database's JSON column holds documents of any form, whereas a file's has records and lists.
 bool holds_documents(const tables::Schema& table, const tables::Column& column) {
-  return column.type == tables::Type::json && (column.native_type == "json" || (table.engine != "avro" && table.engine != "parquet"));
+  return column.type == tables::Type::json &&
+         (column.native_type == "json" || (table.engine != "avro" && table.engine != "parquet"));
 }
 
 }  // namespace
@@ -48,7 +50,8 @@ struct SchemaBuilder::Shape {
   }
 };
 
-SchemaBuilder::SchemaBuilder(Rows rows, SchemaPtr earlier) : rows_(rows), earlier_(std::move(earlier)), root_(std::make_unique<Shape>()) {
+SchemaBuilder::SchemaBuilder(Rows rows, SchemaPtr earlier)
+    : rows_(rows), earlier_(std::move(earlier)), root_(std::make_unique<Shape>()) {
   if (earlier_) adopt(*root_, earlier_->root());
 }
 
@@ -78,19 +81,21 @@ SchemaBuilder::Shape& SchemaBuilder::field_of(Shape& shape, std::string_view nam
 bool SchemaBuilder::has_room(const Shape& shape, const JsonValue& object, std::size_t max_fields) {
   names_.clear();
   for (const auto& member : object) names_.push_back(member.name);
-  if (std::ranges::equal(names_, shape.fields, [](auto name, const auto& field) { return name == field->json_name; })) return true;
+  if (std::ranges::equal(names_, shape.fields, [](auto name, const auto& field) { return name == field->json_name; }))
+    return true;
   std::ranges::sort(names_);
   if (std::ranges::adjacent_find(names_) != names_.end()) return false;
   std::erase_if(names_, [&shape](auto name) { return shape.by_name.contains(name); });
-  return names_.empty() ||
-         (shape.fields.size() + names_.size() <= max_fields && std::ranges::all_of(names_, [](auto name) { return name.size() <= kMaxFieldNameBytes; }));
+  return names_.empty() || (shape.fields.size() + names_.size() <= max_fields &&
+                            std::ranges::all_of(names_, [](auto name) { return name.size() <= kMaxFieldNameBytes; }));
 }
 
 core::Result<void> SchemaBuilder::add(const Row& row) {
   if (row.value->kind != JsonValue::Kind::object)
     return core::invalid_argument("an Avro schema can be derived only from JSON objects: wrap the value with a step");
   if (!has_room(*root_, *row.value, kMaxTopFields))
-    return core::invalid_argument("a derived Avro schema has at most 2,000 fields, with distinct names of at most 255 bytes: remove fields, or nest them");
+    return core::invalid_argument("a derived Avro schema has at most 2,000 fields, with distinct names of at most 255 "
+                                  "bytes: remove fields, or nest them");
   for (const auto& member : *row.value) {
     auto& field = field_of(*root_, member.name);
     const auto* column = row.table ? row.table->find(member.name) : nullptr;
@@ -101,7 +106,9 @@ core::Result<void> SchemaBuilder::add(const Row& row) {
 }
 
 void SchemaBuilder::observe(Shape& shape, const JsonValue& value, Context context) {
-  if (shape.needs_json_text || (shape.earlier && encoder_.encode(*shape.earlier, value, Fit::exact, context.cells, scratch_.erase()))) return;
+  if (shape.needs_json_text ||
+      (shape.earlier && encoder_.encode(*shape.earlier, value, Fit::exact, context.cells, scratch_.erase())))
+    return;
   const auto* column = context.column;
   if (column && context.depth == 1) (column->is_array ? shape.item_shape() : shape).scalars.declare(*column);
   const bool is_full = nested_bytes_ > kMaxNestedBytes, is_too_deep = context.depth > kMaxShapeDepth;
@@ -132,9 +139,12 @@ std::string SchemaBuilder::union_json(const Shape& shape, const std::string& spa
   };
   if (shape.earlier)
     for (const auto* branch : shape.earlier->branches)
-      if (branch->kind != Kind::array && branch->kind != Kind::record) add({.kind = branch->kind, .json = std::string(branch->definition->json)});
+      if (branch->kind != Kind::array && branch->kind != Kind::record)
+        add({.kind = branch->kind, .json = std::string(branch->definition->json)});
   if (shape.earlier || !shape.needs_json_text) {
-    if (shape.items) add({.kind = Kind::array, .json = R"({"type":"array","items":)" + union_json(*shape.items, space + ".item") + "}"});
+    if (shape.items)
+      add({.kind = Kind::array,
+           .json = R"({"type":"array","items":)" + union_json(*shape.items, space + ".item") + "}"});
     if (shape.has_objects) add({.kind = Kind::record, .json = record_json(shape, space)});
   }
   if (shape.needs_json_text) {
@@ -152,19 +162,33 @@ std::string SchemaBuilder::union_json(const Shape& shape, const std::string& spa
 std::string SchemaBuilder::record_json(const Shape& shape, const std::string& space) const {
   std::set<std::string> taken;
   runtime::JsonWriter json;
-  json.begin_object().field("type", "record").field("name", "Record").field("namespace", space).key("fields").begin_array();
+  json.begin_object()
+      .field("type", "record")
+      .field("name", "Record")
+      .field("namespace", space)
+      .key("fields")
+      .begin_array();
   for (const auto& field : shape.fields) {
     const auto position = std::to_string(taken.size() + 1);
     auto name = field->earlier_name.empty() ? valid_name(field->json_name) : field->earlier_name;
-    while (taken.contains(name) || (field->earlier_name.empty() && name != field->json_name && shape.by_name.contains(name))) name += "_" + position;
+    while (taken.contains(name) ||
+           (field->earlier_name.empty() && name != field->json_name && shape.by_name.contains(name)))
+      name += "_" + position;
     taken.insert(name);
-    json.begin_object().field("name", name).key("type").raw(union_json(*field, std::string(space).append(".f").append(position))).key("default").raw("null");
+    json.begin_object()
+        .field("name", name)
+        .key("type")
+        .raw(union_json(*field, std::string(space).append(".f").append(position)))
+        .key("default")
+        .raw("null");
     if (name != field->json_name) json.field(kNameProperty, field->json_name);
     json.end_object();
   }
   return json.end_array().end_object().take();
 }
 
-core::Result<SchemaPtr> SchemaBuilder::build() const { return Schema::parse(record_json(*root_, std::string(kDerivedNamespace))); }
+core::Result<SchemaPtr> SchemaBuilder::build() const {
+  return Schema::parse(record_json(*root_, std::string(kDerivedNamespace)));
+}
 
 }  // namespace flexi::formats::avro

@@ -3,8 +3,10 @@
 
 // Derives a schema from rows: by their declared types where they have them, and otherwise by their values.
 //
-// Invariants: every row that add() accepts fits a new schema, because a value without a suitable type is kept as JSON text. An extended schema only
-//   gains optional fields and union branches, so it reads all earlier data; a row may still not fit it, because a union has one branch of each kind.
+// Invariants: every row that add() accepts fits a new schema, because a value without a suitable type is kept as JSON
+// text. An extended schema only
+//   gains optional fields and union branches, so it reads all earlier data; a row may still not fit it, because a union
+//   has one branch of each kind.
 
 #include <cstddef>
 #include <memory>

@@ -7,7 +7,8 @@
 
 namespace flexi::formats::avro {
 
-/// The schema with which messages are written, or as which they are read. With neither `fixed` nor `is_latest`, each message decides.
+/// The schema with which messages are written, or as which they are read. With neither `fixed` nor `is_latest`, each
+/// message decides.
 struct SchemaChoice {
   std::string subject{};
   SchemaPtr fixed{};

@@ -39,13 +39,15 @@ tables::Type common_type_of(const Type& type) {
   }
 }
 
-/// Spells types as Parquet's option `types` does, so that nested values keep theirs: list(struct("total":decimal(9,2))).
+/// Spells types as Parquet's option `types` does, so that nested values keep theirs:
+/// list(struct("total":decimal(9,2))).
 class TypeNotation {
  public:
   std::string of(const Type& optional) {
     constexpr std::size_t kMaxLevels = 12, kMaxBytes = 1 << 20;  // a named type may be used many times
     const auto& type = optional.without_null();
-    if (!type.items && type.fields.empty()) return type.kind == Kind::choice && open_.empty() ? "union" : of_scalar(type);
+    if (!type.items && type.fields.empty())
+      return type.kind == Kind::choice && open_.empty() ? "union" : of_scalar(type);
     if (open_.size() == kMaxLevels || bytes_ > kMaxBytes || std::ranges::count(open_, &type) > 0) return "json";
     open_.push_back(&type);
     std::string text = type.items ? (type.kind == Kind::array ? "list(" : "map(text,") + of(*type.items) : "struct(";
@@ -91,14 +93,22 @@ std::string table_schema_of(const Schema& schema) {
     const bool is_array = type.kind == Kind::array && common_type_of(type.items->without_null()) != tables::Type::json;
     const auto& element = is_array ? type.items->without_null() : type;
     // No column is required, because a later version may drop its field.
-    table.columns.push_back({.name = std::string(field.json_name), .type = common_type_of(element), .is_array = is_array, .native_type = notation.of(type)});
+    table.columns.push_back({.name = std::string(field.json_name),
+                             .type = common_type_of(element),
+                             .is_array = is_array,
+                             .native_type = notation.of(type)});
   }
-  if (!schema.has_references()) table.objects.push_back({.kind = std::string(kSchemaObject), .name = record.name, .definition = std::string(schema.text())});
+  if (!schema.has_references())
+    table.objects.push_back({.kind = std::string(kSchemaObject),
+                             .name = record.name,
+                             .definition = std::string(schema.text())});
   return table.str();
 }
 
 std::string_view original_schema(const tables::Schema* table) {
-  return table && !table->objects.empty() && table->objects.front().kind == kSchemaObject ? table->objects.front().definition : std::string_view();
+  return table && !table->objects.empty() && table->objects.front().kind == kSchemaObject
+             ? table->objects.front().definition
+             : std::string_view();
 }
 
 }  // namespace flexi::formats::avro

@@ -9,7 +9,8 @@
 
 namespace flexi::formats::avro {
 
-/// tables::Schema::str() of decoded records. It includes the Avro schema, unless that has references. Empty: they are not records.
+/// tables::Schema::str() of decoded records. It includes the Avro schema, unless that has references. Empty: they are
+/// not records.
 std::string table_schema_of(const Schema& schema);
 /// That Avro schema. Empty: the row is from another source, or a step has changed it.
 std::string_view original_schema(const tables::Schema* table);

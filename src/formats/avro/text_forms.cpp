@@ -29,8 +29,10 @@ std::optional<std::string> parse_hex(std::string_view digits) {
 }  // namespace
 
 std::string temporal_text(std::int64_t count, Logical type, std::int64_t per_second) {
-  if (type == Logical::time) return count >= 0 && count < kSecondsPerDay * per_second ? drivers::changes::time_text(count, per_second) : "";
-  auto text = type == Logical::date ? Instant{.seconds = count * kSecondsPerDay}.date() : Instant::of(count, per_second).timestamp(type == Logical::timestamp);
+  if (type == Logical::time)
+    return count >= 0 && count < kSecondsPerDay * per_second ? drivers::changes::time_text(count, per_second) : "";
+  auto text = type == Logical::date ? Instant{.seconds = count * kSecondsPerDay}.date()
+                                    : Instant::of(count, per_second).timestamp(type == Logical::timestamp);
   if (text.ends_with("infinity")) text.clear();
   return text;
 }
@@ -38,17 +40,22 @@ std::string temporal_text(std::int64_t count, Logical type, std::int64_t per_sec
 std::optional<std::int64_t> temporal_count(std::string_view text, Logical type, std::int64_t per_second) {
   const auto colon = text.find(':');
   const bool has_zone = text.find_first_of("Z+-", colon) != text.npos;
-  if ((colon == text.npos) != (type == Logical::date) || has_zone != (type == Logical::timestamp) || text.find('-') < 4) return std::nullopt;
+  if ((colon == text.npos) != (type == Logical::date) || has_zone != (type == Logical::timestamp) || text.find('-') < 4)
+    return std::nullopt;
   const auto instant = type == Logical::time ? Instant::parse("1970-01-01T" + std::string(text)) : Instant::parse(text);
-  if (!instant || (type == Logical::time && (instant->seconds < 0 || instant->seconds >= kSecondsPerDay))) return std::nullopt;
-  if (type == Logical::date) return instant->date() == text ? std::optional(instant->seconds / kSecondsPerDay) : std::nullopt;
+  if (!instant || (type == Logical::time && (instant->seconds < 0 || instant->seconds >= kSecondsPerDay)))
+    return std::nullopt;
+  if (type == Logical::date)
+    return instant->date() == text ? std::optional(instant->seconds / kSecondsPerDay) : std::nullopt;
   const auto unit = drivers::changes::kNanosPerSecond / per_second;
   const auto count = static_cast<__int128_t>(instant->seconds) * per_second + instant->nanos / unit;
   if (instant->nanos % unit != 0 || count < INT64_MIN || count > INT64_MAX) return std::nullopt;
   return static_cast<std::int64_t>(count);
 }
 
-std::optional<std::string> parse_bytes(std::string_view text) { return text.starts_with("\\x") ? parse_hex(text.substr(2)) : std::nullopt; }
+std::optional<std::string> parse_bytes(std::string_view text) {
+  return text.starts_with("\\x") ? parse_hex(text.substr(2)) : std::nullopt;
+}
 
 std::optional<std::string> parse_default_bytes(std::string_view text) {
   std::string bytes;
@@ -67,7 +74,8 @@ std::string uuid_text(std::string_view bytes) {
 }
 
 std::optional<std::string> parse_uuid(std::string_view text) {
-  if (text.size() != 36 || std::ranges::any_of(kUuidDashes, [text](auto at) { return text[at] != '-'; })) return std::nullopt;
+  if (text.size() != 36 || std::ranges::any_of(kUuidDashes, [text](auto at) { return text[at] != '-'; }))
+    return std::nullopt;
   std::string digits(text);
   return std::erase(digits, '-') == kUuidDashes.size() ? parse_hex(digits) : std::nullopt;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The common and combined log formats of Apache and nginx: CLIENT IDENT USER [TIME] "REQUEST" STATUS BYTES "REFERER" "USER AGENT"
+// The common and combined log formats of Apache and nginx: CLIENT IDENT USER [TIME] "REQUEST" STATUS BYTES "REFERER"
+// "USER AGENT"
 
 #include <algorithm>
 #include <charconv>
@@ -50,7 +51,8 @@ void unescape_access_field(std::string_view text, std::string& out) {
   constexpr std::string_view kLetters = "\"\\bnrtv", kMeanings = "\"\\\b\n\r\t\v";
   for (out.clear(); !text.empty();) {
     unsigned byte = 0;
-    const bool is_hex = text.size() >= 4 && text.starts_with("\\x") && std::from_chars(text.data() + 2, text.data() + 4, byte, 16).ptr == text.data() + 4;
+    const bool is_hex = text.size() >= 4 && text.starts_with("\\x") &&
+                        std::from_chars(text.data() + 2, text.data() + 4, byte, 16).ptr == text.data() + 4;
     const auto letter = text.size() >= 2 && text[0] == '\\' ? kLetters.find(text[1]) : text.npos;
     out += is_hex ? static_cast<char>(byte) : letter != text.npos ? kMeanings[letter] : text[0];
     text.remove_prefix(is_hex ? 4 : letter != text.npos ? 2 : 1);
@@ -64,8 +66,10 @@ class AccessLogFields final : public FieldParser {
     if (text.find('\n') != text.npos) return core::invalid_argument("has several lines: split it into lines first");
     const auto client = take_token(text), ident = take_token(text);
     const auto time_end = text.find("] \"");
-    if (time_end == text.npos || time_end < kAccessTimeBytes + 2 || text.substr(time_end - kAccessTimeBytes - 2, 2) != " [")
-      return core::invalid_argument(R"(is not an access log line, such as 192.0.2.1 - - [10/Oct/2026:13:55:36 +0000] "GET / HTTP/1.1" 200 512)");
+    if (time_end == text.npos || time_end < kAccessTimeBytes + 2 ||
+        text.substr(time_end - kAccessTimeBytes - 2, 2) != " [")
+      return core::invalid_argument(
+          R"(is not an access log line, such as 192.0.2.1 - - [10/Oct/2026:13:55:36 +0000] "GET / HTTP/1.1" 200 512)");
     const auto user = text.substr(0, time_end - kAccessTimeBytes - 2);
     if (ident != "-" && user.starts_with("- "))
       return core::invalid_argument("has a field before the client's address, such as a virtual host: use parse regex");
@@ -116,8 +120,9 @@ class AccessLogFields final : public FieldParser {
     auto rest = request;
     const auto method = take_token(rest);
     const auto space = rest.rfind(' ');
-    const bool is_valid = space != rest.npos && rest.substr(space).starts_with(" HTTP/") && !method.empty() &&
-                          std::ranges::all_of(method, [](char c) { return (c >= 'A' && c <= 'Z') || c == '-' || c == '_'; });
+    const bool is_valid =
+        space != rest.npos && rest.substr(space).starts_with(" HTTP/") && !method.empty() &&
+        std::ranges::all_of(method, [](char c) { return (c >= 'A' && c <= 'Z') || c == '-' || c == '_'; });
     write_text(out, "method", is_valid ? method : "-");
     write_text(out, "path", is_valid ? rest.substr(0, space) : request);
     write_text(out, "protocol", is_valid ? rest.substr(space + 1) : "-");

@@ -16,7 +16,8 @@ core::Result<void> write_cell_object(std::span<const runtime::JsonMember> cells,
   by_name.reserve(cells.size());
   for (const auto& cell : cells) {
     if (!runtime::is_utf8(cell.name) || !runtime::is_utf8(cell.text))
-      return core::invalid_argument("is not valid UTF-8 in the field \"" + std::string(logs::as_log_text(cell.name.substr(0, 100), json)) + "\"");
+      return core::invalid_argument("is not valid UTF-8 in the field \"" +
+                                    std::string(logs::as_log_text(cell.name.substr(0, 100), json)) + "\"");
     by_name.emplace_back(cell.name, by_name.size());
   }
   std::sort(by_name.begin(), by_name.end());

@@ -18,7 +18,9 @@ class CsvFields final : public FieldParser {
     rows_->reset();
     const auto row = rows_->parse(text, More::none);
     // The advice in parentheses names options of files.
-    if (!row.defect.empty()) return core::invalid_argument("does not fit the CSV header: " + std::string(row.defect.substr(0, row.defect.find(" ("))));
+    if (!row.defect.empty())
+      return core::invalid_argument("does not fit the CSV header: " +
+                                    std::string(row.defect.substr(0, row.defect.find(" ("))));
     if (row.bytes < text.size()) return core::invalid_argument("has several rows: split it into lines first");
     if (row.value.empty()) return core::invalid_argument("is a blank row");
     json = row.value;
@@ -34,7 +36,8 @@ class CsvFields final : public FieldParser {
 MadeParser make_csv(std::string_view argument) {
   auto layout = detect_layout(argument, More::none, {}, Format::csv, {.skip = 0});
   if (!layout || layout.value().names.empty() || layout.value().data_begin < argument.size())
-    return core::invalid_argument("csv needs one header line with one kind of delimiter, as in parse csv 'id,name' or parse csv 'id;name'");
+    return core::invalid_argument(
+        "csv needs one header line with one kind of delimiter, as in parse csv 'id,name' or parse csv 'id;name'");
   FLEXI_TRY(auto rows, make_csv_parser({}, std::move(layout).value(), {}));
   return std::unique_ptr<FieldParser>(std::make_unique<CsvFields>(std::move(rows)));
 }

@@ -74,7 +74,8 @@ class FormFields final : public FieldParser {
  private:
   core::Result<void> read_urlencoded(std::string_view text) {
     const bool is_json = (text.starts_with('{') || text.starts_with('[')) && runtime::is_json(text);
-    if (is_json || (!text.empty() && text.find('=') == text.npos)) return core::invalid_argument("is not a form, such as name=Ada&city=London");
+    if (is_json || (!text.empty() && text.find('=') == text.npos))
+      return core::invalid_argument("is not a form, such as name=Ada&city=London");
     while (const auto field = runtime::take_parameter(text)) {
       const auto& name = decoded_.emplace_back(runtime::form_decode(field->name));
       cells_.push_back({.name = name, .text = decoded_.emplace_back(runtime::form_decode(field->value))});
@@ -92,11 +93,15 @@ class FormFields final : public FieldParser {
     while (!text.empty()) {
       auto part = take_until(text, delimiter + line_end);
       const auto headers = take_part_headers(part, line_end);
-      if (!headers.name || !runtime::is_utf8(*headers.name)) return core::invalid_argument("has a part without a valid name");
+      if (!headers.name || !runtime::is_utf8(*headers.name))
+        return core::invalid_argument("has a part without a valid name");
       // Browsers send an empty part for a file input that was left empty.
       if (headers.filename && !(headers.filename->empty() && part.empty()))
-        return core::invalid_argument("has a file in the field \"" + *headers.name + "\", but only text fields are supported");
-      if (headers.is_encoded) return core::invalid_argument("has a Content-Transfer-Encoding in the field \"" + *headers.name + "\": send it as plain text");
+        return core::invalid_argument("has a file in the field \"" + *headers.name +
+                                      "\", but only text fields are supported");
+      if (headers.is_encoded)
+        return core::invalid_argument("has a Content-Transfer-Encoding in the field \"" + *headers.name +
+                                      "\": send it as plain text");
       cells_.push_back({.name = decoded_.emplace_back(*headers.name), .text = part});
     }
     return core::ok();

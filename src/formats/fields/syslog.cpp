@@ -18,7 +18,8 @@ class SyslogFields final : public FieldParser {
       untagged->priority = -1;
       line = std::move(untagged);
     }
-    if (!line) return core::invalid_argument("is not syslog (RFC 5424 or RFC 3164), such as Oct 11 22:14:15 host app[12]: text");
+    if (!line)
+      return core::invalid_argument("is not syslog (RFC 5424 or RFC 3164), such as Oct 11 22:14:15 host app[12]: text");
     line->append_json(json.erase());
     return core::ok();
   }

@@ -22,7 +22,8 @@ constexpr std::size_t kMaxLabelBytes = 1024;
 /// Offers the members with these names, in the names' order, and removes the first that is accepted.
 bool extract(std::vector<JsonMember>& members, Names names, auto accept) {
   for (const auto name : names) {
-    if (const auto found = std::ranges::find(members, name, &JsonMember::name); found != members.end() && accept(*found)) {
+    if (const auto found = std::ranges::find(members, name, &JsonMember::name);
+        found != members.end() && accept(*found)) {
       members.erase(found);
       return true;
     }
@@ -31,7 +32,8 @@ bool extract(std::vector<JsonMember>& members, Names names, auto accept) {
 }
 
 /// Offers a member of a nested object, which stays among the fields.
-bool read_nested(std::span<const JsonMember> members, runtime::JsonMembers& parser, std::string_view object, std::string_view name, auto accept) {
+bool read_nested(std::span<const JsonMember> members, runtime::JsonMembers& parser, std::string_view object,
+                 std::string_view name, auto accept) {
   const auto outer = std::ranges::find(members, object, &JsonMember::name);
   if (outer == members.end() || outer->kind != Kind::object || !parser.parse(outer->text)) return false;
   const auto found = std::ranges::find(parser.members(), name, &JsonMember::name);
@@ -41,8 +43,10 @@ bool read_nested(std::span<const JsonMember> members, runtime::JsonMembers& pars
 /// Numbers are those of Pino and Bunyan.
 std::string severity_of(const JsonMember& member) {
   constexpr std::string_view kByTens[] = {"trace", "debug", "info", "warn", "error", "fatal"};
-  if (member.kind == Kind::string) return member.text.size() <= kMaxLabelBytes ? runtime::in_lower_case(member.text) : "";
-  const bool is_tens = member.kind == Kind::scalar && member.text.size() == 2 && member.text[0] >= '1' && member.text[0] <= '6' && member.text[1] == '0';
+  if (member.kind == Kind::string)
+    return member.text.size() <= kMaxLabelBytes ? runtime::in_lower_case(member.text) : "";
+  const bool is_tens = member.kind == Kind::scalar && member.text.size() == 2 && member.text[0] >= '1' &&
+                       member.text[0] <= '6' && member.text[1] == '0';
   return is_tens ? std::string(kByTens[member.text[0] - '1']) : "";
 }
 
@@ -52,8 +56,9 @@ void write_member(runtime::JsonWriter& json, const JsonMember& member) {
 
 /// As the formats docker and cri write it.
 bool is_container_record(std::span<const JsonMember> members) {
-  return members.size() >= 3 && members[0].name == "time" && members[1].name == "stream" && (members[1].text == "stdout" || members[1].text == "stderr") &&
-         members[2].name == "message" && members[2].kind == Kind::string;
+  return members.size() >= 3 && members[0].name == "time" && members[1].name == "stream" &&
+         (members[1].text == "stdout" || members[1].text == "stderr") && members[2].name == "message" &&
+         members[2].kind == Kind::string;
 }
 
 }  // namespace
@@ -61,7 +66,9 @@ bool is_container_record(std::span<const JsonMember> members) {
 LogLine LogLineParser::parse(std::string_view bytes, core::Timestamp now) {
   const auto text = as_log_text(bytes, escaped_);
   if (runtime::trimmed(text).starts_with('{') && parser_.parse(text))
-    return !is_message_parser_ && is_container_record(parser_.members()) ? container_line_of(text, now) : line_of(text, parser_.members());
+    return !is_message_parser_ && is_container_record(parser_.members())
+               ? container_line_of(text, now)
+               : line_of(text, parser_.members());
   if (const auto syslog = SyslogLine::parse(text, now)) {
     if (syslog->may_be_prose) return {.entry = {.name = "", .data = std::string(text)}, .time = syslog->time};
     syslog->append_json(json_.erase());
@@ -112,12 +119,16 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
     return true;
   };
   const auto take_name = [&](const JsonMember& member) {
-    if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes) entry.name = as_log_text(member.text, buffer);
+    if (member.kind == Kind::string && as_log_text(member.text, buffer).size() <= kMaxLabelBytes)
+      entry.name = as_log_text(member.text, buffer);
     return !entry.name.empty();
   };
-  const auto take_severity = [&](const JsonMember& member) { return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty(); };
+  const auto take_severity = [&](const JsonMember& member) {
+    return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty();
+  };
   const auto take_trace = [&](const JsonMember& member) {
-    return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) != core::TraceId{};
+    return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) !=
+           core::TraceId{};
   };
   const bool has_message =
       extract(members, {"message", "msg", "log", "body", "event", "@m", "Message"}, take_data) ||
@@ -125,8 +136,10 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
       read_nested(members, nested_parser_, "fields", "message", take_data);
   if (!extract(members, {"service", "service.name", "app", "logger", "logger_name"}, take_name))
     read_nested(members, nested_parser_, "service", "name", take_name);
-  if (entry.name.empty() && has_message) extract(members, {"name"}, take_name);  // otherwise it is more likely a customer's
-  if (!extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"}, take_severity))
+  // Otherwise it is more likely a customer's.
+  if (entry.name.empty() && has_message) extract(members, {"name"}, take_name);
+  if (!extract(members, {"severity", "level", "lvl", "levelname", "log.level", "loglevel", "@l", "LogLevel"},
+               take_severity))
     read_nested(members, nested_parser_, "log", "level", take_severity);
   extract(members, {"time", "timestamp", "ts", "@timestamp", "@t", "t", "created_at"},
           [&](auto& member) { return bool(line.time = parse_log_time(member.text)); });
@@ -144,11 +157,15 @@ std::string LogLineParser::fields_of(std::span<const JsonMember> members) {
   json.begin_object();
   bool has_lifted = members.size() > kMaxComparedMembers;
   for (const auto& member : members) {
-    const auto is_taken = [members](const JsonMember& nested) { return std::ranges::count(members, nested.name, &JsonMember::name) > 0; };
-    const bool lifts = !has_lifted && member.kind == Kind::object && (member.name == "attributes" || member.name == "fields") &&
-                       nested_parser_.parse(member.text) && std::ranges::none_of(nested_parser_.members(), is_taken);
+    const auto is_taken = [members](const JsonMember& nested) {
+      return std::ranges::count(members, nested.name, &JsonMember::name) > 0;
+    };
+    const bool lifts =
+        !has_lifted && member.kind == Kind::object && (member.name == "attributes" || member.name == "fields") &&
+        nested_parser_.parse(member.text) && std::ranges::none_of(nested_parser_.members(), is_taken);
     has_lifted |= lifts;
-    for (const auto& each : lifts ? std::span(nested_parser_.members()) : std::span(&member, 1)) write_member(json, each);
+    for (const auto& each : lifts ? std::span(nested_parser_.members()) : std::span(&member, 1))
+      write_member(json, each);
   }
   return json.end_object().take();
 }

@@ -18,8 +18,8 @@ struct LogLine {
   core::TraceId trace{};
 };
 
-/// Reads JSON objects, logfmt and syslog, also within a container's record. Any other text is an entry's data. Nothing is dropped: what is not understood stays
-/// a field. Lifetime/threads: one thread
+/// Reads JSON objects, logfmt and syslog, also within a container's record. Any other text is an entry's data. Nothing
+/// is dropped: what is not understood stays a field. Lifetime/threads: one thread
 class LogLineParser {
  public:
   /// @param now decides the year of a syslog time that has none

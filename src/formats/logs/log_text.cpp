@@ -18,9 +18,11 @@ constexpr std::int64_t kEarliestSeconds = 31'536'000, kLatestSeconds = 7'258'118
 std::optional<core::Timestamp> parse_epoch_time(std::string_view text) {
   long double number = 0;
   if (double parsed = 0; std::from_chars(text.begin(), text.end(), parsed).ptr == text.end()) number = parsed;
-  if (std::int64_t parsed = 0; std::from_chars(text.begin(), text.end(), parsed).ptr == text.end() && parsed != 0) number = parsed;
+  if (std::int64_t parsed = 0; std::from_chars(text.begin(), text.end(), parsed).ptr == text.end() && parsed != 0)
+    number = parsed;
   for (const long double unit : {1e0L, 1e3L, 1e6L, 1e9L})
-    if (number >= 1e9L * unit && number < kLatestSeconds * unit) return core::from_unix_micros(std::llround(number * 1e6L / unit));
+    if (number >= 1e9L * unit && number < kLatestSeconds * unit)
+      return core::from_unix_micros(std::llround(number * 1e6L / unit));
   return std::nullopt;
 }
 
@@ -44,7 +46,9 @@ std::optional<core::Timestamp> parse_log_time(std::string_view text) {
   if (text < "1971" || text >= "2200") return std::nullopt;
   auto time = core::parse_rfc3339(text);
   if (!time) time = core::parse_rfc3339(std::string(text).insert(text.size() - 2, ":"));  // a zone such as +0100
-  return time && core::to_unix_micros(time.value()) >= kEarliestSeconds * 1'000'000 ? std::optional(time.value()) : std::nullopt;
+  return time && core::to_unix_micros(time.value()) >= kEarliestSeconds * 1'000'000
+             ? std::optional(time.value())
+             : std::nullopt;
 }
 
 }  // namespace flexi::formats::logs

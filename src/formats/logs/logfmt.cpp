@@ -11,8 +11,9 @@ namespace flexi::formats::logs {
 namespace {
 
 bool is_logfmt_name(std::string_view name) {
-  return !name.empty() &&
-         std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '_' || c == '.' || c == '-' || c == '@' || c == '/' || c >= 0x80; });
+  return !name.empty() && std::ranges::all_of(name, [](unsigned char c) {
+    return std::isalnum(c) || c == '_' || c == '.' || c == '-' || c == '@' || c == '/' || c >= 0x80;
+  });
 }
 
 /// @param text begins with the opening quote @return the bytes taken; 0: it is not closed
@@ -40,17 +41,21 @@ bool Logfmt::parse(std::string_view text, Mode mode) {
   for (auto rest = runtime::trimmed(text.substr(0, line_end)); !rest.empty(); rest = runtime::trimmed(rest)) {
     const auto name = rest.substr(0, rest.find_first_of("= \t"));
     rest.remove_prefix(name.size());
-    if (mode == Mode::detect ? !rest.starts_with('=') || !is_logfmt_name(name) : name.empty() || name.find('"') != name.npos) return false;
+    if (mode == Mode::detect ? !rest.starts_with('=') || !is_logfmt_name(name)
+                             : name.empty() || name.find('"') != name.npos)
+      return false;
     if (!rest.starts_with('=')) {
       add(name, "true");
       continue;
     }
     rest.remove_prefix(1);
     const bool is_quoted = rest.starts_with('"');
-    const auto size = is_quoted ? unquote(rest, unescaped_.emplace_back()) : std::min(rest.find_first_of(" \t"), rest.size());
+    const auto size =
+        is_quoted ? unquote(rest, unescaped_.emplace_back()) : std::min(rest.find_first_of(" \t"), rest.size());
     if (is_quoted && size == 0) return false;
     if (const auto quoted = rest.substr(0, size); is_quoted && quoted.find("\\u") != quoted.npos)
-      if (parser_.parse(json_.assign("{\"\":").append(quoted).append("}"))) unescaped_.back() = parser_.members().front().text;
+      if (parser_.parse(json_.assign("{\"\":").append(quoted).append("}")))
+        unescaped_.back() = parser_.members().front().text;
     add(name, is_quoted ? unescaped_.back() : rest.substr(0, size));
     rest.remove_prefix(size);
     ++values;

@@ -17,10 +17,12 @@ namespace flexi::formats::logs {
 
 namespace {
 
-constexpr std::string_view kSeverities[] = {"emergency", "alert", "critical", "error", "warning", "notice", "info", "debug"};
-constexpr std::string_view kFacilities[] = {"kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",     "news",
-                                            "uucp",   "cron",   "authpriv", "ftp",    "ntp",    "audit",  "console", "clock",
-                                            "local0", "local1", "local2",   "local3", "local4", "local5", "local6",  "local7"};
+constexpr std::string_view kSeverities[] = {"emergency", "alert",  "critical", "error",
+                                            "warning",   "notice", "info",     "debug"};
+constexpr std::string_view kFacilities[] = {
+    "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",     "news",
+    "uucp",   "cron",   "authpriv", "ftp",    "ntp",    "audit",  "console", "clock",
+    "local0", "local1", "local2",   "local3", "local4", "local5", "local6",  "local7"};
 constexpr std::size_t kBsdTimeBytes = 15;  ///< "Oct  1 22:14:15"
 
 bool skip(std::string_view& text, std::string_view prefix) {
@@ -49,10 +51,11 @@ std::optional<core::Timestamp> convert_bsd_time(std::string_view text, core::Tim
   const auto month = kMonths.find(text.substr(0, 4));
   std::tm parts{}, today{};
   int length = 0;
-  std::sscanf(std::string(text.substr(4)).c_str(), "%2d %2d:%2d:%2d%n", &parts.tm_mday, &parts.tm_hour, &parts.tm_min, &parts.tm_sec, &length);
+  std::sscanf(std::string(text.substr(4)).c_str(), "%2d %2d:%2d:%2d%n", &parts.tm_mday, &parts.tm_hour, &parts.tm_min,
+              &parts.tm_sec, &length);
   const auto is_within = [](int value, int least, int most) { return value >= least && value <= most; };
-  if (month % 4 != 0 || length != kBsdTimeBytes - 4 || !is_within(parts.tm_mday, 1, 31) || !is_within(parts.tm_hour, 0, 23) ||
-      !is_within(parts.tm_min, 0, 59) || !is_within(parts.tm_sec, 0, 60))
+  if (month % 4 != 0 || length != kBsdTimeBytes - 4 || !is_within(parts.tm_mday, 1, 31) ||
+      !is_within(parts.tm_hour, 0, 23) || !is_within(parts.tm_min, 0, 59) || !is_within(parts.tm_sec, 0, 60))
     return std::nullopt;
   const auto seconds = std::chrono::system_clock::to_time_t(now);
   ::localtime_r(&seconds, &today);
@@ -84,7 +87,8 @@ std::optional<std::string> take_parameter_value(std::string_view& text) {
       text.remove_prefix(at + 1);
       return value;
     }
-    const bool is_escape = text[at] == '\\' && at + 1 < text.size() && std::string_view("\"\\]").find(text[at + 1]) != text.npos;
+    const bool is_escape =
+        text[at] == '\\' && at + 1 < text.size() && std::string_view("\"\\]").find(text[at + 1]) != text.npos;
     value += text[at += is_escape];
   }
   return std::nullopt;
@@ -134,7 +138,8 @@ bool read_rfc5424(std::string_view text, SyslogLine& line) {
 bool take_tag(std::string_view& text, SyslogLine& line) {
   auto rest = text;
   auto tag = take_word(rest);
-  if (tag.size() < 2 || tag.find_first_not_of("0123456789") >= tag.size() - 1 || !tag.ends_with(':')) return false;  // Cisco begins with a counter
+  // Cisco begins with a counter.
+  if (tag.size() < 2 || tag.find_first_not_of("0123456789") >= tag.size() - 1 || !tag.ends_with(':')) return false;
   tag.remove_suffix(1);
   const auto bracket = tag.ends_with(']') ? tag.find('[') : tag.npos;
   line.app = tag.substr(0, bracket);
@@ -144,18 +149,23 @@ bool take_tag(std::string_view& text, SyslogLine& line) {
 }
 
 bool is_level_word(std::string_view word) {
-  constexpr std::string_view kLevels[] = {"trace", "debug", "info", "notice", "warn", "warning", "error", "fatal", "critical"};
+  constexpr std::string_view kLevels[] = {"trace",   "debug", "info",  "notice",  "warn",
+                                          "warning", "error", "fatal", "critical"};
   const auto is_same = [](unsigned char a, char b) { return std::tolower(a) == b; };
-  return word.starts_with('[') || std::ranges::any_of(kLevels, [&](auto level) { return std::ranges::equal(word, level, is_same); });
+  return word.starts_with('[') ||
+         std::ranges::any_of(kLevels, [&](auto level) { return std::ranges::equal(word, level, is_same); });
 }
 
-/// @param time as written. Applications rarely write the time of RFC 3164, and syslog daemons write an offset instead of Z
+/// @param time as written. Applications rarely write the time of RFC 3164, and syslog daemons write an offset instead
+/// of Z
 bool may_be_prose(const SyslogLine& line, std::string_view time) {
   constexpr std::string_view kTagsWithoutPid[] = {"kernel", "sudo", "su", "root", "rsyslogd", "systemd"};
   const auto host = line.host;
   if (!line.pid.empty() && line.pid.find_first_not_of("0123456789") == line.pid.npos) return false;
   const bool is_word = host != "localhost" && host.find_first_of("0123456789.-") == host.npos;
-  if (is_word && host.size() > 1 && std::isupper(static_cast<unsigned char>(host[0])) && std::islower(static_cast<unsigned char>(host[1]))) return true;
+  if (is_word && host.size() > 1 && std::isupper(static_cast<unsigned char>(host[0])) &&
+      std::islower(static_cast<unsigned char>(host[1])))
+    return true;
   if (time[3] == ' ' || std::ranges::count(kTagsWithoutPid, line.app) > 0) return false;
   return is_word || host.find_first_of("/=") != host.npos || take_word(time).ends_with('Z');
 }
@@ -164,7 +174,9 @@ bool may_be_prose(const SyslogLine& line, std::string_view time) {
 bool read_rfc3164(std::string_view text, core::Timestamp now, SyslogLine& line) {
   const auto whole = text;
   auto rest = text;
-  if (!(line.time = take_bsd_time(text, now)) && text.size() > 20 && text[4] == '-' && (line.time = parse_log_time(take_word(rest)))) text = rest;
+  if (!(line.time = take_bsd_time(text, now)) && text.size() > 20 && text[4] == '-' &&
+      (line.time = parse_log_time(take_word(rest))))
+    text = rest;
   if (!take_tag(text, line) && line.time) {
     line.host = take_word(text);
     take_tag(text, line);
@@ -178,7 +190,8 @@ bool read_rfc3164(std::string_view text, core::Timestamp now, SyslogLine& line) 
 
 std::optional<SyslogLine> SyslogLine::parse(std::string_view text, core::Timestamp now) {
   SyslogLine line{take_priority(text)};
-  const bool is_valid = line.priority >= 0 && skip(text, "1 ") ? read_rfc5424(text, line) : read_rfc3164(text, now, line);
+  const bool is_valid =
+      line.priority >= 0 && skip(text, "1 ") ? read_rfc5424(text, line) : read_rfc3164(text, now, line);
   return is_valid ? std::optional(std::move(line)) : std::nullopt;
 }
 
@@ -192,7 +205,11 @@ void SyslogLine::append_json(std::string& out) const {
   out += '{';
   if (time) out.append("\"time\":\"").append(core::to_rfc3339(*time)).append("\",");
   if (priority >= 0)
-    out.append("\"severity\":\"").append(kSeverities[priority % 8]).append("\",\"facility\":\"").append(kFacilities[priority / 8]).append("\",");
+    out.append("\"severity\":\"")
+        .append(kSeverities[priority % 8])
+        .append("\",\"facility\":\"")
+        .append(kFacilities[priority / 8])
+        .append("\",");
   append_member("\"host\":", host);
   append_member("\"app\":", app);
   append_member("\"pid\":", pid);

@@ -9,7 +9,8 @@ std::string Manifest::encode() const {
   std::string out;
   core::append_sized(out, location);
   for (const auto& [name, encoding] : objects) {
-    for (const auto* text : {&name.key, &name.token, &encoding.format, &encoding.delimiter, &encoding.columns, &encoding.codec, &encoding.types})
+    for (const auto* text : {&name.key, &name.token, &encoding.format, &encoding.delimiter, &encoding.columns,
+                             &encoding.codec, &encoding.types})
       core::append_sized(out, *text);
     core::append_varint(out, (encoding.header ? 1 : 0) | (encoding.escape_formulas ? 2 : 0) | (encoding.bom ? 4 : 0));
   }
@@ -21,7 +22,8 @@ Manifest Manifest::decode(std::string_view bytes) {
   Manifest manifest{.location = std::string(reader.sized())};
   while (reader.remaining() > 0) {
     auto& [name, encoding] = manifest.objects.emplace_back();
-    for (auto* text : {&name.key, &name.token, &encoding.format, &encoding.delimiter, &encoding.columns, &encoding.codec, &encoding.types})
+    for (auto* text : {&name.key, &name.token, &encoding.format, &encoding.delimiter, &encoding.columns,
+                       &encoding.codec, &encoding.types})
       *text = reader.sized();
     const auto flags = reader.varint();
     encoding.header = (flags & 1) != 0;

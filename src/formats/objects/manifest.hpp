@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Format, in the primitives of core/bytes.hpp: the location, then for each object its key, token, format, delimiter, columns, codec, types, and flags
-// (1 header, 2 escape_formulas, 4 bom).
+// Format, in the primitives of core/bytes.hpp: the location, then for each object its key, token, format, delimiter,
+// columns, codec, types, and flags (1 header, 2 escape_formulas, 4 bom).
 
 #include <string>
 #include <string_view>

@@ -29,8 +29,11 @@ std::size_t extension_position(std::string_view key) {
 
 void ObjectOptions::describe(runtime::OptionVisitor& v) {
   encoding.describe(v);
-  v.field("compression", compression, "Text formats in a folder: none (the default), gzip or zstd", {.one_of = "none, gzip, zstd"});
-  v.field("max_bytes", policy.max_bytes, "Write objects once messages of this size have been collected; 0: 64 MiB, or 1 GiB if the address names an object",
+  v.field("compression", compression, "Text formats in a folder: none (the default), gzip or zstd",
+          {.one_of = "none, gzip, zstd"});
+  v.field("max_bytes", policy.max_bytes,
+          "Write objects once messages of this size have been collected; 0: 64 MiB, or 1 GiB if the address names an "
+          "object",
           {.least = 1024, .most = kMaxObjectBytes, .or_zero = true});
   v.field("max_age", policy.max_age, "Write objects once a message has waited this long");
 }
@@ -41,7 +44,11 @@ core::Result<ObjectLayout> ObjectLayout::of(std::string key, ObjectOptions optio
   if (format.empty()) format = "auto";
   if (extension_position(layout.key) == layout.key.size()) {
     if (format == "auto") format = "jsonl";
-    layout.extension = "." + (format == "lines" ? "txt" : format) + (options.compression == "gzip" ? ".gz" : options.compression == "zstd" ? ".zst" : "");
+    layout.extension =
+        "." + (format == "lines" ? "txt" : format) +
+        (options.compression == "gzip"   ? ".gz"
+         : options.compression == "zstd" ? ".zst"
+                                         : "");
     if (!options.compression.empty() && container_format(format, {}))
       return core::invalid_argument(format + " files are compressed inside: set codec instead of compression");
   } else if (!options.compression.empty()) {
@@ -52,17 +59,23 @@ core::Result<ObjectLayout> ObjectLayout::of(std::string key, ObjectOptions optio
   const auto* container = container_format(format, sample);
   format = container ? container->name : name_of(format_named(format, sample));
   layout.has_columns = container || is_table(format_named(format, sample));
-  if (layout.policy.max_bytes == 0) layout.policy.max_bytes = layout.names_object() ? kMaxObjectBytes : kDefaultObjectBytes;
+  if (layout.policy.max_bytes == 0)
+    layout.policy.max_bytes = layout.names_object() ? kMaxObjectBytes : kDefaultObjectBytes;
   return layout;
 }
 
 std::string ObjectLayout::unique_key(std::string_view target, std::uint64_t first_offset) const {
   constexpr std::size_t kOffsetDigits = 12;
-  auto name = core::to_rfc3339(std::chrono::time_point_cast<core::Timestamp::duration>(std::chrono::system_clock::now()));
+  auto name =
+      core::to_rfc3339(std::chrono::time_point_cast<core::Timestamp::duration>(std::chrono::system_clock::now()));
   name.erase(name.find_first_of(".Z"));
   std::erase_if(name, [](char c) { return c == '-' || c == ':'; });
   const auto offset = std::to_string(first_offset);
-  name.append("Z-").append(kOffsetDigits - std::min(offset.size(), kOffsetDigits), '0').append(offset).append("-").append(random_token());
+  name.append("Z-")
+      .append(kOffsetDigits - std::min(offset.size(), kOffsetDigits), '0')
+      .append(offset)
+      .append("-")
+      .append(random_token());
   if (names_object()) return std::string(target).insert(extension_position(target), "_" + name);
   return std::string(target) + (target.empty() || target.ends_with('/') ? "" : "/") + name + extension;
 }

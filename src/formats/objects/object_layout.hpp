@@ -23,7 +23,8 @@ struct ObjectLayout {
   /// @return invalid_argument
   static core::Result<ObjectLayout> of(std::string key, ObjectOptions options);
   bool names_object() const { return extension.empty(); }
-  /// Sorts after the earlier keys of its target. Its random part keeps writers apart, even those that share a restored journal.
+  /// Sorts after the earlier keys of its target. Its random part keeps writers apart, even those that share a restored
+  /// journal.
   std::string unique_key(std::string_view target, std::uint64_t first_offset) const;
 };
 

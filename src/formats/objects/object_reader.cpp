@@ -23,7 +23,8 @@ namespace {
 class ObjectReader {
  public:
   ObjectReader(ObjectInput& input, const ReadOptions& options, core::Intake& intake)
-      : input_(input), options_(options), intake_(intake), origin_{.partition = input.partition, .location = {.file = input.name}, .file = input.name} {}
+      : input_(input), options_(options), intake_(intake),
+        origin_{.partition = input.partition, .location = {.file = input.name}, .file = input.name} {}
 
   Result<void> read() {
     FLEXI_TRY(fill_to(kMagicBytes));
@@ -42,7 +43,9 @@ class ObjectReader {
   std::uint64_t failed_line() const { return failed_line_; }
 
  private:
-  Result<void> check_running() const { return intake_.stopping() ? Result<void>(core::cancelled("the source is stopping")) : core::ok(); }
+  Result<void> check_running() const {
+    return intake_.stopping() ? Result<void>(core::cancelled("the source is stopping")) : core::ok();
+  }
   std::string_view text() const { return std::string_view(buffer_).substr(begin_); }
   More more() const { return at_end_ ? More::none : More::coming; }
 
@@ -68,7 +71,8 @@ class ObjectReader {
     buffer_.resize(size + kHeadBytes);
     FLEXI_TRY(const auto count, decompressor_->decompress(compressed_, std::span(buffer_).subspan(size)));
     buffer_.resize(size + count);
-    if (count == 0 && unread > 0 && compressed_.size() == unread) return core::invalid_argument("the compressed data is damaged");
+    if (count == 0 && unread > 0 && compressed_.size() == unread)
+      return core::invalid_argument("the compressed data is damaged");
     return count > 0 || unread > 0;
   }
 
@@ -78,7 +82,8 @@ class ObjectReader {
     origin_.location.line = line;
     origin_.defect = defect;
     origin_.dedup_key = {};
-    if (intake_.needs_dedup_keys()) origin_.dedup_key = dedup_key_.assign(input_.partition).append(" ").append(std::to_string(sequence));
+    if (intake_.needs_dedup_keys())
+      origin_.dedup_key = dedup_key_.assign(input_.partition).append(" ").append(std::to_string(sequence));
     return intake_.add(record, origin_);
   }
 
@@ -102,7 +107,8 @@ class ObjectReader {
       FLEXI_TRY(const auto record, reader->next());
       if (!record) return core::ok();
       if (number == 0) input_.folders.check(input_.name, record->schema, intake_);
-      if (!record->warning.empty()) intake_.report_notice(std::string(input_.name).append(": warning: ").append(record->warning));
+      if (!record->warning.empty())
+        intake_.report_notice(std::string(input_.name).append(": warning: ").append(record->warning));
       origin_.schema = record->schema;
       FLEXI_TRY(advance(number + 1, add({.value = record->value}, record->defect, number, number + 1)));
     }
@@ -111,24 +117,29 @@ class ObjectReader {
   Result<void> read_text() {
     if (buffer_.empty()) return core::ok();
     const auto format = format_named(options_.format, input_.name);
-    FLEXI_TRY(const auto choice, choose_parser(text().substr(0, kHeadBytes), more(), format, options_, input_.name, false));
+    FLEXI_TRY(const auto choice,
+              choose_parser(text().substr(0, kHeadBytes), more(), format, options_, input_.name, false));
     if (!choice.parser) return core::ok();  // it has only blank lines
-    if (!choice.notice.empty() && input_.position == 0) intake_.report_notice(std::string(input_.name) + ": " + choice.notice);
+    if (!choice.notice.empty() && input_.position == 0)
+      intake_.report_notice(std::string(input_.name) + ": " + choice.notice);
     origin_.is_csv_row = is_table(format);
     origin_.cell_format = choice.cell_format;
     const auto header = text().substr(0, choice.data_begin);
-    for (auto at = choice.form.find_line_end(header, 0); at != header.npos; at = choice.form.find_line_end(header, at)) ++line_;
+    for (auto at = choice.form.find_line_end(header, 0); at != header.npos; at = choice.form.find_line_end(header, at))
+      ++line_;
     offset_ = begin_ = header.size();
 
     while (!text().empty() || !at_end_) {
       const bool is_too_long = text().size() > kMaxRecordBytes;
-      const auto parsed = text().empty() ? Parsed() : choice.parser->parse(text(), is_too_long && !at_end_ ? More::stalled : more());
+      const auto parsed =
+          text().empty() ? Parsed() : choice.parser->parse(text(), is_too_long && !at_end_ ? More::stalled : more());
       if (parsed.is_fatal) return damaged(parsed.defect);
       if (parsed.bytes == 0 && is_too_long) return damaged("the record has more than 64 MiB, which is the limit");
       if (parsed.bytes == 0 && at_end_) return damaged("the last record is incomplete");
       FLEXI_TRY(parsed.bytes == 0 ? fill_to(text().size() + 1) : take(parsed));
     }
-    if (const auto missing = choice.parser->missing_end(); !missing.empty()) return damaged(std::string(missing) + ": the object is incomplete");
+    if (const auto missing = choice.parser->missing_end(); !missing.empty())
+      return damaged(std::string(missing) + ": the object is incomplete");
     return core::ok();
   }
 
@@ -171,7 +182,8 @@ Result<void> read_object(ObjectInput& input, const ReadOptions& options, core::I
   ObjectReader reader(input, options, intake);
   auto result = reader.read();
   const auto line = reader.failed_line();
-  if (!result) result.error().message.insert(0, std::string(input.name) + (line == 0 ? "" : ":" + std::to_string(line)) + ": ");
+  if (!result)
+    result.error().message.insert(0, std::string(input.name) + (line == 0 ? "" : ":" + std::to_string(line)) + ": ");
   return result;
 }
 

@@ -17,7 +17,8 @@ struct ObjectInput {
   std::string_view name;       ///< for errors and origin(); its extension decides `format=auto`
   std::string_view partition;  ///< core::Origin::partition
   PartitionFolders& folders;
-  /// The records before it are skipped, and it advances as records are added. It counts a text's bytes, or a binary format's records.
+  /// The records before it are skipped, and it advances as records are added. It counts a text's bytes, or a binary
+  /// format's records.
   std::uint64_t position = 0;
   /// @return valid until the next call; empty at the end
   std::function<core::Result<std::string_view>()> read{};

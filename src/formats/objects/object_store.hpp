@@ -17,7 +17,8 @@ namespace flexi::formats {
 
 struct ObjectName {
   std::string key{};
-  /// Random hexadecimal digits that are stored with the object, because someone else may use the same key. Empty: the key itself is unique.
+  /// Random hexadecimal digits that are stored with the object, because someone else may use the same key. Empty: the
+  /// key itself is unique.
   std::string token{};
 };
 
@@ -37,7 +38,8 @@ class ObjectStore {
   virtual std::string location() const = 0;
   virtual core::Result<Found> find(const ObjectName& name) = 0;
   /// Stores the object atomically and durably, unless its key exists. @return whether it did
-  virtual core::Result<bool> create(const ObjectName& name, const TemporaryFile& content, const std::atomic<bool>& cancelled) = 0;
+  virtual core::Result<bool> create(const ObjectName& name, const TemporaryFile& content,
+                                    const std::atomic<bool>& cancelled) = 0;
   /// core::Destination::probe()
   virtual core::Result<std::string> probe() = 0;
 };
@@ -51,9 +53,11 @@ struct ObjectOptions {
 };
 
 /// A destination that writes one object for each range, target and schema.
-/// @param key for records without a target. If it has no extension, objects get generated names below it. Otherwise it names the
+/// @param key for records without a target. If it has no extension, objects get generated names below it. Otherwise it
+/// names the
 ///            first object, and later ones get a suffix before its extension
 /// @return invalid_argument, without the address
-core::Result<std::unique_ptr<core::Destination>> make_object_destination(std::unique_ptr<ObjectStore> store, std::string key, ObjectOptions options);
+core::Result<std::unique_ptr<core::Destination>> make_object_destination(std::unique_ptr<ObjectStore> store,
+                                                                         std::string key, ObjectOptions options);
 
 }  // namespace flexi::formats

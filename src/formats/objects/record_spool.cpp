@@ -22,7 +22,10 @@ Result<void> visit_spooled(std::string_view bytes, std::string& schema, const Re
     const auto offset = reader.varint();
     const auto flags = reader.varint();
     if (flags & kSpooledSchema) schema = reader.sized();
-    const FileRecord record{.value = reader.sized(), .schema = schema, .is_csv_row = (flags & kSpooledCsvRow) != 0, .cell_format = reader.sized()};
+    const FileRecord record{.value = reader.sized(),
+                            .schema = schema,
+                            .is_csv_row = (flags & kSpooledCsvRow) != 0,
+                            .cell_format = reader.sized()};
     FLEXI_TRY(visit(offset, record));
   }
   return core::ok();
@@ -64,7 +67,8 @@ Result<void> RecordSpool::read(std::size_t number, const Visit& visit) const {
   std::string bytes, schema;
   for (const auto& extent : list.extents) {
     bytes.resize(extent.bytes);
-    if (::pread(file_->fd(), bytes.data(), bytes.size(), extent.position) != std::ssize(bytes)) return core::unavailable("a temporary file can't be read");
+    if (::pread(file_->fd(), bytes.data(), bytes.size(), extent.position) != std::ssize(bytes))
+      return core::unavailable("a temporary file can't be read");
     FLEXI_TRY(visit_spooled(bytes, schema, visit));
   }
   return visit_spooled(list.buffer, schema, visit);

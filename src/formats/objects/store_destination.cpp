@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first objects of a range are encoded as their records arrive. Those of further targets wait in a spool, and are encoded one at a time: once
-// to find the rejections before the plan is committed, and again for the upload.
+// The first objects of a range are encoded as their records arrive. Those of further targets wait in a spool, and are
+// encoded one at a time: once to find the rejections before the plan is committed, and again for the upload.
 #include <algorithm>
 #include <deque>
 #include <functional>
@@ -27,7 +27,9 @@ namespace {
 
 constexpr std::size_t kMaxOpenWriters = 16, kMaxRangeObjects = 2048, kStoreConcurrency = 8;
 
-bool is_rejection(const Result<void>& added) { return !added && added.error().kind == core::ErrorKind::invalid_argument; }
+bool is_rejection(const Result<void>& added) {
+  return !added && added.error().kind == core::ErrorKind::invalid_argument;
+}
 
 /// tables::Schema::str() without its native objects, which differ between the rows of one table.
 std::string_view without_native_objects(std::string_view schema) {
@@ -54,7 +56,8 @@ Result<void> run_concurrently(std::size_t count, const std::function<Result<void
 
 class StoreDestination final : public core::ObjectDestination, public drivers::WarningReporter {
  public:
-  StoreDestination(std::unique_ptr<ObjectStore> store, ObjectLayout layout) : store_(std::move(store)), layout_(std::move(layout)) {}
+  StoreDestination(std::unique_ptr<ObjectStore> store, ObjectLayout layout)
+      : store_(std::move(store)), layout_(std::move(layout)) {}
   ~StoreDestination() override { discard(); }
 
   core::BatchPolicy policy() const override { return layout_.policy; }
@@ -72,7 +75,9 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     std::vector<State> states(contents_.size());
     const auto find = [&](std::size_t index) -> Result<void> {
       FLEXI_TRY(const auto found, store_->find(manifest_.objects[index].name));
-      states[index] = found == Found::ours ? State::stored : found == Found::foreign ? State::abandoned : State::missing;
+      states[index] = found == Found::ours      ? State::stored
+                      : found == Found::foreign ? State::abandoned
+                                                : State::missing;
       return core::ok();
     };
     FLEXI_TRY(run_concurrently(states.size(), find));
@@ -82,7 +87,10 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   Result<Index> add(core::Outgoing& record, std::optional<Index> object) override {
     const auto index = object ? *object : choose_object(record);
     auto& content = contents_[index];
-    const FileRecord row{.value = record.record.value_bytes(), .schema = record.schema, .is_csv_row = record.is_csv_row, .cell_format = record.cell_format};
+    const FileRecord row{.value = record.record.value_bytes(),
+                         .schema = record.schema,
+                         .is_csv_row = record.is_csv_row,
+                         .cell_format = record.cell_format};
     if (index >= kMaxOpenWriters) {
       content.is_spooled = true;
       FLEXI_TRY(spool_.add(index, record.offset, row));
@@ -115,7 +123,9 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   Result<bool> publish() override {
     constexpr std::chrono::milliseconds kPublishWait{100};
     if (!uploads_.valid())
-      uploads_ = std::async(std::launch::async, [this] { return run_concurrently(contents_.size(), [this](std::size_t index) { return upload(index); }); });
+      uploads_ = std::async(std::launch::async, [this] {
+        return run_concurrently(contents_.size(), [this](std::size_t index) { return upload(index); });
+      });
     if (uploads_.wait_for(kPublishWait) != std::future_status::ready) return false;
     const auto uploaded = uploads_.get();
     discard();
@@ -155,25 +165,31 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     if (of_target == indexes_.end()) of_target = indexes_.try_emplace(std::string(target)).first;
     auto& by_schema = of_target->second;
     if (const auto found = by_schema.find(schema); found != by_schema.end()) return found->second;
-    manifest_.objects.push_back({.name = {.key = layout_.unique_key(target, record.offset)}, .encoding = layout_.encoding});
+    manifest_.objects.push_back({.name = {.key = layout_.unique_key(target, record.offset)},
+                                 .encoding = layout_.encoding});
     contents_.push_back({.preferred_key = std::string(layout_.names_object() ? target : "")});
     return by_schema[std::string(schema)] = static_cast<Index>(contents_.size() - 1);
   }
 
   void warn_of_content(const Content& content, const std::string& key) {
     const auto folder = key.substr(0, key.rfind('/') + 1);
-    const auto warning = drift_.check(content.preferred_key.empty() ? folder : content.preferred_key, !layout_.names_object(), content.writer->columns());
+    const auto warning = drift_.check(content.preferred_key.empty() ? folder : content.preferred_key,
+                                      !layout_.names_object(), content.writer->columns());
     if (!warning.empty() && warn_) warn_(warning);
-    if (const auto loss = content.writer->warning(); !loss.empty() && warn_ && !std::exchange(has_warned_of_values_, true)) warn_(key + ": " + loss);
+    if (const auto loss = content.writer->warning();
+        !loss.empty() && warn_ && !std::exchange(has_warned_of_values_, true))
+      warn_(key + ": " + loss);
   }
 
   Result<void> claim(const std::string& key, ObjectName& name) {
     ObjectName preferred{.key = key, .token = random_token()};
-    const bool is_planned = std::ranges::any_of(manifest_.objects, [&key](auto& object) { return object.name.key == key; });
+    const bool is_planned =
+        std::ranges::any_of(manifest_.objects, [&key](auto& object) { return object.name.key == key; });
     FLEXI_TRY(const auto found, is_planned ? Result<Found>(Found::foreign) : store_->find(preferred));
     if (found == Found::nothing) name = std::move(preferred);
     else if (warn_ && !std::exchange(has_warned_of_name_, true))
-      warn_(key + (found == Found::unknown ? " may exist" : " exists") + " and is never replaced, so further messages get names such as " + name.key);
+      warn_(key + (found == Found::unknown ? " may exist" : " exists") +
+            " and is never replaced, so further messages get names such as " + name.key);
     return core::ok();
   }
 
@@ -181,7 +197,8 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     auto& content = contents_[index];
     const auto& object = manifest_.objects[index];
     FLEXI_TRY(content.file, TemporaryFile::create());
-    FLEXI_TRY(content.writer, make_file_writer(object.encoding, object.name.key, std::bind_front(&TemporaryFile::append, &*content.file)));
+    FLEXI_TRY(content.writer, make_file_writer(object.encoding, object.name.key,
+                                               std::bind_front(&TemporaryFile::append, &*content.file)));
     return core::ok();
   }
 
@@ -189,7 +206,8 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   Result<std::uint64_t> encode_spooled(std::size_t index, const Reject& reject) {
     FLEXI_TRY(open_writer(index));
     std::uint64_t records = 0;
-    const auto encode = [&, &writer = *contents_[index].writer](std::uint64_t offset, const FileRecord& record) -> Result<void> {
+    const auto encode =
+        [&, &writer = *contents_[index].writer](std::uint64_t offset, const FileRecord& record) -> Result<void> {
       auto added = writer.add(record);
       records += added.has_value();
       if (!is_rejection(added)) return added;
@@ -206,7 +224,8 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     auto& content = contents_[index];
     if (content.is_spooled) {
       FLEXI_TRY(const auto records, encode_spooled(index, {}));
-      if (records != content.records) return core::internal("internal error", "an encoder rejected other records the second time");
+      if (records != content.records)
+        return core::internal("internal error", "an encoder rejected other records the second time");
     }
     return content.writer->finish();
   }
@@ -221,8 +240,11 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     content.close();
     if (!created && !name.token.empty()) {
       FLEXI_TRY(const auto found, store_->find(name));
-      if (found == Found::unknown) return core::unavailable(name.key + " exists, and may be another writer's: grant permission to read it");
-      if (found != Found::ours) return core::unavailable(name.key + " has been created by another writer, so its messages will get another name");
+      if (found == Found::unknown)
+        return core::unavailable(name.key + " exists, and may be another writer's: grant permission to read it");
+      if (found != Found::ours)
+        return core::unavailable(name.key +
+                                 " has been created by another writer, so its messages will get another name");
     }
     escaped_cells_ += escaped_cells;
     return core::ok();
@@ -237,8 +259,9 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
 
   // The current range.
   Manifest manifest_;
-  std::deque<Content> contents_;                                                           ///< of each object in the manifest
-  std::map<std::string, std::map<std::string, Index, std::less<>>, std::less<>> indexes_;  ///< of the new objects, by target and schema
+  std::deque<Content> contents_;  ///< of each object in the manifest
+  /// Of the new objects, by target and schema.
+  std::map<std::string, std::map<std::string, Index, std::less<>>, std::less<>> indexes_;
   RecordSpool spool_;
   std::size_t sealed_ = 0;
   std::mutex encoding_;
@@ -248,7 +271,8 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
 
 }  // namespace
 
-Result<std::unique_ptr<core::Destination>> make_object_destination(std::unique_ptr<ObjectStore> store, std::string key, ObjectOptions options) {
+Result<std::unique_ptr<core::Destination>> make_object_destination(std::unique_ptr<ObjectStore> store, std::string key,
+                                                                   ObjectOptions options) {
   FLEXI_TRY(auto layout, ObjectLayout::of(std::move(key), std::move(options)));
   return std::unique_ptr<core::Destination>(std::make_unique<StoreDestination>(std::move(store), std::move(layout)));
 }

@@ -14,7 +14,13 @@ std::string TypeDrift::check(std::string_view target, bool is_folder, std::span<
     if (by_name_.size() == kMaxTrackedColumns && !by_name_.contains(name)) continue;
     auto& seen = by_name_[name];
     if (!seen.type.empty() && seen.dataset == dataset && seen.type != type && !std::exchange(seen.has_changed, true))
-      changed.append("the column \"").append(name).append("\" changes from ").append(seen.type).append(" to ").append(type).append("; ");
+      changed.append("the column \"")
+          .append(name)
+          .append("\" changes from ")
+          .append(seen.type)
+          .append(" to ")
+          .append(type)
+          .append("; ");
     // Of two types that differ, one is not text.
     if (is_folder && is_inferred && type != "text" && !std::exchange(seen.was_inferred, true))
       inferred.append(inferred.empty() ? "" : ",").append(name).append(":").append(type);
@@ -22,8 +28,10 @@ std::string TypeDrift::check(std::string_view target, bool is_folder, std::span<
     seen.type = type;
   }
   if (changed.empty() && inferred.empty()) return {};
-  return std::string(target) + ": " + (changed.empty() ? "column types follow each file's values, and can differ between files; " : changed) +
-         "some readers cast all files to the types of the first. Set the option types" + (inferred.empty() ? "" : ", as in types=" + inferred);
+  return std::string(target) + ": " +
+         (changed.empty() ? "column types follow each file's values, and can differ between files; " : changed) +
+         "some readers cast all files to the types of the first. Set the option types" +
+         (inferred.empty() ? "" : ", as in types=" + inferred);
 }
 
 }  // namespace flexi::formats

@@ -10,8 +10,9 @@
 
 namespace flexi::formats {
 
-/// Warns of files whose columns differ in type, because some readers of a folder cast them all to the types of the first. It does not know the
-/// files of other runs, so it also names the types that depend on a file's values. Each column gets each warning once.
+/// Warns of files whose columns differ in type, because some readers of a folder cast them all to the types of the
+/// first. It does not know the files of other runs, so it also names the types that depend on a file's values. Each
+/// column gets each warning once.
 class TypeDrift {
  public:
   /// @param target the folder, or the object that the address names @return the warning for this file, or empty

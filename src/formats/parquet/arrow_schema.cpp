@@ -18,7 +18,8 @@ struct FlatValue {
   FlatValue at(std::size_t offset) const { return {.buffer = buffer, .position = position + offset}; }
   template <class Scalar>
   Scalar read(Scalar value = 0) const {
-    if (position < buffer.size() && buffer.size() - position >= sizeof value) std::memcpy(&value, buffer.data() + position, sizeof value);
+    if (position < buffer.size() && buffer.size() - position >= sizeof value)
+      std::memcpy(&value, buffer.data() + position, sizeof value);
     return value;
   }
   FlatValue follow() const { return at(read<std::uint32_t>()); }
@@ -51,7 +52,8 @@ void scale_fields(std::span<ColumnType> types, FlatValue fields) {
 
 void scale_durations(std::span<ColumnType> columns, std::string_view message) {
   constexpr std::size_t kHeader = 2, kFields = 1;
-  const FlatValue root{.buffer = message, .position = message.starts_with("\xff\xff\xff\xff") ? 8u : 4u};  // after a marker and the length
+  // After a marker and the length.
+  const FlatValue root{.buffer = message, .position = message.starts_with("\xff\xff\xff\xff") ? 8u : 4u};
   scale_fields(columns, root.follow().member(kHeader).follow().member(kFields).follow());
 }
 

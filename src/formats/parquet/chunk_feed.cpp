@@ -9,7 +9,8 @@
 
 namespace flexi::formats::parquet {
 
-ChunkFeed::ChunkFeed(RowSpool& spool, std::vector<ColumnType> types) : spool_(spool), types_(std::move(types)), vectors_(types_.begin(), types_.end()) {
+ChunkFeed::ChunkFeed(RowSpool& spool, std::vector<ColumnType> types)
+    : spool_(spool), types_(std::move(types)), vectors_(types_.begin(), types_.end()) {
   thread_ = std::jthread([this](const std::stop_token& stop) {
     auto outcome = convert_all(stop);
     const std::lock_guard lock(mutex_);
@@ -25,7 +26,8 @@ core::Result<void> ChunkFeed::register_with(const Session& session) {
   duck::table_function_set_bind(function.get(), on_bind);
   duck::table_function_set_init(function.get(), [](duck::CallInfo*) {});
   duck::table_function_set_function(function.get(), on_scan);
-  if (duck::register_table_function(session.connection(), function.get())) return core::unavailable("DuckDB refuses a table function");
+  if (duck::register_table_function(session.connection(), function.get()))
+    return core::unavailable("DuckDB refuses a table function");
   return core::ok();
 }
 
@@ -38,11 +40,13 @@ void ChunkFeed::on_scan(duck::CallInfo* call, duck::Chunk* output) {
   auto& feed = *static_cast<ChunkFeed*>(duck::function_get_extra_info(call));
   std::unique_lock lock(feed.mutex_);
   feed.changed_.wait(lock, [&feed] { return !feed.ready_.empty() || feed.outcome_; });
-  if (feed.outcome_ && feed.outcome_->has_error()) return duck::function_set_error(call, feed.outcome_->error().message.c_str());
+  if (feed.outcome_ && feed.outcome_->has_error())
+    return duck::function_set_error(call, feed.outcome_->error().message.c_str());
   if (feed.ready_.empty()) return duck::data_chunk_set_size(output, 0);
   const auto& next = feed.ready_.front();
   for (std::size_t i = 0; i < feed.types_.size(); ++i)
-    duck::vector_reference_vector(duck::data_chunk_get_vector(output, i), duck::data_chunk_get_vector(next.chunk.get(), i));
+    duck::vector_reference_vector(duck::data_chunk_get_vector(output, i),
+                                  duck::data_chunk_get_vector(next.chunk.get(), i));
   duck::data_chunk_set_size(output, next.rows);
   feed.ready_bytes_ -= next.bytes;
   feed.served_ = std::move(feed.ready_.front().chunk);

@@ -16,8 +16,8 @@
 
 namespace flexi::formats::parquet {
 
-/// Serves spooled rows to DuckDB, as the table function `spooled_rows()`. Its thread converts the next row group while DuckDB encodes one.
-/// Lifetime/threads: the library is loaded; the spool outlives it, and it outlives the session
+/// Serves spooled rows to DuckDB, as the table function `spooled_rows()`. Its thread converts the next row group while
+/// DuckDB encodes one. Lifetime/threads: the library is loaded; the spool outlives it, and it outlives the session
 class ChunkFeed {
  public:
   static constexpr std::size_t kRowGroupBytes = std::size_t{24} << 20;

@@ -68,7 +68,9 @@ class TypeParser {
     do {
       auto& field = fields.emplace_back();
       field.name = read_name();
-      if (!is_storable_name(field.name) || !names.insert(runtime::in_lower_case(field.name)).second || !take(':') || !read_type(field, depth)) return false;
+      if (!is_storable_name(field.name) || !names.insert(runtime::in_lower_case(field.name)).second || !take(':') ||
+          !read_type(field, depth))
+        return false;
     } while (take(','));
     return true;
   }
@@ -81,7 +83,8 @@ class TypeParser {
     switch (type.kind) {
       case Kind::decimal: return read_precision(type);
       case Kind::list: return take('(') && child() && take(')');
-      case Kind::map: return take('(') && child() && type.children[0].children.empty() && take(',') && child() && take(')');
+      case Kind::map:
+        return take('(') && child() && type.children[0].children.empty() && take(',') && child() && take(')');
       case Kind::structure: return take('(') && read_fields(type.children, depth + 1) && take(')');
       default: return true;
     }
@@ -89,8 +92,9 @@ class TypeParser {
 
   bool read_precision(ColumnType& type) {
     until("(,");
-    return take('(') && read_number(type.precision) && (!take(',') || read_number(type.scale)) && take(')') && type.precision >= 1 &&
-           type.precision <= kMaxDecimalDigits && type.scale >= 0 && type.scale <= type.precision;
+    return take('(') && read_number(type.precision) && (!take(',') || read_number(type.scale)) && take(')') &&
+           type.precision >= 1 && type.precision <= kMaxDecimalDigits && type.scale >= 0 &&
+           type.scale <= type.precision;
   }
 
  private:
@@ -129,7 +133,8 @@ std::optional<ColumnType> declared_element(const tables::Column& column, std::st
   if (type.kind == Kind::decimal && !TypeParser(column.native_type).read_precision(type)) return std::nullopt;
   if (engine != "postgresql") return type;  // elsewhere these names may mean 64 bits
   const auto native = column.native_type.substr(0, column.native_type.find('['));
-  for (const auto& [name, kind] : {std::pair("smallint", Kind::int16), {"integer", Kind::int32}, {"real", Kind::float32}})
+  for (const auto& [name, kind] :
+       {std::pair("smallint", Kind::int16), {"integer", Kind::int32}, {"real", Kind::float32}})
     if (native == name) type.kind = kind;
   return type;
 }
@@ -166,7 +171,10 @@ std::string ColumnType::str() const {
 
 tables::Column ColumnType::to_column() const {
   const bool is_array = kind == Kind::list && row_of(children[0].kind)->common != Common::json;
-  return {.name = name, .type = row_of(is_array ? children[0].kind : kind)->common, .is_array = is_array, .native_type = str()};
+  return {.name = name,
+          .type = row_of(is_array ? children[0].kind : kind)->common,
+          .is_array = is_array,
+          .native_type = str()};
 }
 
 std::optional<std::vector<ColumnType>> parse_fields(std::string_view text) {
@@ -176,7 +184,8 @@ std::optional<std::vector<ColumnType>> parse_fields(std::string_view text) {
 }
 
 std::optional<ColumnType> declared_type(const tables::Column& column, std::string_view engine) {
-  if (ColumnType own; (engine == kEngine || engine == "avro") && TypeParser(column.native_type).read_type(own, 0)) return own;
+  if (ColumnType own; (engine == kEngine || engine == "avro") && TypeParser(column.native_type).read_type(own, 0))
+    return own;
   auto element = declared_element(column, engine);
   if (!element || !column.is_array) return element;
   return ColumnType{.kind = Kind::list, .children = {std::move(*element)}};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Format of str(), which is stored in schemas and typed by users: int32, decimal(12,2), list(text), map(text,double), struct("a":date,"b":json).
+// Format of str(), which is stored in schemas and typed by users: int32, decimal(12,2), list(text), map(text,double),
+// struct("a":date,"b":json).
 
 #include <cstddef>
 #include <optional>

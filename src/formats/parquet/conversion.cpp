@@ -33,7 +33,9 @@ std::optional<Wide> string_bits(Kind kind, std::string_view text) {
   if (kind == Kind::uuid) return uuid_bits(text);
   const auto moment = Moment::parse(text);
   if (!moment) return std::nullopt;
-  const auto ticks = [&](Kind micros, Kind nanos) { return kind == micros ? moment->micro_ticks() : kind == nanos ? moment->nano_ticks() : std::nullopt; };
+  const auto ticks = [&](Kind micros, Kind nanos) {
+    return kind == micros ? moment->micro_ticks() : kind == nanos ? moment->nano_ticks() : std::nullopt;
+  };
   switch (moment->form) {
     case Moment::Form::time: return ticks(Kind::time, Kind::time_ns);
     case Moment::Form::local: return ticks(Kind::timestamp, Kind::timestamp_ns);
@@ -82,7 +84,8 @@ bool fits_map(const ColumnType& type, const Token& object, Conversion conversion
 
 std::optional<Wide> bits_of(const ColumnType& type, const Token& value) {
   if (type.kind == Kind::float32 || type.kind == Kind::float64) {
-    if (value.is != Token::Is::number && value.text != "NaN" && value.text != "Infinity" && value.text != "-Infinity") return std::nullopt;
+    if (value.is != Token::Is::number && value.text != "NaN" && value.text != "Infinity" && value.text != "-Infinity")
+      return std::nullopt;
     return type.kind == Kind::float32 ? real_bits<float>(value.text) : real_bits<double>(value.text);
   }
   if (value.is == Token::Is::number) return number_bits(type, value.text);
@@ -101,7 +104,9 @@ bool fits(const ColumnType& type, const Token& value, Conversion conversion) {
   switch (type.kind) {
     case Kind::json: return true;
     case Kind::text: return value.is == Token::Is::string || conversion == Conversion::requested;
-    case Kind::bytes: return text.starts_with("\\x") && text.size() % 2 == 0 && std::ranges::all_of(text.substr(2), [](char c) { return nibble_of(c) >= 0; });
+    case Kind::bytes:
+      return text.starts_with("\\x") && text.size() % 2 == 0 &&
+             std::ranges::all_of(text.substr(2), [](char c) { return nibble_of(c) >= 0; });
     case Kind::list: return value.is == Token::Is::array && fits_list(type, value, conversion);
     case Kind::structure: return value.is == Token::Is::object && fits_struct(type, value, conversion);
     case Kind::map: return value.is == Token::Is::object && fits_map(type, value, conversion);
@@ -110,12 +115,14 @@ bool fits(const ColumnType& type, const Token& value, Conversion conversion) {
 }
 
 void append_bytes_of(std::string& out, std::string_view text) {
-  for (std::size_t i = 2; i + 1 < text.size(); i += 2) out += static_cast<char>(nibble_of(text[i]) * 16 + nibble_of(text[i + 1]));
+  for (std::size_t i = 2; i + 1 < text.size(); i += 2)
+    out += static_cast<char>(nibble_of(text[i]) * 16 + nibble_of(text[i + 1]));
 }
 
 Token key_token(const ColumnType& key, std::string_view name) {
   if (key.kind == Kind::boolean && (name == "true" || name == "false")) return {.is = Token::Is::boolean, .text = name};
-  return {.is = key.value_bytes() > 0 && runtime::is_json_number(name) ? Token::Is::number : Token::Is::string, .text = name};
+  return {.is = key.value_bytes() > 0 && runtime::is_json_number(name) ? Token::Is::number : Token::Is::string,
+          .text = name};
 }
 
 }  // namespace flexi::formats::parquet

@@ -17,7 +17,8 @@ constinit std::atomic<void*> loaded_duckdb = nullptr;
 /// bin/flexiconnect has it in lib/flexiconnect, and so has build/release/flexiconnect.
 std::filesystem::path own_duckdb_path() {
   std::error_code ignored;
-  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path() / "lib/flexiconnect/libduckdb.so";
+  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path() /
+         "lib/flexiconnect/libduckdb.so";
 }
 
 }  // namespace
@@ -26,15 +27,19 @@ core::Result<void> duck::load() {
   if (loaded_duckdb) return core::ok();
   const auto own = own_duckdb_path();
   const auto missing = [&own](const std::string& reason) {
-    return core::invalid_argument("Parquet requires the library of DuckDB 2 (" + reason + "): run `make duckdb` in the source folder, use the release archive, " +
-                                  "or copy libduckdb.so from that archive or from DuckDB's release to " + own.parent_path().string());
+    return core::invalid_argument("Parquet requires the library of DuckDB 2 (" + reason +
+                                  "): run `make duckdb` in the source folder, use the release archive, " +
+                                  "or copy libduckdb.so from that archive or from DuckDB's release to " +
+                                  own.parent_path().string());
   };
   std::error_code ignored;
-  void* library = ::dlopen(own.is_absolute() && exists(own, ignored) ? own.c_str() : "libduckdb.so", RTLD_NOW | RTLD_LOCAL);
+  void* library =
+      ::dlopen(own.is_absolute() && exists(own, ignored) ? own.c_str() : "libduckdb.so", RTLD_NOW | RTLD_LOCAL);
   if (!library) return missing(::dlerror());
   // Version 1 drops the nanoseconds of some timestamps.
   auto* const version_of = reinterpret_cast<const char* (*)()>(::dlsym(library, "duckdb_library_version"));
-  if (const std::string version = version_of ? version_of() : "another library"; !version.starts_with("v2.")) return missing("found " + version);
+  if (const std::string version = version_of ? version_of() : "another library"; !version.starts_with("v2."))
+    return missing("found " + version);
   loaded_duckdb = library;
   return core::ok();
 }

@@ -44,7 +44,9 @@ struct String {
   std::uint32_t length;
   char prefix[4];
   const char* pointer;
-  std::string_view view() const { return {length <= 12 ? reinterpret_cast<const char*>(this) + sizeof length : pointer, length}; }
+  std::string_view view() const {
+    return {length <= 12 ? reinterpret_cast<const char*>(this) + sizeof length : pointer, length};
+  }
 };
 
 #define FLEXI_DUCKDB(name, ...)                                                                \

@@ -29,12 +29,17 @@ core::Result<void> check_frame(int fd) {
     std::uint32_t footer_bytes;
     char magic[4];
   } tail{};
-  if (::fstat(fd, &status) != 0 || ::pread(fd, head, sizeof head, 0) < 0 || (status.st_size >= 12 && ::pread(fd, &tail, sizeof tail, status.st_size - 8) < 0))
+  if (::fstat(fd, &status) != 0 || ::pread(fd, head, sizeof head, 0) < 0 ||
+      (status.st_size >= 12 && ::pread(fd, &tail, sizeof tail, status.st_size - 8) < 0))
     return core::unavailable(std::string("can't be read: ") + std::strerror(errno));
-  if (std::string_view(head, 4) == "PARE") return core::invalid_argument("is an encrypted Parquet file, which is not supported");
-  if (std::string_view(head, 4) != "PAR1") return core::invalid_argument("is not a Parquet file: name its format with ?format=");
-  if (std::string_view(tail.magic, 4) != "PAR1") return core::invalid_argument("the Parquet footer is missing: the file is incomplete");
-  if (tail.footer_bytes > kMaxFooterBytes) return core::invalid_argument("the Parquet footer is damaged, or exceeds the limit of 64 MiB");
+  if (std::string_view(head, 4) == "PARE")
+    return core::invalid_argument("is an encrypted Parquet file, which is not supported");
+  if (std::string_view(head, 4) != "PAR1")
+    return core::invalid_argument("is not a Parquet file: name its format with ?format=");
+  if (std::string_view(tail.magic, 4) != "PAR1")
+    return core::invalid_argument("the Parquet footer is missing: the file is incomplete");
+  if (tail.footer_bytes > kMaxFooterBytes)
+    return core::invalid_argument("the Parquet footer is damaged, or exceeds the limit of 64 MiB");
   return core::ok();
 }
 
@@ -47,12 +52,15 @@ class SchemaWalk {
     if (++elements_ > kMaxSchemaElements || groups_.size() > kMaxSchemaDepth)
       return core::invalid_argument("the Parquet schema exceeds the limit of 16,384 fields or 100 levels");
     const auto field = "the field \"" + std::string(name) + "\" ";
-    if (precision > kMaxDecimalDigits) return core::invalid_argument(field + "is a decimal of more than 38 digits, which is the limit: export it as text");
+    if (precision > kMaxDecimalDigits)
+      return core::invalid_argument(field +
+                                    "is a decimal of more than 38 digits, which is the limit: export it as text");
     footer_.has_int96 |= physical_type == "INT96";
     if (groups_.size() == 1) footer_.columns.emplace_back(name);
     if (!groups_.empty()) {
       if (!groups_.back().names.insert(groups_.size() == 1 ? std::string(name) : runtime::in_lower_case(name)).second)
-        return core::invalid_argument(field + "occurs twice, or differs from another only in case: export it under another name");
+        return core::invalid_argument(
+            field + "occurs twice, or differs from another only in case: export it under another name");
       --groups_.back().remaining;
     }
     groups_.push_back({.remaining = children});
@@ -71,7 +79,8 @@ class SchemaWalk {
 };
 
 core::Result<std::string> read_arrow_schema(Session& session) {
-  const auto found = session.execute("SELECT value FROM parquet_kv_metadata(" + session.file() + ") WHERE key = 'ARROW:schema' AND value IS NOT NULL");
+  const auto found = session.execute("SELECT value FROM parquet_kv_metadata(" + session.file() +
+                                     ") WHERE key = 'ARROW:schema' AND value IS NOT NULL");
   if (!found) return unreadable(found.error());
   FLEXI_TRY(auto* chunk, session.fetch());
   if (!chunk || duck::data_chunk_get_size(chunk) == 0) return std::string();
@@ -85,7 +94,8 @@ core::Result<std::string> read_arrow_schema(Session& session) {
 
 core::Error unreadable(const core::Error& error) {
   if (error.message.starts_with("Out of Memory"))
-    return core::invalid_argument("the Parquet data is damaged, or needs more than the limit of 1 GiB at once: write it with smaller row groups and pages");
+    return core::invalid_argument("the Parquet data is damaged, or needs more than the limit of 1 GiB at once: write "
+                                  "it with smaller row groups and pages");
   return core::invalid_argument("the Parquet data is damaged or not supported: " + error.message);
 }
 
@@ -93,16 +103,18 @@ core::Result<Footer> Footer::read(int fd, Session& session) {
   FLEXI_TRY(check_frame(fd));
   Footer footer;
   FLEXI_TRY(footer.arrow_schema, read_arrow_schema(session));
-  const auto listed = session.execute("SELECT coalesce(name, ''), coalesce(type, ''), coalesce(num_children, 0)::BIGINT, coalesce(precision, 0)::BIGINT, "
-                                      "(SELECT coalesce(max(num_rows), 0)::BIGINT FROM parquet_file_metadata(" +
-                                      session.file() + ")) FROM parquet_schema(" + session.file() + ") ORDER BY column_id");
+  const auto listed = session.execute(
+      "SELECT coalesce(name, ''), coalesce(type, ''), coalesce(num_children, 0)::BIGINT, coalesce(precision, "
+      "0)::BIGINT, (SELECT coalesce(max(num_rows), 0)::BIGINT FROM parquet_file_metadata(" +
+      session.file() + ")) FROM parquet_schema(" + session.file() + ") ORDER BY column_id");
   if (!listed) return unreadable(listed.error());
   const ColumnType text{.kind = Kind::text}, integer{.kind = Kind::int64};
   VectorReader name(text), type(text), children(integer), precision(integer), row_count(integer);
   for (SchemaWalk walk(footer);;) {
     FLEXI_TRY(auto* chunk, session.fetch());
     if (!chunk) return footer;
-    for (duck::Index i = 0; auto* column : {&name, &type, &children, &precision, &row_count}) column->attach(duck::data_chunk_get_vector(chunk, i++));
+    for (duck::Index i = 0; auto* column : {&name, &type, &children, &precision, &row_count})
+      column->attach(duck::data_chunk_get_vector(chunk, i++));
     for (duck::Index row = 0; row < duck::data_chunk_get_size(chunk); ++row) {
       footer.rows = static_cast<std::uint64_t>(row_count.integer(row));
       FLEXI_TRY(walk.visit(name.text(row), type.text(row), children.integer(row), precision.integer(row)));

@@ -24,7 +24,8 @@ struct JsonTokens::Impl {
   std::vector<Token> tokens;
   bool has_escapes = false;  ///< without them, strings are views of the text
 
-  static bool read_plain(simdjson::simdjson_result<simdjson::ondemand::raw_json_string> string, std::string_view& text) {
+  static bool read_plain(simdjson::simdjson_result<simdjson::ondemand::raw_json_string> string,
+                         std::string_view& text) {
     if (string.error()) return false;
     const char* begin = string.value_unsafe().raw();
     text = {begin, std::strchr(begin, '"')};  // simdjson has found it closed, and free of NUL
@@ -37,18 +38,24 @@ struct JsonTokens::Impl {
     auto& token = tokens.emplace_back();
     token.is = Token::Is::string;
     token.name = name;
-    if (type == JsonType::string) return has_escapes ? !value.get_string().get(token.text) : read_plain(value.get_raw_json_string(), token.text);
-    if (type == JsonType::object || type == JsonType::array) return add_container(value, type == JsonType::object, depth);
+    if (type == JsonType::string)
+      return has_escapes ? !value.get_string().get(token.text) : read_plain(value.get_raw_json_string(), token.text);
+    if (type == JsonType::object || type == JsonType::array)
+      return add_container(value, type == JsonType::object, depth);
     token.text = runtime::without_trailing_space(value.raw_json_token());
-    token.is = type == JsonType::number ? Token::Is::number : type == JsonType::boolean ? Token::Is::boolean : Token::Is::null;
-    return type == JsonType::number ? runtime::is_json_number(token.text) : token.text == "null" || token.text == "true" || token.text == "false";
+    token.is = type == JsonType::number    ? Token::Is::number
+               : type == JsonType::boolean ? Token::Is::boolean
+                                           : Token::Is::null;
+    return type == JsonType::number ? runtime::is_json_number(token.text)
+                                    : token.text == "null" || token.text == "true" || token.text == "false";
   }
 
   bool add_container(Value& value, bool is_object, int depth) {
     const auto index = tokens.size() - 1;
     const char* begin = value.raw_json_token().data();
     const bool is_opaque = depth > kMaxTypeDepth;
-    if (is_opaque ? simdjson::to_json_string(value).error() != simdjson::SUCCESS : !(is_object ? add_members(value, depth) : add_elements(value, depth)))
+    if (is_opaque ? simdjson::to_json_string(value).error() != simdjson::SUCCESS
+                  : !(is_object ? add_members(value, depth) : add_elements(value, depth)))
       return false;
     const char* end = nullptr;
     if (document.current_location().get(end)) end = padded.data() + padded.size();
@@ -88,12 +95,14 @@ const Token* JsonTokens::parse(std::string_view json) {
   json = runtime::without_trailing_space(json);
   const auto first = json.find_first_not_of(" \t\r\n");
   // simdjson relies on a closed root to stay within its index.
-  if (first == json.npos || !((json[first] == '{' && json.back() == '}') || (json[first] == '[' && json.back() == ']'))) return nullptr;
+  if (first == json.npos || !((json[first] == '{' && json.back() == '}') || (json[first] == '[' && json.back() == ']')))
+    return nullptr;
   padded.reserve(json.size() + simdjson::SIMDJSON_PADDING);
   padded.assign(json);
   has_escapes = json.find('\\') != json.npos;
   Impl::Value root;
-  if (parser.iterate(padded.data(), padded.size(), padded.capacity()).get(document) || document.get_value().get(root) || !impl_->add(root, {}, 0))
+  if (parser.iterate(padded.data(), padded.size(), padded.capacity()).get(document) || document.get_value().get(root) ||
+      !impl_->add(root, {}, 0))
     return nullptr;
   return document.current_location().error() == simdjson::OUT_OF_BOUNDS ? tokens.data() : nullptr;
 }

@@ -9,7 +9,8 @@ namespace flexi::formats::parquet {
 
 /// A JSON value. Its members or elements follow it in memory.
 struct Token {
-  enum class Is : std::uint8_t { null, boolean, number, string, array, object, opaque };  ///< opaque: JSON that is not taken apart
+  /// Opaque: JSON that is not taken apart.
+  enum class Is : std::uint8_t { null, boolean, number, string, array, object, opaque };
   Is is = Is::null;
   std::uint32_t size = 1;   ///< with all that it contains
   std::string_view name{};  ///< of a member

@@ -53,7 +53,8 @@ Number Number::of(std::string_view json) {
   Number number;
   const bool is_negative = json.starts_with('-');
   const auto sign = is_negative ? 1U : 0U;
-  const auto i = json.size() <= 19 ? read_mantissa<std::uint64_t>(json, sign, number) : read_mantissa<Wide>(json, sign, number);
+  const auto i =
+      json.size() <= 19 ? read_mantissa<std::uint64_t>(json, sign, number) : read_mantissa<Wide>(json, sign, number);
   if (i < json.size()) {
     int exponent = kHugeExponent;
     std::from_chars(json.begin() + i + (json[i + 1] == '+' ? 2 : 1), json.end(), exponent);
@@ -91,9 +92,12 @@ bool survives_as(std::string_view json, Printed printed) {
   const auto digits = significant_digits(json);
   const auto prints_them = [&](auto... precision) {
     char text[40];
-    return significant_digits({text, std::to_chars(text, std::end(text), value, std::chars_format::scientific, precision...).ptr}) == digits;
+    return significant_digits({text,
+                               std::to_chars(text, std::end(text), value, std::chars_format::scientific, precision...)
+                                   .ptr}) == digits;
   };
-  return prints_them() || (printed == Printed::any_length && digits.size() <= Limits::max_digits10 && prints_them(static_cast<int>(digits.size()) - 1));
+  return prints_them() || (printed == Printed::any_length && digits.size() <= Limits::max_digits10 &&
+                           prints_them(static_cast<int>(digits.size()) - 1));
 }
 
 void append_decimal(std::string& out, Wide mantissa, int scale) {
@@ -101,7 +105,8 @@ void append_decimal(std::string& out, Wide mantissa, int scale) {
   auto* begin = std::end(text);
   auto rest = mantissa < 0 ? -static_cast<__uint128_t>(mantissa) : static_cast<__uint128_t>(mantissa);
   for (; rest > UINT64_MAX; rest /= 10) *--begin = static_cast<char>('0' + rest % 10);
-  for (auto low = static_cast<std::uint64_t>(rest); low > 0 || std::end(text) - begin <= scale; low /= 10) *--begin = static_cast<char>('0' + low % 10);
+  for (auto low = static_cast<std::uint64_t>(rest); low > 0 || std::end(text) - begin <= scale; low /= 10)
+    *--begin = static_cast<char>('0' + low % 10);
   if (mantissa < 0) out += '-';
   out.append(begin, static_cast<std::size_t>(std::end(text) - scale - begin));
   if (scale > 0) out.append(".").append(std::end(text) - scale, static_cast<std::size_t>(scale));
@@ -116,8 +121,9 @@ void append_real(std::string& out, Real value) {
   // Without an exponent, a large number would be printed with more digits than it has.
   constexpr auto kExactIntegers = static_cast<Real>(std::uint64_t{1} << std::numeric_limits<Real>::digits);
   char buffer[40];
-  const auto result = std::abs(value) < kExactIntegers ? std::to_chars(buffer, std::end(buffer), value)
-                                                       : std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific);
+  const auto result = std::abs(value) < kExactIntegers
+                          ? std::to_chars(buffer, std::end(buffer), value)
+                          : std::to_chars(buffer, std::end(buffer), value, std::chars_format::scientific);
   const std::string_view text(buffer, result.ptr);
   out += text;
   if (text.find_first_of(".e") == text.npos) out += ".0";

@@ -21,7 +21,8 @@ struct Number {
   std::optional<Wide> scaled(int precision, int to_scale) const;
 };
 
-/// The bits of the nearest Real. @param text a JSON number, NaN, Infinity or -Infinity @return none if it is out of range
+/// The bits of the nearest Real. @param text a JSON number, NaN, Infinity or -Infinity @return none if it is out of
+/// range
 template <class Real>
 std::optional<Wide> real_bits(std::string_view text);
 enum class Printed { shortest, any_length };

@@ -39,7 +39,8 @@ core::Result<void> verify_column_chunk(int fd, std::uint64_t offset, std::uint64
       crc = ::crc32_z(crc, reinterpret_cast<const Bytef*>(piece.data()), piece.size());
     }
     if (header->crc && header->crc != crc)
-      return core::invalid_argument("the Parquet page at byte " + std::to_string(offset) + " is damaged: its checksum is wrong");
+      return core::invalid_argument("the Parquet page at byte " + std::to_string(offset) +
+                                    " is damaged: its checksum is wrong");
     offset = next;
   }
   return core::ok();
@@ -79,8 +80,8 @@ core::Result<void> verify_page_checksums(int fd, Session& session) {
   FLEXI_TRY(const auto head, read_piece(fd, kFirstPage, UINT64_MAX));
   if (!PageHeader::parse(head).value_or(PageHeader()).crc) return core::ok();
   const auto listed =
-      session.execute("SELECT least(nullif(dictionary_page_offset, 0), nullif(data_page_offset, 0))::BIGINT AS first_byte, total_compressed_size::BIGINT "
-                      "FROM parquet_metadata(" +
+      session.execute("SELECT least(nullif(dictionary_page_offset, 0), nullif(data_page_offset, 0))::BIGINT AS "
+                      "first_byte, total_compressed_size::BIGINT FROM parquet_metadata(" +
                       session.file() + ") WHERE first_byte > 0 AND total_compressed_size > 0");
   if (!listed) return unreadable(listed.error());
   const ColumnType integer{.kind = Kind::int64};
@@ -90,7 +91,8 @@ core::Result<void> verify_page_checksums(int fd, Session& session) {
     first.attach(duck::data_chunk_get_vector(chunk, 0));
     size.attach(duck::data_chunk_get_vector(chunk, 1));
     for (duck::Index row = 0; row < duck::data_chunk_get_size(chunk); ++row) {
-      FLEXI_TRY(verify_column_chunk(fd, static_cast<std::uint64_t>(first.integer(row)), static_cast<std::uint64_t>(first.integer(row) + size.integer(row))));
+      FLEXI_TRY(verify_column_chunk(fd, static_cast<std::uint64_t>(first.integer(row)),
+                                    static_cast<std::uint64_t>(first.integer(row) + size.integer(row))));
     }
   }
 }

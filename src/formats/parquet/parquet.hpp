@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Apache Parquet. DuckDB encodes and decodes the pages. We convert between its vectors and JSON, because its JSON reader rounds decimals.
+// Apache Parquet. DuckDB encodes and decodes the pages. We convert between its vectors and JSON, because its JSON
+// reader rounds decimals.
 
 #include <cstdint>
 #include <memory>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first line is the option `types`, and each further line a record. Each accepted value must fit its column's final type. DuckDB is not loaded.
-// What follows the first line is also read as an Arrow schema and as a page header.
+// The first line is the option `types`, and each further line a record. Each accepted value must fit its column's final
+// type. DuckDB is not loaded. What follows the first line is also read as an Arrow schema and as a page header.
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>
@@ -26,7 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   while (input.find('\n') != input.npos) {
     input.remove_prefix(input.find('\n') + 1);
     const auto line = input.substr(0, input.find('\n'));
-    if (layout.add({.value = line, .is_csv_row = line.starts_with(' ')}, row) && !(flexi::runtime::is_json(line) && spool.append(row))) std::abort();
+    if (layout.add({.value = line, .is_csv_row = line.starts_with(' ')}, row) &&
+        !(flexi::runtime::is_json(line) && spool.append(row)))
+      std::abort();
   }
   const auto types = layout.types();
   for (JsonTokens tokens; spool.next(row).value();) {
@@ -34,7 +36,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       const auto& type = types[field.column];
       const auto value = stored_value(field, type.kind);
       const auto* token = type.children.empty() || value.is == Token::Is::null ? &value : tokens.parse(value.text);
-      if (!token || !fits(type, *token, field.column < fixed.size() ? Conversion::requested : Conversion::exact)) std::abort();
+      if (!token || !fits(type, *token, field.column < fixed.size() ? Conversion::requested : Conversion::exact))
+        std::abort();
     }
   }
   return 0;

@@ -26,13 +26,18 @@ class ParquetReader final : public ContainerReader {
   core::Result<void> start(int fd) {
     FLEXI_TRY(footer_, Footer::read(fd, session_));
     FLEXI_TRY(verify_page_checksums(fd, session_));
-    FLEXI_TRY(session_.execute("SET streaming_buffer_size = '1MiB'; SET enable_geoparquet_conversion = false; SET read_ahead_depth = 0"));
+    FLEXI_TRY(session_.execute(
+        "SET streaming_buffer_size = '1MiB'; SET enable_geoparquet_conversion = false; SET read_ahead_depth = 0"));
     const auto rows = session_.stream("FROM read_parquet(" + session_.file() + ", int96_as = 'struct')");
     if (!rows) return unreadable(rows.error());
-    if (duck::column_count(rows.value()) != footer_.columns.size()) return unreadable(core::invalid_argument("its columns do not match its schema"));
+    if (duck::column_count(rows.value()) != footer_.columns.size())
+      return unreadable(core::invalid_argument("its columns do not match its schema"));
     for (const auto& name : footer_.columns) {
-      auto type = column_type_of(duck::Owned<duck::Type>(duck::column_logical_type(rows.value(), types_.size())), footer_.has_int96);
-      if (!type) return core::invalid_argument("the column \"" + name + "\" has a type that is not supported, such as VARIANT: export it as JSON or text");
+      auto type = column_type_of(duck::Owned<duck::Type>(duck::column_logical_type(rows.value(), types_.size())),
+                                 footer_.has_int96);
+      if (!type)
+        return core::invalid_argument(
+            "the column \"" + name + "\" has a type that is not supported, such as VARIANT: export it as JSON or text");
       type->name = name;
       types_.push_back(std::move(*type));
     }
@@ -57,7 +62,8 @@ class ParquetReader final : public ContainerReader {
     if (!chunk) return unreadable(chunk.error());
     if (!chunk.value()) {
       if (fetched_ == footer_.rows) return false;
-      return unreadable(core::invalid_argument("it has " + std::to_string(fetched_) + " rows instead of " + std::to_string(footer_.rows)));
+      return unreadable(core::invalid_argument("it has " + std::to_string(fetched_) + " rows instead of " +
+                                               std::to_string(footer_.rows)));
     }
     chunk_rows_ = duck::data_chunk_get_size(chunk.value());
     fetched_ += chunk_rows_;

@@ -20,7 +20,8 @@ core::Result<void> RowSpool::append(const std::vector<Field>& row) {
   for (const auto& [column, value, cell] : row) {
     const bool differs = cell && *cell != value.text;
     core::append_varint(open_block_, column);
-    core::append_varint(open_block_, static_cast<unsigned>(value.is) | (cell ? kHasCell : 0) | (differs ? kCellDiffers : 0));
+    core::append_varint(open_block_,
+                        static_cast<unsigned>(value.is) | (cell ? kHasCell : 0) | (differs ? kCellDiffers : 0));
     core::append_sized(open_block_, value.text);
     if (differs) core::append_sized(open_block_, *cell);
   }

@@ -12,10 +12,16 @@ core::Result<Session> Session::open(int fd, const char* memory_limit) {
   if (duck::create_config(&config)) return core::unavailable("DuckDB can't be configured");
   const duck::Owned<duck::Config> owned_config(config);
   const std::pair<const char*, const char*> settings[] = {
-      {"autoinstall_known_extensions", "false"}, {"autoload_known_extensions", "false"}, {"threads", "1"}, {"async_threads", "0"}, {"temp_directory", ""},
-      {"enable_external_file_cache", "false"},   {"memory_limit", memory_limit}};
+      {"autoinstall_known_extensions", "false"},
+      {"autoload_known_extensions", "false"},
+      {"threads", "1"},
+      {"async_threads", "0"},
+      {"temp_directory", ""},
+      {"enable_external_file_cache", "false"},
+      {"memory_limit", memory_limit}};
   for (const auto& [name, value] : settings)
-    if (duck::set_config(config, name, value)) return core::unavailable(std::string("DuckDB refuses the setting ") + name);
+    if (duck::set_config(config, name, value))
+      return core::unavailable(std::string("DuckDB refuses the setting ") + name);
 
   Session session;
   session.path_ = "/proc/self/fd/" + std::to_string(fd);

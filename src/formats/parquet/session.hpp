@@ -8,8 +8,8 @@
 
 namespace flexi::formats::parquet {
 
-/// A DuckDB instance for one file, so that a damaged file affects no other. It starts no threads, loads no extensions and spills nothing.
-/// Lifetime/threads: one thread at a time
+/// A DuckDB instance for one file, so that a damaged file affects no other. It starts no threads, loads no extensions
+/// and spills nothing. Lifetime/threads: one thread at a time
 class Session {
  public:
   /// @param memory_limit "1GiB"

@@ -40,7 +40,8 @@ core::Result<void> TableLayout::add(const FileRecord& record, std::vector<Field>
   FLEXI_TRY(adopt_conventions(record));
   const auto known = columns_.size();
   if (auto assigned = assign_columns(*object, record.is_csv_row, row); !assigned) {
-    for (; columns_.size() > known; columns_.pop_back()) by_lower_name_.erase(runtime::in_lower_case(columns_.back().name));
+    for (; columns_.size() > known; columns_.pop_back())
+      by_lower_name_.erase(runtime::in_lower_case(columns_.back().name));
     return assigned;
   }
   for (const auto* member = object->first(); auto& field : row) observe(field, *std::exchange(member, member->next()));
@@ -48,7 +49,8 @@ core::Result<void> TableLayout::add(const FileRecord& record, std::vector<Field>
 }
 
 core::Result<void> TableLayout::adopt_conventions(const FileRecord& record) {
-  if (record.cell_format != cell_format_) cells_ = runtime::with_cell_format({}, cell_format_.assign(record.cell_format));
+  if (record.cell_format != cell_format_)
+    cells_ = runtime::with_cell_format({}, cell_format_.assign(record.cell_format));
   if (record.schema == schema_text_) return core::ok();
   FLEXI_TRY(schema_, schemas_.get(record.schema));
   schema_text_ = record.schema;
@@ -65,16 +67,20 @@ core::Result<void> TableLayout::assign_columns(const Token& object, bool has_cel
       FLEXI_TRY(index, find_or_add_column(member->name));
     }
     auto& column = columns_[index];
-    if (std::exchange(column.last_record, record_number_) == record_number_) return core::invalid_argument("the field \"" + column.name + "\" occurs twice");
+    if (std::exchange(column.last_record, record_number_) == record_number_)
+      return core::invalid_argument("the field \"" + column.name + "\" occurs twice");
     auto& field = row.emplace_back();
     field.column = index;
     field.value.is = member->is;
     field.value.text = member->text;
     if (has_cells && member->is == Token::Is::string) read_cell(field);
     if (column.is_fixed && !field_fits(*column.declared, field, *member, Conversion::requested))
-      return core::invalid_argument(runtime::cell_problem(column.name, member->text, "does not fit " + column.declared->str() + " (change the option types)"));
+      return core::invalid_argument(runtime::cell_problem(column.name, member->text,
+                                                          "does not fit " + column.declared->str() +
+                                                              " (change the option types)"));
   }
-  if (columns_.empty()) return core::invalid_argument("the first message for a Parquet file must have at least one field");
+  if (columns_.empty())
+    return core::invalid_argument("the first message for a Parquet file must have at least one field");
   return core::ok();
 }
 
@@ -83,11 +89,14 @@ core::Result<std::size_t> TableLayout::find_or_add_column(std::string_view name)
   if (const auto found = by_lower_name_.find(lower); found != by_lower_name_.end()) {
     const auto& other = columns_[found->second].name;
     if (other == name) return found->second;
-    return core::invalid_argument("the field \"" + std::string(name) + "\" differs only in case from the column \"" + other + "\": rename it with a step");
+    return core::invalid_argument("the field \"" + std::string(name) + "\" differs only in case from the column \"" +
+                                  other + "\": rename it with a step");
   }
-  if (!is_storable_name(name)) return core::invalid_argument("a field's name is empty or contains NUL: rename it with a step");
+  if (!is_storable_name(name))
+    return core::invalid_argument("a field's name is empty or contains NUL: rename it with a step");
   if (columns_.size() >= kMaxTableColumns)
-    return core::invalid_argument("the field \"" + std::string(name) + "\" exceeds the limit of " + std::to_string(kMaxTableColumns) + " columns");
+    return core::invalid_argument("the field \"" + std::string(name) + "\" exceeds the limit of " +
+                                  std::to_string(kMaxTableColumns) + " columns");
   by_lower_name_.emplace(std::move(lower), columns_.size());
   columns_.push_back({.name = std::string(name)});
   return columns_.size() - 1;
@@ -95,10 +104,12 @@ core::Result<std::size_t> TableLayout::find_or_add_column(std::string_view name)
 
 void TableLayout::read_cell(Field& field) {
   auto& value = field.value;
-  auto [inferred, rewritten] = tables::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, cells_);
+  auto [inferred, rewritten] =
+      tables::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, cells_);
   if (!cells_.is_null(value.text)) field.cell = value.text;
   // 007 and 1e5 are numbers only on request.
-  if (const auto& column = columns_[field.column]; inferred.type == tables::Type::text && column.is_fixed && column.declared->value_bytes() > 0) {
+  if (const auto& column = columns_[field.column];
+      inferred.type == tables::Type::text && column.is_fixed && column.declared->value_bytes() > 0) {
     if (auto number = runtime::read_number(value.text, cells_)) {
       inferred = {.type = tables::Type::decimal, .is_rewritten = true};
       rewritten = std::move(number).value();
@@ -112,7 +123,9 @@ void TableLayout::read_cell(Field& field) {
 
 void TableLayout::apply_schema(Column& column) const {
   const auto* source = schema_ ? schema_->find(column.name) : nullptr;
-  const auto marks_it = [&column](const tables::NativeObject& object) { return object.kind == tables::kJsonNullKind && object.name == column.name; };
+  const auto marks_it = [&column](const tables::NativeObject& object) {
+    return object.kind == tables::kJsonNullKind && object.name == column.name;
+  };
   column.is_json_null = source && std::ranges::any_of(schema_->objects, marks_it);
   if (!source || column.is_fixed) return;
   if (source->type == tables::Type::decimal) column.profile.expect_decimals();
@@ -122,13 +135,17 @@ void TableLayout::apply_schema(Column& column) const {
 void TableLayout::observe(Field& field, const Token& member) {
   auto& column = columns_[field.column];
   if (std::exchange(column.last_schema, schema_number_) != schema_number_) apply_schema(column);
-  if (column.is_json_null && member.is == Token::Is::null && column.declared && column.declared->kind == Kind::json) field.value.is = Token::Is::opaque;
+  if (column.is_json_null && member.is == Token::Is::null && column.declared && column.declared->kind == Kind::json)
+    field.value.is = Token::Is::opaque;
   if (column.is_fixed || field.value.is == Token::Is::null) return;
   if (column.declared && !field_fits(*column.declared, field, member, Conversion::exact)) column.declared.reset();
   column.is_all_text &= member.is == Token::Is::string;
-  if (column.declared && column.declared->kind == Kind::json) return column.profile.add({.is = Token::Is::opaque}, spare_nodes_);
+  if (column.declared && column.declared->kind == Kind::json)
+    return column.profile.add({.is = Token::Is::opaque}, spare_nodes_);
   column.profile.add(member.size > 1 ? member : field.value, spare_nodes_);
-  const auto objects = std::count_if(member.first(), member.next(), [](auto& each) { return each.is == Token::Is::object || each.is == Token::Is::null; });
+  const auto objects = std::count_if(member.first(), member.next(), [](auto& each) {
+    return each.is == Token::Is::object || each.is == Token::Is::null;
+  });
   column.most_objects = std::max(column.most_objects, static_cast<std::size_t>(objects));
 }
 

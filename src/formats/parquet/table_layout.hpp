@@ -20,15 +20,16 @@
 
 namespace flexi::formats::parquet {
 
-/// Assigns the fields of records to columns, and decides each column's type: the one that the user has fixed, or else the schema's if all
-/// values fit it, or else that of its ValueProfile.
+/// Assigns the fields of records to columns, and decides each column's type: the one that the user has fixed, or else
+/// the schema's if all values fit it, or else that of its ValueProfile.
 class TableLayout {
  public:
   static constexpr std::size_t kMaxTableColumns = 2000, kMaxNestedNodes = 2000;
 
   /// Before the first record. These columns come first.
   void fix_types(const std::vector<ColumnType>& types);
-  /// @param row is set to its fields, which are valid until the next call @return invalid_argument, and the record has no effect
+  /// @param row is set to its fields, which are valid until the next call @return invalid_argument, and the record has
+  /// no effect
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   std::vector<ColumnType> types() const;
   bool is_inferred(std::size_t column) const { return !columns_[column].declared; }

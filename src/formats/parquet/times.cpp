@@ -35,7 +35,8 @@ bool take_clock(std::string_view& text, Moment& moment) {
   moment.seconds += hour * 3600 + minute * 60 + (second < 0 ? 0 : second);
   if (second < 0 || !text.starts_with('.')) return true;
   std::size_t i = 1;
-  for (auto unit = kNanos / 10; unit > 0 && i < text.size() && text[i] >= '0' && text[i] <= '9'; unit /= 10) moment.nanos += unit * (text[i++] - '0');
+  for (auto unit = kNanos / 10; unit > 0 && i < text.size() && text[i] >= '0' && text[i] <= '9'; unit /= 10)
+    moment.nanos += unit * (text[i++] - '0');
   text.remove_prefix(i);
   return i > 1;
 }
@@ -75,9 +76,11 @@ void append_clock(std::string& out, std::string_view prefix, std::int64_t second
 
 std::optional<Moment> Moment::parse(std::string_view text) {
   Moment moment{.form = Form::time};
-  if (text.size() > 2 && text[2] == ':') return take_clock(text, moment) && text.empty() ? std::optional(moment) : std::nullopt;
+  if (text.size() > 2 && text[2] == ':')
+    return take_clock(text, moment) && text.empty() ? std::optional(moment) : std::nullopt;
   if (text.size() < 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
-  const int century = digit_pair(text, 0), year = digit_pair(text, 2), month = digit_pair(text, 5), day = digit_pair(text, 8);
+  const int century = digit_pair(text, 0), year = digit_pair(text, 2), month = digit_pair(text, 5),
+            day = digit_pair(text, 8);
   if ((century | year | month | day) < 0 || century + year == 0) return std::nullopt;
   const auto date = std::chrono::year(century * 100 + year) / month / day;
   if (!date.ok()) return std::nullopt;
@@ -93,7 +96,9 @@ Moment Moment::of_ticks(Form form, std::int64_t ticks, std::int64_t per_second) 
   return {.form = form, .seconds = whole, .nanos = fraction * (kNanos / per_second)};
 }
 
-std::optional<std::int64_t> Moment::micro_ticks() const { return nanos % 1000 == 0 ? std::optional(seconds * kMicros + nanos / 1000) : std::nullopt; }
+std::optional<std::int64_t> Moment::micro_ticks() const {
+  return nanos % 1000 == 0 ? std::optional(seconds * kMicros + nanos / 1000) : std::nullopt;
+}
 
 std::optional<std::int64_t> Moment::nano_ticks() const {
   const auto ticks = Wide{seconds} * kNanos + nanos;

@@ -16,7 +16,8 @@ void ValueProfile::add(const Token& value, std::size_t& spare_nodes) {
   is_ = !has_values() || is_ == value.is ? value.is : Token::Is::opaque;
   if (is_ == Token::Is::number) add_number(value.text);
   else if (is_ == Token::Is::string) add_string(value.text);
-  else if ((is_ == Token::Is::object && !add_members(value, spare_nodes)) || (is_ == Token::Is::array && !add_elements(value, spare_nodes)))
+  else if ((is_ == Token::Is::object && !add_members(value, spare_nodes)) ||
+           (is_ == Token::Is::array && !add_elements(value, spare_nodes)))
     is_ = Token::Is::opaque;
 }
 
@@ -25,7 +26,8 @@ void ValueProfile::add_number(std::string_view text) {
   whole_digits_ = std::max(whole_digits_, number.digits - number.scale);
   scale_ = std::max(scale_, number.scale);
   looks_binary_ |= number.looks_binary;
-  is_int64_ = is_int64_ && number.scale == 0 && !number.looks_binary && number.mantissa >= INT64_MIN && number.mantissa <= INT64_MAX;
+  is_int64_ = is_int64_ && number.scale == 0 && !number.looks_binary && number.mantissa >= INT64_MIN &&
+              number.mantissa <= INT64_MAX;
   is_double_ = is_double_ && survives_as<double>(text, Printed::shortest);
 }
 
@@ -43,11 +45,16 @@ bool ValueProfile::add_members(const Token& object, std::size_t& spare_nodes) {
   ++objects_;
   auto field = children_.begin();
   for (const auto* member = object.first(); member != object.next(); member = member->next()) {
-    if (field == children_.end() || field->name_ != member->name) field = std::ranges::find(children_, member->name, &ValueProfile::name_);
+    if (field == children_.end() || field->name_ != member->name)
+      field = std::ranges::find(children_, member->name, &ValueProfile::name_);
     if (field == children_.end()) {
       std::string name(member->name);
-      const auto clashes = [&name](const ValueProfile& other) { return ::strcasecmp(other.name_.c_str(), name.c_str()) == 0; };
-      if (spare_nodes == 0 || children_.size() == kMaxFields || !is_storable_name(name) || std::ranges::any_of(children_, clashes)) return false;
+      const auto clashes = [&name](const ValueProfile& other) {
+        return ::strcasecmp(other.name_.c_str(), name.c_str()) == 0;
+      };
+      if (spare_nodes == 0 || children_.size() == kMaxFields || !is_storable_name(name) ||
+          std::ranges::any_of(children_, clashes))
+        return false;
       --spare_nodes;
       field = children_.emplace(children_.end());
       field->name_ = std::move(name);
@@ -65,7 +72,8 @@ bool ValueProfile::add_elements(const Token& array, std::size_t& spare_nodes) {
     --spare_nodes;
     children_.emplace_back();
   }
-  for (const auto* element = array.first(); element != array.next(); element = element->next()) children_[0].add(*element, spare_nodes);
+  for (const auto* element = array.first(); element != array.next(); element = element->next())
+    children_[0].add(*element, spare_nodes);
   return true;
 }
 
@@ -73,9 +81,12 @@ ColumnType ValueProfile::number_type() const {
   constexpr int kDigitsOf64Bits = 18, kUsualMaxScale = 9;  // longer fractions come from binary arithmetic
   const int digits = whole_digits_ + scale_;
   if (is_int64_) return {.kind = Kind::int64};
-  if (is_double_ && (looks_binary_ || scale_ > kUsualMaxScale || digits > kMaxDecimalDigits)) return {.kind = Kind::float64};
+  if (is_double_ && (looks_binary_ || scale_ > kUsualMaxScale || digits > kMaxDecimalDigits))
+    return {.kind = Kind::float64};
   if (digits > kMaxDecimalDigits) return {.kind = Kind::json};
-  return {.kind = Kind::decimal, .precision = digits <= kDigitsOf64Bits ? kDigitsOf64Bits : kMaxDecimalDigits, .scale = scale_};
+  return {.kind = Kind::decimal,
+          .precision = digits <= kDigitsOf64Bits ? kDigitsOf64Bits : kMaxDecimalDigits,
+          .scale = scale_};
 }
 
 Kind ValueProfile::string_kind() const {

@@ -11,8 +11,8 @@
 
 namespace flexi::formats::parquet {
 
-/// Finds the narrowest type that holds each of a column's values exactly. Unlike tables::InferredType it sees all values before any is stored,
-/// so it can choose a decimal's scale and nested types. What has no other type is JSON.
+/// Finds the narrowest type that holds each of a column's values exactly. Unlike tables::InferredType it sees all
+/// values before any is stored, so it can choose a decimal's scale and nested types. What has no other type is JSON.
 class ValueProfile {
  public:
   /// An object with more fields, counted over all rows, probably has data in its names.

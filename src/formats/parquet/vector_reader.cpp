@@ -52,7 +52,8 @@ std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bo
   ColumnType result{.kind = static_cast<Kind>(duck::get_type_id(type.get()))};
   bool is_readable = is_known(result.kind);
   const auto add_child = [&](duck::Type* child, const char* name) {
-    if (auto own = column_type_of(duck::Owned<duck::Type>(child), has_int96)) result.children.emplace_back(std::move(*own)).name = name;
+    if (auto own = column_type_of(duck::Owned<duck::Type>(child), has_int96))
+      result.children.emplace_back(std::move(*own)).name = name;
     else is_readable = false;
   };
   if (result.kind == Kind::decimal) {
@@ -60,7 +61,9 @@ std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bo
     result.scale = duck::decimal_scale(type.get());
     is_readable = result.scale <= kMaxDecimalDigits;
   } else if (result.kind == Kind::text) {
-    if (const duck::Owned<char> alias(duck::logical_type_get_alias(type.get())); alias && std::string_view(alias.get()) == "JSON") result.kind = Kind::json;
+    if (const duck::Owned<char> alias(duck::logical_type_get_alias(type.get()));
+        alias && std::string_view(alias.get()) == "JSON")
+      result.kind = Kind::json;
   } else if (result.kind == Kind::list) {
     add_child(duck::list_type_child_type(type.get()), "");
   } else if (result.kind == Kind::map) {
@@ -68,13 +71,15 @@ std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bo
     add_child(duck::map_type_value_type(type.get()), "");
   } else if (result.kind == Kind::structure) {
     for (duck::Index i = 0; i < duck::struct_type_child_count(type.get()); ++i)
-      add_child(duck::struct_type_child_type(type.get(), i), duck::Owned<char>(duck::struct_type_child_name(type.get(), i)).get());
+      add_child(duck::struct_type_child_type(type.get(), i),
+                duck::Owned<char>(duck::struct_type_child_name(type.get(), i)).get());
     if (has_int96 && result.str() == R"(struct("date":date,"time":time_ns))") result.kind = Kind::int96;
   }
   return is_readable ? std::optional(std::move(result)) : std::nullopt;
 }
 
-VectorReader::VectorReader(const ColumnType& type) : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
+VectorReader::VectorReader(const ColumnType& type)
+    : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
   runtime::append_json_string(label_, type.name);
   label_ += ':';
 }
@@ -84,7 +89,8 @@ void VectorReader::attach(duck::Vector* vector) {
   data_ = type_.kind == Kind::structure || type_.kind == Kind::int96 ? nullptr : duck::vector_get_data(vector);
   validity_ = duck::vector_get_validity(vector);
   auto* parent = has_entries ? duck::list_vector_get_child(vector) : vector;
-  for (std::size_t i = 0; i < children_.size(); ++i) children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
+  for (std::size_t i = 0; i < children_.size(); ++i)
+    children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
 }
 
 Wide VectorReader::integer(duck::Index row) const {
@@ -99,7 +105,8 @@ bool VectorReader::append(std::string& out, duck::Index row) const {
   const auto kind = type_.kind;
   if (is_null(row) || out.size() > kMaxRecordBytes) out += "null";
   else if (kind == Kind::text) runtime::append_json_string(out, text(row).substr(0, kMaxRecordBytes));
-  else if (kind == Kind::decimal || (kind >= Kind::int8 && kind <= Kind::uint64)) append_decimal(out, integer(row), type_.scale);
+  else if (kind == Kind::decimal || (kind >= Kind::int8 && kind <= Kind::uint64))
+    append_decimal(out, integer(row), type_.scale);
   else if (kind == Kind::boolean) out += at<char>(row) ? "true" : "false";
   else if (kind == Kind::float32) append_real(out, at<float>(row));
   else if (kind == Kind::float64) append_real(out, at<double>(row));
@@ -143,12 +150,16 @@ bool VectorReader::append_entries(std::string& out, duck::Index row) const {
   return is_valid;
 }
 
-void VectorReader::append_moment(std::string& out, duck::Index row, Moment::Form form, std::int64_t ticks_per_second) const {
+void VectorReader::append_moment(std::string& out, duck::Index row, Moment::Form form,
+                                 std::int64_t ticks_per_second) const {
   const auto ticks = static_cast<std::int64_t>(integer(row));
   // DuckDB's infinity. In nanoseconds, that number is an ordinary time in 2262.
   const std::int64_t infinity = form == Moment::Form::date ? INT32_MAX : INT64_MAX;
-  if (ticks_per_second != kNanos && (ticks == infinity || ticks == -infinity)) out += ticks > 0 ? "infinity" : "-infinity";
-  else Moment::of_ticks(form, form == Moment::Form::date ? ticks * kSecondsPerDay : ticks, ticks_per_second).append_to(out);
+  if (ticks_per_second != kNanos && (ticks == infinity || ticks == -infinity))
+    out += ticks > 0 ? "infinity" : "-infinity";
+  else
+    Moment::of_ticks(form, form == Moment::Form::date ? ticks * kSecondsPerDay : ticks, ticks_per_second)
+        .append_to(out);
 }
 
 void VectorReader::append_unquoted(std::string& out, duck::Index row) const {

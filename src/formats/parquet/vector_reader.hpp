@@ -24,11 +24,14 @@ class VectorReader {
   explicit VectorReader(const ColumnType& type);
 
   void attach(duck::Vector* vector);
-  bool is_null(duck::Index row) const { return type_.kind == Kind::null || (validity_ && (validity_[row / 64] >> row % 64 & 1) == 0); }
+  bool is_null(duck::Index row) const {
+    return type_.kind == Kind::null || (validity_ && (validity_[row / 64] >> row % 64 & 1) == 0);
+  }
   /// Of a row that is not null.
   std::string_view text(duck::Index row) const { return at<duck::String>(row).view(); }
   Wide integer(duck::Index row) const;
-  /// Appends `"name":value`, but stops soon after kMaxRecordBytes. @return false if a JSON value is invalid, and was appended as a string
+  /// Appends `"name":value`, but stops soon after kMaxRecordBytes. @return false if a JSON value is invalid, and was
+  /// appended as a string
   bool append_member(std::string& out, duck::Index row) const { return append(out += label_, row); }
 
  private:

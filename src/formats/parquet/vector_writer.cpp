@@ -22,13 +22,15 @@ duck::Owned<duck::Type> duckdb_type_of(const ColumnType& type) {
   if (type.kind == Kind::decimal) return Owned(duck::create_decimal_type(type.precision, type.scale));
   if (type.kind == Kind::list) return Owned(duck::create_list_type(children[0]));
   if (type.kind == Kind::map) return Owned(duck::create_map_type(children[0], children[1]));
-  if (type.kind == Kind::structure) return Owned(duck::create_struct_type(children.data(), names.data(), children.size()));
+  if (type.kind == Kind::structure)
+    return Owned(duck::create_struct_type(children.data(), names.data(), children.size()));
   Owned plain(duck::create_logical_type(static_cast<int>(type.kind == Kind::json ? Kind::text : type.kind)));
   if (type.kind == Kind::json) duck::logical_type_set_alias(plain.get(), "JSON");
   return plain;
 }
 
-VectorWriter::VectorWriter(const ColumnType& type) : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
+VectorWriter::VectorWriter(const ColumnType& type)
+    : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
   for (const auto& child : children_) row_bytes_ += has_entries() ? 0 : child.row_bytes_;
 }
 
@@ -41,7 +43,8 @@ void VectorWriter::attach(duck::Vector* vector) {
 
 void VectorWriter::attach_children() {
   auto* parent = has_entries() ? duck::list_vector_get_child(vector_) : vector_;
-  for (std::size_t i = 0; i < children_.size(); ++i) children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
+  for (std::size_t i = 0; i < children_.size(); ++i)
+    children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
 }
 
 void VectorWriter::end(duck::Index rows) {
@@ -66,7 +69,10 @@ std::size_t VectorWriter::set(duck::Index row, const Token& value) {
   if (value.is == Token::Is::null) return 0;
   set_nulls_before(row);
   ++rows_;
-  if (value_bytes_ == 0) return children_.empty() ? set_string(row, value) : has_entries() ? set_entries(row, value) : set_fields(row, value);
+  if (value_bytes_ == 0)
+    return children_.empty() ? set_string(row, value)
+           : has_entries()   ? set_entries(row, value)
+                             : set_fields(row, value);
   const auto bits = bits_of(type_, value).value();
   std::memcpy(static_cast<char*>(data_) + row * value_bytes_, &bits, value_bytes_);
   return 0;
@@ -80,7 +86,8 @@ std::size_t VectorWriter::set_string(duck::Index row, const Token& value) {
     else runtime::append_json_string(buffer_, text);
     text = buffer_;
   }
-  duck::unsafe_vector_assign_string_element_len(vector_, row, text.data(), text.size());  // simdjson has validated the UTF-8
+  // Simdjson has validated the UTF-8.
+  duck::unsafe_vector_assign_string_element_len(vector_, row, text.data(), text.size());
   return text.size();
 }
 
@@ -99,10 +106,12 @@ std::size_t VectorWriter::set_entries(duck::Index row, const Token& container) {
   for (const auto* entry = container.first(); entry != container.next(); entry = entry->next()) {
     if (entries_ == reserved_entries_) {
       reserved_entries_ = std::max(2 * entries_, duck::vector_size());
-      if (duck::list_vector_set_size(vector_, entries_) || duck::list_vector_reserve(vector_, reserved_entries_)) throw std::bad_alloc();
+      if (duck::list_vector_set_size(vector_, entries_) || duck::list_vector_reserve(vector_, reserved_entries_))
+        throw std::bad_alloc();
       attach_children();
     }
-    if (type_.kind == Kind::map) bytes += children_.front().set(entries_, key_token(type_.children.front(), entry->name));
+    if (type_.kind == Kind::map)
+      bytes += children_.front().set(entries_, key_token(type_.children.front(), entry->name));
     bytes += children_.back().row_bytes_ + children_.back().set(entries_++, *entry);
   }
   static_cast<duck::ListEntry*>(data_)[row] = {.offset = offset, .length = entries_ - offset};

@@ -20,7 +20,8 @@ class VectorWriter {
   explicit VectorWriter(const ColumnType& type);
 
   void attach(duck::Vector* vector);
-  /// Rows increase, and those that are left out are null. @param value fits the type @return about how many bytes it takes beyond row_bytes()
+  /// Rows increase, and those that are left out are null. @param value fits the type @return about how many bytes it
+  /// takes beyond row_bytes()
   std::size_t set(duck::Index row, const Token& value);
   void end(duck::Index rows);
   std::size_t row_bytes() const { return row_bytes_; }

@@ -17,21 +17,24 @@ namespace {
 
 class ParquetWriter final : public FileWriter {
  public:
-  ParquetWriter(std::string_view codec, ByteSink sink) : codec_(codec == "none" ? "uncompressed" : codec), sink_(std::move(sink)) {}
+  ParquetWriter(std::string_view codec, ByteSink sink)
+      : codec_(codec == "none" ? "uncompressed" : codec), sink_(std::move(sink)) {}
 
   core::Result<void> fix_types(std::string_view text) override {
     const auto types = parse_fields(text);
     if (!types)
       return core::invalid_argument(
-          "option types must be like id:int64,total:decimal(12,2): the types are boolean, int8 to int64, uint8 to uint64, float, double, decimal(P,S), text, "
-          "bytes, uuid, json, date, time, timestamp, timestamptz (these three also with _ns), list(T), map(K,V) and struct(NAME:T,...)");
+          "option types must be like id:int64,total:decimal(12,2): the types are boolean, int8 to int64, uint8 to "
+          "uint64, float, double, decimal(P,S), text, bytes, uuid, json, date, time, timestamp, timestamptz (these "
+          "three also with _ns), list(T), map(K,V) and struct(NAME:T,...)");
     layout_.fix_types(*types);
     return core::ok();
   }
 
   std::vector<FileColumn> columns() const override {
     std::vector<FileColumn> all;
-    for (const auto& type : layout_.types()) all.push_back({.name = type.name, .type = type.str(), .is_inferred = layout_.is_inferred(all.size())});
+    for (const auto& type : layout_.types())
+      all.push_back({.name = type.name, .type = type.str(), .is_inferred = layout_.is_inferred(all.size())});
     return all;
   }
 
@@ -44,20 +47,23 @@ class ParquetWriter final : public FileWriter {
   core::Result<void> finish() override {
     if (!has_rows_) return core::ok();
     FLEXI_TRY(const auto file, TemporaryFile::create());
-    if (const auto encoded = encode(file); !encoded) return core::unavailable("Parquet can't be written to a temporary file: " + encoded.error().message);
+    if (const auto encoded = encode(file); !encoded)
+      return core::unavailable("Parquet can't be written to a temporary file: " + encoded.error().message);
     const std::jthread release([this] { spool_ = {}; });  // freeing its pages takes about as long as the copy
     return file.copy_to(sink_);
   }
 
  private:
-  /// The size of a row group bounds the memory. DuckDB limits it only if it need not preserve the order, which its one thread does anyway.
+  /// The size of a row group bounds the memory. DuckDB limits it only if it need not preserve the order, which its one
+  /// thread does anyway.
   core::Result<void> encode(const TemporaryFile& file) {
     FLEXI_TRY(duck::load());
     ChunkFeed rows(spool_, layout_.types());
     FLEXI_TRY(auto session, Session::open(file.fd(), "4GiB"));
     FLEXI_TRY(rows.register_with(session));
     FLEXI_TRY(session.execute("SET preserve_insertion_order = false"));
-    return session.execute("COPY (FROM spooled_rows()) TO " + session.file() + " (FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES " +
+    return session.execute("COPY (FROM spooled_rows()) TO " + session.file() +
+                           " (FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES " +
                            std::to_string(ChunkFeed::kRowGroupBytes) + ", COMPRESSION " + codec_ + ")");
   }
 
@@ -71,6 +77,8 @@ class ParquetWriter final : public FileWriter {
 
 }  // namespace
 
-std::unique_ptr<FileWriter> make_writer(std::string_view codec, ByteSink sink) { return std::make_unique<ParquetWriter>(codec, std::move(sink)); }
+std::unique_ptr<FileWriter> make_writer(std::string_view codec, ByteSink sink) {
+  return std::make_unique<ParquetWriter>(codec, std::move(sink));
+}
 
 }  // namespace flexi::formats::parquet

@@ -9,7 +9,8 @@ namespace flexi::mailers::once {
 
 namespace asio = boost::asio;
 
-core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::RenderedMail mail, std::int64_t token, SendSlots::Slot& slot, core::CallContext context) {
+core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::RenderedMail mail, std::int64_t token,
+                                                                   SendSlots::Slot& slot, core::CallContext context) {
   using namespace asio::experimental::awaitable_operators;
   auto id = mail.id;
   auto first = co_await (send(std::move(mail), slot, std::move(context)) || hold(std::move(id), token));
@@ -17,7 +18,8 @@ core::awaitable<core::Result<core::Delivered>> HeldSender::deliver(core::Rendere
   co_return core::internal("internal error", "a claim outlasted the sending of its mail");
 }
 
-core::awaitable<core::Result<core::Delivered>> HeldSender::send(core::RenderedMail mail, SendSlots::Slot& slot, core::CallContext context) {
+core::awaitable<core::Result<core::Delivered>> HeldSender::send(core::RenderedMail mail, SendSlots::Slot& slot,
+                                                                core::CallContext context) {
   co_await slot.acquire();
   // Not "too late": the mail's own time has not begun.
   if (context.expired()) co_return core::unavailable("all connections to the SMTP server were in use");
@@ -30,7 +32,8 @@ core::awaitable<void> HeldSender::hold(core::MessageId id, std::int64_t token) {
   for (;;) {
     pause.expires_after(lease_ / 3);
     co_await pause.async_wait(asio::use_awaitable);
-    (void)co_await ledger_.extend(id, token, lease_, core::CallContext::with_timeout(kNoteTimeout));  // else the next time
+    // Else the next time.
+    (void)co_await ledger_.extend(id, token, lease_, core::CallContext::with_timeout(kNoteTimeout));
   }
 }
 

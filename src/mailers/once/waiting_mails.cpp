@@ -29,7 +29,9 @@ awaitable<void> WaitingMails::run() {
   }
 }
 
-std::chrono::milliseconds WaitingMails::next_try(std::chrono::milliseconds age) const { return std::min(std::max(age, options_.retry), options_.max_retry); }
+std::chrono::milliseconds WaitingMails::next_try(std::chrono::milliseconds age) const {
+  return std::min(std::max(age, options_.retry), options_.max_retry);
+}
 
 awaitable<void> WaitingMails::try_again(WaitingMail mail) {
   SendSlots::Slot slot(slots_);
@@ -44,7 +46,8 @@ awaitable<void> WaitingMails::try_again(WaitingMail mail) {
     if (!result) left.push_back(judge(mail, std::move(one.address), result.error()));
   }
   for (;;) {
-    auto noted = co_await ledger_.waited(mail.id, mail.token, left, next_try(mail.age), CallContext::with_timeout(kNoteTimeout));
+    auto noted =
+        co_await ledger_.waited(mail.id, mail.token, left, next_try(mail.age), CallContext::with_timeout(kNoteTimeout));
     if (noted || stopping_) break;
     pause_.expires_after(options_.note_retry);
     boost::system::error_code woken;
@@ -53,9 +56,12 @@ awaitable<void> WaitingMails::try_again(WaitingMail mail) {
 }
 
 /// Whether he waits on.
-core::RefusedRecipient WaitingMails::judge(const WaitingMail& mail, std::string address, const core::Error& error) const {
-  core::RefusedRecipient one{std::move(address), error.message, error.kind != core::ErrorKind::invalid_argument && mail.age < options_.give_up};
-  if (!one.waiting) log_.warning(kMissedOut, {{"mail", mail.id.str()}, {"recipient", one.address}, {"answer", one.answer}});
+core::RefusedRecipient WaitingMails::judge(const WaitingMail& mail, std::string address,
+                                           const core::Error& error) const {
+  core::RefusedRecipient one{std::move(address), error.message,
+                             error.kind != core::ErrorKind::invalid_argument && mail.age < options_.give_up};
+  if (!one.waiting)
+    log_.warning(kMissedOut, {{"mail", mail.id.str()}, {"recipient", one.address}, {"answer", one.answer}});
   return one;
 }
 

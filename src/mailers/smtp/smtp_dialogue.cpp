@@ -9,8 +9,9 @@ namespace flexi::mailers::smtp {
 namespace {
 
 constexpr std::size_t kMaxWords = 1024;
-constexpr std::chrono::minutes kAnswerTime(5), kVerdictTime(10);  // a relay may look for viruses before it says what it thinks of a mail
-constexpr std::chrono::seconds kPartingTime(1);                   // nobody needs the answer to a QUIT
+// A relay may look for viruses before it says what it thinks of a mail.
+constexpr std::chrono::minutes kAnswerTime(5), kVerdictTime(10);
+constexpr std::chrono::seconds kPartingTime(1);  // nobody needs the answer to a QUIT
 
 bool is_ascii(std::string_view text) {
   return std::none_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; });

@@ -39,13 +39,17 @@ class Dialogue {
   /// The whole mail has gone out, and no answer says what became of it.
   bool undecided() const { return stage_ == Stage::text && code_ == 354 && unsent_.empty(); }
   bool needs_utf8() const { return needs_utf8_; }
-  std::optional<bool> takes_utf8() const { return takes_utf8_; }  ///< what the server's EHLO said; none: it was not asked
+  std::optional<bool> takes_utf8() const {
+    return takes_utf8_;
+  }  ///< what the server's EHLO said; none: it was not asked
   const std::vector<core::RefusedRecipient>& refusals() const { return refusals_; }
 
   /// Whether the server owes something for longer than a server may. Source: RFC 5321 section 4.5.3.2
   bool overdue() const;
   /// How long nothing has happened.
-  std::chrono::milliseconds silence() const { return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - last_); }
+  std::chrono::milliseconds silence() const {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - last_);
+  }
 
  private:
   bool hear_greeting(int code, std::string_view line);

@@ -20,9 +20,11 @@ TEST(SmtpFailure, NamesThePortOrModeThatIsLikelyMeant) {
   const Dialogue silent(&mail, 2);
   for (const char* mode : {"tls", "none"}) {
     const auto late = failure(CURLE_OPERATION_TIMEDOUT, silent, "", options_of(mode, 465)).message;
-    EXPECT_NE(late.find("port 465 uses implicit TLS; set smtp.encryption (MAIL_ENCRYPTION) to ssl"), std::string::npos) << late;
+    EXPECT_NE(late.find("port 465 uses implicit TLS; set smtp.encryption (MAIL_ENCRYPTION) to ssl"), std::string::npos)
+        << late;
   }
-  EXPECT_EQ(failure(CURLE_OPERATION_TIMEDOUT, silent, "", options_of("tls", 587)).message, "the SMTP server did not answer in time");
+  EXPECT_EQ(failure(CURLE_OPERATION_TIMEDOUT, silent, "", options_of("tls", 587)).message,
+            "the SMTP server did not answer in time");
   const auto plain = failure(CURLE_SSL_CONNECT_ERROR, silent, "wrong version number", options_of("ssl", 587)).message;
   EXPECT_NE(plain.find("tls (STARTTLS) for 587"), std::string::npos) << plain;
 
@@ -47,7 +49,8 @@ TEST(SmtpFailure, ReadsAnswersOfSeveralLines) {
   dialogue.said("RCPT TO:<b@example.com>\r\n");
   EXPECT_EQ(dialogue.code(), 0);
   dialogue.heard("250 fine\r\n");
-  EXPECT_EQ(dialogue.refusals(), (core::RefusedRecipients{{"a@example.com", "550 5.1.1 no such? user 5.1.1 ask somebody", false}}));
+  EXPECT_EQ(dialogue.refusals(),
+            (core::RefusedRecipients{{"a@example.com", "550 5.1.1 no such? user 5.1.1 ask somebody", false}}));
   dialogue.said("QUIT\r\n");
   dialogue.heard("221 bye\r\n");
   EXPECT_EQ(dialogue.code(), 250) << "the goodbye is not the answer that counts";

@@ -17,9 +17,12 @@ using boost::asio::ip::udp;
 
 /// A name that a stranger may look up: letters, digits, hyphens, and a dot within.
 bool is_full_name(std::string_view name) {
-  const auto plain = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.'; };
+  const auto plain = [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.';
+  };
   const auto dot = name.find('.');
-  if (dot == std::string_view::npos || dot == 0 || name.back() == '.' || !std::all_of(name.begin(), name.end(), plain)) return false;
+  if (dot == std::string_view::npos || dot == 0 || name.back() == '.' || !std::all_of(name.begin(), name.end(), plain))
+    return false;
   return !name.starts_with("localhost.") && !name.ends_with(".localdomain");
 }
 
@@ -40,7 +43,8 @@ std::string full_name() {
 std::string address_towards(const std::string& host, std::int64_t port) {
   boost::asio::io_context context;
   boost::system::error_code failure;
-  for (const auto& entry : udp::resolver(context).resolve(host, std::to_string(port), udp::resolver::numeric_service, failure)) {
+  for (const auto& entry :
+       udp::resolver(context).resolve(host, std::to_string(port), udp::resolver::numeric_service, failure)) {
     udp::socket socket(context);
     socket.connect(entry.endpoint(), failure);
     if (failure) continue;

@@ -18,7 +18,9 @@ struct PerActionTest : QueueTest {
     request.payload = core::Json{"1"};
     return request;
   }
-  core::Receipt receipt(const std::string& id) { return run(queue_->find_receipt(core::MessageId::parse(id).value(), {})).value().value(); }
+  core::Receipt receipt(const std::string& id) {
+    return run(queue_->find_receipt(core::MessageId::parse(id).value(), {})).value().value();
+  }
   bool reaches(const std::string& id, State state) {
     return eventually([&] { return receipt(id).state == state; });
   }
@@ -67,7 +69,8 @@ TEST_F(PerActionTest, AFetchSkipsTheBacklogOfOtherActions) {
   QueueTable table(options_);
   ASSERT_TRUE(database_->write_now([&](drivers::sqlite::Connection& c) -> Result<void> {
     for (int i = 0; i <= kBacklog; ++i) {
-      Message message{.id = std::to_string(i), .action = i < kBacklog ? "orders" : "log", .payload = "1", .due_at = i % 2};
+      Message message{
+          .id = std::to_string(i), .action = i < kBacklog ? "orders" : "log", .payload = "1", .due_at = i % 2};
       FLEXI_TRY(table.insert(c, message, 0));
     }
     int work = 0;

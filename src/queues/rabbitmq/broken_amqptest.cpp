@@ -111,7 +111,8 @@ TEST_F(AmqpBroken, OfManyThatLookAlikeNoneIsLost) {
   EXPECT_GE(kept.size(), 100u);
 }
 
-/// Messages that wait in a listener's hand go back with each connection that breaks: after 21 times RabbitMQ takes them for poison.
+/// Messages that wait in a listener's hand go back with each connection that breaks: after 21 times RabbitMQ takes them
+/// for poison.
 TEST_F(AmqpBroken, ThirtyCutsUnderLoadMakeNoDeadLetter) {
   options.concurrency = 1;
   options.heartbeat = 1'000ms;

@@ -58,18 +58,22 @@ class Proof final : public ChannelUser {
   std::size_t answered_ = 0;
 };
 
-/// A message that arrived after the count may have expired in the basic.get. RabbitMQ does not forward it then until the queue's next other command.
-void note_late_probes(const Shared& shared, const std::vector<QueueDepth*>& probed, std::chrono::steady_clock::time_point counted_at) {
+/// A message that arrived after the count may have expired in the basic.get. RabbitMQ does not forward it then until
+/// the queue's next other command.
+void note_late_probes(const Shared& shared, const std::vector<QueueDepth*>& probed,
+                      std::chrono::steady_clock::time_point counted_at) {
   const auto now = std::chrono::steady_clock::now();
   for (const auto* depth : probed) {
     if (depth->role != QueueDepth::Role::retry) continue;
     const auto& work = *std::ranges::find(shared.topology.works(), depth->action, &WorkQueue::action);
     const auto step = static_cast<std::size_t>(std::ranges::find(work.retry, depth->queue) - work.retry.begin());
-    if (now - counted_at >= std::min(kCountTimeout, work.delays.at(step) / 2)) shared.probed_late.emplace(depth->queue, now);
+    if (now - counted_at >= std::min(kCountTimeout, work.delays.at(step) / 2))
+      shared.probed_late.emplace(depth->queue, now);
   }
 }
 
-/// Subscribing is such a command. A message that it takes goes back with the connection. After a failure, the next probe continues.
+/// Subscribing is such a command. A message that it takes goes back with the connection. After a failure, the next
+/// probe continues.
 core::awaitable<void> wake_retry_queues(Connection& connection, const Shared& shared, ChannelUser& user) {
   auto& queues = shared.probed_late;
   if (queues.empty() || connection.over()) co_return;
@@ -77,9 +81,13 @@ core::awaitable<void> wake_retry_queues(Connection& connection, const Shared& sh
   amqp_basic_qos_t qos{.prefetch_count = 1};
   if (!co_await connection.call(kWakeChannel, AMQP_BASIC_QOS_METHOD, &qos)) co_return;
   for (int count = 0; count < kMaxWakesPerProbe && !queues.empty() && connection.is_open(kWakeChannel); ++count) {
-    const auto queue = queues.extract(std::ranges::min_element(queues, {}, [](auto& entry) { return entry.second; })).key();
-    amqp_basic_consume_t consume{.queue = bytes_of(queue), .consumer_tag = bytes_of(queue), .arguments = amqp_empty_table};
-    if (!co_await connection.call(kWakeChannel, AMQP_BASIC_CONSUME_METHOD, &consume)) queues.emplace(queue, std::chrono::steady_clock::now());
+    const auto queue =
+        queues.extract(std::ranges::min_element(queues, {}, [](auto& entry) { return entry.second; })).key();
+    amqp_basic_consume_t consume{.queue = bytes_of(queue),
+                                 .consumer_tag = bytes_of(queue),
+                                 .arguments = amqp_empty_table};
+    if (!co_await connection.call(kWakeChannel, AMQP_BASIC_CONSUME_METHOD, &consume))
+      queues.emplace(queue, std::chrono::steady_clock::now());
   }
 }
 
@@ -92,8 +100,9 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
     for (auto& retry : work.retry) all.push_back({retry, work.action, QueueDepth::Role::retry});
     if (!work.dead.empty()) all.push_back({work.dead, work.action, QueueDepth::Role::dead});
   }
-  // A quorum queue without a leader says that it is empty. Who asks it for a message is told the truth, and loses his connection for it.
-  // A destination's queue is never asked: a message that arrives after the count would be held here while the listener takes later ones.
+  // A quorum queue without a leader says that it is empty. Who asks it for a message is told the truth, and loses his
+  // connection for it. A destination's queue is never asked: a message that arrives after the count would be held here
+  // while the listener takes later ones.
   const auto keeps_order = [this](const QueueDepth& depth) {
     const auto* work = shared_.topology.of_action(depth.action);
     return work && work->order != Order::none && depth.role == QueueDepth::Role::work;
@@ -108,7 +117,9 @@ core::awaitable<Result<std::vector<QueueDepth>>> QueueAdministration::depths(cor
       counted_at = std::chrono::steady_clock::now();
       asked = co_await count_all(visit.connection, all);
       for (auto& depth : all)
-        if (depth.exists && depth.messages == 0 && depth.consumers == 0 && core::may_wait(depth.action) && !keeps_order(depth)) silent.push_back(&depth);
+        if (depth.exists && depth.messages == 0 && depth.consumers == 0 && core::may_wait(depth.action) &&
+            !keeps_order(depth))
+          silent.push_back(&depth);
     }
     Proof proof(executor_);
     const auto answered = asked && !silent.empty() ? co_await proof.ask(visit.connection, silent) : 0;

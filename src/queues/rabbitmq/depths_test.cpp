@@ -20,7 +20,8 @@ std::vector<QueueDepth> depths_with(std::string leaderless, std::vector<std::str
   options.actions = std::move(actions);
   auto transport = std::move(make_transport(options, {metrics, readiness, runtime::LogSink::none(), shards})).value();
   std::optional<core::Result<std::vector<QueueDepth>>> seen;
-  auto work = [](AmqpTransport* t, std::optional<core::Result<std::vector<QueueDepth>>>* out) -> boost::asio::awaitable<void> {
+  auto work = [](AmqpTransport* t,
+                 std::optional<core::Result<std::vector<QueueDepth>>>* out) -> boost::asio::awaitable<void> {
     out->emplace(co_await t->depths(core::CallContext::with_timeout(std::chrono::seconds(20))));
     co_await t->stop();
   };

@@ -13,9 +13,12 @@ using Clock = core::CallContext::Clock;
 namespace {
 constexpr int kAsideGrowth = 10;  ///< the longest pause before a message is put aside again is so many times the first
 constexpr auto kAsideTime = std::chrono::seconds(10);
-constexpr double kLeastOfDelay = 0.8;  ///< the jitter: a retry queue's messages are tried again after so much of its delay at the earliest
+/// The jitter: a retry queue's messages are tried again after so much of its delay at the earliest.
+constexpr double kLeastOfDelay = 0.8;
 
-std::string reason_of(const core::Error& error) { return std::string(core::to_string(error.kind)) + ": " + error.message; }
+std::string reason_of(const core::Error& error) {
+  return std::string(core::to_string(error.kind)) + ": " + error.message;
+}
 }  // namespace
 
 /// Nobody was told, so it must not be lost.
@@ -32,7 +35,8 @@ Publication Consumer::aside(const Taken& taken, const core::Error& error, bool& 
   const auto& work = *taken.work;
   const auto& o = shared_->options;
   const auto untaken = taken.untaken + (core::is_untaken(error) ? 1 : 0);
-  dead = !may_heal(error.kind) || (!core::is_untaken(error) && taken.attempt - untaken >= o.max_attempts_of(work.action)) || work.retry.empty();
+  dead = !may_heal(error.kind) ||
+         (!core::is_untaken(error) && taken.attempt - untaken >= o.max_attempts_of(work.action)) || work.retry.empty();
   p.deadline = Clock::now() + kAsideTime;
   p.counted = false;
   if (dead) {
@@ -47,15 +51,19 @@ Publication Consumer::aside(const Taken& taken, const core::Error& error, bool& 
   p.routing_key = work.retry[step];
   p.message = for_retry(taken.message, error, taken.attempt);
   p.message.set(headers::kUntaken, untaken);
-  // RabbitMQ expires only what is at the queue's head. Who came earlier is due within the same delay, so nobody waits for longer than it.
+  // RabbitMQ expires only what is at the queue's head. Who came earlier is due within the same delay, so nobody waits
+  // for longer than it.
   const auto delay = work.delays[step].count();
-  const auto least = std::min(delay, std::max<std::int64_t>({static_cast<std::int64_t>(static_cast<double>(delay) * kLeastOfDelay), wanted.count(), 1}));
+  const auto least =
+      std::min(delay, std::max<std::int64_t>({static_cast<std::int64_t>(static_cast<double>(delay) * kLeastOfDelay),
+                                              wanted.count(), 1}));
   p.message.expiration = std::to_string(std::uniform_int_distribution<std::int64_t>(least, delay)(random_));
   return p;
 }
 
-/// Confirmed first, acknowledged then: at no time is the message nowhere. Until then it stays unacknowledged, and `prefetch`
-/// bounds how many do: given back it would only be delivered and handled again, and be buried by its queue's delivery limit.
+/// Confirmed first, acknowledged then: at no time is the message nowhere. Until then it stays unacknowledged, and
+/// `prefetch` bounds how many do: given back it would only be delivered and handled again, and be buried by its queue's
+/// delivery limit.
 core::awaitable<void> Consumer::put_aside(Taken taken, core::Error error) {
   co_await asio::this_coro::throw_if_cancelled(false);
   const auto first = shared_->options.aside_pause;

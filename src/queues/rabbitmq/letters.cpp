@@ -46,11 +46,13 @@ core::awaitable<Result<void>> Letters::take(const WorkQueue& work) {
   empty_ = false;
   // An empty queue, which most are, costs one question; a full one few round trips.
   // Beyond the limit by one, to know whether it was met.
-  for (std::size_t at_once = 1; !empty_ && taken.size() <= static_cast<std::size_t>(shared_.options.browse_messages) && bytes_ < shared_.options.browse_bytes;
+  for (std::size_t at_once = 1; !empty_ && taken.size() <= static_cast<std::size_t>(shared_.options.browse_messages) &&
+                                bytes_ < shared_.options.browse_bytes;
        at_once = std::min(2 * at_once, kGetsAtOnce)) {
     FLEXI_CO_TRY(co_await take_some(work, at_once));
   }
-  if (!empty_) shared_.log.warning("too many dead letters to list them all", {{"queue", work.dead}, {"looked_at", taken.size()}});
+  if (!empty_)
+    shared_.log.warning("too many dead letters to list them all", {{"queue", work.dead}, {"looked_at", taken.size()}});
   co_return core::ok();
 }
 
@@ -90,7 +92,9 @@ Result<void> Letters::send(const std::string& queue, const Message& message) {
 }
 
 core::awaitable<Result<std::map<std::size_t, core::Error>>> Letters::confirmed() {
-  FLEXI_CO_TRY(co_await settled([this] { return std::all_of(sent_.begin(), sent_.end(), [](auto& one) { return one.done; }); }));
+  FLEXI_CO_TRY(co_await settled([this] {
+    return std::all_of(sent_.begin(), sent_.end(), [](auto& one) { return one.done; });
+  }));
   std::map<std::size_t, core::Error> failures;
   const auto all = std::exchange(sent_, {});
   for (std::size_t i = 0; i < all.size(); ++i) {
@@ -150,12 +154,15 @@ core::awaitable<Result<void>> lock(Visit& visit, const Shared& shared) {
   for (;;) {
     auto opened = co_await visit.connection.open_channel(kLockChannel, nullptr);
     if (!opened) co_return opened.error();
-    amqp_queue_declare_t declare{.queue = bytes_of(name), .exclusive = 1, .auto_delete = 1, .arguments = amqp_empty_table};
+    amqp_queue_declare_t declare{
+        .queue = bytes_of(name), .exclusive = 1, .auto_delete = 1, .arguments = amqp_empty_table};
     auto declared = co_await visit.connection.call(kLockChannel, AMQP_QUEUE_DECLARE_METHOD, &declare);
     if (!declared) co_return declared.error();
     if (!declared.value().refused()) co_return core::ok();
-    if (declared.value().code != 405) co_return core::unavailable("the dead letters cannot be read", declared.value().text);
-    if (Clock::now() + kLockPause >= visit.until()) co_return core::unavailable("another client is reading the dead letters");
+    if (declared.value().code != 405)
+      co_return core::unavailable("the dead letters cannot be read", declared.value().text);
+    if (Clock::now() + kLockPause >= visit.until())
+      co_return core::unavailable("another client is reading the dead letters");
     pause.expires_after(kLockPause);
     boost::system::error_code ignored;
     co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
@@ -203,7 +210,8 @@ core::awaitable<Result<void>> visit_queues(Visit& visit, const Shared& shared, L
 
 }  // namespace
 
-core::awaitable<Result<void>> visit_letters(asio::any_io_executor executor, const Shared& shared, core::CallContext context, Looker& looker) {
+core::awaitable<Result<void>> visit_letters(asio::any_io_executor executor, const Shared& shared,
+                                            core::CallContext context, Looker& looker) {
   Visit visit(executor, shared, context);
   auto looked = co_await visit_queues(visit, shared, looker);
   co_await visit.connection.finish();

@@ -9,17 +9,20 @@
 
 namespace flexi::queues::rabbitmq {
 
-/// RabbitMQ's channel keeps acknowledgements for a quorum queue back while 32 are under way, and forgets those it keeps when it is
-/// closed. Each basic.get is behind the acknowledgements before it in the queue's log.
+/// RabbitMQ's channel keeps acknowledgements for a quorum queue back while 32 are under way, and forgets those it keeps
+/// when it is closed. Each basic.get is behind the acknowledgements before it in the queue's log.
 inline constexpr std::size_t kAcksAtOnce = 16;
 inline constexpr std::chrono::seconds kLongestVisit(30);
 
-/// One connection for one look at RabbitMQ from outside, ended by the deadline, and by an alarm that keeps it from publishing.
+/// One connection for one look at RabbitMQ from outside, ended by the deadline, and by an alarm that keeps it from
+/// publishing.
 class Visit final : public ConnectionUser {
  public:
   Visit(boost::asio::any_io_executor executor, const Shared& shared, const core::CallContext& context);
   ~Visit() override { shared_.visits.erase(&connection); }
-  void on_blocked(std::string reason) override { connection.fail(core::unavailable("RabbitMQ is not accepting messages at the moment", std::move(reason))); }
+  void on_blocked(std::string reason) override {
+    connection.fail(core::unavailable("RabbitMQ is not accepting messages at the moment", std::move(reason)));
+  }
   core::CallContext::Clock::time_point until() const { return until_; }
   Connection connection;
 
@@ -36,7 +39,8 @@ class Letters final : public ChannelUser {
  public:
   static constexpr std::uint16_t kChannel = 2;
 
-  Letters(Connection& connection, const Shared& shared, boost::asio::any_io_executor executor) : connection_(connection), shared_(shared), event_(executor) {}
+  Letters(Connection& connection, const Shared& shared, boost::asio::any_io_executor executor)
+      : connection_(connection), shared_(shared), event_(executor) {}
 
   core::awaitable<core::Result<void>> open();
   /// Takes them all, as far as the limits go.
@@ -97,6 +101,7 @@ class Looker {
 };
 
 /// Shows the looker each queue's letters, and gives back what it leaves. One visit at a time, over all processes.
-core::awaitable<core::Result<void>> visit_letters(boost::asio::any_io_executor executor, const Shared& shared, core::CallContext context, Looker& looker);
+core::awaitable<core::Result<void>> visit_letters(boost::asio::any_io_executor executor, const Shared& shared,
+                                                  core::CallContext context, Looker& looker);
 
 }  // namespace flexi::queues::rabbitmq

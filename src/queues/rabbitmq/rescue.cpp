@@ -17,7 +17,8 @@ namespace {
 
 constexpr runtime::policies::Backoff kRescueBackoff{milliseconds(250), milliseconds(5'000)};
 constexpr milliseconds kVisitTime(20'000);
-constexpr std::int64_t kMostTimes = 20;  ///< that one message is put back: its queue breaks for ever, or it is no chance that it does
+/// That one message is put back: its queue breaks for ever, or it is no chance that it does.
+constexpr std::int64_t kMostTimes = 20;
 
 core::Timestamp wall_clock() { return std::chrono::system_clock::now(); }
 
@@ -44,8 +45,10 @@ class PutBack final : public Looker {
     }
     breaks[&work].seen = all - back;
     if (back > 0)
-      shared.log.warning("requeued messages that RabbitMQ dead-lettered because of broken connections", {{"queue", work.queue}, {"messages", back}});
-    // An answer to this is RabbitMQ's word that it has done what it was told before; what it takes goes back with the rest.
+      shared.log.warning("requeued messages that RabbitMQ dead-lettered because of broken connections",
+                         {{"queue", work.queue}, {"messages", back}});
+    // An answer to this is RabbitMQ's word that it has done what it was told before; what it takes goes back with the
+    // rest.
     co_return co_await letters.take_some(work, 1);
   }
 
@@ -53,8 +56,9 @@ class PutBack final : public Looker {
   bool is_innocent(const WorkQueue& work, const Message& letter) const {
     const auto& time = breaks[&work];
     const auto died = core::from_unix_micros(letter.death_time * 1'000'000);
-    return letter.death_reason == "delivery_limit" && !letter.number(headers::kDeadAt) && !letter.truncated() && died + late >= time.begin &&
-           (!time.end || died <= *time.end + late) && letter.number(headers::kPutBack).value_or(0) < kMostTimes;
+    return letter.death_reason == "delivery_limit" && !letter.number(headers::kDeadAt) && !letter.truncated() &&
+           died + late >= time.begin && (!time.end || died <= *time.end + late) &&
+           letter.number(headers::kPutBack).value_or(0) < kMostTimes;
   }
 
   core::awaitable<Result<std::uint32_t>> put_back(std::size_t begin, const WorkQueue& work, Letters& letters) {
@@ -86,7 +90,8 @@ class PutBack final : public Looker {
 
 }  // namespace
 
-Rescue::Rescue(asio::any_io_executor executor, const Shared& shared) : shared_(shared), scope_(executor, "RabbitMQ rescue", shared.log), pause_(executor) {}
+Rescue::Rescue(asio::any_io_executor executor, const Shared& shared)
+    : shared_(shared), scope_(executor, "RabbitMQ rescue", shared.log), pause_(executor) {}
 
 void Rescue::lost(const WorkQueue& work) {
   if (work.dead.empty() || stopping_) return;
@@ -114,12 +119,15 @@ core::awaitable<void> Rescue::run() {
     if (moved || stopping_) continue;
     const auto begun = wall_clock();
     PutBack looker(breaks_, late, shared_);
-    const auto looked = co_await visit_letters(scope_.executor(), shared_, core::CallContext::with_timeout(kVisitTime), looker);
+    const auto looked =
+        co_await visit_letters(scope_.executor(), shared_, core::CallContext::with_timeout(kVisitTime), looker);
     // So many that time does not suffice: looking on and on would keep operators from them.
     const bool endless = !looked && looked.error().kind == core::ErrorKind::deadline_exceeded;
     if (endless)
-      shared_.log.warning("too many dead letters to search for those caused by broken connections: `flexiconnect dlq replay --all` sends them again");
-    if (looked || endless) std::erase_if(breaks_, [&](auto& one) { return one.second.end && *one.second.end + late < begun; });
+      shared_.log.warning("too many dead letters to search for those caused by broken connections: `flexiconnect dlq "
+                          "replay --all` sends them again");
+    if (looked || endless)
+      std::erase_if(breaks_, [&](auto& one) { return one.second.end && *one.second.end + late < begun; });
   }
   running_ = false;
 }

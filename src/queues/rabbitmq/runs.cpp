@@ -8,11 +8,14 @@
 namespace flexi::queues::rabbitmq {
 
 namespace {
-constexpr std::size_t kMostBreaks = 10;                    ///< so many times `prefetch` of those that ended are remembered
-constexpr auto kRememberedFor = std::chrono::minutes(10);  ///< RabbitMQ notices within two heartbeats that a connection is gone
+constexpr std::size_t kMostBreaks = 10;  ///< so many times `prefetch` of those that ended are remembered
+/// RabbitMQ notices within two heartbeats that a connection is gone.
+constexpr auto kRememberedFor = std::chrono::minutes(10);
 }  // namespace
 
-Runs::Handle Runs::begin(Identity identity, std::uint64_t tag) { return open_.insert(open_.end(), Run{.identity = identity, .tag = tag}); }
+Runs::Handle Runs::begin(Identity identity, std::uint64_t tag) {
+  return open_.insert(open_.end(), Run{.identity = identity, .tag = tag});
+}
 
 std::optional<Runs::Handle> Runs::again(Identity identity, std::uint64_t tag) {
   const auto now = std::chrono::steady_clock::now();
@@ -73,7 +76,8 @@ void Runs::unlist(Handle run) {
 Identity identity_of(const Message& message) {
   std::size_t all = message.body_bytes;
   const auto add = [&all](std::size_t value) { all = (all ^ value) * 0x9E3779B97F4A7C15u + (all >> 29); };
-  for (std::string_view text : {std::string_view(message.body), std::string_view(message.message_id), std::string_view(message.correlation_id)})
+  for (std::string_view text :
+       {std::string_view(message.body), std::string_view(message.message_id), std::string_view(message.correlation_id)})
     add(std::hash<std::string_view>{}(text));
   add(static_cast<std::size_t>(message.timestamp));
   add(static_cast<std::size_t>(message.number(headers::kAttempt).value_or(1)));

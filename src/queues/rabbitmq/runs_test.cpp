@@ -86,13 +86,15 @@ TEST(AmqpRuns, AMessageIsTheSameHoweverOftenRabbitMqDeliversIt) {
   next.set(headers::kAttempt, std::int64_t{2});
   mended.body[1] = ' ';
   other.message_id = "n";
-  for (auto* different : {&next, &mended, &other, &replayed}) EXPECT_NE(identity_of(first).hash, identity_of(*different).hash);
+  for (auto* different : {&next, &mended, &other, &replayed})
+    EXPECT_NE(identity_of(first).hash, identity_of(*different).hash);
   nameless.message_id.clear();
   EXPECT_FALSE(identity_of(nameless).certain);
 }
 
 TEST(AmqpRefusals, TheLargestMessageIsReadFromRabbitMqsWords) {
-  MethodReply refusal{.code = 406, .text = "PRECONDITION_FAILED - message size 2097152 is larger than configured max size 1048576"};
+  MethodReply refusal{.code = 406,
+                      .text = "PRECONDITION_FAILED - message size 2097152 is larger than configured max size 1048576"};
   EXPECT_EQ(max_message_size_of(refusal), 1'048'576u);
   EXPECT_EQ(refusal_of(refusal).kind, core::ErrorKind::invalid_argument);
   refusal.text = "PRECONDITION_FAILED - unknown delivery tag 82";

@@ -12,7 +12,8 @@ namespace flexi::queues::rabbitmq {
 
 namespace {
 constexpr std::chrono::milliseconds kMaxConnectorRetryDelay{5000};
-/// A connector limits the time of its own calls. Abandoning one would not stop it, and the retry would repeat its records.
+/// A connector limits the time of its own calls. Abandoning one would not stop it, and the retry would repeat its
+/// records.
 constexpr std::chrono::seconds kConnectorGrace = std::chrono::hours(24 * 365);
 }  // namespace
 
@@ -64,7 +65,8 @@ core::awaitable<void> Sequencer::run_round(Sequence& sequence) {
   sequence.retry_in.reset();
   runtime::TaskScope round(consumer_.scope_.executor(), "RabbitMQ consumer", consumer_.shared().log);
   auto next = sequence.messages.begin();
-  for (auto left = work_.order == Order::total ? sequence.messages.size() : 1; left > 0; --left) round.spawn(attempt(sequence, next++));
+  for (auto left = work_.order == Order::total ? sequence.messages.size() : 1; left > 0; --left)
+    round.spawn(attempt(sequence, next++));
   co_await round.join();
   update_stalled(sequence);
 }
@@ -81,11 +83,13 @@ core::awaitable<void> Sequencer::attempt(Sequence& sequence, Position taken) {
   const bool connector = work_.order == Order::total;
   const auto call = std::make_shared<runtime::Attempt>(consumer_.scope_.executor());
   attempts_.insert(call);
-  auto result =
-      co_await call->run(handler_, std::move(job.value().request), std::move(job.value().context), connector ? kConnectorGrace : std::chrono::seconds(0));
+  auto result = co_await call->run(handler_, std::move(job.value().request), std::move(job.value().context),
+                                   connector ? kConnectorGrace : std::chrono::seconds(0));
   attempts_.erase(call);
-  // A connector's unknown outcome is not the message's fault. It counts only against a limit that the action sets itself.
-  if (!result && connector && result.error().kind == core::ErrorKind::unavailable && explicit_retries().attempts == 0) result.error().declined = true;
+  // A connector's unknown outcome is not the message's fault. It counts only against a limit that the action sets
+  // itself.
+  if (!result && connector && result.error().kind == core::ErrorKind::unavailable && explicit_retries().attempts == 0)
+    result.error().declined = true;
   settle(sequence, taken, std::move(result));
 }
 
@@ -98,8 +102,12 @@ void Sequencer::settle(Sequence& sequence, Position taken, core::Result<core::Re
   const auto& error = result.error();
   if (!sequence.retry_in) {
     sequence.retry_in = retry_delay(*taken, error);
-    consumer_.shared().log.write(sequence.stalled ? runtime::LogLevel::debug : runtime::LogLevel::warning, "message is retried in place",
-                                 {{"action", work_.action}, {"id", taken->message.message_id}, {"reason", error.message}, {"detail", error.detail}});
+    consumer_.shared().log.write(sequence.stalled ? runtime::LogLevel::debug : runtime::LogLevel::warning,
+                                 "message is retried in place",
+                                 {{"action", work_.action},
+                                  {"id", taken->message.message_id},
+                                  {"reason", error.message},
+                                  {"detail", error.detail}});
   }
   consumer_.shared().events.count({EventKind::retried, work_.action, taken->message.message_id, error.message});
   ++taken->attempt;
@@ -110,7 +118,9 @@ bool Sequencer::retries_in_place(const Taken& taken, const core::Error& error) c
   if (taken.told || !may_heal(error.kind)) return false;
   if (consumer_.stopping()) return true;
   const auto& options = consumer_.shared().options;
-  if (work_.delays.empty() || (!core::is_untaken(error) && taken.attempt - taken.untaken >= options.max_attempts_of(work_.action))) return false;
+  if (work_.delays.empty() ||
+      (!core::is_untaken(error) && taken.attempt - taken.untaken >= options.max_attempts_of(work_.action)))
+    return false;
   const auto returns = taken.message.number("x-delivery-count").value_or(0);
   if (returns == 0 || returns + 1 < options.delivery_limit) return true;
   consumer_.shared().log.warning("message is close to amqp.delivery_limit and is retried out of order",
@@ -119,8 +129,11 @@ bool Sequencer::retries_in_place(const Taken& taken, const core::Error& error) c
 }
 
 std::chrono::milliseconds Sequencer::retry_delay(const Taken& taken, const core::Error& error) const {
-  auto delay = work_.delays.empty() ? std::chrono::milliseconds(0) : work_.delays[std::min(static_cast<std::size_t>(taken.attempt), work_.delays.size()) - 1];
-  if (error.retry_after && !work_.delays.empty()) delay = std::max(delay, std::min(*error.retry_after, work_.delays.back()));
+  auto delay = work_.delays.empty()
+                   ? std::chrono::milliseconds(0)
+                   : work_.delays[std::min(static_cast<std::size_t>(taken.attempt), work_.delays.size()) - 1];
+  if (error.retry_after && !work_.delays.empty())
+    delay = std::max(delay, std::min(*error.retry_after, work_.delays.back()));
   const auto own = explicit_retries();
   const bool capped = work_.order == Order::total && own.first.count() == 0 && own.longest.count() == 0;
   return capped ? std::min(delay, kMaxConnectorRetryDelay) : delay;

@@ -5,13 +5,15 @@
 //
 // Invariants:
 // - Messages form sequences: one for an ordered connector, one per key for a webhook or service.
-// - A sequence has one round of calls in flight: all its messages for a connector (whose client stores a prefix of calls that start together),
+// - A sequence has one round of calls in flight: all its messages for a connector (whose client stores a prefix of
+// calls that start together),
 //   otherwise only the first. The next round starts when every call has returned.
 // - A message that fails stays unacknowledged and keeps its place, until it is delivered or becomes a dead letter.
 //
-// Recovery: messages stay here when their channel is lost, and Runs matches the redeliveries with them. After a restart, RabbitMQ redelivers
-// them from the head of the queue. Each return counts towards the queue's delivery limit, so a failing message that is close to the limit goes
-// through a retry queue, which resets the count: it loses its place rather than become a dead letter.
+// Recovery: messages stay here when their channel is lost, and Runs matches the redeliveries with them. After a
+// restart, RabbitMQ redelivers them from the head of the queue. Each return counts towards the queue's delivery limit,
+// so a failing message that is close to the limit goes through a retry queue, which resets the count: it loses its
+// place rather than become a dead letter.
 
 #include <chrono>
 #include <deque>
@@ -29,7 +31,8 @@ namespace flexi::queues::rabbitmq {
 /// Lifetime/threads: part of its Consumer, and on its executor
 class Sequencer {
  public:
-  Sequencer(Consumer& consumer, core::Handler& handler, const WorkQueue& work) : consumer_(consumer), handler_(handler), work_(work) {}
+  Sequencer(Consumer& consumer, core::Handler& handler, const WorkQueue& work)
+      : consumer_(consumer), handler_(handler), work_(work) {}
 
   /// The name of a message's sequence; none if its order does not matter.
   std::optional<std::string> sequence_of(const Message& message) const;

@@ -15,12 +15,14 @@ void Attempt::cancel() {
 }
 
 /// co_spawn copies what a coroutine returns, which a Reply can't be.
-core::awaitable<void> Attempt::call(core::Handler* handler, core::Request request, core::CallContext context, Result<Reply>* result) {
+core::awaitable<void> Attempt::call(core::Handler* handler, core::Request request, core::CallContext context,
+                                    Result<Reply>* result) {
   *result = co_await handler->handle(std::move(request), std::move(context));
   answered_ = true;
 }
 
-core::awaitable<Result<Reply>> Attempt::run(core::Handler& handler, core::Request request, core::CallContext context, std::chrono::seconds patience) {
+core::awaitable<Result<Reply>> Attempt::run(core::Handler& handler, core::Request request, core::CallContext context,
+                                            std::chrono::seconds patience) {
   running_ = true;
   timed_out_ = answered_ = false;
   timer_.expires_at(context.deadline + patience);
@@ -32,9 +34,12 @@ core::awaitable<Result<Reply>> Attempt::run(core::Handler& handler, core::Reques
   Result<Reply> result = core::internal("internal error");
   try {
     auto work = call(&handler, std::move(request), std::move(context), &result);
-    co_await asio::co_spawn(timer_.get_executor(), std::move(work), asio::bind_cancellation_slot(cancel_.slot(), asio::use_awaitable));
+    co_await asio::co_spawn(timer_.get_executor(), std::move(work),
+                            asio::bind_cancellation_slot(cancel_.slot(), asio::use_awaitable));
   } catch (const boost::system::system_error& e) {
-    result = e.code() == asio::error::operation_aborted ? core::cancelled("the attempt was cancelled") : core::internal("internal error", e.what());
+    result = e.code() == asio::error::operation_aborted
+                 ? core::cancelled("the attempt was cancelled")
+                 : core::internal("internal error", e.what());
   } catch (const std::exception& e) {
     result = core::internal("internal error", e.what());
   }

@@ -15,13 +15,15 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   explicit Attempt(const boost::asio::any_io_executor& executor) : timer_(executor) {}
 
   /// @param patience how long after its deadline it is broken off
-  core::awaitable<core::Result<core::Reply>> run(core::Handler& handler, core::Request request, core::CallContext context, std::chrono::seconds patience = {});
+  core::awaitable<core::Result<core::Reply>> run(core::Handler& handler, core::Request request,
+                                                 core::CallContext context, std::chrono::seconds patience = {});
   void cancel();
   /// Whether the last result is the handler's own word.
   bool answered() const { return answered_; }
 
  private:
-  core::awaitable<void> call(core::Handler* handler, core::Request request, core::CallContext context, core::Result<core::Reply>* result);
+  core::awaitable<void> call(core::Handler* handler, core::Request request, core::CallContext context,
+                             core::Result<core::Reply>* result);
 
   boost::asio::steady_timer timer_;
   boost::asio::cancellation_signal cancel_;

@@ -36,7 +36,8 @@ asio::awaitable<void> CompletionBase::wait(std::shared_ptr<CompletionBase> self)
       return;
     }
     waiter->slot_ = asio::get_associated_cancellation_slot(handler);
-    asio::any_completion_handler<void()>(std::move(handler)).swap(waiter->handler_);  // Asio 1.81's assignment never returns
+    // Asio 1.81's assignment never returns.
+    asio::any_completion_handler<void()>(std::move(handler)).swap(waiter->handler_);
     if (!waiter->slot_.is_connected()) return;
     waiter->slot_.assign([weak = std::weak_ptr(waiter)](asio::cancellation_type) {
       // Waking it inside the emitting call would destroy the slot's handler while it runs.

@@ -19,7 +19,8 @@ void CoroutinePool::Worker::resume(std::optional<asio::awaitable<void>> next) {
   std::move(resumed)();
 }
 
-asio::awaitable<void> CoroutinePool::work(CoroutinePool* pool, asio::awaitable<void> task, asio::cancellation_signal* signal) {
+asio::awaitable<void> CoroutinePool::work(CoroutinePool* pool, asio::awaitable<void> task,
+                                          asio::cancellation_signal* signal) {
   co_await asio::this_coro::throw_if_cancelled(false);
   for (Worker worker{signal, std::move(task)}; worker.task;) {
     co_await std::move(*worker.task);
@@ -28,8 +29,9 @@ asio::awaitable<void> CoroutinePool::work(CoroutinePool* pool, asio::awaitable<v
     // One that was cancelled stays so.
     if (pool->ended_ || pool->idle_.size() >= kMostIdle || state.cancelled() != asio::cancellation_type::none) break;
     pool->idle_.push_back(&worker);
-    co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>([](auto resumed, Worker* idle) { idle->waiting.emplace(std::move(resumed)); },
-                                                                         asio::use_awaitable, &worker);
+    co_await asio::async_initiate<const asio::use_awaitable_t<>,
+                                  void()>([](auto resumed, Worker* idle) { idle->waiting.emplace(std::move(resumed)); },
+                                          asio::use_awaitable, &worker);
   }
 }
 

@@ -10,18 +10,22 @@
 
 namespace flexi::runtime {
 
-/// Runs many short tasks, as a server's calls, on coroutines of a TaskScope that it keeps: a new one for each costs more than most tasks.
-/// Lifetime/threads: the scope's thread; end() comes before the scope is joined
+/// Runs many short tasks, as a server's calls, on coroutines of a TaskScope that it keeps: a new one for each costs
+/// more than most tasks. Lifetime/threads: the scope's thread; end() comes before the scope is joined
 class CoroutinePool {
  public:
   explicit CoroutinePool(TaskScope& scope) : scope_(scope) {}
   CoroutinePool(const CoroutinePool&) = delete;
   CoroutinePool& operator=(const CoroutinePool&) = delete;
 
-  /// `make(signal)` gives the task, which `signal` cancels for as long as it runs. What it does before it first waits is done on return.
+  /// `make(signal)` gives the task, which `signal` cancels for as long as it runs. What it does before it first waits
+  /// is done on return.
   template <class Make>
   void run(Make make) {
-    if (idle_.empty()) return scope_.spawn_cancellable([&](boost::asio::cancellation_signal& signal) { return work(this, make(signal), &signal); });
+    if (idle_.empty())
+      return scope_.spawn_cancellable([&](boost::asio::cancellation_signal& signal) {
+        return work(this, make(signal), &signal);
+      });
     auto* worker = idle_.back();
     idle_.pop_back();
     worker->resume(make(*worker->signal));
@@ -38,7 +42,8 @@ class CoroutinePool {
 
     void resume(std::optional<boost::asio::awaitable<void>> next);
   };
-  static boost::asio::awaitable<void> work(CoroutinePool* pool, boost::asio::awaitable<void> task, boost::asio::cancellation_signal* signal);
+  static boost::asio::awaitable<void> work(CoroutinePool* pool, boost::asio::awaitable<void> task,
+                                           boost::asio::cancellation_signal* signal);
 
   TaskScope& scope_;
   std::vector<Worker*> idle_;

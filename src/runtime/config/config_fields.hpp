@@ -25,7 +25,8 @@ inline std::string join(const std::vector<std::string>& parts, std::string_view 
 
 inline std::string upper(std::string_view key, char separator) {
   std::string text;
-  for (char c : key) text += c == '.' || c == '-' ? separator : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  for (char c : key)
+    text += c == '.' || c == '-' ? separator : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return text;
 }
 
@@ -54,14 +55,17 @@ inline std::string text_of(const std::vector<NamedAddress>& value) {
     std::string more;
     for (auto* pairs : {&entry.headers, &entry.settings})
       for (auto& [key, text] : *pairs) more += "," + key + "=" + text;
-    entries.push_back(entry.is_plain() ? entry.url : "{" + entry.name + "," + entry.url + "," + entry.renamed_from + more + "}");
+    entries.push_back(entry.is_plain() ? entry.url
+                                       : "{" + entry.name + "," + entry.url + "," + entry.renamed_from + more + "}");
   }
   return text_of(entries);
 }
 
 /// The same as people write it: a size with its unit.
 inline std::string readable(std::string_view, const auto& value) { return text_of(value); }
-inline std::string readable(std::string_view, std::chrono::milliseconds value) { return value.count() == 0 ? "0" : to_text(value); }
+inline std::string readable(std::string_view, std::chrono::milliseconds value) {
+  return value.count() == 0 ? "0" : to_text(value);
+}
 inline std::string readable(std::string_view key, std::int64_t value) {
   if (key.ends_with("bytes")) return size_to_text(value);
   return key.ends_with("_kib") ? size_to_text(value * 1024) : text_of(value);
@@ -92,13 +96,29 @@ std::string allowed(std::string_view key, const Value&, const OptionVisitor::Ext
 template <class Derived>
 class EachField : public OptionVisitor {
  public:
-  void field(std::string_view key, std::string& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, bool& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, std::int64_t& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, double& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, std::chrono::milliseconds& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, std::vector<std::string>& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
-  void field(std::string_view key, std::vector<NamedAddress>& value, std::string_view doc, const Extra& extra) override { pass(key, value, doc, extra); }
+  void field(std::string_view key, std::string& value, std::string_view doc, const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, bool& value, std::string_view doc, const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, std::int64_t& value, std::string_view doc, const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, double& value, std::string_view doc, const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, std::chrono::milliseconds& value, std::string_view doc,
+             const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, std::vector<std::string>& value, std::string_view doc, const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
+  void field(std::string_view key, std::vector<NamedAddress>& value, std::string_view doc,
+             const Extra& extra) override {
+    pass(key, value, doc, extra);
+  }
   void begin_group(std::string_view key, std::string_view doc) override {
     groups_.emplace_back(key);
     static_cast<Derived*>(this)->group_begins(join(groups_, "."), doc);

@@ -41,7 +41,9 @@ std::string toml_text(auto value) { return text_of(value); }
 
 /// The value without the secrets in its addresses.
 auto masked(const auto& value) { return value; }
-std::string masked(const std::string& value) { return value.find("://") < value.find(' ') ? mask_secrets(value) : value; }
+std::string masked(const std::string& value) {
+  return value.find("://") < value.find(' ') ? mask_secrets(value) : value;
+}
 NamedAddress masked(NamedAddress entry) {
   entry.url = masked(entry.url);
   entry.renamed_from = masked(entry.renamed_from);
@@ -65,16 +67,20 @@ std::vector<Item> masked(const std::vector<Item>& value) {
 class Printer final : public EachField<Printer> {
  public:
   explicit Printer(std::optional<Audience> audience) : audience_(audience) {}
-  void group_begins(const std::string& path, std::string_view doc) { sections_.push_back({path, "\n# " + std::string(doc) + "\n[" + path + "]\n", ""}); }
+  void group_begins(const std::string& path, std::string_view doc) {
+    sections_.push_back({path, "\n# " + std::string(doc) + "\n[" + path + "]\n", ""});
+  }
   void visit(const std::string& key, auto& value, std::string_view doc, const Extra& extra) {
     if (audience_ && extra.audience != *audience_) return;
     const auto dot = key.rfind('.');
     const auto name = key.substr(dot + 1), path = dot == key.npos ? "" : key.substr(0, dot);
-    auto& text = std::find_if(sections_.begin(), sections_.end(), [&](auto& section) { return section.path == path; })->text;
+    auto& text =
+        std::find_if(sections_.begin(), sections_.end(), [&](auto& section) { return section.path == path; })->text;
     const bool hidden = extra.secret && !text_of(value).empty();
     const auto values = allowed(key, value, extra);
     text += "# " + std::string(doc) + (values.empty() ? "" : " [" + values + "]") + " (" + env_name(key) +
-            (extra.also_env ? std::string(", ") + extra.also_env : "") + (extra.secret ? "; a file that holds it: the same with _FILE" : "") + ")\n";
+            (extra.also_env ? std::string(", ") + extra.also_env : "") +
+            (extra.secret ? "; a file that holds it: the same with _FILE" : "") + ")\n";
     // A comment: who reads this file must not take it for the secret.
     if (hidden) text += "# " + name + " = \"" + kHidden + "\"  (set)\n";
     else if (masked(value) != value) text += "# " + name + " = " + toml_text(masked(value)) + "  (set)\n";

@@ -47,7 +47,8 @@ struct MaskedTemplate {
   /// Puts the expressions back into any part of `text`. @param substitute if not empty, is inserted instead
   std::string unmask(std::string part, std::string_view substitute = {}) const {
     for (std::size_t i = 0; i < expressions.size(); ++i)
-      if (const auto at = part.find(marker(i)); at != part.npos) part.replace(at, marker(i).size(), substitute.empty() ? expressions[i] : substitute);
+      if (const auto at = part.find(marker(i)); at != part.npos)
+        part.replace(at, marker(i).size(), substitute.empty() ? expressions[i] : substitute);
     return part;
   }
 };

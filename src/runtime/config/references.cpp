@@ -25,7 +25,9 @@ Result<std::string> value_of_reference(const std::string& name) {
   if (name.empty() || !std::ranges::all_of(name, [](unsigned char c) { return std::isalnum(c) || c == '_'; }))
     return core::invalid_argument("a reference is ${NAME} or ${file:PATH}; for a literal ${, write $${");
   const char* value = std::getenv(name.c_str());
-  if (!value || !*value) return core::invalid_argument("${" + name + "}: the environment variable " + name + (value ? " is empty" : " is not set"));
+  if (!value || !*value)
+    return core::invalid_argument("${" + name + "}: the environment variable " + name +
+                                  (value ? " is empty" : " is not set"));
   return std::string(value);
 }
 
@@ -69,7 +71,8 @@ Result<std::string> expand_address(std::string_view address, std::vector<std::st
   const auto parts = split_unexpanded_url(address);
   const auto login = parts.authority_offset();
   const auto query = std::min(parts.origin.size() + parts.path.size(), find_option_fragment(address));
-  return expand_each(address, values, [&](std::size_t at) { return (at >= login && at < login + parts.login.size()) || at > query; });
+  return expand_each(address, values,
+                     [&](std::size_t at) { return (at >= login && at < login + parts.login.size()) || at > query; });
 }
 
 std::string name_of_address(std::string_view address) {

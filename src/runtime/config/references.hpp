@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// ${NAME} is an environment variable, ${file:PATH} the content of a file, and $${ a literal ${. They are expanded where a text is used,
-// so that settings, names and messages show the reference instead of its value.
+// ${NAME} is an environment variable, ${file:PATH} the content of a file, and $${ a literal ${. They are expanded where
+// a text is used, so that settings, names and messages show the reference instead of its value.
 
 #include <string>
 #include <string_view>

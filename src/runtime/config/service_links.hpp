@@ -7,8 +7,9 @@
 
 namespace flexi::runtime {
 
-/// Kubernetes tells each container of every service near it, by variables that it names after the service: one called "mail" gives
-/// MAIL_PORT=tcp://10.0.0.7:25, one called "flexi" FLEXI_SERVICE_HOST. They are no settings: takes those out that look like ours.
+/// Kubernetes tells each container of every service near it, by variables that it names after the service: one called
+/// "mail" gives MAIL_PORT=tcp://10.0.0.7:25, one called "flexi" FLEXI_SERVICE_HOST. They are no settings: takes those
+/// out that look like ours.
 /// @return their names
 /// Source: https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
 std::vector<std::string> drop_service_links(std::map<std::string, std::string>& environment);

@@ -11,9 +11,10 @@ TEST(ServiceLinks, AreTakenOutAndSettingsStay) {
       {"FLEXI_HTTP_LISTEN", "0.0.0.0:80"},       {"FLEXI_SMTP_PORT", "25"}, {"FLEXI_PEERS_MAIL", "http://mail:80"},
       {"KUBERNETES_PORT", "tcp://10.0.0.1:443"}, {"MAIL_HOST", "relay"},    {"PATH", "/bin"}};
   auto environment = settings;
-  const std::vector<std::string> links{"FLEXI_MONGO_PORT",       "FLEXI_PORT",         "FLEXI_PORT_8080_TCP",     "FLEXI_PORT_8080_TCP_ADDR",
-                                       "FLEXI_SERVICE_HOST",     "FLEXI_SERVICE_PORT", "FLEXI_SERVICE_PORT_HTTP", "MAIL_PORT",
-                                       "MAIL_PORT_25_TCP_PROTO", "MAIL_SERVICE_HOST"};
+  const std::vector<std::string> links{"FLEXI_MONGO_PORT",         "FLEXI_PORT",         "FLEXI_PORT_8080_TCP",
+                                       "FLEXI_PORT_8080_TCP_ADDR", "FLEXI_SERVICE_HOST", "FLEXI_SERVICE_PORT",
+                                       "FLEXI_SERVICE_PORT_HTTP",  "MAIL_PORT",          "MAIL_PORT_25_TCP_PROTO",
+                                       "MAIL_SERVICE_HOST"};
   for (const auto& name : links) environment[name] = "tcp://10.0.0.7:25";
   EXPECT_EQ(drop_service_links(environment), links);
   EXPECT_EQ(environment, settings);

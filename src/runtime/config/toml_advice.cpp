@@ -22,7 +22,8 @@ std::string with_quotes(const std::string& value) {
 
 /// “ and its kin, which word processors write for a quotation mark.
 std::string with_plain_quotes(std::string text) {
-  for (std::string_view curly : {"\xE2\x80\x9C", "\xE2\x80\x9D", "\xE2\x80\x9E", "\xC2\xAB", "\xC2\xBB", "\xE2\x80\x98", "\xE2\x80\x99"})
+  for (std::string_view curly :
+       {"\xE2\x80\x9C", "\xE2\x80\x9D", "\xE2\x80\x9E", "\xC2\xAB", "\xC2\xBB", "\xE2\x80\x98", "\xE2\x80\x99"})
     for (auto at = text.find(curly); at != text.npos; at = text.find(curly, at)) text.replace(at, curly.size(), "\"");
   return text;
 }

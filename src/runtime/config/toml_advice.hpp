@@ -7,7 +7,8 @@
 
 namespace flexi::runtime {
 
-/// How a line that is no TOML was probably meant: `write listen = "127.0.0.1:80"` for one without quotes, or with those of a word processor.
+/// How a line that is no TOML was probably meant: `write listen = "127.0.0.1:80"` for one without quotes, or with those
+/// of a word processor.
 /// @param line     from 1
 /// @param secrets  keys whose values are not repeated
 /// @return empty where nothing can be said

@@ -17,7 +17,8 @@ TEST(TomlAdvice, ShowsTheLineAsItWasMeant) {
       {"listen = ", ""},
       {"[broken", ""},
       {"listen = \"right\"", ""}};
-  for (auto& [line, advice] : table) EXPECT_EQ(toml_advice("# first\n" + std::string(line) + "\nlast = 1\n", 2, {"password"}), advice) << line;
+  for (auto& [line, advice] : table)
+    EXPECT_EQ(toml_advice("# first\n" + std::string(line) + "\nlast = 1\n", 2, {"password"}), advice) << line;
   EXPECT_EQ(toml_advice("", 9, {}), "");
 }
 

@@ -21,7 +21,8 @@ std::string in_lower_case(std::string_view text) {
 
 std::string unquoted(std::string_view given) {
   const auto text = trimmed(given);
-  const bool quoted = text.size() >= 2 && (text.front() == '"' || text.front() == '\'') && text.find(text.front(), 1) == text.size() - 1;
+  const bool quoted = text.size() >= 2 && (text.front() == '"' || text.front() == '\'') &&
+                      text.find(text.front(), 1) == text.size() - 1;
   return std::string(quoted ? text.substr(1, text.size() - 2) : text);
 }
 

@@ -22,10 +22,12 @@ TEST(TypedValues, QuotesAroundAValueAreNotItsOwn) {
 }
 
 TEST(TypedValues, Lists) {
-  for (const char* text : {"a,b", " a , b ,", "[a, b]", "[\"a\", \"b\"]", "\"a\",\"b\"", "'a','b'", "\"a,b\"", "a\nb\n", ",a,,b"})
+  for (const char* text :
+       {"a,b", " a , b ,", "[a, b]", "[\"a\", \"b\"]", "\"a\",\"b\"", "'a','b'", "\"a,b\"", "a\nb\n", ",a,,b"})
     EXPECT_THAT(parse_list(text), ElementsAre("a", "b")) << text;
   EXPECT_THAT(parse_list("\"http://a,b:80\", grpc://c"), ElementsAre("http://a,b:80", "grpc://c"));
-  for (const char* nothing : {"", " ", "[]", ",", "\"\""}) EXPECT_THAT(parse_list(nothing), testing::IsEmpty()) << nothing;
+  for (const char* nothing : {"", " ", "[]", ",", "\"\""})
+    EXPECT_THAT(parse_list(nothing), testing::IsEmpty()) << nothing;
   EXPECT_THAT(parse_list("it's,fine"), ElementsAre("it's", "fine"));
 }
 

@@ -20,9 +20,10 @@ struct Unit {
 };
 constexpr Unit kTimes[] = {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
 /// As people type them, in any case and in the plural.
-constexpr Unit kTimesInWords[] = {{"ms", 1},           {"msec", 1},       {"millisecond", 1}, {"s", 1000},      {"sec", 1000},
-                                  {"second", 1000},    {"min", 60'000},   {"minute", 60'000}, {"h", 3'600'000}, {"hr", 3'600'000},
-                                  {"hour", 3'600'000}, {"d", 86'400'000}, {"day", 86'400'000}};
+constexpr Unit kTimesInWords[] = {{"ms", 1},          {"msec", 1},       {"millisecond", 1},  {"s", 1000},
+                                  {"sec", 1000},      {"second", 1000},  {"min", 60'000},     {"minute", 60'000},
+                                  {"h", 3'600'000},   {"hr", 3'600'000}, {"hour", 3'600'000}, {"d", 86'400'000},
+                                  {"day", 86'400'000}};
 constexpr Unit kSizes[] = {
     {"b", 1},
     {"byte", 1},
@@ -84,11 +85,14 @@ std::string to_text(milliseconds value) {
   return std::to_string(value.count() / largest.factor) + std::string(largest.name);
 }
 
-std::optional<std::int64_t> parse_size(std::string_view text) { return parse(text, find_size, std::numeric_limits<std::int64_t>::max()); }
+std::optional<std::int64_t> parse_size(std::string_view text) {
+  return parse(text, find_size, std::numeric_limits<std::int64_t>::max());
+}
 
 std::string size_to_text(std::int64_t bytes) {
   for (std::string_view name : {"TiB", "TB", "GiB", "GB", "MiB", "MB", "KiB", "KB"})
-    if (const auto factor = find_size(name)->factor; bytes != 0 && bytes % factor == 0) return std::to_string(bytes / factor) + std::string(name);
+    if (const auto factor = find_size(name)->factor; bytes != 0 && bytes % factor == 0)
+      return std::to_string(bytes / factor) + std::string(name);
   return std::to_string(bytes);
 }
 

@@ -11,8 +11,8 @@ namespace flexi::runtime {
 
 // Values as people type them: in any case, with blanks around them and before their unit.
 
-/// "250ms", "5s", "10m", "24h", "30d", or in words, "5 sec", "10 minutes"; without a unit milliseconds. At most a century: in nanoseconds it can
-/// still be added to, and taken from, any clock's time.
+/// "250ms", "5s", "10m", "24h", "30d", or in words, "5 sec", "10 minutes"; without a unit milliseconds. At most a
+/// century: in nanoseconds it can still be added to, and taken from, any clock's time.
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text);
 /// The shortest text that is read as `value` again.
 std::string to_text(std::chrono::milliseconds value);

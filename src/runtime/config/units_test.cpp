@@ -12,11 +12,13 @@ using namespace std::chrono_literals;
 
 TEST(Units, Durations) {
   const std::pair<const char*, std::chrono::milliseconds> table[] = {
-      {"0", 0ms},    {"250", 250ms},       {"250ms", 250ms}, {"5s", 5s},         {"10m", 10min}, {"24h", 24h},
-      {"30d", 720h}, {"36500d", 876'000h}, {"5 s", 5s},      {"5sec", 5s},       {"5S", 5s},     {" 10 Minutes ", 10min},
-      {"1 hr", 1h},  {"24H", 24h},         {"2 days", 48h},  {"250 msec", 250ms}};
+      {"0", 0ms},     {"250", 250ms}, {"250ms", 250ms}, {"5s", 5s},
+      {"10m", 10min}, {"24h", 24h},   {"30d", 720h},    {"36500d", 876'000h},
+      {"5 s", 5s},    {"5sec", 5s},   {"5S", 5s},       {" 10 Minutes ", 10min},
+      {"1 hr", 1h},   {"24H", 24h},   {"2 days", 48h},  {"250 msec", 250ms}};
   for (auto& [text, value] : table) EXPECT_EQ(parse_duration(text), value) << text;
-  for (auto* wrong : {"", "d", "1w", "-5s", "+5s", "1.5h", "5M", "5 x", "s", "36501d", "9999999999999h", "99999999999999999999"})
+  for (auto* wrong :
+       {"", "d", "1w", "-5s", "+5s", "1.5h", "5M", "5 x", "s", "36501d", "9999999999999h", "99999999999999999999"})
     EXPECT_FALSE(parse_duration(wrong)) << wrong;
 }
 
@@ -47,12 +49,19 @@ TEST(Units, Sizes) {
       {"100 bytes", 100},
       {"9223372036854775807", std::numeric_limits<std::int64_t>::max()}};
   for (auto& [text, value] : table) EXPECT_EQ(parse_size(text), value) << text;
-  for (auto* wrong : {"", "MB", "-1", "1.5GB", "500m", "2G", "1 M", "9223372036854775808", "9999999999TB"}) EXPECT_FALSE(parse_size(wrong)) << wrong;
+  for (auto* wrong : {"", "MB", "-1", "1.5GB", "500m", "2G", "1 M", "9223372036854775808", "9999999999TB"})
+    EXPECT_FALSE(parse_size(wrong)) << wrong;
 }
 
 TEST(Units, ASizeIsReadAsItWasWritten) {
   for (auto& [value, text] : std::initializer_list<std::pair<std::int64_t, const char*>>{
-           {0, "0"}, {500, "500"}, {4096, "4KiB"}, {64 << 20, "64MiB"}, {500'000'000, "500MB"}, {1'000'000'000'000, "1TB"}, {(1 << 20) + 1, "1048577"}}) {
+           {0, "0"},
+           {500, "500"},
+           {4096, "4KiB"},
+           {64 << 20, "64MiB"},
+           {500'000'000, "500MB"},
+           {1'000'000'000'000, "1TB"},
+           {(1 << 20) + 1, "1048577"}}) {
     EXPECT_EQ(size_to_text(value), text);
     EXPECT_EQ(parse_size(text), value);
   }

@@ -14,14 +14,17 @@ using boost::system::error_code;
 using namespace asio::experimental::awaitable_operators;
 
 core::Result<Trust> trust_in(const Authority& peer, bool secure, Trust given) {
-  if (secure && !given.tls) return core::invalid_argument("calls to " + to_authority(peer) + " over TLS require trusted authorities");
+  if (secure && !given.tls)
+    return core::invalid_argument("calls to " + to_authority(peer) + " over TLS require trusted authorities");
   if (!secure) given.tls = nullptr;
   if (given.name.empty()) given.name = peer.host.substr(0, peer.host.find(','));
   return given;
 }
 
 core::awaitable<core::Result<Stream>> dial(asio::any_io_executor executor, tcp::endpoint endpoint, Dialling how) {
-  const auto failed = [&](const std::string& why) { return core::unavailable("the service can't be reached", to_authority(endpoint) + ": " + why); };
+  const auto failed = [&](const std::string& why) {
+    return core::unavailable("the service can't be reached", to_authority(endpoint) + ": " + why);
+  };
   tcp::socket socket(executor);
   asio::steady_timer timer(executor, how.connect_timeout);
   {

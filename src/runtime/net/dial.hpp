@@ -25,6 +25,7 @@ core::Result<Trust> trust_in(const Authority& peer, bool secure, Trust given);
 
 /// Connects and shakes hands.
 /// @return unavailable with the address and why; cancelled where its caller left
-core::awaitable<core::Result<Stream>> dial(boost::asio::any_io_executor executor, boost::asio::ip::tcp::endpoint endpoint, Dialling how);
+core::awaitable<core::Result<Stream>> dial(boost::asio::any_io_executor executor,
+                                           boost::asio::ip::tcp::endpoint endpoint, Dialling how);
 
 }  // namespace flexi::runtime::net

@@ -29,7 +29,8 @@ ListenerShared::ListenerShared(ListenerOptions given, LogSink& l, Metrics& metri
 /// The beginning of a connection under TLS.
 class ListenerShard::Handshake final : public Connection {
  public:
-  Handshake(ListenerShard& shard, Stream& stream) : shard_(shard), stream_(stream), until_(Clock::now() + shard.shared_->options.handshake_timeout) {}
+  Handshake(ListenerShard& shard, Stream& stream)
+      : shard_(shard), stream_(stream), until_(Clock::now() + shard.shared_->options.handshake_timeout) {}
   asio::awaitable<void> run() override { why_ = co_await stream_.accept(shard_.shared_->options.tls); }
   void tick(Clock::time_point now) override {
     if (now >= std::min(until_, shard_.stop_at())) stream_.cancel();
@@ -45,8 +46,9 @@ class ListenerShard::Handshake final : public Connection {
 
 ListenerShard::ListenerShard(Place place)
     : shared_(std::move(place.shared)), scope_(place.executor, shared_->name + " connection", shared_->log),
-      accept_scope_(place.executor, shared_->name + " acceptor", shared_->log), own_scope_(place.executor, shared_->name + " server", shared_->log),
-      acceptor_(std::move(place.acceptor)), ticker_(place.executor) {}
+      accept_scope_(place.executor, shared_->name + " acceptor", shared_->log),
+      own_scope_(place.executor, shared_->name + " server", shared_->log), acceptor_(std::move(place.acceptor)),
+      ticker_(place.executor) {}
 
 void ListenerShard::start() {
   now_ = Clock::now();
@@ -58,7 +60,8 @@ void ListenerShard::start() {
 bool ListenerShard::has_room() {
   if (shared_->connections.load(std::memory_order_relaxed) < shared_->options.max_connections) return true;
   const auto now = Clock::now();
-  const auto silent = std::ranges::find_if(connections_, [now](auto* connection) { return connection->can_be_spared(now); });
+  const auto silent =
+      std::ranges::find_if(connections_, [now](auto* connection) { return connection->can_be_spared(now); });
   if (silent == connections_.end()) return false;
   (*silent)->end();
   return true;
@@ -81,7 +84,8 @@ asio::awaitable<void> ListenerShard::accept() {
     if (!has_room()) {
       shared_->refused.add();
       // Under TLS that would cost the handshake which there is no room for.
-      if (refusing_ < kMaxRefusing && !shared_->options.tls) scope_.spawn(refuse(std::move(socket), refusal(Refusal::too_many_connections)));
+      if (refusing_ < kMaxRefusing && !shared_->options.tls)
+        scope_.spawn(refuse(std::move(socket), refusal(Refusal::too_many_connections)));
       continue;
     }
     scope_.spawn_cancellable([&](asio::cancellation_signal& signal) { return attend(std::move(socket), &signal); });
@@ -107,9 +111,12 @@ asio::awaitable<void> ListenerShard::attend(tcp::socket socket, asio::cancellati
     co_await serve(std::move(stream), *signal);
   } else {
     error_code ignored;
-    shared_->log.debug("TLS handshake failed", {{"listener", shared_->name}, {"peer", to_authority(stream.socket().remote_endpoint(ignored))}, {"error", why}});
+    shared_->log.debug("TLS handshake failed", {{"listener", shared_->name},
+                                                {"peer", to_authority(stream.socket().remote_endpoint(ignored))},
+                                                {"error", why}});
     // Under TLS the reason is on its way already.
-    if (refusing_ < kMaxRefusing) co_await refuse(std::move(stream.socket()), stream.peer_is_plain() ? refusal(Refusal::wants_tls) : "");
+    if (refusing_ < kMaxRefusing)
+      co_await refuse(std::move(stream.socket()), stream.peer_is_plain() ? refusal(Refusal::wants_tls) : "");
   }
   shared_->open.add(-1);
   shared_->connections.fetch_sub(1, std::memory_order_relaxed);
@@ -173,7 +180,8 @@ namespace {
 
 class Listener final : public core::Server {
  public:
-  Listener(std::string endpoint, std::vector<std::unique_ptr<ListenerShard>> shards) : endpoint_(std::move(endpoint)), shards_(std::move(shards)) {
+  Listener(std::string endpoint, std::vector<std::unique_ptr<ListenerShard>> shards)
+      : endpoint_(std::move(endpoint)), shards_(std::move(shards)) {
     for (auto& each : shards_) asio::post(each->executor(), [shard = each.get()] { shard->start(); });
   }
 
@@ -181,7 +189,8 @@ class Listener final : public core::Server {
 
   core::awaitable<void> stop(core::StopOptions options) override {
     co_await asio::this_coro::throw_if_cancelled(false);
-    for (auto& each : shards_) asio::post(each->executor(), [shard = each.get(), grace = options.grace] { shard->begin_drain(grace); });
+    for (auto& each : shards_)
+      asio::post(each->executor(), [shard = each.get(), grace = options.grace] { shard->begin_drain(grace); });
     for (auto& each : shards_) {
       auto joined = each->join();
       co_await asio::co_spawn(each->executor(), std::move(joined), asio::use_awaitable);
@@ -195,15 +204,17 @@ class Listener final : public core::Server {
 
 }  // namespace
 
-core::Result<std::unique_ptr<core::Server>> open_listener(ListenerOptions options, Shards& shards, LogSink& log, Metrics& metrics,
-                                                          const std::function<std::unique_ptr<ListenerShard>(ListenerShard::Place)>& make) {
+core::Result<std::unique_ptr<core::Server>>
+open_listener(ListenerOptions options, Shards& shards, LogSink& log, Metrics& metrics,
+              const std::function<std::unique_ptr<ListenerShard>(ListenerShard::Place)>& make) {
   auto endpoint = parse_listen(options.listen, options.default_port);
   if (!endpoint) return core::invalid_argument("listen " + endpoint.error().message);
   FLEXI_TRY(auto acceptors, listen(shards, endpoint.value(), options.listen));
   endpoint.value().port(acceptors.front().local_endpoint().port());
   const auto shared = std::make_shared<ListenerShared>(std::move(options), log, metrics);
   std::vector<std::unique_ptr<ListenerShard>> all;
-  for (unsigned i = 0; i < shards.size(); ++i) all.push_back(make({shards.executor(i), shared, std::move(acceptors[i])}));
+  for (unsigned i = 0; i < shards.size(); ++i)
+    all.push_back(make({shards.executor(i), shared, std::move(acceptors[i])}));
   auto text = shared->options.scheme + (shared->options.tls ? "s://" : "://") + to_authority(endpoint.value());
   return std::unique_ptr<core::Server>(std::make_unique<Listener>(std::move(text), std::move(all)));
 }

@@ -20,14 +20,15 @@ namespace flexi::runtime::net {
 
 /// What every listening end has, whichever protocol it speaks.
 struct ListenerOptions {
-  std::string listen;               ///< address:port; port 0 picks a free one
+  std::string listen;  ///< address:port; port 0 picks a free one
   std::uint16_t default_port = 0;
-  std::string scheme;               ///< of its endpoint; under TLS with an "s" behind
-  std::string title;                ///< of the protocol, e.g. "HTTP"
+  std::string scheme;  ///< of its endpoint; under TLS with an "s" behind
+  std::string title;   ///< of the protocol, e.g. "HTTP"
   std::int64_t max_connections = 0;
   std::chrono::milliseconds handshake_timeout{5'000};  ///< for TLS
-  std::chrono::milliseconds drain_linger{0};           ///< while stopping: how long idle connections are kept for what is on its way
-  std::shared_ptr<const Tls> tls{};                    ///< null: plain text
+  /// While stopping: how long idle connections are kept for what is on its way.
+  std::chrono::milliseconds drain_linger{0};
+  std::shared_ptr<const Tls> tls{};  ///< null: plain text
 };
 
 /// A served connection, or a part of its life, as its shard looks after it.
@@ -59,9 +60,9 @@ struct ListenerShared {
   Metrics::Gauge open;
 };
 
-/// One shard's part of a listener: accepts, counts, shakes hands, drains and stops. A transport's own says what is done with a
-/// connection. One timer looks after all of them every 20 ms, so that a request needs none.
-/// Lifetime/threads: the shard's thread only, but for the constructor
+/// One shard's part of a listener: accepts, counts, shakes hands, drains and stops. A transport's own says what is done
+/// with a connection. One timer looks after all of them every 20 ms, so that a request needs none. Lifetime/threads:
+/// the shard's thread only, but for the constructor
 class ListenerShard {
  public:
   using Clock = std::chrono::steady_clock;
@@ -85,7 +86,7 @@ class ListenerShard {
   virtual boost::asio::awaitable<void> join();
 
   const boost::asio::any_io_executor& executor() const { return scope_.executor(); }
-  TaskScope& scope() { return scope_; }          ///< connections, and what runs for them
+  TaskScope& scope() { return scope_; }           ///< connections, and what runs for them
   Clock::time_point now() const { return now_; }  ///< as of the last tick
   bool draining() const { return draining_; }
   Clock::time_point linger_until() const { return linger_until_; }
@@ -123,7 +124,8 @@ class ListenerShard {
 /// Listens on every shard, on the socket that was handed over for the address where there is one.
 /// @param make a transport's own part of each shard
 /// @return unavailable with the address and the system's reason; invalid_argument where `options.listen` is no address
-core::Result<std::unique_ptr<core::Server>> open_listener(ListenerOptions options, Shards& shards, LogSink& log, Metrics& metrics,
-                                                          const std::function<std::unique_ptr<ListenerShard>(ListenerShard::Place)>& make);
+core::Result<std::unique_ptr<core::Server>>
+open_listener(ListenerOptions options, Shards& shards, LogSink& log, Metrics& metrics,
+              const std::function<std::unique_ptr<ListenerShard>(ListenerShard::Place)>& make);
 
 }  // namespace flexi::runtime::net

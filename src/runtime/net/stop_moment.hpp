@@ -12,8 +12,8 @@
 
 namespace flexi::runtime::net {
 
-/// Clients connect while the server's one shard is busy, and what it hears next is that it shall stop. The first is accepted just before
-/// the acceptor closes, the second in the very moment.
+/// Clients connect while the server's one shard is busy, and what it hears next is that it shall stop. The first is
+/// accepted just before the acceptor closes, the second in the very moment.
 /// @return done when the server has stopped
 template <class Connect>
 std::future<void> connect_in_the_moment_of_a_stop(Shards& one, core::Server& server, Connect connect) {

@@ -59,11 +59,13 @@ asio::awaitable<std::string> Stream::shake_hands() {
     const auto why = step == TlsSession::Step::failed ? tls_->why() : std::string();
     error_code ec;
     auto& out = tls_->output();
-    if (!out.empty() && !tls_->peer_is_plain()) co_await asio::async_write(socket_, asio::buffer(out), asio::redirect_error(asio::use_awaitable, ec));
+    if (!out.empty() && !tls_->peer_is_plain())
+      co_await asio::async_write(socket_, asio::buffer(out), asio::redirect_error(asio::use_awaitable, ec));
     out.clear();
     if (step == TlsSession::Step::done && !ec) co_return "";
     if (step == TlsSession::Step::failed) co_return why;
-    if (!ec) tls_->received(co_await socket_.async_read_some(tls_->room(), asio::redirect_error(asio::use_awaitable, ec)));
+    if (!ec)
+      tls_->received(co_await socket_.async_read_some(tls_->room(), asio::redirect_error(asio::use_awaitable, ec)));
     if (ec) co_return "the connection was closed";
   }
 }
@@ -75,12 +77,15 @@ asio::awaitable<std::size_t> Stream::read_some(asio::mutable_buffer buffer, erro
   return socket_.async_read_some(buffer, asio::redirect_error(asio::use_awaitable, ec));
 }
 
-asio::awaitable<std::size_t> Stream::read_some(asio::mutable_buffer buffer, error_code& ec, asio::cancellation_slot stop) {
+asio::awaitable<std::size_t> Stream::read_some(asio::mutable_buffer buffer, error_code& ec,
+                                               asio::cancellation_slot stop) {
   if (tls_) return read_tls(buffer, ec, stop);
-  return socket_.async_read_some(buffer, asio::bind_cancellation_slot(stop, asio::redirect_error(asio::use_awaitable, ec)));
+  return socket_.async_read_some(buffer,
+                                 asio::bind_cancellation_slot(stop, asio::redirect_error(asio::use_awaitable, ec)));
 }
 
-asio::awaitable<std::size_t> Stream::read_tls(asio::mutable_buffer buffer, error_code& ec, asio::cancellation_slot stop) {
+asio::awaitable<std::size_t> Stream::read_tls(asio::mutable_buffer buffer, error_code& ec,
+                                              asio::cancellation_slot stop) {
   const auto cancellation = co_await asio::this_coro::cancellation_state;
   const auto cancelled_before = cancellation.cancelled();
   for (ec = {}; !ec;) {
@@ -91,8 +96,11 @@ asio::awaitable<std::size_t> Stream::read_tls(asio::mutable_buffer buffer, error
       break;
     }
     const auto got =
-        stop.is_connected() ? co_await socket_.async_read_some(tls_->room(), asio::bind_cancellation_slot(stop, asio::redirect_error(asio::use_awaitable, ec)))
-                            : co_await socket_.async_read_some(tls_->room(), asio::redirect_error(asio::use_awaitable, ec));
+        stop.is_connected()
+            ? co_await socket_
+                  .async_read_some(tls_->room(),
+                                   asio::bind_cancellation_slot(stop, asio::redirect_error(asio::use_awaitable, ec)))
+            : co_await socket_.async_read_some(tls_->room(), asio::redirect_error(asio::use_awaitable, ec));
     tls_->received(got);
   }
   co_return 0;
@@ -118,7 +126,8 @@ bool Stream::peer_ended() {
 bool Stream::silent() {
   if (tls_) return take_what_came() && tls_->held() == TlsSession::Held::nothing;
   char byte;
-  return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+  return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
+         (errno == EAGAIN || errno == EWOULDBLOCK);
 }
 
 // --- writing ---
@@ -142,7 +151,8 @@ asio::awaitable<std::size_t> Stream::write_tls(asio::const_buffer bytes, error_c
 asio::awaitable<std::size_t> Stream::write_some_tls(asio::const_buffer bytes, error_code& ec) {
   tls_->encrypt(bytes);
   auto& out = tls_->output();
-  const auto sent = co_await asio::async_write(socket_, asio::buffer(out), asio::redirect_error(asio::use_awaitable, ec));
+  const auto sent =
+      co_await asio::async_write(socket_, asio::buffer(out), asio::redirect_error(asio::use_awaitable, ec));
   dropped(out, sent);
   // Where it broke, whatever has left counts: then more than nothing did.
   const auto taken = ec ? std::min(sent, tls_->sent()) : tls_->sent();

@@ -14,9 +14,8 @@ namespace flexi::runtime::net {
 
 class TlsSession;
 
-/// A connected socket, plain or under TLS. One read and one write at a time, side by side. A plain one costs what its socket does.
-/// Cancellation: as the socket's; cancel() and close() end what waits
-/// Lifetime/threads: one thread
+/// A connected socket, plain or under TLS. One read and one write at a time, side by side. A plain one costs what its
+/// socket does. Cancellation: as the socket's; cancel() and close() end what waits Lifetime/threads: one thread
 class Stream {
  public:
   using Socket = boost::asio::ip::tcp::socket;
@@ -40,7 +39,8 @@ class Stream {
 
   boost::asio::awaitable<std::size_t> read_some(boost::asio::mutable_buffer buffer, boost::system::error_code& ec);
   /// @param stop ends this read alone
-  boost::asio::awaitable<std::size_t> read_some(boost::asio::mutable_buffer buffer, boost::system::error_code& ec, boost::asio::cancellation_slot stop);
+  boost::asio::awaitable<std::size_t> read_some(boost::asio::mutable_buffer buffer, boost::system::error_code& ec,
+                                                boost::asio::cancellation_slot stop);
   /// All of it. @return how much has left, where that is not all
   boost::asio::awaitable<std::size_t> write(boost::asio::const_buffer bytes, boost::system::error_code& ec);
   boost::asio::awaitable<std::size_t> write_some(boost::asio::const_buffer bytes, boost::system::error_code& ec);
@@ -59,7 +59,8 @@ class Stream {
 
  private:
   boost::asio::awaitable<std::string> shake_hands();
-  boost::asio::awaitable<std::size_t> read_tls(boost::asio::mutable_buffer buffer, boost::system::error_code& ec, boost::asio::cancellation_slot stop);
+  boost::asio::awaitable<std::size_t> read_tls(boost::asio::mutable_buffer buffer, boost::system::error_code& ec,
+                                               boost::asio::cancellation_slot stop);
   boost::asio::awaitable<std::size_t> write_tls(boost::asio::const_buffer bytes, boost::system::error_code& ec);
   boost::asio::awaitable<std::size_t> write_some_tls(boost::asio::const_buffer bytes, boost::system::error_code& ec);
   bool take_what_came();

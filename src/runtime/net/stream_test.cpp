@@ -57,7 +57,8 @@ class EchoShard final : public ListenerShard {
 /// Reads nothing, and looks again and again whether its client is still there.
 class Busy final : public Connection {
  public:
-  explicit Busy(Stream stream) : stream_(std::move(stream)), done_(stream_.socket().get_executor(), asio::steady_timer::time_point::max()) {}
+  explicit Busy(Stream stream)
+      : stream_(std::move(stream)), done_(stream_.socket().get_executor(), asio::steady_timer::time_point::max()) {}
   asio::awaitable<void> run() override {
     error_code ec;
     co_await done_.async_wait(asio::redirect_error(asio::use_awaitable, ec));
@@ -107,12 +108,20 @@ class StreamTest : public tests::FolderTest {
   }
 
   void serve(const std::shared_ptr<const Tls>& tls, std::int64_t max_connections = 100) {
-    auto opened = open_listener({.listen = "127.0.0.1:0", .scheme = "echo", .title = "echo", .max_connections = max_connections, .tls = tls}, shards_, log_,
-                                metrics_, [](ListenerShard::Place place) { return std::make_unique<EchoShard>(std::move(place)); });
+    auto opened =
+        open_listener({.listen = "127.0.0.1:0",
+                       .scheme = "echo",
+                       .title = "echo",
+                       .max_connections = max_connections,
+                       .tls = tls},
+                      shards_, log_, metrics_,
+                      [](ListenerShard::Place place) { return std::make_unique<EchoShard>(std::move(place)); });
     ASSERT_TRUE(opened) << opened.error().message;
     server_ = std::move(opened).value();
   }
-  tcp::endpoint at() const { return parse_listen(server_->endpoint().substr(server_->endpoint().find("//") + 2), 0).value(); }
+  tcp::endpoint at() const {
+    return parse_listen(server_->endpoint().substr(server_->endpoint().find("//") + 2), 0).value();
+  }
 
   std::shared_ptr<const Tls> tls(Tls::End end, TlsFiles files) {
     auto made = Tls::make(end, std::move(files), {}, log_);
@@ -137,8 +146,11 @@ class StreamTest : public tests::FolderTest {
       std::string got(size, '\0');
       std::size_t total = 0, written = 0;
       while (written < size && !ec) {
-        written += co_await stream.value().write_some(asio::buffer(sent.data() + written, std::min<std::size_t>(size - written, 50'000)), ec);
-        while (total < written && !ec) total += co_await stream.value().read_some(asio::buffer(got.data() + total, size - total), ec);
+        written +=
+            co_await stream.value()
+                .write_some(asio::buffer(sent.data() + written, std::min<std::size_t>(size - written, 50'000)), ec);
+        while (total < written && !ec)
+          total += co_await stream.value().read_some(asio::buffer(got.data() + total, size - total), ec);
       }
       *out = ec ? ec.message() : got == sent ? "" : "other bytes";
     };
@@ -147,7 +159,9 @@ class StreamTest : public tests::FolderTest {
   }
 
   const TestCertificate mine_{.certificate = folder_ + "/mine.pem", .key = folder_ + "/mine.key"};
-  const TestCertificate other_{.certificate = folder_ + "/other.pem", .key = folder_ + "/other.key", .names = "DNS:elsewhere.example"};
+  const TestCertificate other_{.certificate = folder_ + "/other.pem",
+                               .key = folder_ + "/other.key",
+                               .names = "DNS:elsewhere.example"};
   LogSink log_{LogLevel::error, LogFormat::json};
   Metrics metrics_;
   Shards shards_{1};
@@ -169,17 +183,22 @@ TEST_F(StreamTest, WhomNotToBelieveIsSaid) {
   serve(tls(Tls::End::server, shown(mine_)));
   const auto believes = tls(Tls::End::client, {.ca_file = mine_.certificate});
   EXPECT_EQ(echo({believes, "127.0.0.1"}), "");
-  EXPECT_NE(echo({believes, "logger.example"}).find("hostname mismatch: the certificate is not for logger.example"), std::string::npos);
-  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = other_.certificate}), "localhost"}).find("put its issuer in tls.ca_file"), std::string::npos);
+  EXPECT_NE(echo({believes, "logger.example"}).find("hostname mismatch: the certificate is not for logger.example"),
+            std::string::npos);
+  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = other_.certificate}), "localhost"})
+                .find("put its issuer in tls.ca_file"),
+            std::string::npos);
   EXPECT_EQ(echo({tls(Tls::End::client, {.ca_file = other_.certificate, .verify = false}), "logger.example"}), "");
 }
 
 TEST_F(StreamTest, AServerMeetsItselfWhateverNameItsCertificateHas) {
   write_certificate(other_);
-  const auto server = tls(Tls::End::server, shown(other_, mine_.certificate));  // others must show one that mine_ has signed
+  // Others must show one that mine_ has signed.
+  const auto server = tls(Tls::End::server, shown(other_, mine_.certificate));
   serve(server);
   EXPECT_EQ(echo({server, "127.0.0.1"}), "");
-  EXPECT_NE(echo({tls(Tls::End::server, shown(mine_)), "127.0.0.1"}).find("not this process's own certificate"), std::string::npos);
+  EXPECT_NE(echo({tls(Tls::End::server, shown(mine_)), "127.0.0.1"}).find("not this process's own certificate"),
+            std::string::npos);
 }
 
 TEST_F(StreamTest, ClientsMustShowACertificateWhereOneIsWanted) {
@@ -195,7 +214,9 @@ TEST_F(StreamTest, PlainAndTlsThatMeetAreToldSo) {
   EXPECT_EQ(echo({}, 11), "other bytes") << "the refusal, in plain text";
   shards_.run(server_->stop({}));
   serve(nullptr, 0);
-  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = mine_.certificate}), "localhost"}).find("speaks plain text on this port"), std::string::npos);
+  EXPECT_NE(echo({tls(Tls::End::client, {.ca_file = mine_.certificate}), "localhost"})
+                .find("speaks plain text on this port"),
+            std::string::npos);
 }
 
 TEST_F(StreamTest, NewFilesAreTakenAndBrokenOnesAreNot) {
@@ -211,22 +232,29 @@ TEST_F(StreamTest, NewFilesAreTakenAndBrokenOnesAreNot) {
   EXPECT_EQ(echo({server, ""}), "");
   copy(other_.key, mine_.key);
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (echo(new_one) != "" && std::chrono::steady_clock::now() < until) EXPECT_EQ(echo({server, ""}), "") << "while the files change";
+  while (echo(new_one) != "" && std::chrono::steady_clock::now() < until)
+    EXPECT_EQ(echo({server, ""}), "") << "while the files change";
   EXPECT_EQ(echo(new_one), "");
 }
 
 TEST_F(StreamTest, FilesThatCantBeUsedAreNamedWithWhatToDo) {
   write_certificate(other_);
-  const TestCertificate old{.certificate = folder_ + "/old.pem", .key = folder_ + "/old.key", .begins = -7200, .ends = -3600};
-  const TestCertificate early{.certificate = folder_ + "/early.pem", .key = folder_ + "/early.key", .begins = 3600, .ends = 7200};
+  const TestCertificate old{
+      .certificate = folder_ + "/old.pem", .key = folder_ + "/old.key", .begins = -7200, .ends = -3600};
+  const TestCertificate early{
+      .certificate = folder_ + "/early.pem", .key = folder_ + "/early.key", .begins = 3600, .ends = 7200};
   write_certificate(old);
   write_certificate(early);
   const std::tuple<TlsFiles, std::string, std::string> table[] = {
       {{.certificate_file = folder_ + "/absent", .key_file = mine_.key}, "certificate_file", "No such file"},
       {{.certificate_file = mine_.key, .key_file = mine_.key}, "certificate_file", "contains no PEM certificate"},
       {{.certificate_file = mine_.certificate, .key_file = folder_ + "/absent"}, "key_file", "No such file"},
-      {{.certificate_file = mine_.certificate, .key_file = mine_.certificate}, "key_file", "contains no unencrypted PEM key"},
-      {{.certificate_file = mine_.certificate, .key_file = other_.key}, "key_file", "is not the key of " + mine_.certificate},
+      {{.certificate_file = mine_.certificate, .key_file = mine_.certificate},
+       "key_file",
+       "contains no unencrypted PEM key"},
+      {{.certificate_file = mine_.certificate, .key_file = other_.key},
+       "key_file",
+       "is not the key of " + mine_.certificate},
       {shown(old), "certificate_file", "expired on "},
       {shown(early), "certificate_file", "is the clock right?"},
       {shown(mine_, folder_), "ca_file", "can't read"},
@@ -244,11 +272,18 @@ TEST_F(StreamTest, FilesThatCantBeUsedAreNamedWithWhatToDo) {
 
 TEST_F(StreamTest, WhoIsOnlyLookedAfterIsNotBufferedFor) {
   constexpr std::size_t kMost = 64 << 20;
-  server_ = open_listener({.listen = "127.0.0.1:0", .scheme = "busy", .title = "busy", .max_connections = 10, .tls = tls(Tls::End::server, shown(mine_))},
-                          shards_, log_, metrics_, [](ListenerShard::Place place) { return std::make_unique<BusyShard>(std::move(place)); })
-                .value();
+  server_ =
+      open_listener({.listen = "127.0.0.1:0",
+                     .scheme = "busy",
+                     .title = "busy",
+                     .max_connections = 10,
+                     .tls = tls(Tls::End::server, shown(mine_))},
+                    shards_, log_, metrics_,
+                    [](ListenerShard::Place place) { return std::make_unique<BusyShard>(std::move(place)); })
+          .value();
   std::size_t taken = 0;
-  shards_.run(flood(at(), {.tls = tls(Tls::End::client, {.ca_file = mine_.certificate}), .name = "localhost"}, kMost, &taken));
+  shards_.run(flood(at(), {.tls = tls(Tls::End::client, {.ca_file = mine_.certificate}), .name = "localhost"}, kMost,
+                    &taken));
   EXPECT_GT(taken, 0u);
   EXPECT_LT(taken, kMost);
 }

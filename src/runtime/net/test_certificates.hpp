@@ -12,9 +12,9 @@
 namespace flexi::runtime::net {
 
 struct TestCertificate {
-  std::string certificate, key;      ///< files to write
+  std::string certificate, key;  ///< files to write
   std::string names = "DNS:localhost,IP:127.0.0.1";
-  long begins = -60, ends = 3600;    ///< seconds from now
+  long begins = -60, ends = 3600;  ///< seconds from now
 };
 
 /// A certificate that signs itself.

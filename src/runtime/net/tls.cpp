@@ -34,7 +34,8 @@ std::string openssl_reason() {
 bool readable(runtime::Problems& problems, const char* path, const std::string& file) {
   errno = 0;
   if (std::ifstream in(file); in && in.peek() != std::ifstream::traits_type::eof()) return true;
-  problems.push_back({path, "can't read " + file + (errno == 0 ? ": it is empty" : ": " + std::string(std::strerror(errno)))});
+  problems.push_back({path, "can't read " + file +
+                                (errno == 0 ? ": it is empty" : ": " + std::string(std::strerror(errno)))});
   return false;
 }
 
@@ -52,18 +53,22 @@ void use_certificate(runtime::Problems& problems, SSL_CTX* context, const TlsFil
     return problems.push_back({"certificate_file", file + " contains no PEM certificate: " + openssl_reason()});
   const auto* certificate = SSL_CTX_get0_certificate(context);
   if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0)
-    return problems.push_back({"certificate_file", file + " expired on " + day(X509_get0_notAfter(certificate)) + ": renew the certificate"});
+    return problems.push_back({"certificate_file", file + " expired on " + day(X509_get0_notAfter(certificate)) +
+                                                       ": renew the certificate"});
   if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0)
-    problems.push_back({"certificate_file", file + " is not valid before " + day(X509_get0_notBefore(certificate)) + ": is the clock right?"});
+    problems.push_back({"certificate_file", file + " is not valid before " + day(X509_get0_notBefore(certificate)) +
+                                                ": is the clock right?"});
 }
 
 void use_key(runtime::Problems& problems, SSL_CTX* context, const TlsFiles& files) {
   const auto& file = files.key_file;
   if (!readable(problems, "key_file", file)) return;
   if (SSL_CTX_use_PrivateKey_file(context, file.c_str(), SSL_FILETYPE_PEM) == 1) return;
-  const bool other = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH || ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_TYPE_MISMATCH;
+  const bool other = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH ||
+                     ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_TYPE_MISMATCH;
   const auto why = openssl_reason();
-  problems.push_back({"key_file", other ? file + " is not the key of " + files.certificate_file : file + " contains no unencrypted PEM key: " + why});
+  problems.push_back({"key_file", other ? file + " is not the key of " + files.certificate_file
+                                        : file + " contains no unencrypted PEM key: " + why});
 }
 
 /// Who is asked for a certificate is told whose would do.
@@ -74,11 +79,12 @@ void use_authorities(runtime::Problems& problems, SSL_CTX* context, Tls::End end
   if (end == Tls::End::server) SSL_CTX_set_client_CA_list(context, SSL_load_client_CA_file(file.c_str()));
 }
 
-int take_protocol(SSL*, const unsigned char** out, unsigned char* size, const unsigned char* offered, unsigned offered_size, void* ours) {
+int take_protocol(SSL*, const unsigned char** out, unsigned char* size, const unsigned char* offered,
+                  unsigned offered_size, void* ours) {
   const auto& alpn = *static_cast<const std::string*>(ours);
   unsigned char* chosen = nullptr;
-  if (SSL_select_next_proto(&chosen, size, reinterpret_cast<const unsigned char*>(alpn.data()), static_cast<unsigned>(alpn.size()), offered, offered_size) !=
-      OPENSSL_NPN_NEGOTIATED)
+  if (SSL_select_next_proto(&chosen, size, reinterpret_cast<const unsigned char*>(alpn.data()),
+                            static_cast<unsigned>(alpn.size()), offered, offered_size) != OPENSSL_NPN_NEGOTIATED)
     return SSL_TLSEXT_ERR_ALERT_FATAL;
   *out = chosen;
   return SSL_TLSEXT_ERR_OK;
@@ -89,13 +95,16 @@ int no_password(char*, int, int, void*) { return 0; }  // OpenSSL would ask the 
 /// @param protocol "h2", or several with commas between
 std::string on_the_wire(const std::string& protocol) {
   const auto first = protocol.substr(0, protocol.find(','));
-  return protocol.empty() ? "" : static_cast<char>(first.size()) + first + on_the_wire(protocol.substr(std::min(first.size() + 1, protocol.size())));
+  return protocol.empty() ? ""
+                          : static_cast<char>(first.size()) + first +
+                                on_the_wire(protocol.substr(std::min(first.size() + 1, protocol.size())));
 }
 
 }  // namespace
 
 Tls::Tls(End end, TlsFiles files, Protocol protocol, runtime::LogSink* log)
-    : end_(end), files_(std::move(files)), protocol_(std::move(protocol)), alpn_(on_the_wire(protocol_.name)), log_(log) {}
+    : end_(end), files_(std::move(files)), protocol_(std::move(protocol)), alpn_(on_the_wire(protocol_.name)),
+      log_(log) {}
 
 runtime::Problems Tls::check(End end, const TlsFiles& files) {
   runtime::Problems problems;
@@ -126,11 +135,12 @@ Tls::Context Tls::load(runtime::Problems& problems) const {
   if (end_ == End::server)
     SSL_CTX_set_cert_verify_callback(
         raw, [](X509_STORE_CTX* chain, void* self) { return verify_peer(chain, self); }, const_cast<Tls*>(this));
-  // A sender that only writes, as in syslog, never reads TLS 1.3's tickets. Its close() then resets the connection and discards its unsent data.
-  // The clients that resume sessions speak HTTP, which has ALPN.
+  // A sender that only writes, as in syslog, never reads TLS 1.3's tickets. Its close() then resets the connection and
+  // discards its unsent data. The clients that resume sessions speak HTTP, which has ALPN.
   if (alpn_.empty()) SSL_CTX_set_num_tickets(raw, 0);
   if (!alpn_.empty()) {
-    SSL_CTX_set_alpn_protos(raw, reinterpret_cast<const unsigned char*>(alpn_.data()), static_cast<unsigned>(alpn_.size()));
+    SSL_CTX_set_alpn_protos(raw, reinterpret_cast<const unsigned char*>(alpn_.data()),
+                            static_cast<unsigned>(alpn_.size()));
     SSL_CTX_set_alpn_select_cb(raw, take_protocol, const_cast<std::string*>(&alpn_));
   }
   if (end_ == End::server || !files_.certificate_file.empty()) {
@@ -166,7 +176,8 @@ bool Tls::is_own(const x509_st* certificate) const {
 
 std::string public_key_of(const std::string& certificate_file) {
   const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(certificate_file.c_str(), "r"), BIO_free);
-  const std::unique_ptr<X509, decltype(&X509_free)> certificate(file ? PEM_read_bio_X509(file.get(), nullptr, no_password, nullptr) : nullptr, X509_free);
+  const std::unique_ptr<X509, decltype(&X509_free)>
+      certificate(file ? PEM_read_bio_X509(file.get(), nullptr, no_password, nullptr) : nullptr, X509_free);
   ERR_clear_error();
   unsigned char* der = nullptr;
   const int size = certificate ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate.get()), &der) : 0;
@@ -182,8 +193,8 @@ std::string Tls::stamp() const {
   for (auto* file : {&files_.certificate_file, &files_.key_file, &files_.ca_file}) {
     struct stat now {};
     if (file->empty() || ::stat(file->c_str(), &now) != 0) continue;
-    for (auto part : {static_cast<std::int64_t>(now.st_ino), static_cast<std::int64_t>(now.st_size), static_cast<std::int64_t>(now.st_mtim.tv_sec),
-                      static_cast<std::int64_t>(now.st_mtim.tv_nsec)})
+    for (auto part : {static_cast<std::int64_t>(now.st_ino), static_cast<std::int64_t>(now.st_size),
+                      static_cast<std::int64_t>(now.st_mtim.tv_sec), static_cast<std::int64_t>(now.st_mtim.tv_nsec)})
       all += std::to_string(part) + " ";
   }
   return all;
@@ -200,7 +211,8 @@ Tls::Context Tls::context() const {
   runtime::Problems problems;
   auto loaded = load(problems);
   if (!problems.empty()) {
-    log_->warning("the new TLS files can't be used; the previous ones remain in use", {{"error", problems.front().message}});
+    log_->warning("the new TLS files can't be used; the previous ones remain in use",
+                  {{"error", problems.front().message}});
     return current_;
   }
   log_->info("TLS files reloaded", {{"certificate", files_.certificate_file}, {"ca", files_.ca_file}});

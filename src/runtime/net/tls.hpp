@@ -20,13 +20,14 @@ namespace flexi::runtime::net {
 struct TlsFiles {
   std::string certificate_file{};  ///< chain shown to the peer; a server must have one
   std::string key_file{};
-  std::string ca_file{};  ///< who must have signed the peer's; empty: a client believes whom the system does, a server asks for none
-  bool verify = true;     ///< of a client: look at the server's certificate at all
+  /// Who must have signed the peer's; empty: a client believes whom the system does, a server asks for none.
+  std::string ca_file{};
+  bool verify = true;  ///< of a client: look at the server's certificate at all
 };
 
-/// Certificates and rules of one end: TLS 1.2 or later. The files are read again when they change; what can't be used then leaves
-/// the old ones in place. A client that is given a server's Tls calls that very server: it believes its certificate and no other,
-/// whatever name stands in it, and shows the same, which that server always takes.
+/// Certificates and rules of one end: TLS 1.2 or later. The files are read again when they change; what can't be used
+/// then leaves the old ones in place. A client that is given a server's Tls calls that very server: it believes its
+/// certificate and no other, whatever name stands in it, and shows the same, which that server always takes.
 /// Lifetime/threads: any thread; outlived by no Stream, as these share it
 class Tls {
  public:
@@ -40,7 +41,8 @@ class Tls {
   /// What is wrong with the files: `certificate_file`, `key_file` or `ca_file`, and what to do.
   static runtime::Problems check(End end, const TlsFiles& files);
   /// @return invalid_argument with the first of these
-  static core::Result<std::shared_ptr<const Tls>> make(End end, TlsFiles files, Protocol protocol, runtime::LogSink& log);
+  static core::Result<std::shared_ptr<const Tls>> make(End end, TlsFiles files, Protocol protocol,
+                                                       runtime::LogSink& log);
 
   End end() const { return end_; }
 
@@ -73,7 +75,7 @@ std::string public_key_of(const std::string& certificate_file);
 /// Whom a client wants to meet, where its endpoint alone does not say.
 struct Trust {
   std::shared_ptr<const Tls> tls{};  ///< for endpoints over TLS; a server's: of the very process that is called
-  std::string name{};                ///< in the certificate, and in what the peer is told of its own name; empty: the endpoint's host
+  std::string name{};  ///< in the certificate, and in what the peer is told of its own name; empty: the endpoint's host
 };
 
 }  // namespace flexi::runtime::net

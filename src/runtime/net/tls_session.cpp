@@ -39,7 +39,8 @@ std::string advice(long verified, const std::string& name) {
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return ": put its issuer in tls.ca_file or, if the connector has that option, in ?ca_file=";
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return ": put its issuer in tls.ca_file or, if the connector has that option, in ?ca_file=";
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH: return ": the certificate is not for " + name;
     case X509_V_ERR_CERT_HAS_EXPIRED: return ": it must be renewed there";
@@ -51,8 +52,8 @@ std::string advice(long verified, const std::string& name) {
 }  // namespace
 
 TlsSession::TlsSession(std::shared_ptr<const Tls> tls, Tls::End end, const std::string& name)
-    : tls_(std::move(tls)), ssl_(SSL_new(tls_->context().get())), from_socket_(BIO_new(BIO_s_mem())), to_socket_(BIO_new(BIO_s_mem())), in_(kLeastRead),
-      name_(name) {
+    : tls_(std::move(tls)), ssl_(SSL_new(tls_->context().get())), from_socket_(BIO_new(BIO_s_mem())),
+      to_socket_(BIO_new(BIO_s_mem())), in_(kLeastRead), name_(name) {
   auto* ssl = ssl_.get();
   SSL_set_bio(ssl, from_socket_, to_socket_);
   if (end == Tls::End::server) {
@@ -83,7 +84,9 @@ TlsSession::Step TlsSession::shake_hands() {
 
 std::string TlsSession::why() const {
   const bool serves = SSL_is_server(ssl_.get());
-  if (peer_is_plain_) return serves ? "the client speaks plain text, but this port requires TLS" : "the server speaks plain text on this port, not TLS";
+  if (peer_is_plain_)
+    return serves ? "the client speaks plain text, but this port requires TLS"
+                  : "the server speaks plain text on this port, not TLS";
   if (SSL_is_init_finished(ssl_.get())) return "the peer does not speak " + tls_->protocol_.name + " (ALPN)";
   const auto code = ERR_peek_last_error();
   const auto verified = SSL_get_verify_result(ssl_.get());
@@ -125,7 +128,8 @@ void TlsSession::encrypt(boost::asio::const_buffer bytes) {
   while (encrypted_ < std::min(bytes.size(), kEncryptedAhead)) {
     ERR_clear_error();
     const auto rest = bytes + encrypted_;
-    const int size = SSL_write(ssl_.get(), rest.data(), static_cast<int>(std::min<std::size_t>(rest.size(), kEncryptedAhead - encrypted_)));
+    const int size = SSL_write(ssl_.get(), rest.data(),
+                               static_cast<int>(std::min<std::size_t>(rest.size(), kEncryptedAhead - encrypted_)));
     if (size <= 0) return;
     encrypted_ += static_cast<std::size_t>(size);
   }

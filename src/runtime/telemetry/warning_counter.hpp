@@ -8,10 +8,12 @@
 
 namespace flexi::runtime {
 
-/// Lets a warning repeat without flooding the log: its first 16 occurrences are reported, and then the 32nd, the 64th and so on.
+/// Lets a warning repeat without flooding the log: its first 16 occurrences are reported, and then the 32nd, the 64th
+/// and so on.
 class WarningCounter {
  public:
-  /// Counts an occurrence. @return text for its warning, such as " (3 times now)", and empty for the first; none: it is not reported
+  /// Counts an occurrence. @return text for its warning, such as " (3 times now)", and empty for the first; none: it is
+  /// not reported
   std::optional<std::string> count() {
     if (++count_ > kAlwaysReported && !std::has_single_bit(count_)) return std::nullopt;
     return count_ == 1 ? "" : " (" + std::to_string(count_) + " times now)";

@@ -13,8 +13,8 @@
 
 namespace flexi::runtime {
 
-constexpr std::array kCellFormatFields{std::pair{"decimal", &CellOptions::decimal}, std::pair{"dates", &CellOptions::dates},
-                                       std::pair{"null", &CellOptions::null}};
+constexpr std::array kCellFormatFields{std::pair{"decimal", &CellOptions::decimal},
+                                       std::pair{"dates", &CellOptions::dates}, std::pair{"null", &CellOptions::null}};
 
 inline std::string cell_format_of(const CellOptions& options) {
   std::string format;

@@ -55,7 +55,10 @@ std::optional<std::string> parse_number(std::string_view text, char decimal) {
   const auto exponent = text;
   if ((whole.empty() && fraction.empty()) || !take_exponent(text) || !text.empty()) return std::nullopt;
   whole.erase(0, whole.find_first_not_of('0'));
-  return number.append(whole.empty() ? "0" : whole).append(fraction.empty() ? "" : ".").append(fraction).append(exponent);
+  return number.append(whole.empty() ? "0" : whole)
+      .append(fraction.empty() ? "" : ".")
+      .append(fraction)
+      .append(exponent);
 }
 
 unsigned number_of(std::string_view digits) {
@@ -73,7 +76,8 @@ std::string_view date_order(const std::array<std::string_view, 3>& parts, std::s
   return first > 12 || first == second ? "dmy" : second > 12 ? "mdy" : "";
 }
 
-/// "030426" or "03042026" with separators. Eight digits that do not end with a plausible year start with it, as in ISO 8601.
+/// "030426" or "03042026" with separators. Eight digits that do not end with a plausible year start with it, as in ISO
+/// 8601.
 std::string with_date_separators(std::string_view digits, std::string_view order) {
   const auto last = number_of(digits.substr(4));
   const std::size_t first = digits.size() == 8 && (order == "ymd" || last < 1300) ? 4 : 2;
@@ -84,12 +88,15 @@ std::string with_date_separators(std::string_view digits, std::string_view order
 
 void CellOptions::describe(OptionVisitor& v) {
   v.field("dates", dates, "The order of day, month and year in dates such as 03.04.2026: dmy, mdy or ymd");
-  v.field("decimal", decimal, "The decimal separator of numbers, a point or a comma; the other one may group thousands. strict refuses 1.234 as ambiguous");
+  v.field("decimal", decimal,
+          "The decimal separator of numbers, a point or a comma; the other one may group thousands. strict refuses "
+          "1.234 as ambiguous");
   v.field("null", null, "A text that means a missing value, such as n/a");
 }
 
 Result<void> CellOptions::check() const {
-  if (!dates.empty() && dates != "dmy" && dates != "mdy" && dates != "ymd") return core::invalid_argument("option dates must be dmy, mdy or ymd");
+  if (!dates.empty() && dates != "dmy" && dates != "mdy" && dates != "ymd")
+    return core::invalid_argument("option dates must be dmy, mdy or ymd");
   if (!decimal.empty() && decimal != "." && decimal != "," && decimal != "strict")
     return core::invalid_argument("option decimal must be a point, a comma or strict");
   return core::ok();
@@ -105,30 +112,36 @@ Result<std::string> read_number(std::string_view cell, const CellOptions& option
     return core::invalid_argument(number ? "is ambiguous (add ?decimal=, or ?decimal=. to name the decimal separator)"
                                          : "is not a number (if the comma is its decimal separator, add ?decimal=,)");
   if (number) return std::move(*number);
-  if (options.decimal == "," && parse_number(cell, '.')) return core::invalid_argument("has a decimal point, but ?decimal=, expects a comma");
-  if (cell.find_first_of("0123456789") != cell.npos || cell.size() > 20) return core::invalid_argument("is not a number");
+  if (options.decimal == "," && parse_number(cell, '.'))
+    return core::invalid_argument("has a decimal point, but ?decimal=, expects a comma");
+  if (cell.find_first_of("0123456789") != cell.npos || cell.size() > 20)
+    return core::invalid_argument("is not a number");
   return core::invalid_argument("is not a number (to load it as NULL, add ?null=" + std::string(cell) + ")");
 }
 
 Result<std::optional<std::string>> read_date(std::string_view cell, const CellOptions& options) {
   auto rest = trimmed(cell);
   auto time = rest;
-  if (const auto digits = take_digits(time); (digits.size() == 6 || digits.size() == 8) && (time.empty() || time.front() == ' ' || time.front() == 'T'))
+  if (const auto digits = take_digits(time);
+      (digits.size() == 6 || digits.size() == 8) && (time.empty() || time.front() == ' ' || time.front() == 'T'))
     return read_date(with_date_separators(digits, options.dates).append(time), options);
   std::array<std::string_view, 3> parts;
   for (auto& part : parts) {
     part = take_digits(rest);
     if (part.empty() || part.size() > 4) return std::optional<std::string>();
     if (&part == &parts.back()) break;
-    if (!take_prefix(rest, ".") && !take_prefix(rest, "/") && !take_prefix(rest, "-") && !rest.starts_with(' ')) return std::optional<std::string>();
+    if (!take_prefix(rest, ".") && !take_prefix(rest, "/") && !take_prefix(rest, "-") && !rest.starts_with(' '))
+      return std::optional<std::string>();
     take_prefix(rest, " ");
   }
   const auto order = date_order(parts, options.dates);
-  if (order.empty()) return core::invalid_argument("is an ambiguous date (add ?dates=dmy or ?dates=mdy to name its order)");
+  if (order.empty())
+    return core::invalid_argument("is an ambiguous date (add ?dates=dmy or ?dates=mdy to name its order)");
   auto year = number_of(parts[order.find('y')]);
   if (parts[order.find('y')].size() <= 2) year += year < 70 ? 2000 : 1900;
   const auto month = number_of(parts[order.find('m')]), day = number_of(parts[order.find('d')]);
-  if (month > 12 || day > 31 || !(std::chrono::year(static_cast<int>(year)) / std::chrono::month(month) / std::chrono::day(day)).ok())
+  if (month > 12 || day > 31 ||
+      !(std::chrono::year(static_cast<int>(year)) / std::chrono::month(month) / std::chrono::day(day)).ok())
     return core::invalid_argument("is not a date in the order " + std::string(order));
   std::array<char, 40> text{};
   std::snprintf(text.data(), text.size(), "%04u-%02u-%02u", year, month, day);
@@ -140,7 +153,8 @@ std::string cell_problem(std::string_view column, std::string_view value, std::s
   std::string text = "column ";
   append_json_string(text, column);
   text += ": ";
-  append_json_string(text, value.size() <= kMaxShownBytes ? std::string(value) : std::string(value.substr(0, kMaxShownBytes)) + "…");
+  append_json_string(text, value.size() <= kMaxShownBytes ? std::string(value)
+                                                          : std::string(value.substr(0, kMaxShownBytes)) + "…");
   return text.append(" ").append(problem);
 }
 

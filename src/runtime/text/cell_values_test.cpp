@@ -32,7 +32,8 @@ TEST(CellValues, AnAmbiguousNumberIsRefused) {
   EXPECT_THAT(cell_number("1,234"), HasSubstr("ambiguous"));
   EXPECT_THAT(cell_number("1,50"), HasSubstr("?decimal=,"));
   EXPECT_THAT(cell_number("n/a"), HasSubstr("?null=n/a"));
-  for (const auto* cell : {"1.5", "0.123"}) EXPECT_EQ(cell_number(cell, ","), "has a decimal point, but ?decimal=, expects a comma") << cell;
+  for (const auto* cell : {"1.5", "0.123"})
+    EXPECT_EQ(cell_number(cell, ","), "has a decimal point, but ?decimal=, expects a comma") << cell;
   for (const auto* cell : {"1.23.456", "1,2,3", "1e"}) EXPECT_EQ(cell_number(cell, ","), "is not a number") << cell;
 }
 
@@ -42,7 +43,8 @@ TEST(CellValues, ADateNeedsItsOrderUnlessOnlyOneFits) {
   EXPECT_EQ(cell_date("2026/4/3", "dmy"), "2026-04-03");
   EXPECT_EQ(cell_date("25. 12. 2026"), "2026-12-25");
   EXPECT_EQ(cell_date("12/25/2026"), "2026-12-25");
-  for (const auto* cell : {"03.04.2026", "25.12.26", "03 04 2026"}) EXPECT_THAT(cell_date(cell), HasSubstr("ambiguous")) << cell;
+  for (const auto* cell : {"03.04.2026", "25.12.26", "03 04 2026"})
+    EXPECT_THAT(cell_date(cell), HasSubstr("ambiguous")) << cell;
   EXPECT_THAT(cell_date("31.02.2026"), HasSubstr("not a date"));
   EXPECT_THAT(cell_date("12/25/2026", "dmy"), HasSubstr("not a date"));
   EXPECT_EQ(cell_date("3 April 2026"), "other");

@@ -11,8 +11,10 @@ namespace flexi::runtime {
 namespace {
 
 /// By how their names begin: iconv knows hundreds, some of which have cost others dearly.
-constexpr std::string_view kOneByte[] = {"iso-8859-", "iso8859-", "iso_8859-", "latin", "windows-125", "cp125", "koi8-"};
-constexpr std::string_view kManyBytes[] = {"shift_jis", "shift-jis", "sjis", "euc-jp", "euc-kr", "gb2312", "gbk", "gb18030", "big5"};
+constexpr std::string_view kOneByte[] = {"iso-8859-",   "iso8859-", "iso_8859-", "latin",
+                                         "windows-125", "cp125",    "koi8-"};
+constexpr std::string_view kManyBytes[] = {"shift_jis", "shift-jis", "sjis",    "euc-jp", "euc-kr",
+                                           "gb2312",    "gbk",       "gb18030", "big5"};
 
 bool begins_as_one_of(std::span<const std::string_view> names, std::string_view name) {
   return std::any_of(names.begin(), names.end(), [name](auto known) { return name.starts_with(known); });
@@ -25,7 +27,9 @@ struct Converter {
   }
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
-  bool known() const { return handle != reinterpret_cast<iconv_t>(-1); }  // NOLINT(performance-no-int-to-ptr): as POSIX has it
+  bool known() const {
+    return handle != reinterpret_cast<iconv_t>(-1);
+  }  // NOLINT(performance-no-int-to-ptr): as POSIX has it
   const iconv_t handle;
 };
 
@@ -41,7 +45,8 @@ core::Result<std::string> to_utf8(std::string_view bytes, const std::string& cha
   auto* in = const_cast<char*>(bytes.data());
   auto* out = text.data();
   std::size_t left = bytes.size(), room = text.size();
-  if (iconv(converter.handle, &in, &left, &out, &room) == static_cast<std::size_t>(-1)) return core::invalid_argument("the body is not valid " + charset);
+  if (iconv(converter.handle, &in, &left, &out, &room) == static_cast<std::size_t>(-1))
+    return core::invalid_argument("the body is not valid " + charset);
   text.resize(text.size() - room);
   return text;
 }

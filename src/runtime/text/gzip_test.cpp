@@ -9,7 +9,8 @@ namespace {
 using namespace std::string_literals;
 
 TEST(Gzip, RoundTrips) {
-  for (const auto& bytes : {""s, "a"s, std::string(100'000, 'z')}) EXPECT_EQ(gunzip(gzip(bytes), 100'000).value(), bytes);
+  for (const auto& bytes : {""s, "a"s, std::string(100'000, 'z')})
+    EXPECT_EQ(gunzip(gzip(bytes), 100'000).value(), bytes);
 }
 
 TEST(Gzip, ABombIsNotUnpacked) {
@@ -24,7 +25,8 @@ TEST(Gzip, ABombIsNotUnpacked) {
 
 TEST(Gzip, GarbageIsRefused) {
   const auto good = gzip(std::string(5000, 'x'));
-  for (const auto& bad : {""s, "garbage"s, good.substr(0, good.size() - 1), good.substr(0, 12), good + "x"}) EXPECT_FALSE(gunzip(bad, 1 << 20)) << bad.size();
+  for (const auto& bad : {""s, "garbage"s, good.substr(0, good.size() - 1), good.substr(0, 12), good + "x"})
+    EXPECT_FALSE(gunzip(bad, 1 << 20)) << bad.size();
 }
 
 TEST(Gzip, WhatHttpCallsDeflateIsUnpackedToo) {

@@ -16,6 +16,8 @@ inline std::string to_hex(std::span<const std::uint8_t> bytes) {
     for (auto half : {byte >> 4, byte & 15}) text += "0123456789abcdef"[half];
   return text;
 }
-inline std::string to_hex(std::string_view bytes) { return to_hex(std::span(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size())); }
+inline std::string to_hex(std::string_view bytes) {
+  return to_hex(std::span(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()));
+}
 
 }  // namespace flexi::runtime

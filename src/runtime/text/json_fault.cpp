@@ -26,8 +26,10 @@ std::string cause(std::string_view text, std::size_t at, const boost::system::er
   const auto last = text.substr(0, at).find_last_not_of(kJsonBlanks);
   if (found.empty() || error == json::error::incomplete) return "the text ends too soon";
   if (!error) return "unexpected data after the value";
-  if (kJsonBlanks.find(found.front()) != kJsonBlanks.npos) return "a line break or tab in a string must be written as \\n or \\t";
-  if ((found == "}" || found == "]") && last != text.npos && text[last] == ',') return "a comma before " + std::string(found) + " is not allowed";
+  if (kJsonBlanks.find(found.front()) != kJsonBlanks.npos)
+    return "a line break or tab in a string must be written as \\n or \\t";
+  if ((found == "}" || found == "]") && last != text.npos && text[last] == ',')
+    return "a comma before " + std::string(found) + " is not allowed";
   for (std::string_view quote : {"'", "\xE2\x80\x9C", "\xE2\x80\x9D", "\xE2\x80\x9E", "\xE2\x80\x98", "\xE2\x80\x99"})
     if (found == quote) return "strings must be quoted with \", not with " + std::string(found);
   return "unexpected " + std::string(found);

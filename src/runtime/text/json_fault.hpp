@@ -6,8 +6,8 @@
 
 namespace flexi::runtime {
 
-/// Where a text stops being one JSON value, and by what: "line 3, column 14: a comma before } is not allowed". Of the text no more than one
-/// character is repeated. Slower than a parser: for what one has refused.
+/// Where a text stops being one JSON value, and by what: "line 3, column 14: a comma before } is not allowed". Of the
+/// text no more than one character is repeated. Slower than a parser: for what one has refused.
 /// @return empty where nothing is wrong
 std::string json_fault(std::string_view text);
 

@@ -11,7 +11,8 @@ struct JsonMember {
   enum class Kind { null, string, scalar, array, object };
   std::string_view name;
   Kind kind = Kind::null;
-  std::string_view text{};  ///< of a string its characters; of anything else its JSON, so that numbers keep their digits
+  /// Of a string its characters; of anything else its JSON, so that numbers keep their digits.
+  std::string_view text{};
 };
 
 /// Splits one JSON object after another into its members, reusing its buffers.

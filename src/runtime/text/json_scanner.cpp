@@ -19,7 +19,9 @@ constexpr std::size_t kUnicodeEscapeBytes = 6;
 
 bool starts_json_number(char c) { return c == '-' || (c >= '0' && c <= '9'); }
 bool continues_json_number(char c) { return starts_json_number(c) || c == '.' || c == 'e' || c == 'E' || c == '+'; }
-bool starts_with_unicode_escape(std::string_view text) { return text.size() >= kUnicodeEscapeBytes && text.starts_with("\\u"); }
+bool starts_with_unicode_escape(std::string_view text) {
+  return text.size() >= kUnicodeEscapeBytes && text.starts_with("\\u");
+}
 
 /// Takes a whole run of them, because two may be a surrogate pair.
 void take_unicode_escapes(std::string& out, std::string_view& escaped) {
@@ -112,7 +114,8 @@ std::string_view json_value_at(std::string_view json, std::size_t at) {
   json.remove_prefix(at);
   if (json.front() == '"') return json.substr(0, closing_quote(json, 1) + 1);
   if (json.front() == ':') return json.substr(0, 1);
-  if (json.front() != '{' && json.front() != '[') return json.substr(0, std::max<std::size_t>(json_scalar_end(json, 0), 1));
+  if (json.front() != '{' && json.front() != '[')
+    return json.substr(0, std::max<std::size_t>(json_scalar_end(json, 0), 1));
   const auto size = JsonFrames().measure(json);
   return size == 0 ? json : json.substr(0, size);
 }

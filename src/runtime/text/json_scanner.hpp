@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds the boundaries of tokens in JSON text, for callers that need positions or the original spelling. To read values, use JsonMembers or simdjson.
-// Nothing here validates: on text that is not JSON, a function stays within the text, but its result may be meaningless. Source: RFC 8259
+// Finds the boundaries of tokens in JSON text, for callers that need positions or the original spelling. To read
+// values, use JsonMembers or simdjson. Nothing here validates: on text that is not JSON, a function stays within the
+// text, but its result may be meaningless. Source: RFC 8259
 
 #include <cstddef>
 #include <string>
@@ -23,7 +24,8 @@ inline std::string_view without_trailing_space(std::string_view json) {
 void append_without_whitespace(std::string& out, std::string_view json);
 
 /// @param at inside a string, and not inside an escape
-/// @return the position of its closing quote; if there is none, the position at or after json.size() where a scan of more text resumes
+/// @return the position of its closing quote; if there is none, the position at or after json.size() where a scan of
+/// more text resumes
 inline std::size_t closing_quote(std::string_view json, std::size_t at) {
   for (; at < json.size() && json[at] != '"'; ++at)
     if (json[at] == '\\') [[unlikely]]
@@ -31,7 +33,8 @@ inline std::size_t closing_quote(std::string_view json, std::size_t at) {
   return at;
 }
 
-/// Appends the characters of a string, which never take more bytes than `escaped`. @param escaped the text between its quotes
+/// Appends the characters of a string, which never take more bytes than `escaped`. @param escaped the text between its
+/// quotes
 void append_unescaped(std::string& out, std::string_view escaped);
 
 /// The length of the number that `text` begins with; 0 if it is missing or malformed.
@@ -75,7 +78,8 @@ std::string_view json_value_at(std::string_view json, std::size_t at);
 class JsonFrames {
  public:
   /// @param bytes all that has arrived since the last frame; may be longer each time
-  /// @return the size of the first frame with the whitespace before it; 0: it has not ended yet. A byte that opens no bracket is a frame too
+  /// @return the size of the first frame with the whitespace before it; 0: it has not ended yet. A byte that opens no
+  /// bracket is a frame too
   std::size_t measure(std::string_view bytes);
 
  private:

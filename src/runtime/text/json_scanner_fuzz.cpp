@@ -18,7 +18,8 @@ void require(bool condition) {
 void check_frames(std::string_view text) {
   JsonFrames frames;
   std::size_t size = 0;
-  for (std::size_t arrived = 0; size == 0 && arrived <= text.size(); ++arrived) size = frames.measure(text.substr(0, arrived));
+  for (std::size_t arrived = 0; size == 0 && arrived <= text.size(); ++arrived)
+    size = frames.measure(text.substr(0, arrived));
   require(size == JsonFrames().measure(text));
 }
 
@@ -41,7 +42,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   for (std::size_t at = 0; at < size;) {
     const auto value = json_value_at(text, at);
-    require(!value.empty() && (!is_valid || is_json_space(value.front()) || value == without_trailing_space(text.substr(at))));
+    require(!value.empty() &&
+            (!is_valid || is_json_space(value.front()) || value == without_trailing_space(text.substr(at))));
     at += value.size();
   }
   std::string characters, compact;

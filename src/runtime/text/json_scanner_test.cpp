@@ -45,8 +45,11 @@ class GeneratedJson {
   void add_string() {
     std::string literal = "\"";
     for (auto count = random_() % 12; count > 0; --count)
-      literal += pick({"a",   " ",   "-1",  "{",   "}",   "[",   "]",  ",",       ":",       "é",       "u0041",   "\\\"",          "\\\\",
-                       "\\/", "\\b", "\\f", "\\n", "\\r", "\\t", "😀", "\\u0000", "\\u0022", "\\u005C", "\\ufeff", "\\ud83d\\uDE00"});
+      literal += pick({"a",       " ",       "-1",      "{",       "}",
+                       "[",       "]",       ",",       ":",       "é",
+                       "u0041",   "\\\"",    "\\\\",    "\\/",     "\\b",
+                       "\\f",     "\\n",     "\\r",     "\\t",     "😀",
+                       "\\u0000", "\\u0022", "\\u005C", "\\ufeff", "\\ud83d\\uDE00"});
     add_token(literal + '"');
   }
 
@@ -127,7 +130,8 @@ TEST(JsonScanner, FramesDoNotDependOnHowBytesArrive) {
   JsonFrames frames;
   for (unsigned seed = 0; seed < kGeneratedDocuments; ++seed) {
     const auto text = GeneratedJson(seed).text;
-    for (std::size_t size = 0; size < text.size(); size += 1 + seed % 5) ASSERT_EQ(frames.measure({text.data(), size}), 0) << text;
+    for (std::size_t size = 0; size < text.size(); size += 1 + seed % 5)
+      ASSERT_EQ(frames.measure({text.data(), size}), 0) << text;
     ASSERT_EQ(frames.measure(text + text), text.size()) << text;
   }
   for (const auto* stray : {" x{}", " \"a\"", " }{"}) EXPECT_EQ(frames.measure(stray), 2);
@@ -145,11 +149,13 @@ TEST(JsonScanner, NumbersFollowTheGrammar) {
 }
 
 std::string random_object(std::mt19937& random, int depth) {
-  constexpr std::array kTexts{R"("a")", R"("\u0061")", R"("A")", R"("")", R"("}")", R"("{\"a\":")", R"("\\")", R"("é")", R"("\u00e9")"};
+  constexpr std::array kTexts{R"("a")",       R"("\u0061")", R"("A")", R"("")",      R"("}")",
+                              R"("{\"a\":")", R"("\\")",     R"("é")", R"("\u00e9")"};
   std::string members;
   for (auto count = random() % 4; count > 0; --count) {
     members.append(members.empty() ? "" : ",").append(kTexts[random() % kTexts.size()]).append(" :[");
-    members.append(depth > 0 && random() % 2 == 0 ? random_object(random, depth - 1) : kTexts[random() % kTexts.size()]).append("]");
+    members.append(depth > 0 && random() % 2 == 0 ? random_object(random, depth - 1) : kTexts[random() % kTexts.size()])
+        .append("]");
   }
   return "{" + members + "}";
 }

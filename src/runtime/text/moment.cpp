@@ -44,7 +44,8 @@ Clock read_clock(std::string_view text) {
   Clock clock{std::string(text.substr(0, zone)), std::string(trimmed(text.substr(zone)))};
   if (clock.time.size() == 5) clock.time += ":00";
   if (clock.offset.empty()) return clock;
-  if (clock.offset.front() >= '0' && clock.offset.front() <= '9') clock.offset.insert(0, 1, '+');  // a URL's "+" is a blank
+  // A URL's "+" is a blank.
+  if (clock.offset.front() >= '0' && clock.offset.front() <= '9') clock.offset.insert(0, 1, '+');
   if (clock.offset.size() == 3) clock.offset += ":00";
   if (clock.offset.size() == 5) clock.offset.insert(3, 1, ':');
   return clock;
@@ -55,7 +56,8 @@ core::Result<Moment> read_date(std::string_view text, Zone zone) {
   const bool has_clock = text.size() > kDate + 1 && (text[kDate] == 'T' || text[kDate] == 't' || text[kDate] == ' ');
   if (!has_clock && text.size() > kDate) return core::invalid_argument("");
   const auto clock = has_clock ? read_clock(text.substr(kDate + 1)) : Clock{"00:00:00", ""};
-  FLEXI_TRY(const auto time, core::parse_rfc3339(date + "T" + clock.time + (clock.offset.empty() ? "Z" : clock.offset)));
+  FLEXI_TRY(const auto time,
+            core::parse_rfc3339(date + "T" + clock.time + (clock.offset.empty() ? "Z" : clock.offset)));
   if (!clock.offset.empty()) return Moment{time};
   return Moment{off_the_clock(time, zone), true};
 }
@@ -73,9 +75,12 @@ core::Result<Moment> parse_moment(std::string_view given, Timestamp now, Zone zo
   const auto span = trimmed(word.ends_with("ago") ? text.substr(0, text.size() - 3) : text);
   if (const auto ago = parse_duration(span); ago && !number_without_unit(span)) return Moment{now - *ago};
   if (auto moment = read_date(text, zone)) return moment;
-  return core::invalid_argument("a time must look like 2026-11-24T09:30:00Z (RFC 3339), 2026-11-24, 1h (ago), today or yesterday");
+  return core::invalid_argument(
+      "a time must look like 2026-11-24T09:30:00Z (RFC 3339), 2026-11-24, 1h (ago), today or yesterday");
 }
 
-std::string told_as_utc(std::string_view name, Timestamp time) { return std::string(name) + " is taken as UTC: " + core::to_rfc3339(time); }
+std::string told_as_utc(std::string_view name, Timestamp time) {
+  return std::string(name) + " is taken as UTC: " + core::to_rfc3339(time);
+}
 
 }  // namespace flexi::runtime

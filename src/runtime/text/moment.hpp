@@ -17,7 +17,8 @@ struct Moment {
 
 enum class Zone { utc, local };
 
-/// "2026-11-24T09:30:00+01:00", whose plus a URL may have made a blank; less of it ("2026-11-24 09:30"); "1h", before `now`; "now", "today", "yesterday".
+/// "2026-11-24T09:30:00+01:00", whose plus a URL may have made a blank; less of it ("2026-11-24 09:30"); "1h", before
+/// `now`; "now", "today", "yesterday".
 /// @param zone of a time that names none
 /// @return invalid_argument that says what would be right
 core::Result<Moment> parse_moment(std::string_view text, core::Timestamp now, Zone zone = Zone::utc);

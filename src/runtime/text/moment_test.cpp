@@ -13,7 +13,8 @@ const core::Timestamp kNow = core::parse_rfc3339("2026-11-24T09:30:00Z").value()
 
 std::string read(const char* text, Zone zone = Zone::utc) {
   const auto moment = parse_moment(text, kNow, zone);
-  return moment ? core::to_rfc3339(moment.value().time).substr(0, 19) + (moment.value().without_zone ? " without" : "") : "";
+  return moment ? core::to_rfc3339(moment.value().time).substr(0, 19) + (moment.value().without_zone ? " without" : "")
+                : "";
 }
 
 TEST(Moment, AsPeopleAndUrlsWriteIt) {
@@ -31,7 +32,8 @@ TEST(Moment, AsPeopleAndUrlsWriteIt) {
       {"Today", "2026-11-24T00:00:00 without"},
       {"yesterday", "2026-11-23T00:00:00 without"}};
   for (auto& [text, time] : table) EXPECT_EQ(read(text), time) << text;
-  for (const char* wrong : {"", "soon", "30", "1764000000", "24.11.2026", "11/24/2026", "2026-13-01", "2026-11-24T", "2026-11-24T25:00", "2026-11-24x", "9:30"})
+  for (const char* wrong : {"", "soon", "30", "1764000000", "24.11.2026", "11/24/2026", "2026-13-01", "2026-11-24T",
+                            "2026-11-24T25:00", "2026-11-24x", "9:30"})
     EXPECT_EQ(read(wrong), "") << wrong;
 }
 

@@ -23,7 +23,8 @@ inline std::uint64_t murmur64(std::string_view bytes, std::uint64_t seed = 0) {
   return mix(mix(hash) * kMultiplier);
 }
 
-/// The hash in the names of copy folders and long queues. It equals libstdc++'s std::hash, which made the first such names, on any standard library.
+/// The hash in the names of copy folders and long queues. It equals libstdc++'s std::hash, which made the first such
+/// names, on any standard library.
 inline std::uint64_t name_hash(std::string_view name) { return murmur64(name, 0xc70f6907); }
 
 }  // namespace flexi::runtime

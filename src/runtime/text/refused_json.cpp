@@ -9,7 +9,12 @@ std::string to_json(const core::RefusedRecipients& refused) {
   if (refused.empty()) return {};
   JsonWriter json;
   json.begin_array();
-  for (const auto& one : refused) json.begin_object().field("address", one.address).field("answer", one.answer).field("waiting", one.waiting).end_object();
+  for (const auto& one : refused)
+    json.begin_object()
+        .field("address", one.address)
+        .field("answer", one.answer)
+        .field("waiting", one.waiting)
+        .end_object();
   return json.end_array().take();
 }
 
@@ -27,7 +32,9 @@ core::RefusedRecipients read_refused(std::string_view json) {
   return refused;
 }
 
-std::string refused_data(const core::RefusedRecipients& refused) { return refused.empty() ? std::string() : "{\"refused\":" + to_json(refused) + "}"; }
+std::string refused_data(const core::RefusedRecipients& refused) {
+  return refused.empty() ? std::string() : "{\"refused\":" + to_json(refused) + "}";
+}
 
 void write_refused(JsonWriter& json, const core::RefusedRecipients& refused) {
   if (!refused.empty()) json.key("refused").raw(to_json(refused));

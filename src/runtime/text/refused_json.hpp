@@ -9,7 +9,8 @@
 
 namespace flexi::runtime {
 
-/// [{"address":"…","answer":"…","waiting":false}], as answers, receipts and the ledgers of sent mails have it; "" for nobody.
+/// [{"address":"…","answer":"…","waiting":false}], as answers, receipts and the ledgers of sent mails have it; "" for
+/// nobody.
 std::string to_json(const core::RefusedRecipients& refused);
 /// to_json() read back. What is not understood is nobody: it is for people to read, and newer versions may say more.
 core::RefusedRecipients read_refused(std::string_view json);

@@ -27,13 +27,15 @@ const std::uint8_t* utf8(std::string_view text) { return reinterpret_cast<const 
 
 void fold_ascii(std::string_view text, std::string& out) {
   out.resize(text.size());
-  std::transform(text.begin(), text.end(), out.begin(), [](char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c | 0x20 : c); });
+  std::transform(text.begin(), text.end(), out.begin(),
+                 [](char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c | 0x20 : c); });
 }
 
-/// Marks that are put on letters of any script, not those that are letters' parts in one. Source: Unicode, "Combining Diacritical Marks" and its extensions
+/// Marks that are put on letters of any script, not those that are letters' parts in one. Source: Unicode, "Combining
+/// Diacritical Marks" and its extensions
 bool is_accent(ucs4_t c) {
-  return (c >= 0x300 && c <= 0x36f) || (c >= 0x1ab0 && c <= 0x1aff) || (c >= 0x1dc0 && c <= 0x1dff) || (c >= 0x20d0 && c <= 0x20ff) ||
-         (c >= 0xfe20 && c <= 0xfe2f);
+  return (c >= 0x300 && c <= 0x36f) || (c >= 0x1ab0 && c <= 0x1aff) || (c >= 0x1dc0 && c <= 0x1dff) ||
+         (c >= 0x20d0 && c <= 0x20ff) || (c >= 0xfe20 && c <= 0xfe2f);
 }
 
 /// Of text that is decomposed. @return its new size
@@ -53,7 +55,8 @@ std::size_t remove_accents(std::uint8_t* text, std::size_t size) {
 
 bool is_letter(ucs4_t c) {
   if (c < 0x80) return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-  return ::uc_is_general_category_withtable(c, UC_CATEGORY_MASK_L | UC_CATEGORY_MASK_M | UC_CATEGORY_MASK_N | UC_CATEGORY_MASK_Co);
+  return ::uc_is_general_category_withtable(c, UC_CATEGORY_MASK_L | UC_CATEGORY_MASK_M | UC_CATEGORY_MASK_N |
+                                                   UC_CATEGORY_MASK_Co);
 }
 bool is_blank(ucs4_t c) { return c <= 0x20 || c == 0x7f || (c >= 0x80 && ::uc_is_property_white_space(c)); }
 
@@ -93,7 +96,9 @@ std::string_view without_punctuation(std::string_view text) {
   return text;
 }
 
-bool contains(std::string_view text, std::string_view part) { return ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr; }
+bool contains(std::string_view text, std::string_view part) {
+  return ::memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
+}
 
 /// Whether `text` begins with the words, whole, with nothing but punctuation between.
 bool begins_with_words(std::string_view text, const SearchTerms::Term& term) {
@@ -118,7 +123,8 @@ bool holds(std::string_view text, const SearchTerms::Term& term) {
 }  // namespace
 
 void fold(std::string_view text, std::string& out) {
-  if (std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; })) return fold_ascii(text, out);
+  if (std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; }))
+    return fold_ascii(text, out);
   std::size_t size = 0;
   const Text decomposed(::u8_casefold(utf8(text), text.size(), nullptr, UNINORM_NFD, nullptr, &size));
   if (!decomposed) return fold_ascii(text, out);
@@ -162,12 +168,14 @@ core::Result<SearchTerms> SearchTerms::parse(std::string_view query) {
     if (!words.empty() && words.front() != text) term.words = std::move(words);
     terms.terms_.push_back(std::move(term));
   }
-  if (terms.terms_.size() > kMaxTerms) return core::invalid_argument("q may contain at most " + std::to_string(kMaxTerms) + " words");
+  if (terms.terms_.size() > kMaxTerms)
+    return core::invalid_argument("q may contain at most " + std::to_string(kMaxTerms) + " words");
   return terms;
 }
 
 bool SearchTerms::match(std::string_view name, std::string_view data) const {
-  return std::all_of(terms_.begin(), terms_.end(), [&](const Term& term) { return holds(name, term) || holds(data, term); });
+  return std::all_of(terms_.begin(), terms_.end(),
+                     [&](const Term& term) { return holds(name, term) || holds(data, term); });
 }
 
 }  // namespace flexi::runtime

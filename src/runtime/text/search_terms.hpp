@@ -10,8 +10,8 @@
 
 namespace flexi::runtime {
 
-/// `text` as searches compare it, into `out`, whose memory is used again: without case, and without accents however they are written. What is no
-/// UTF-8 loses the case of its ASCII letters only.
+/// `text` as searches compare it, into `out`, whose memory is used again: without case, and without accents however
+/// they are written. What is no UTF-8 loses the case of its ASCII letters only.
 void fold(std::string_view text, std::string& out);
 inline std::string folded(std::string_view text) {
   std::string out;
@@ -19,12 +19,13 @@ inline std::string folded(std::string_view text) {
   return out;
 }
 
-/// Splits folded text into characters, each with the small letters that fold() makes it of: for who must say the same as a regular expression.
+/// Splits folded text into characters, each with the small letters that fold() makes it of: for who must say the same
+/// as a regular expression.
 std::vector<std::pair<std::string, std::string>> letters_of(std::string_view folded);
 
-/// What somebody looks for: the terms between the blanks of a query, in any order. Each must stand somewhere in an entry's name or in its data, also
-/// within a word. The words of a term with punctuation (foo-bar) are found with other punctuation between them, too, side by side and whole;
-/// behind the last of them a * stands for more of it.
+/// What somebody looks for: the terms between the blanks of a query, in any order. Each must stand somewhere in an
+/// entry's name or in its data, also within a word. The words of a term with punctuation (foo-bar) are found with other
+/// punctuation between them, too, side by side and whole; behind the last of them a * stands for more of it.
 class SearchTerms {
  public:
   struct Term {

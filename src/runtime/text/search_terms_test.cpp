@@ -40,7 +40,8 @@ TEST(SearchTerms, AreFoundWhereWordsHaveNoBlanks) {
 
 TEST(SearchTerms, FindWordsWithOtherPunctuationBetweenThem) {
   for (auto text : {"foo-bar", "a foo.bar", "(Foo, Bar)", "foo bar"}) EXPECT_TRUE(finds("foo-bar", text)) << text;
-  for (auto text : {"bar foo", "foo x bar", "xfoo bar", "foo barx", "foobar"}) EXPECT_FALSE(finds("foo-bar", text)) << text;
+  for (auto text : {"bar foo", "foo x bar", "xfoo bar", "foo barx", "foobar"})
+    EXPECT_FALSE(finds("foo-bar", text)) << text;
   EXPECT_TRUE(finds("xfoo-ba", "xfoo-bar")) << "as it stands it may be a part";
   EXPECT_TRUE(finds("foo-ba*", "foo bar"));
   EXPECT_TRUE(finds("ba*", "foo bar"));

@@ -39,30 +39,35 @@ core::Result<std::string> read_bytes(const std::string& named, std::size_t max_b
     in.read(bytes.data() + size, kReadBytes);
     bytes.resize(size + static_cast<std::size_t>(in.gcount()));
   }
-  if (!in.is_open() || in.bad()) return core::unavailable(file + " can't be read: " + ::strerror(errno != 0 ? errno : EIO));
-  if (bytes.size() > max_bytes) return core::invalid_argument(file + " is larger than " + std::to_string(max_bytes) + " bytes");
+  if (!in.is_open() || in.bad())
+    return core::unavailable(file + " can't be read: " + ::strerror(errno != 0 ? errno : EIO));
+  if (bytes.size() > max_bytes)
+    return core::invalid_argument(file + " is larger than " + std::to_string(max_bytes) + " bytes");
   return bytes;
 }
 
 /// Nearly any bytes at random can be read as UTF-16, but hardly as letters that people type.
 bool is_typed(std::string_view utf8) {
-  return std::count_if(utf8.begin(), utf8.end(), [](unsigned char c) { return c >= 0x20 && c < 0x7f; }) * 2 > static_cast<std::ptrdiff_t>(utf8.size());
+  return std::count_if(utf8.begin(), utf8.end(), [](unsigned char c) { return c >= 0x20 && c < 0x7f; }) * 2 >
+         static_cast<std::ptrdiff_t>(utf8.size());
 }
 
 core::Result<std::string> to_utf8(std::string bytes, OtherBytes others) {
   const auto start = start_of_text(bytes);
   if (start.encoding != Encoding::utf8) {
     std::string text;
-    const auto whole = start.mark_bytes + append_utf16(text, std::string_view(bytes).substr(start.mark_bytes), start.encoding);
+    const auto whole =
+        start.mark_bytes + append_utf16(text, std::string_view(bytes).substr(start.mark_bytes), start.encoding);
     if (whole == bytes.size()) return text;
-    return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " + hex(bytes[whole]) +
-                                  " is not valid in it: save it as UTF-8");
+    return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " +
+                                  hex(bytes[whole]) + " is not valid in it: save it as UTF-8");
   }
   bytes.erase(0, start.mark_bytes);
   const auto* wrong = others == OtherBytes::keep ? nullptr : ::u8_check(bytes_of(bytes), bytes.size());
   if (!wrong) return bytes;
   const auto at = static_cast<std::size_t>(wrong - bytes_of(bytes));
-  return core::invalid_argument(place_in(bytes, at) + ": the byte " + hex(bytes[at]) + " is not valid UTF-8: save the text as UTF-8");
+  return core::invalid_argument(place_in(bytes, at) + ": the byte " + hex(bytes[at]) +
+                                " is not valid UTF-8: save the text as UTF-8");
 }
 
 std::string_view without_ends(std::string_view text, std::string_view before, std::string_view behind) {
@@ -83,7 +88,8 @@ TextStart start_of_text(std::string_view bytes) {
 std::size_t append_utf16(std::string& utf8, std::string_view bytes, Encoding encoding) {
   std::size_t at = 0;
   while (at + 2 <= bytes.size()) {
-    const std::uint16_t units[] = {unit_at(bytes, at, encoding), at + 4 <= bytes.size() ? unit_at(bytes, at + 2, encoding) : std::uint16_t{0}};
+    const std::uint16_t units[] = {unit_at(bytes, at, encoding),
+                                   at + 4 <= bytes.size() ? unit_at(bytes, at + 2, encoding) : std::uint16_t{0}};
     ucs4_t character = 0;
     const int used = ::u16_mbtoucr(&character, units, at + 4 <= bytes.size() ? 2 : 1);
     if (used <= 0) break;
@@ -106,7 +112,8 @@ std::string place_in(std::string_view text, std::size_t offset) {
   const auto before = text.substr(0, offset);
   const auto line = before.substr(before.rfind('\n') + 1);  // npos + 1 is 0
   const auto characters = std::count_if(line.begin(), line.end(), [](unsigned char c) { return (c & 0xc0) != 0x80; });
-  return "line " + std::to_string(std::count(before.begin(), before.end(), '\n') + 1) + ", column " + std::to_string(characters + 1);
+  return "line " + std::to_string(std::count(before.begin(), before.end(), '\n') + 1) + ", column " +
+         std::to_string(characters + 1);
 }
 
 core::Result<std::string> read_text_file(const std::string& file, std::size_t max_bytes, OtherBytes others) {

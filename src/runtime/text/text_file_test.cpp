@@ -36,8 +36,9 @@ class TextFile : public tests::FolderTest {
 TEST_F(TextFile, IsTheSameHoweverAnEditorSavedIt) {
   const std::string text = "naïve 🦀\nsecond";
   const std::u16string wide = u"naïve 🦀\nsecond";
-  for (auto& bytes : {text, "\xEF\xBB\xBF" + text, "\xFF\xFE" + utf16(wide, Encoding::utf16_le), "\xFE\xFF" + utf16(wide, Encoding::utf16_be),
-                      utf16(wide, Encoding::utf16_le), utf16(wide, Encoding::utf16_be)}) {
+  for (auto& bytes : {text, "\xEF\xBB\xBF" + text, "\xFF\xFE" + utf16(wide, Encoding::utf16_le),
+                      "\xFE\xFF" + utf16(wide, Encoding::utf16_be), utf16(wide, Encoding::utf16_le),
+                      utf16(wide, Encoding::utf16_be)}) {
     put(bytes);
     const auto read = read_text_file(file_, 1000);
     ASSERT_TRUE(read) << read.error().message;
@@ -52,10 +53,12 @@ TEST_F(TextFile, LinesMayEndInCarriageReturnsAlone) {
 
 TEST_F(TextFile, WhatIsNoTextIsNamedByItsPlace) {
   put("first\nna\xEFve");
-  EXPECT_THAT(read_text_file(file_, 1000).error().message, HasSubstr("/saved, line 2, column 3: the byte 0xEF is not valid UTF-8"));
+  EXPECT_THAT(read_text_file(file_, 1000).error().message,
+              HasSubstr("/saved, line 2, column 3: the byte 0xEF is not valid UTF-8"));
   EXPECT_EQ(read_text_file(file_, 1000, OtherBytes::keep).value(), "first\nna\xEFve");
   put("\xFF\xFE" + utf16(u"ab", Encoding::utf16_le) + std::string("\x00\xDC", 2));
-  EXPECT_THAT(read_text_file(file_, 1000).error().message, HasSubstr("line 1, column 3: the text is UTF-16 up to here"));
+  EXPECT_THAT(read_text_file(file_, 1000).error().message,
+              HasSubstr("line 1, column 3: the text is UTF-16 up to here"));
   put("12345");
   EXPECT_THAT(read_text_file(file_, 4).error().message, HasSubstr("larger than 4 bytes"));
   EXPECT_THAT(read_text_file(folder_, 4).error().message, HasSubstr("can't be read: Is a directory"));
@@ -63,8 +66,9 @@ TEST_F(TextFile, WhatIsNoTextIsNamedByItsPlace) {
 }
 
 TEST_F(TextFile, ASecretIsWhatWasMeant) {
-  for (auto& bytes : {std::string("pa ss"), std::string("pa ss\n"), std::string("pa ss \t\r\n\r\n"), std::string("\xEF\xBB\xBFpa ss\r\n"),
-                      std::string("\npa ss"), "\xFF\xFE" + utf16(u"pa ss\r\n", Encoding::utf16_le)}) {
+  for (auto& bytes : {std::string("pa ss"), std::string("pa ss\n"), std::string("pa ss \t\r\n\r\n"),
+                      std::string("\xEF\xBB\xBFpa ss\r\n"), std::string("\npa ss"),
+                      "\xFF\xFE" + utf16(u"pa ss\r\n", Encoding::utf16_le)}) {
     put(bytes);
     EXPECT_EQ(read_secret_file(file_).value(), "pa ss") << bytes;
   }
@@ -75,7 +79,8 @@ TEST_F(TextFile, ASecretIsWhatWasMeant) {
 }
 
 TEST_F(TextFile, RandomBytesStayAsTheyAre) {
-  for (const auto& key : {std::string("\xFF\xFE\x12\x34\x9A\x41 ", 7), std::string("\x41\x00\x9A\x34\x77\x80", 6), std::string("\x80\x81 ", 3)}) {
+  for (const auto& key : {std::string("\xFF\xFE\x12\x34\x9A\x41 ", 7), std::string("\x41\x00\x9A\x34\x77\x80", 6),
+                          std::string("\x80\x81 ", 3)}) {
     put(key + "\n");
     EXPECT_EQ(read_secret_file(file_).value(), key);
   }

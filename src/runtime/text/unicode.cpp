@@ -21,7 +21,9 @@ bool is_ascii(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
 }
 
-bool is_changeable(std::string_view text) { return text.size() <= kMaxBytes && simdjson::validate_utf8(text.data(), text.size()); }
+bool is_changeable(std::string_view text) {
+  return text.size() <= kMaxBytes && simdjson::validate_utf8(text.data(), text.size());
+}
 
 const std::uint8_t* bytes(std::string_view text) { return reinterpret_cast<const std::uint8_t*>(text.data()); }
 
@@ -51,8 +53,9 @@ std::string without_ascii_case(std::string_view text) {
 bool is_invisible(ucs4_t character) {
   constexpr ucs4_t kNonJoiner = 0x200c, kJoiner = 0x200d, kTags = 0xe0000;
   if (::uc_is_property_white_space(character) || ::uc_is_general_category(character, UC_CATEGORY_Cc)) return true;
-  return ::uc_is_general_category(character, UC_CATEGORY_Cf) && ::uc_is_property_default_ignorable_code_point(character) && character != kNonJoiner &&
-         character != kJoiner && character < kTags;
+  return ::uc_is_general_category(character, UC_CATEGORY_Cf) &&
+         ::uc_is_property_default_ignorable_code_point(character) && character != kNonJoiner && character != kJoiner &&
+         character < kTags;
 }
 
 }  // namespace

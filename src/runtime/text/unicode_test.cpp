@@ -34,10 +34,11 @@ TEST(Unicode, WhatIsNoTextOrTooLongStaysAsItIs) {
 }
 
 TEST(Unicode, BlanksAreSeenWhateverTheirKind) {
-  for (auto bad : {" ", "\t", "a\r\nb", "\x7f", "\u00a0a@b", "a@b\u00a0", "\u202fa@b", "\u2007", "\u3000", "\u200ba@b", "\ufeffa@b", "\u202aa@b\u202c",
-                   "a\u00ad@b", "\u2028"})
+  for (auto bad : {" ", "\t", "a\r\nb", "\x7f", "\u00a0a@b", "a@b\u00a0", "\u202fa@b", "\u2007", "\u3000", "\u200ba@b",
+                   "\ufeffa@b", "\u202aa@b\u202c", "a\u00ad@b", "\u2028"})
     EXPECT_TRUE(has_invisible(bad)) << bad;
-  for (auto good : {"", "a@b", "ü@exämple.de", "李@例え.jp", "\u0645\u06cc\u200c\u062e@b", "\U0001f469\u200d\U0001f680@b", "\u2764\ufe0f@b"})
+  for (auto good : {"", "a@b", "ü@exämple.de", "李@例え.jp", "\u0645\u06cc\u200c\u062e@b",
+                    "\U0001f469\u200d\U0001f680@b", "\u2764\ufe0f@b"})
     EXPECT_FALSE(has_invisible(good)) << good;
 }
 

@@ -17,11 +17,13 @@ namespace {
 
 bool looks_like_token(std::string_view text) {
   constexpr std::size_t kMinTokenBytes = 16;
-  return text.size() >= kMinTokenBytes && std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c) || std::isupper(c); });
+  return text.size() >= kMinTokenBytes &&
+         std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isdigit(c) || std::isupper(c); });
 }
 
 bool names_credential(std::string_view parameter) {
-  constexpr std::string_view kWords[] = {"auth", "code", "credential", "jwt", "key", "pass", "pwd", "secret", "sig", "token"};
+  constexpr std::string_view kWords[] = {"auth", "code", "credential", "jwt", "key",
+                                         "pass", "pwd",  "secret",     "sig", "token"};
   const auto name = in_lower_case(parameter);
   return std::any_of(std::begin(kWords), std::end(kWords), [&name](auto word) { return name.find(word) != name.npos; });
 }
@@ -51,8 +53,11 @@ std::string mask_option_fragment(std::string_view fragment) {
   while (!fragment.empty()) {
     const auto option = fragment.substr(0, find_outside_references(fragment, "&", 1));
     const auto prefix = option.substr(0, option.find('=') + 1), value = option.substr(prefix.size());
-    const bool is_secret = (prefix.find("header") != prefix.npos || prefix.ends_with("secret=")) && !is_reference(value);
-    masked.append(prefix).append(is_secret ? "***" : prefix.ends_with("url=") ? mask_plain_address(value, nullptr) : value);
+    const bool is_secret =
+        (prefix.find("header") != prefix.npos || prefix.ends_with("secret=")) && !is_reference(value);
+    masked.append(prefix).append(is_secret                  ? "***"
+                                 : prefix.ends_with("url=") ? mask_plain_address(value, nullptr)
+                                                            : value);
     fragment.remove_prefix(option.size());
   }
   return masked;
@@ -63,7 +68,8 @@ std::string mask_option_fragment(std::string_view fragment) {
 std::string mask_secrets(std::string_view address, std::vector<std::string>* secrets) {
   const MaskedTemplate masked(address);
   const auto fragment = std::min(find_option_fragment(masked.text), masked.text.size());
-  return masked.unmask(mask_plain_address(masked.text.substr(0, fragment), secrets) + mask_option_fragment(masked.text.substr(fragment)));
+  return masked.unmask(mask_plain_address(masked.text.substr(0, fragment), secrets) +
+                       mask_option_fragment(masked.text.substr(fragment)));
 }
 
 std::string with_password_references(std::string address, const std::string& prefix) {

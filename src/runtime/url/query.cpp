@@ -20,7 +20,8 @@ std::optional<QueryParameter> take_parameter(std::string_view& query) {
 std::optional<std::string_view> find_parameter(std::string_view url, std::string_view name) {
   auto query = split_url(url).query;
   while (const auto parameter = take_parameter(query))
-    if (parameter->name != parameter->text && (parameter->name == name || percent_decode(parameter->name) == name)) return parameter->value;
+    if (parameter->name != parameter->text && (parameter->name == name || percent_decode(parameter->name) == name))
+      return parameter->value;
   return std::nullopt;
 }
 
@@ -29,7 +30,8 @@ void append_parameter(std::string& url, std::string_view name, std::string_view 
 }
 
 std::string with_parameter(std::string url, std::string_view name, std::string_view value) {
-  if (const auto old = find_parameter(url, name)) url.replace(static_cast<std::size_t>(old->data() - url.data()), old->size(), percent_encode(value));
+  if (const auto old = find_parameter(url, name))
+    url.replace(static_cast<std::size_t>(old->data() - url.data()), old->size(), percent_encode(value));
   else append_parameter(url, name, value);
   return url;
 }

@@ -25,7 +25,8 @@ std::size_t end_of_names(std::string_view rest) {
 bool has_word_as_port(std::string_view rest) {
   const auto host = rest.substr(0, rest.find_first_of("/?,["));
   const auto colon = host.find(':');
-  return colon != host.npos && host.find_first_not_of("0123456789", colon + 1) != host.npos && host.find("${") == host.npos;
+  return colon != host.npos && host.find_first_not_of("0123456789", colon + 1) != host.npos &&
+         host.find("${") == host.npos;
 }
 
 /// Source: RFC 3986, 2.1 (percent-encoding) and 2.2 (reserved characters)
@@ -33,10 +34,12 @@ std::string escapes_for(std::string_view login) {
   std::string reserved, escapes;
   const auto password = std::min(login.find(':'), login.size());
   for (std::size_t at = 0; at < login.size(); ++at) {
-    const bool unescaped = login[at] == '%' ? !leading_escape(login.substr(at)) : std::string_view("@/:?#[]").find(login[at]) != std::string_view::npos;
+    const bool unescaped = login[at] == '%' ? !leading_escape(login.substr(at))
+                                            : std::string_view("@/:?#[]").find(login[at]) != std::string_view::npos;
     if (unescaped && at != password && reserved.find(login[at]) == std::string::npos) reserved += login[at];
   }
-  for (char c : reserved) escapes.append(escapes.empty() ? "" : ", ").append(percent_escape(c)).append(" for ").append(1, c);
+  for (char c : reserved)
+    escapes.append(escapes.empty() ? "" : ", ").append(percent_escape(c)).append(" for ").append(1, c);
   return escapes;
 }
 
@@ -49,7 +52,8 @@ UrlLogin read_login(std::string_view url) {
   const auto rest = url.substr(begin);
   const auto first = rest.find('@');
   const bool has_login = first < rest.find('/');
-  if (!has_login && first != rest.npos && has_word_as_port(rest)) return {Reading::wrong, escapes_for(rest.substr(0, rest.rfind('@')))};
+  if (!has_login && first != rest.npos && has_word_as_port(rest))
+    return {Reading::wrong, escapes_for(rest.substr(0, rest.rfind('@')))};
   const auto hosts = has_login ? first + 1 : 0;
   const auto names = rest.substr(hosts, end_of_names(rest.substr(hosts)));
   const auto last = names.rfind('@');
@@ -61,7 +65,9 @@ UrlLogin read_login(std::string_view url) {
   return {in_hosts || name_goes_on ? Reading::wrong : Reading::doubtful, escapes_for(rest.substr(0, hosts + last))};
 }
 
-std::string advice(const UrlLogin& login) { return login.escapes.empty() ? "" : "in user and password write " + login.escapes; }
+std::string advice(const UrlLogin& login) {
+  return login.escapes.empty() ? "" : "in user and password write " + login.escapes;
+}
 
 LoginSplit split_at_login(std::string_view url) {
   const auto begin = begin_of(url);
@@ -70,7 +76,11 @@ LoginSplit split_at_login(std::string_view url) {
   const auto at = rest.rfind('@');
   if (at == rest.npos) return {.prefix = prefix, .rest = rest};
   const auto login = rest.substr(0, at), user = login.substr(0, login.find(':'));
-  return {.prefix = prefix, .has_login = true, .user = user, .password = login.substr(std::min(user.size() + 1, at)), .rest = rest.substr(at + 1)};
+  return {.prefix = prefix,
+          .has_login = true,
+          .user = user,
+          .password = login.substr(std::min(user.size() + 1, at)),
+          .rest = rest.substr(at + 1)};
 }
 
 std::string without_login(std::string_view url) {

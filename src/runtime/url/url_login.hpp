@@ -7,7 +7,8 @@
 namespace flexi::runtime {
 
 /// How "user:password@" of a URL is read, by this program and by the drivers that it is handed to. A password with an
-/// unescaped '@' or '/' ends too soon, and its rest is taken for a host, a port or a name, which are shown and looked up.
+/// unescaped '@' or '/' ends too soon, and its rest is taken for a host, a port or a name, which are shown and looked
+/// up.
 struct UrlLogin {
   enum class Reading {
     certain,

@@ -9,9 +9,10 @@ namespace {
 using Reading = UrlLogin::Reading;
 
 TEST(UrlLogin, OneReadingIsCertain) {
-  for (auto* url : {"host=h password=a@b/c", "postgresql://", "postgresql://h", "postgresql://h:5432/db", "postgresql://u@h/db",
-                    "postgresql://u:p@h:5432/db?sslmode=disable", "postgresql://u:a:b@a,b:1/db", "postgresql://u:p%40s%2Fs@h/db",
-                    "postgresql://u:p@h/db?application_name=me@here/x", "postgresql:///db?host=@socket", "mongodb://u:p@a:1,b:2/?replicaSet=rs0"})
+  for (auto* url : {"host=h password=a@b/c", "postgresql://", "postgresql://h", "postgresql://h:5432/db",
+                    "postgresql://u@h/db", "postgresql://u:p@h:5432/db?sslmode=disable", "postgresql://u:a:b@a,b:1/db",
+                    "postgresql://u:p%40s%2Fs@h/db", "postgresql://u:p@h/db?application_name=me@here/x",
+                    "postgresql:///db?host=@socket", "mongodb://u:p@a:1,b:2/?replicaSet=rs0"})
     EXPECT_EQ(read_login(url).reading, Reading::certain) << url;
 }
 
@@ -33,7 +34,8 @@ TEST(UrlLogin, APasswordThatEndsTooSoonIsFoundWithItsEscapes) {
 }
 
 TEST(UrlLogin, AnAtInANameMayBelongThere) {
-  for (auto* url : {"postgresql://u:p@h/we@home", "postgresql://h:5432/we@home", "postgresql://u:12/34@h", "postgresql://u:p@h/we@home?sslmode=disable"})
+  for (auto* url : {"postgresql://u:p@h/we@home", "postgresql://h:5432/we@home", "postgresql://u:12/34@h",
+                    "postgresql://u:p@h/we@home?sslmode=disable"})
     EXPECT_EQ(read_login(url).reading, Reading::doubtful) << url;
 }
 

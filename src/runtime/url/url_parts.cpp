@@ -12,8 +12,12 @@ namespace {
 
 /// @param find_first_of finds any of several delimiters in a text
 UrlParts split_at_delimiters(std::string_view url, auto find_first_of) {
-  const auto before = [&](std::string_view text, std::string_view delimiters) { return text.substr(0, find_first_of(text, delimiters)); };
-  const auto after = [](std::string_view text, std::string_view first) { return text.substr(std::min(first.size() + 1, text.size())); };
+  const auto before = [&](std::string_view text, std::string_view delimiters) {
+    return text.substr(0, find_first_of(text, delimiters));
+  };
+  const auto after = [](std::string_view text, std::string_view first) {
+    return text.substr(std::min(first.size() + 1, text.size()));
+  };
   UrlParts parts{.target = url};
   if (const auto scheme = before(url, ":/?"); url.substr(scheme.size()).starts_with(':')) {
     parts.scheme = scheme;
@@ -39,11 +43,15 @@ UrlParts split_at_delimiters(std::string_view url, auto find_first_of) {
 }  // namespace
 
 UrlParts split_url(std::string_view url) {
-  return split_at_delimiters(url, [](std::string_view text, std::string_view delimiters) { return text.find_first_of(delimiters); });
+  return split_at_delimiters(url, [](std::string_view text, std::string_view delimiters) {
+    return text.find_first_of(delimiters);
+  });
 }
 
 UrlParts split_unexpanded_url(std::string_view url) {
-  return split_at_delimiters(url, [](std::string_view text, std::string_view delimiters) { return find_outside_references(text, delimiters); });
+  return split_at_delimiters(url, [](std::string_view text, std::string_view delimiters) {
+    return find_outside_references(text, delimiters);
+  });
 }
 
 std::string_view without_query(std::string_view url) { return url.substr(0, url.find('?')); }
@@ -56,8 +64,10 @@ std::string_view take_segment(std::string_view& target) {
 
 HostPort split_host_port(std::string_view text) {
   HostPort parts{.host = text};
-  if (const auto last = text.find_last_of(":]"); last != text.npos && text[last] == ':') parts = {.host = text.substr(0, last), .port = text.substr(last + 1)};
-  if (parts.host.starts_with('[') && parts.host.ends_with(']')) parts.host = parts.host.substr(1, parts.host.size() - 2);
+  if (const auto last = text.find_last_of(":]"); last != text.npos && text[last] == ':')
+    parts = {.host = text.substr(0, last), .port = text.substr(last + 1)};
+  if (parts.host.starts_with('[') && parts.host.ends_with(']'))
+    parts.host = parts.host.substr(1, parts.host.size() - 2);
   return parts;
 }
 

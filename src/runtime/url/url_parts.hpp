@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Splits addresses, and neither validates nor decodes them. Stored names depend on the results (tests/released/README.md).
-// Boost.URL's parser cannot do this, because addresses may have several hosts, spaces, a bare '%', and a '#' that begins no fragment.
+// Splits addresses, and neither validates nor decodes them. Stored names depend on the results
+// (tests/released/README.md). Boost.URL's parser cannot do this, because addresses may have several hosts, spaces, a
+// bare '%', and a '#' that begins no fragment.
 
 #include <cstdint>
 #include <optional>

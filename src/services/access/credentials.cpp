@@ -15,7 +15,8 @@ constexpr std::size_t kMaxEncodedEmailBytes = 990;
 
 /// Printable ASCII, so that every transport can carry it. Empty if it is too long.
 std::string encode_email(std::string_view email) {
-  const auto text = runtime::percent_encode_if(email, [](unsigned char c) { return c <= ' ' || c >= 0x7f || c == '%'; });
+  const auto text =
+      runtime::percent_encode_if(email, [](unsigned char c) { return c <= ' ' || c >= 0x7f || c == '%'; });
   return text.size() <= kMaxEncodedEmailBytes ? text : std::string();
 }
 
@@ -46,7 +47,8 @@ Result<Credentials::Verified> read_identity(const Result<core::Reply>& answer, b
     return error;
   }
   auto identity = is_key ? read_key(answer.value().data) : read_user(answer.value().data);
-  if (!identity) return core::permission_denied("the authentication service did not identify the caller", identity.error().message);
+  if (!identity)
+    return core::permission_denied("the authentication service did not identify the caller", identity.error().message);
   return std::make_shared<const Identity>(std::move(identity).value());
 }
 
@@ -73,22 +75,27 @@ Credentials::Verified Credentials::cached(const std::string& key) {
 }
 
 core::awaitable<Result<Credentials::Verified>> Credentials::verify(std::string bearer, core::CallContext context) {
-  if (!accounts_) co_return core::unauthenticated("this process cannot verify tokens or keys: set peers.authentication");
+  if (!accounts_)
+    co_return core::unauthenticated("this process cannot verify tokens or keys: set peers.authentication");
   core::Json params{"{}"};
   add_token_field(params, bearer);
-  const core::Request request{.id = core::MessageId::generate(), .action = std::string(core::actions::kMeGet), .payload = std::move(params)};
+  const core::Request request{.id = core::MessageId::generate(),
+                              .action = std::string(core::actions::kMeGet),
+                              .payload = std::move(params)};
   const bool is_key = bearer.starts_with(core::kKeyPrefix);
   const auto asked_at = now_();
   const auto result = read_identity(co_await accounts_->handle(request, std::move(context)), is_key);
   co_return is_key ? update_cache(bearer, result, asked_at) : result;
 }
 
-Result<Credentials::Verified> Credentials::update_cache(const std::string& key, Result<Verified> result, Clock::time_point asked_at) {
+Result<Credentials::Verified> Credentials::update_cache(const std::string& key, Result<Verified> result,
+                                                        Clock::time_point asked_at) {
   std::lock_guard lock(mutex_);
   if (result) {
     if (asked_at > forgotten_at_) keys_[key] = {.identity = result.value(), .asked_at = asked_at};
   } else if (const auto found = keys_.find(key); found != keys_.end()) {
-    if (result.error().kind != core::ErrorKind::unauthenticated && now_() - found->second.asked_at < kKeyLifetime) return found->second.identity;
+    if (result.error().kind != core::ErrorKind::unauthenticated && now_() - found->second.asked_at < kKeyLifetime)
+      return found->second.identity;
     keys_.erase(found);
   }
   return result;

@@ -13,17 +13,19 @@
 
 namespace flexi::services::access {
 
-/// Verifies tokens and API keys with the authentication service. A token is verified each time, and a valid key is cached.
-/// Lifetime/threads: any thread
+/// Verifies tokens and API keys with the authentication service. A token is verified each time, and a valid key is
+/// cached. Lifetime/threads: any thread
 class Credentials {
  public:
   using Clock = std::chrono::steady_clock;
   using Verified = std::shared_ptr<const Identity>;  ///< shared with the cache
-  /// A revoked key works for at most this long. After half of it, one request verifies the key again while the others use the cache.
+  /// A revoked key works for at most this long. After half of it, one request verifies the key again while the others
+  /// use the cache.
   static constexpr std::chrono::milliseconds kKeyLifetime{5'000};
 
   /// @param accounts answers "me.get", and outlives this; null: this process cannot reach the authentication service
-  explicit Credentials(core::Handler* accounts, std::function<Clock::time_point()> now = Clock::now) : accounts_(accounts), now_(std::move(now)) {}
+  explicit Credentials(core::Handler* accounts, std::function<Clock::time_point()> now = Clock::now)
+      : accounts_(accounts), now_(std::move(now)) {}
 
   /// Null: call verify().
   Verified cached(const std::string& key);
@@ -38,7 +40,8 @@ class Credentials {
     Clock::time_point asked_at;
     bool is_refreshing = false;
   };
-  core::Result<Verified> update_cache(const std::string& key, core::Result<Verified> result, Clock::time_point asked_at);
+  core::Result<Verified> update_cache(const std::string& key, core::Result<Verified> result,
+                                      Clock::time_point asked_at);
 
   core::Handler* const accounts_;
   const std::function<Clock::time_point()> now_;

@@ -21,13 +21,16 @@ constexpr std::chrono::milliseconds kOptionalTimeout{2'000};
 
 std::string_view action_of(const Request& request) { return request.action.empty() ? kHit : request.action; }
 
-bool admits_anonymous(const Rule& rule, const CallContext& context) { return rule.anyone || (rule.local && context.from_this_machine); }
+bool admits_anonymous(const Rule& rule, const CallContext& context) {
+  return rule.anyone || (rule.local && context.from_this_machine);
+}
 
 bool has_example_password(const Request& request) {
   const auto* login = request.payload.get_if<core::Credentials>();
   if (!login || login->password != "verysecret") return false;
   // A database's collation may fold other letters to ASCII ones.
-  return runtime::without_case(login->email) == "admin@example.com" || std::ranges::any_of(login->email, [](unsigned char c) { return c >= 0x80; });
+  return runtime::without_case(login->email) == "admin@example.com" ||
+         std::ranges::any_of(login->email, [](unsigned char c) { return c >= 0x80; });
 }
 
 }  // namespace
@@ -42,7 +45,8 @@ Gate::Answer Gate::handle(Request request, CallContext context) {
   auto bearer = std::exchange(context.bearer, {});
   if (request.action == actions::kMeGet || request.action == actions::kMeChangePassword) {
     // The authentication service verifies these itself.
-    if (!bearer.empty() && request.payload.get_if<core::Json>()) add_token_field(request.payload.edit<core::Json>(), bearer);
+    if (!bearer.empty() && request.payload.get_if<core::Json>())
+      add_token_field(request.payload.edit<core::Json>(), bearer);
     return inner_.handle(std::move(request), std::move(context));
   }
   if (context.preauthorized) return forward(std::move(request), std::move(context));
@@ -53,17 +57,20 @@ Gate::Answer Gate::handle(Request request, CallContext context) {
   const bool is_key = bearer.starts_with(core::kKeyPrefix);
   if (!is_open && bearer.empty()) return refuse(request, rule.anonymous_error(action_of(request)));
   // A built-in service is not told who calls, so a token matters to it only as the scope of an idempotency key.
-  const bool is_unused = bearer.empty() || request.action == actions::kAuth || (!is_key && !request.id_from_caller && core::find_action(request.action));
+  const bool is_unused = bearer.empty() || request.action == actions::kAuth ||
+                         (!is_key && !request.id_from_caller && core::find_action(request.action));
   if (is_open && is_unused) return forward(std::move(request), std::move(context));
   const bool uses_cache = is_key && request.action != actions::kLogsTail;
-  if (const auto identity = uses_cache ? credentials_.cached(bearer) : nullptr) return authorize(std::move(request), std::move(context), *identity);
+  if (const auto identity = uses_cache ? credentials_.cached(bearer) : nullptr)
+    return authorize(std::move(request), std::move(context), *identity);
   return verify(std::move(request), std::move(context), std::move(bearer), is_open && !is_key);
 }
 
 Gate::Answer Gate::verify(Request request, CallContext context, std::string bearer, bool is_optional) {
   // Under another identity, a repeated idempotency key would be another message.
   const bool may_stay_unknown = is_optional && !request.id_from_caller;
-  const auto lookup = may_stay_unknown ? context.limited_to(std::min(kOptionalTimeout, context.remaining() / 2)) : context;
+  const auto lookup =
+      may_stay_unknown ? context.limited_to(std::min(kOptionalTimeout, context.remaining() / 2)) : context;
   const auto identity = co_await credentials_.verify(bearer, lookup);
   if (identity) {
     const bool is_tail = request.action == actions::kLogsTail;
@@ -72,27 +79,33 @@ Gate::Answer Gate::verify(Request request, CallContext context, std::string bear
       reply.value().events = std::make_unique<VerifiedStream>(std::move(reply.value().events), credentials_, bearer);
     co_return reply;
   }
-  if (is_optional && (may_stay_unknown || !core::is_transient(identity.error().kind))) co_return co_await forward(std::move(request), std::move(context));
+  if (is_optional && (may_stay_unknown || !core::is_transient(identity.error().kind)))
+    co_return co_await forward(std::move(request), std::move(context));
   if (identity.error().kind == core::ErrorKind::unauthenticated) co_return co_await refuse(request, identity.error());
   co_return identity.error();
 }
 
 Gate::Answer Gate::authorize(Request&& request, CallContext&& context, const Identity& identity) {
   if (const auto& rule = rule_of(request); !admits_anonymous(rule, context))
-    if (const auto allowed = rule.check(action_of(request), identity); !allowed) return refuse(request, allowed.error());
-  context.caller = identity.is_administrator && core::is_administrative(request.action) ? kAdministrator.caller : identity.caller;
+    if (const auto allowed = rule.check(action_of(request), identity); !allowed)
+      return refuse(request, allowed.error());
+  context.caller =
+      identity.is_administrator && core::is_administrative(request.action) ? kAdministrator.caller : identity.caller;
   return forward(std::move(request), std::move(context));
 }
 
 Gate::Answer Gate::forward(Request&& request, CallContext&& context) {
   if (request.action == actions::kKeysRevoke) return revoke_key(std::move(request), std::move(context));
-  if (!context.from_this_machine && !context.preauthorized && has_example_password(request)) return log_in_as_example(std::move(request), std::move(context));
+  if (!context.from_this_machine && !context.preauthorized && has_example_password(request))
+    return log_in_as_example(std::move(request), std::move(context));
   return inner_.handle(std::move(request), std::move(context));
 }
 
 Gate::Answer Gate::log_in_as_example(Request request, CallContext context) {
-  constexpr auto kReason = "the example password is refused from other machines and through proxies: change it, or set example_user = \"yes\"";
-  if (policy_().refuses_example_password) co_return co_await refuse(request, core::unauthenticated("invalid credentials", kReason));
+  constexpr auto kReason = "the example password is refused from other machines and through proxies: change it, or set "
+                           "example_user = \"yes\"";
+  if (policy_().refuses_example_password)
+    co_return co_await refuse(request, core::unauthenticated("invalid credentials", kReason));
   auto reply = co_await inner_.handle(std::move(request), context);
   if (reply) refusals_.warn_of_example_login(context.client);
   co_return reply;

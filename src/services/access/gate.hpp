@@ -10,8 +10,8 @@
 
 namespace flexi::services::access {
 
-/// Applies the policy to every request from an ingress, and replaces its credential by the verified CallContext::caller.
-/// Lifetime/threads: any thread; all that it is given outlives it
+/// Applies the policy to every request from an ingress, and replaces its credential by the verified
+/// CallContext::caller. Lifetime/threads: any thread; all that it is given outlives it
 class Gate final : public core::Handler {
  public:
   /// The policy in force, which a reload replaces.
@@ -20,7 +20,8 @@ class Gate final : public core::Handler {
   Gate(core::Handler& inner, CurrentPolicy policy, Credentials& credentials, Refusals& refusals)
       : inner_(inner), policy_(std::move(policy)), credentials_(credentials), refusals_(refusals) {}
 
-  /// @return unauthenticated if a credential is missing or invalid; permission_denied if it does not suffice; otherwise as `inner`
+  /// @return unauthenticated if a credential is missing or invalid; permission_denied if it does not suffice; otherwise
+  /// as `inner`
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
 
  private:

@@ -13,21 +13,28 @@ const Rule kOpen{.anyone = true};
 const Rule kKeysAndAdministrators{.keys = true};
 const Rule kAdministrators{};
 
-core::Error closed_error(std::string_view action) { return core::permission_denied(std::string(action) + " accepts no calls"); }
+core::Error closed_error(std::string_view action) {
+  return core::permission_denied(std::string(action) + " accepts no calls");
+}
 
 }  // namespace
 
 core::Result<Rule> Rule::parse(const std::vector<std::string>& callers) {
   Rule rule;
   for (const auto& word : callers) {
-    if ((word == "anyone" || word == "nobody") && callers.size() > 1) return core::invalid_argument("\"" + word + "\" must be the only entry");
+    if ((word == "anyone" || word == "nobody") && callers.size() > 1)
+      return core::invalid_argument("\"" + word + "\" must be the only entry");
     if (word == "anyone") rule.anyone = true;
     else if (word == "nobody") rule.administrators = false;
     else if (word == "users") rule.users = true;
     else if (word == "keys") rule.keys = true;
-    else if (word.starts_with(kNamedKey) && core::is_key_name(word.substr(kNamedKey.size()))) rule.named_keys.insert(word);
-    else if (word.find(core::kKeyPrefix) != word.npos) return core::invalid_argument("contains a key: write its name instead, as key:NAME");
-    else if (word != "administrators") return core::invalid_argument("\"" + word + "\" is not one of anyone, users, keys, key:NAME, administrators and nobody");
+    else if (word.starts_with(kNamedKey) && core::is_key_name(word.substr(kNamedKey.size())))
+      rule.named_keys.insert(word);
+    else if (word.find(core::kKeyPrefix) != word.npos)
+      return core::invalid_argument("contains a key: write its name instead, as key:NAME");
+    else if (word != "administrators")
+      return core::invalid_argument("\"" + word +
+                                    "\" is not one of anyone, users, keys, key:NAME, administrators and nobody");
   }
   return rule;
 }
@@ -49,20 +56,27 @@ core::Result<void> Rule::check(std::string_view action, const Identity& identity
   if (anyone || identity.is_administrator) return core::ok();
   if (!identity.is_key) {
     if (users) return core::ok();
-    return core::permission_denied(std::string(core::is_administrative(action) ? "administration" : action) + " is not open to this user");
+    return core::permission_denied(std::string(core::is_administrative(action) ? "administration" : action) +
+                                   " is not open to this user");
   }
   const bool is_listed = action == kHit || identity.actions.contains(action);
   if (is_listed && (keys || named_keys.contains(identity.caller))) return core::ok();
-  return core::permission_denied("the key " + identity.caller.substr(kNamedKey.size()) + " may not call " + std::string(action) +
-                                 (is_listed ? ": the action's setting `callers` excludes it" : ": it is not among the key's actions"));
+  return core::permission_denied("the key " + identity.caller.substr(kNamedKey.size()) + " may not call " +
+                                 std::string(action) +
+                                 (is_listed ? ": the action's setting `callers` excludes it"
+                                            : ": it is not among the key's actions"));
 }
 
 core::Error Rule::anonymous_error(std::string_view action) const {
   if (!administrators) return closed_error(action);
   const std::string name(action);
-  if (users && !named_keys.empty()) return core::unauthenticated(name + " requires a login's token or an API key: Authorization: Bearer <token>");
-  if (users) return core::unauthenticated(name + " wants a login's token: Authorization: Bearer <token>");  // clients match on it
-  if (keys || !named_keys.empty()) return core::unauthenticated(name + " requires an API key or an administrator's token: Authorization: Bearer <key>");
+  if (users && !named_keys.empty())
+    return core::unauthenticated(name + " requires a login's token or an API key: Authorization: Bearer <token>");
+  // Clients match on it.
+  if (users) return core::unauthenticated(name + " wants a login's token: Authorization: Bearer <token>");
+  if (keys || !named_keys.empty())
+    return core::unauthenticated(name +
+                                 " requires an API key or an administrator's token: Authorization: Bearer <key>");
   return core::unauthenticated(name + " requires an administrator's token: Authorization: Bearer <token>");
 }
 

@@ -27,7 +27,7 @@ struct Rule {
   bool anyone = false;
   bool local = false;  ///< anonymous callers on this machine
   bool users = false;
-  bool keys = false;                    ///< every key that lists the action
+  bool keys = false;                   ///< every key that lists the action
   std::set<std::string> named_keys{};  ///< "key:shop", if it lists the action
   bool administrators = true;
 
@@ -45,7 +45,7 @@ struct Rule {
 /// The rule of every action, whichever ingress it comes by.
 struct Policy {
   bool production = false;
-  bool refuses_example_password = false;  ///< from other machines
+  bool refuses_example_password = false;             ///< from other machines
   std::map<std::string, Rule, std::less<>> rules{};  ///< of built-in and custom actions
 
   /// The rule of an action whose settings say nothing, and of one that does not exist.

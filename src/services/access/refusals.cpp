@@ -9,13 +9,16 @@ namespace {
 constexpr std::size_t kMaxReasonBytes = 400;
 }
 
-Refusals::Refusals(runtime::LogSink& log, runtime::Metrics& metrics) : log_(log), metrics_(metrics) { entry_of(kOther); }
+Refusals::Refusals(runtime::LogSink& log, runtime::Metrics& metrics) : log_(log), metrics_(metrics) {
+  entry_of(kOther);
+}
 
 Refusals::Entry& Refusals::entry_of(std::string_view action) {
   if (const auto found = entries_.find(action); found != entries_.end()) return found->second;
   const std::string name(action);
   const auto count =
-      metrics_.counter("flexi_access_refused_total", "Calls that the access policy refused, and webhooks that a hook refused", {{"action", name}});
+      metrics_.counter("flexi_access_refused_total",
+                       "Calls that the access policy refused, and webhooks that a hook refused", {{"action", name}});
   return entries_.emplace(name, Entry{.count = count}).first->second;
 }
 
@@ -33,7 +36,9 @@ void Refusals::add(std::string_view action, const core::Error& error) {
   entry.reason = (error.message + (error.detail.empty() ? "" : " (" + error.detail + ")")).substr(0, kMaxReasonBytes);
   entry.at = std::chrono::system_clock::now();
   if (take_turn(entry.next_log))
-    log_.warning("request refused", {{"action", action}, {"because", entry.reason}, {"refused", static_cast<std::int64_t>(entry.count.value())}});
+    log_.warning("request refused", {{"action", action},
+                                     {"because", entry.reason},
+                                     {"refused", static_cast<std::int64_t>(entry.count.value())}});
 }
 
 void Refusals::warn_of_example_login(std::string_view client) {

@@ -27,7 +27,8 @@ class Refusals {
   void add(std::string_view action, const core::Error& error);
   /// Warns, at most once in kLogInterval, that another machine has logged in with the example password.
   void warn_of_example_login(std::string_view client);
-  /// Writes "refused", and after the first refusal also "refusing" (within kRecent), "last_refusal" and "last_refusal_at".
+  /// Writes "refused", and after the first refusal also "refusing" (within kRecent), "last_refusal" and
+  /// "last_refusal_at".
   void write_fields(runtime::JsonWriter& json, std::string_view action) const;
 
  private:

@@ -8,8 +8,8 @@
 
 namespace flexi::services::access {
 
-/// Ends a tail once the credential that opened it is revoked, has expired or has lost its rights. It is verified before an event, at most once a second.
-/// Lifetime/threads: as EventStream; `credentials` outlives it
+/// Ends a tail once the credential that opened it is revoked, has expired or has lost its rights. It is verified before
+/// an event, at most once a second. Lifetime/threads: as EventStream; `credentials` outlives it
 class VerifiedStream final : public core::EventStream {
  public:
   VerifiedStream(std::unique_ptr<core::EventStream> inner, Credentials& credentials, std::string bearer)
@@ -22,8 +22,12 @@ class VerifiedStream final : public core::EventStream {
     if (!event || now < verified_at_ + 1s) co_return event;
     const auto identity = co_await credentials_.verify(bearer_, core::CallContext::with_timeout(5s));
     // A transport takes deadline_exceeded for a quiet stream, and would skip the event.
-    if (!identity) co_return core::is_transient(identity.error().kind) ? core::unavailable(identity.error().message) : identity.error();
-    if (!identity.value()->is_key && !identity.value()->is_administrator) co_return core::permission_denied("administration is not open to this user");
+    if (!identity)
+      co_return core::is_transient(identity.error().kind)
+          ? core::unavailable(identity.error().message)
+          : identity.error();
+    if (!identity.value()->is_key && !identity.value()->is_administrator)
+      co_return core::permission_denied("administration is not open to this user");
     verified_at_ = now;
     co_return event;
   }

@@ -20,12 +20,18 @@ Alert AlertBoard::add(Alert alert) {
 std::vector<Alert> AlertBoard::look(const std::vector<Condition>& now, core::Timestamp at) {
   std::vector<Alert> told;
   for (auto it = lasting_.begin(); it != lasting_.end();) {
-    const bool lasts = std::any_of(now.begin(), now.end(), [&it](auto& condition) { return condition.cause == it->first; });
+    const bool lasts =
+        std::any_of(now.begin(), now.end(), [&it](auto& condition) { return condition.cause == it->first; });
     if (lasts) {
       ++it;
       continue;
     }
-    if (it->second.told) told.push_back(add({.cause = it->first, .text = it->second.text, .over = true, .since = it->second.since, .at = at}));
+    if (it->second.told)
+      told.push_back(add({.cause = it->first,
+                          .text = it->second.text,
+                          .over = true,
+                          .since = it->second.since,
+                          .at = at}));
     it = lasting_.erase(it);
   }
   for (auto& condition : now) {
@@ -42,7 +48,8 @@ std::vector<Alert> AlertBoard::happened(const std::vector<Condition>& events, co
   std::vector<Alert> told;
   std::erase_if(told_, [at](auto& entry) { return at - entry.second > kQuiet; });
   for (auto& event : events)
-    if (told_.try_emplace(event.cause, at).second) told.push_back(add({.cause = event.cause, .text = event.text, .since = at, .at = at}));
+    if (told_.try_emplace(event.cause, at).second)
+      told.push_back(add({.cause = event.cause, .text = event.text, .since = at, .at = at}));
   return told;
 }
 

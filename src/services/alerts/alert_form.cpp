@@ -28,8 +28,9 @@ std::string shortened_for_discord(std::string text) {
 }  // namespace
 
 Form form_of(std::string_view name, std::string_view url) {
-  constexpr std::pair<std::string_view, Form> kNames[] = {{"slack", Form::slack}, {"teams", Form::teams}, {"discord", Form::discord},
-                                                          {"ntfy", Form::ntfy},   {"text", Form::text},   {"json", Form::json}};
+  constexpr std::pair<std::string_view, Form> kNames[] = {{"slack", Form::slack},     {"teams", Form::teams},
+                                                          {"discord", Form::discord}, {"ntfy", Form::ntfy},
+                                                          {"text", Form::text},       {"json", Form::json}};
   for (auto& [known, form] : kNames)
     if (known == name) return form;
   constexpr std::pair<std::string_view, Form> kHosts[] = {
@@ -48,7 +49,12 @@ std::string sentence_of(const Alert& alert, std::string_view host) {
 
 std::string to_json(const Alert& alert, std::string_view host) {
   JsonWriter json;
-  json.begin_object().field("number", alert.number).field("host", host).field("cause", alert.cause).field("text", alert.text).field("over", alert.over);
+  json.begin_object()
+      .field("number", alert.number)
+      .field("host", host)
+      .field("cause", alert.cause)
+      .field("text", alert.text)
+      .field("over", alert.over);
   return json.field("since", core::to_rfc3339(alert.since)).field("at", core::to_rfc3339(alert.at)).end_object().take();
 }
 
@@ -59,18 +65,33 @@ std::string payload_of(const Alert& alert, std::string_view host, Form form) {
     case Form::slack: return json.begin_object().field("text", escaped_for_slack(text)).end_object().take();
     case Form::discord:
       // A reason may quote a message, which must not notify @everyone.
-      return json.begin_object().field("content", shortened_for_discord(text)).key("allowed_mentions").raw(R"({"parse":[]})").end_object().take();
+      return json.begin_object()
+          .field("content", shortened_for_discord(text))
+          .key("allowed_mentions")
+          .raw(R"({"parse":[]})")
+          .end_object()
+          .take();
     case Form::teams:
       // Source: Microsoft's documentation of Teams' workflows, "Post to a channel when a webhook request is received"
       json.begin_object().field("type", "message").key("attachments").begin_array().begin_object();
       json.field("contentType", "application/vnd.microsoft.card.adaptive").key("content").begin_object();
-      json.field("$schema", "http://adaptivecards.io/schemas/adaptive-card.json").field("type", "AdaptiveCard").field("version", "1.2").key("body").begin_array();
+      json.field("$schema", "http://adaptivecards.io/schemas/adaptive-card.json")
+          .field("type", "AdaptiveCard")
+          .field("version", "1.2")
+          .key("body")
+          .begin_array();
       json.begin_object().field("type", "TextBlock").field("text", text).field("wrap", true).end_object();
       return json.end_array().end_object().end_object().end_array().end_object().take();
     case Form::ntfy:
     case Form::text:
-      json.begin_object().key("$message").begin_object().field("type", "text/plain; charset=utf-8").key("headers").begin_object();
-      if (form == Form::ntfy) json.field("Title", "FlexiConnect").field("Tags", alert.over ? "white_check_mark" : "warning");
+      json.begin_object()
+          .key("$message")
+          .begin_object()
+          .field("type", "text/plain; charset=utf-8")
+          .key("headers")
+          .begin_object();
+      if (form == Form::ntfy)
+        json.field("Title", "FlexiConnect").field("Tags", alert.over ? "white_check_mark" : "warning");
       return json.end_object().field("text", text).end_object().end_object().take();
     case Form::json: return to_json(alert, host);
   }

@@ -34,7 +34,8 @@ core::awaitable<void> pause(asio::steady_timer& timer, std::chrono::milliseconds
 /// What one recipient has not got yet; tried until he has, the oldest first.
 class AlertService::Postbox {
  public:
-  Postbox(const Recipient& recipient, const asio::any_io_executor& executor, runtime::LogSink& log) : recipient_(recipient), log_(log), timer_(executor) {}
+  Postbox(const Recipient& recipient, const asio::any_io_executor& executor, runtime::LogSink& log)
+      : recipient_(recipient), log_(log), timer_(executor) {}
 
   void put(const Alert& alert, runtime::TaskScope& scope) {
     waiting_.push_back(recipient_.request(alert));
@@ -60,8 +61,8 @@ class AlertService::Postbox {
         longer = kFirstPause;
         continue;
       }
-      log_.write(longer == kFirstPause ? runtime::LogLevel::warning : runtime::LogLevel::debug, "an alert could not be delivered",
-                 {{"by", recipient_.name}, {"because", sent.error().message}});
+      log_.write(longer == kFirstPause ? runtime::LogLevel::warning : runtime::LogLevel::debug,
+                 "an alert could not be delivered", {{"by", recipient_.name}, {"because", sent.error().message}});
       if (!core::is_transient(sent.error().kind) && sent.error().kind != core::ErrorKind::internal) {
         waiting_.pop_front();  // he will not take it tomorrow either
         continue;
@@ -79,15 +80,17 @@ class AlertService::Postbox {
   bool busy_ = false, stopping_ = false;
 };
 
-AlertService::AlertService(AlertOptions options, std::string host, core::Handler& inner, asio::any_io_executor executor, runtime::LogSink& log)
-    : options_(std::move(options)), host_(std::move(host)), inner_(inner), scope_(executor, "alerts", log), tick_(executor), board_(options_.after),
-      seen_(std::chrono::system_clock::now()) {}
+AlertService::AlertService(AlertOptions options, std::string host, core::Handler& inner, asio::any_io_executor executor,
+                           runtime::LogSink& log)
+    : options_(std::move(options)), host_(std::move(host)), inner_(inner), scope_(executor, "alerts", log),
+      tick_(executor), board_(options_.after), seen_(std::chrono::system_clock::now()) {}
 
 AlertService::~AlertService() = default;
 
 void AlertService::start(AlertPorts ports) {
   ports_ = std::make_unique<AlertPorts>(std::move(ports));
-  for (auto& recipient : ports_->recipients) postboxes_.push_back(std::make_unique<Postbox>(recipient, scope_.executor(), ports_->log));
+  for (auto& recipient : ports_->recipients)
+    postboxes_.push_back(std::make_unique<Postbox>(recipient, scope_.executor(), ports_->log));
   asio::post(scope_.executor(), [this] { scope_.spawn(watch()); });
 }
 
@@ -125,8 +128,8 @@ core::awaitable<std::vector<Condition>> AlertService::new_letters() {
 
 void AlertService::tell(const std::vector<Alert>& alerts) {
   for (auto& alert : alerts) {
-    ports_->log.write(alert.over ? runtime::LogLevel::info : runtime::LogLevel::warning, alert.over ? "alert is over" : "alert",
-                      {{"cause", alert.cause}, {"text", alert.text}});
+    ports_->log.write(alert.over ? runtime::LogLevel::info : runtime::LogLevel::warning,
+                      alert.over ? "alert is over" : "alert", {{"cause", alert.cause}, {"text", alert.text}});
     for (auto& postbox : postboxes_) postbox->put(alert, scope_);
   }
 }
@@ -149,7 +152,8 @@ core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core:
   }
   FLEXI_CO_TRY(params.nothing_unknown());
   // The board and the postboxes belong to one thread.
-  auto work = [](AlertService* self, bool list, std::uint64_t behind, std::shared_ptr<std::string> out) -> core::awaitable<void> {
+  auto work = [](AlertService* self, bool list, std::uint64_t behind,
+                 std::shared_ptr<std::string> out) -> core::awaitable<void> {
     runtime::JsonWriter json;
     json.begin_array();
     if (list)
@@ -157,7 +161,9 @@ core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core:
     const auto now = std::chrono::system_clock::now();
     for (auto& postbox : self->postboxes_) {
       if (list) break;
-      auto sent = co_await postbox->send_one({.cause = "try", .text = "this is a test: alerts are sent here", .since = now, .at = now});
+      auto sent =
+          co_await postbox
+              ->send_one({.cause = "try", .text = "this is a test: alerts are sent here", .since = now, .at = now});
       json.begin_object().field("to", postbox->name()).field("taken", sent.has_value());
       if (!sent) json.field("because", sent.error().message);
       json.end_object();
@@ -165,7 +171,9 @@ core::awaitable<Result<Reply>> AlertService::answer(core::Request request, core:
     *out = json.end_array().take();
   };
   auto data = std::make_shared<std::string>();
-  co_await asio::co_spawn(scope_.executor(), work(this, all, static_cast<std::uint64_t>(std::max<std::int64_t>(after, 0)), data), asio::use_awaitable);
+  co_await asio::co_spawn(scope_.executor(),
+                          work(this, all, static_cast<std::uint64_t>(std::max<std::int64_t>(after, 0)), data),
+                          asio::use_awaitable);
   Reply reply;
   reply.message = postboxes_.empty() && !all ? "alerts have no recipients: set alerts.to" : "ok";
   reply.data = std::move(*data);

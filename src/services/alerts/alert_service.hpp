@@ -22,19 +22,21 @@ struct Recipient {
 };
 
 struct AlertPorts {
-  core::Handler& system;         ///< answers system.get
-  core::DeadLetters* letters;    ///< null: there is no queue
+  core::Handler& system;       ///< answers system.get
+  core::DeadLetters* letters;  ///< null: there is no queue
   std::function<Fill()> fill;
   std::vector<Recipient> recipients{};
   runtime::LogSink& log;
 };
 
-/// Looks at the system every few seconds, and tells people what is wrong, once, and when it is over. Answers "system.alerts"
-/// ({"after"?: number}: the last ones) and "system.alerts.try" (tells everybody something harmless, and who got it); all else goes on.
-/// Lifetime/threads: handle() from any thread; start() once, stop() before it is destroyed
+/// Looks at the system every few seconds, and tells people what is wrong, once, and when it is over. Answers
+/// "system.alerts"
+/// ({"after"?: number}: the last ones) and "system.alerts.try" (tells everybody something harmless, and who got it);
+/// all else goes on. Lifetime/threads: handle() from any thread; start() once, stop() before it is destroyed
 class AlertService final : public core::Handler {
  public:
-  AlertService(AlertOptions options, std::string host, core::Handler& inner, boost::asio::any_io_executor executor, runtime::LogSink& log);
+  AlertService(AlertOptions options, std::string host, core::Handler& inner, boost::asio::any_io_executor executor,
+               runtime::LogSink& log);
   ~AlertService() override;
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;

@@ -33,13 +33,16 @@ std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
   return rows;
 }
 
-bool is_paused_by_receiver(const dom::object& row) { return text_of(row, "state") == "paused" && text_of(row, "because").starts_with("it answered"); }
+bool is_paused_by_receiver(const dom::object& row) {
+  return text_of(row, "state") == "paused" && text_of(row, "because").starts_with("it answered");
+}
 
 void add_parts(const dom::object& system, std::vector<Condition>& all) {
   dom::object parts;
   if (system["readiness"]["parts"].get(parts)) return;
   for (auto [name, state] : parts)
-    if (std::string_view why; !state.get(why) && why != "ok") all.push_back({std::string(name), std::string(name) + ": " + std::string(why)});
+    if (std::string_view why; !state.get(why) && why != "ok")
+      all.push_back({std::string(name), std::string(name) + ": " + std::string(why)});
 }
 
 /// Services that can't be reached by any address.
@@ -59,18 +62,21 @@ void add_peers(const dom::object& system, std::vector<Condition>& all) {
 }
 
 /// Systems of others, in a list of `kind`s: those that fail.
-void add_ends(const dom::object& system, const std::string& kind, const std::string& what, std::vector<Condition>& all) {
+void add_ends(const dom::object& system, const std::string& kind, const std::string& what,
+              std::vector<Condition>& all) {
   dom::array ends;
   if (system[kind + "s"].get(ends)) return;
   for (dom::element element : ends) {
     dom::object end;
     if (element.get(end) || text_of(end, "state") != "failing") continue;
     const auto name = text_of(end, kind.c_str());
-    const auto is_told = [&name](const Condition& condition) { return name.starts_with(condition.cause); };  // its server can't be reached
+    // Its server can't be reached.
+    const auto is_told = [&name](const Condition& condition) { return name.starts_with(condition.cause); };
     if (std::any_of(all.begin(), all.end(), is_told)) continue;
     // Unlike an address, a name is unique only within its action.
     const bool is_named = name.find(':') == name.npos && !text_of(end, "label").empty();
-    all.push_back({is_named ? text_of(end, "label") : name, "messages of " + text_of(end, "action") + what + name + ": " + text_of(end, "because")});
+    all.push_back({is_named ? text_of(end, "label") : name,
+                   "messages of " + text_of(end, "action") + what + name + ": " + text_of(end, "because")});
   }
 }
 
@@ -79,23 +85,29 @@ void add_outages(const dom::object& system, std::vector<Condition>& all) {
   const auto destinations = rows_of(system, "destinations");
   for (auto& row : rows_of(system, "outages")) {
     const auto action = text_of(row, "action");
-    const auto is_reported = [&action](auto& destination) { return text_of(destination, "label") == action && text_of(destination, "state") == "failing"; };
+    const auto is_reported = [&action](auto& destination) {
+      return text_of(destination, "label") == action && text_of(destination, "state") == "failing";
+    };
     if (std::ranges::none_of(destinations, is_reported))
       all.push_back({"outage: " + action, "the service of " + action + " is down: " + text_of(row, "because")});
   }
 }
 
 /// Whether another alert already says why the messages of this action or destination wait.
-bool is_explained(const dom::object& system, const std::string& label, const Fill& fill, const std::vector<Condition>& failures) {
+bool is_explained(const dom::object& system, const std::string& label, const Fill& fill,
+                  const std::vector<Condition>& failures) {
   for (auto& row : rows_of(system, "destinations"))
-    if (text_of(row, "label") == label && (text_of(row, "state") == "failing" || is_paused_by_receiver(row))) return true;
+    if (text_of(row, "label") == label && (text_of(row, "state") == "failing" || is_paused_by_receiver(row)))
+      return true;
   for (auto& row : rows_of(system, "outages"))
     if (text_of(row, "action") == label) return true;
   const bool is_built_in = label == "log" || label == "mail";
   return std::ranges::any_of(failures, [&](const Condition& failure) {
     const auto& cause = failure.cause;
     if (cause.find("://") == cause.npos)
-      return cause == "mongodb" ? label == "log" : cause == "smtp" ? label == "mail" : is_built_in || cause == "storage" || cause == "rabbitmq";
+      return cause == "mongodb" ? label == "log"
+             : cause == "smtp"  ? label == "mail"
+                                : is_built_in || cause == "storage" || cause == "rabbitmq";
     const auto is_its_host = [&cause](auto& entry) { return cause.find("://" + entry.second) != cause.npos; };
     const auto [first, end] = fill.hosts.equal_range(label);
     return is_built_in ? std::ranges::none_of(fill.hosts, is_its_host) : std::any_of(first, end, is_its_host);
@@ -103,7 +115,8 @@ bool is_explained(const dom::object& system, const std::string& label, const Fil
 }
 
 /// @param failures of parts and peers
-void add_queue(const dom::object& system, const AlertOptions& options, const Fill& fill, const std::vector<Condition>& failures, std::vector<Condition>& all) {
+void add_queue(const dom::object& system, const AlertOptions& options, const Fill& fill,
+               const std::vector<Condition>& failures, std::vector<Condition>& all) {
   dom::object queue;
   dom::array overdue;
   if (system["queue"].get(queue) || queue["overdue"].get(overdue)) return;
@@ -125,22 +138,27 @@ double fill_of_queue(const dom::object& system, const Fill& fill) {
   if (fill.max_messages == 0 || fill.max_bytes == 0 || system["queue"].get(queue)) return 0;
   if (double fullest_action = 0; !queue["fill"].get(fullest_action)) return fullest_action;
   const auto messages = static_cast<double>(number_of(queue, "depth") + number_of(queue, "dead_letters"));
-  return std::max(messages / static_cast<double>(fill.max_messages), static_cast<double>(number_of(queue, "bytes")) / static_cast<double>(fill.max_bytes));
+  return std::max(messages / static_cast<double>(fill.max_messages),
+                  static_cast<double>(number_of(queue, "bytes")) / static_cast<double>(fill.max_bytes));
 }
 
 void add_fill(const char* what, double part, std::int64_t percent, std::vector<Condition>& all) {
   if (part * 100 >= static_cast<double>(percent))
-    all.push_back({std::string(what) + " full", std::string(what) + " is " + std::to_string(static_cast<int>(part * 100)) + " % full"});
+    all.push_back({std::string(what) + " full",
+                   std::string(what) + " is " + std::to_string(static_cast<int>(part * 100)) + " % full"});
 }
 
 /// Parked backlogs and waiting sources, which stay as they are until an operator decides.
 void add_open_decisions(const dom::object& system, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "destinations")) {
-    if (is_paused_by_receiver(row)) all.push_back({"paused: " + text_of(row, "label"), text_of(row, "label") + " is paused: " + text_of(row, "because")});
+    if (is_paused_by_receiver(row))
+      all.push_back({"paused: " + text_of(row, "label"),
+                     text_of(row, "label") + " is paused: " + text_of(row, "because")});
     const auto messages = number_of(row, "pending") + number_of(row, "delayed");
     if (text_of(row, "state") != "parked" || messages == 0) continue;
     const auto label = text_of(row, "label");
-    all.push_back({"parked: " + label, "the backlog of " + label + " (" + std::to_string(messages) + ") is parked because " + text_of(row, "because")});
+    all.push_back({"parked: " + label, "the backlog of " + label + " (" + std::to_string(messages) +
+                                           ") is parked because " + text_of(row, "because")});
   }
   for (auto& row : rows_of(system, "sources"))
     if (const auto label = text_of(row, "label"); text_of(row, "state") == "waiting")
@@ -151,7 +169,8 @@ void add_retained_wal(const dom::object& system, std::int64_t threshold_bytes, s
   for (auto& row : rows_of(system, "sources"))
     if (const auto bytes = number_of(row, "retained_bytes"); bytes >= threshold_bytes)
       all.push_back({"retained: " + text_of(row, "label"),
-                     "the replication slot of " + text_of(row, "label") + " retains " + std::to_string(bytes >> 20) + " MiB of WAL on the database's disk"});
+                     "the replication slot of " + text_of(row, "label") + " retains " + std::to_string(bytes >> 20) +
+                         " MiB of WAL on the database's disk"});
 }
 
 void add_refusals(const dom::object& system, std::vector<Condition>& all) {
@@ -159,7 +178,8 @@ void add_refusals(const dom::object& system, std::vector<Condition>& all) {
   if (system["access"].get(access)) return;
   for (auto& row : rows_of(access, "actions"))
     if (bool refusing = false; !row["refusing"].get(refusing) && refusing)
-      all.push_back({"refused: " + text_of(row, "action"), "requests for " + text_of(row, "action") + " were refused: " + text_of(row, "last_refusal")});
+      all.push_back({"refused: " + text_of(row, "action"),
+                     "requests for " + text_of(row, "action") + " were refused: " + text_of(row, "last_refusal")});
 }
 
 /// A full quota is a cause of its own, so that it is reported even after the warning that preceded it.
@@ -170,9 +190,11 @@ void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::
     };
     const auto percent = std::max(percent_of("messages", "max_messages"), percent_of("bytes", "max_bytes"));
     const auto action = text_of(row, "action");
-    if (percent >= threshold_percent) all.push_back({"quota: " + action, "the quota of " + action + " is " + std::to_string(percent) + " % full"});
+    if (percent >= threshold_percent)
+      all.push_back({"quota: " + action, "the quota of " + action + " is " + std::to_string(percent) + " % full"});
     if (bool full = false; !row["full"].get(full) && full)
-      all.push_back({"quota full: " + action, "the quota of " + action + " is full: its sources are paused and its callers are refused"});
+      all.push_back({"quota full: " + action,
+                     "the quota of " + action + " is full: its sources are paused and its callers are refused"});
   }
 }
 
@@ -213,7 +235,8 @@ std::vector<Condition> new_losses(std::string_view system, core::Timestamp& seen
     if (!at || at.value() <= since) continue;
     seen = std::max(seen, at.value());
     const auto label = text_of(row, "label");
-    losses.push_back({"lost: " + label, "messages of " + label + " were lost before they could be read: " + text_of(row, "last_loss")});
+    losses.push_back({"lost: " + label,
+                      "messages of " + label + " were lost before they could be read: " + text_of(row, "last_loss")});
   }
   return losses;
 }
@@ -225,7 +248,8 @@ Condition kind_of(const core::DeadLetter& letter) {
     if (kind.size() == kMostBytes) break;
     if (!std::isdigit(c)) kind += static_cast<char>(c);
   }
-  return {letter.action + ": " + kind, "a message of " + letter.action + " failed permanently: " + letter.reason + " (id " + letter.id.str() + ")"};
+  return {letter.action + ": " + kind,
+          "a message of " + letter.action + " failed permanently: " + letter.reason + " (id " + letter.id.str() + ")"};
 }
 
 }  // namespace flexi::services::alerts

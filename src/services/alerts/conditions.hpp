@@ -20,8 +20,8 @@ struct Condition {
 
 /// How much there may be, and is.
 struct Fill {
-  std::int64_t max_messages = 0, max_bytes = 0;  ///< of the embedded queue
-  double disk = 0;                               ///< how full it is, 0 to 1
+  std::int64_t max_messages = 0, max_bytes = 0;     ///< of the embedded queue
+  double disk = 0;                                  ///< how full it is, 0 to 1
   std::multimap<std::string, std::string> hosts{};  ///< of each custom action's services and webhooks
 };
 

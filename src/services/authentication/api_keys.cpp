@@ -31,17 +31,20 @@ std::string key_json(const core::ApiKey& key, const std::string& secret = {}) {
 }
 
 Result<void> check_key_action(const std::string& action) {
-  if (action.starts_with("keys.")) return core::invalid_argument("actions: a key cannot manage keys; use the administrator's token for " + action);
+  if (action.starts_with("keys."))
+    return core::invalid_argument("actions: a key cannot manage keys; use the administrator's token for " + action);
   auto plain = action;
   if (core::is_administrative(action)) std::erase(plain, '.');
   if (core::is_key_name(plain)) return core::ok();
-  return core::invalid_argument("actions: \"" + action + "\" is not the name of an action, such as mail, orders or receipts.get");
+  return core::invalid_argument("actions: \"" + action +
+                                "\" is not the name of an action, such as mail, orders or receipts.get");
 }
 
 Result<std::string> read_key_actions(const runtime::JsonObject& params) {
   FLEXI_TRY(const auto given, params.strings("actions"));
   if (!given || given->empty() || given->size() > kMaxKeyActions)
-    return core::invalid_argument("actions must list 1 to " + std::to_string(kMaxKeyActions) + " actions that the key may call, such as mail and log");
+    return core::invalid_argument("actions must list 1 to " + std::to_string(kMaxKeyActions) +
+                                  " actions that the key may call, such as mail and log");
   std::string joined;
   for (std::set<std::string> seen; const auto& action : *given) {
     FLEXI_TRY(check_key_action(action));
@@ -58,7 +61,8 @@ Result<core::ApiKey> read_key_params(const core::Request& request) {
   core::ApiKey key;
   if (request.action == core::actions::kKeysCreate || request.action == core::actions::kKeysRevoke) {
     FLEXI_TRY(key.name, params.required_string("name"));
-    if (!core::is_key_name(key.name)) return core::invalid_argument("name must be a key's name, of 1 to 48 letters, digits, - and _");
+    if (!core::is_key_name(key.name))
+      return core::invalid_argument("name must be a key's name, of 1 to 48 letters, digits, - and _");
   }
   if (request.action == core::actions::kKeysCreate) {
     FLEXI_TRY(key.actions, read_key_actions(params));
@@ -101,14 +105,16 @@ awaitable<Result<Reply>> ApiKeys::create(core::ApiKey key, CallContext context) 
   key.digest = runtime::to_hex(sha256(secret));
   key.created_at = std::chrono::system_clock::now();
   FLEXI_CO_TRY(const bool inserted, co_await store_->insert(key, context));
-  if (!inserted) co_return core::conflict("a key named " + key.name + " already exists: revoke it, or choose another name");
+  if (!inserted)
+    co_return core::conflict("a key named " + key.name + " already exists: revoke it, or choose another name");
   co_return Reply{.message = "key created", .data = key_json(key, secret)};
 }
 
 awaitable<Result<Reply>> ApiKeys::revoke(std::string name, CallContext context) {
   FLEXI_CO_TRY(const bool removed, co_await store_->remove(name, context));
   if (!removed) co_return core::not_found("there is no key named " + name);
-  co_return Reply{.message = "key revoked", .data = runtime::JsonWriter().begin_object().field("name", name).end_object().take()};
+  co_return Reply{.message = "key revoked",
+                  .data = runtime::JsonWriter().begin_object().field("name", name).end_object().take()};
 }
 
 }  // namespace flexi::services::authentication

@@ -21,7 +21,10 @@ constexpr std::int64_t kMaxScryptBlock = 64, kMaxScryptLanes = 64, kMaxScryptKib
 constexpr std::size_t kMaxSaltBytes = 128, kMinDigestBytes = 16, kMaxDigestBytes = 128, kMaxHashText = 512;
 
 constexpr std::pair<std::string_view, Kind> kDerivations[] = {
-    {"pbkdf2-sha1", Kind::pbkdf2_sha1}, {"pbkdf2-sha256", Kind::pbkdf2_sha256}, {"pbkdf2-sha512", Kind::pbkdf2_sha512}, {"scrypt", Kind::scrypt}};
+    {"pbkdf2-sha1", Kind::pbkdf2_sha1},
+    {"pbkdf2-sha256", Kind::pbkdf2_sha256},
+    {"pbkdf2-sha512", Kind::pbkdf2_sha512},
+    {"scrypt", Kind::scrypt}};
 
 std::string without_padding(std::string text) {
   text.resize(text.find_last_not_of('=') + 1);
@@ -48,33 +51,43 @@ std::int64_t field(std::string_view text, std::string_view name) {
   return ec == std::errc() && end == text.data() + text.size() ? value : 0;
 }
 
-const EVP_MD* function_of(Kind kind) { return kind == Kind::pbkdf2_sha1 ? EVP_sha1() : kind == Kind::pbkdf2_sha256 ? EVP_sha256() : EVP_sha512(); }
+const EVP_MD* function_of(Kind kind) {
+  return kind == Kind::pbkdf2_sha1 ? EVP_sha1() : kind == Kind::pbkdf2_sha256 ? EVP_sha256() : EVP_sha512();
+}
 
 }  // namespace
 
 std::int64_t DerivedHash::memory_kib() const { return kind == Kind::scrypt ? rounds * block / 8 + 1 : 1; }
 
 bool DerivedHash::is_bearable() const {
-  if (salt.size() > kMaxSaltBytes || digest.size() < kMinDigestBytes || digest.size() > kMaxDigestBytes || rounds < 1) return false;
+  if (salt.size() > kMaxSaltBytes || digest.size() < kMinDigestBytes || digest.size() > kMaxDigestBytes || rounds < 1)
+    return false;
   if (kind != Kind::scrypt) return rounds <= kMaxIterations;
-  const bool in_bounds = rounds > 1 && rounds <= kMaxScryptWork && block >= 1 && block <= kMaxScryptBlock && lanes >= 1 && lanes <= kMaxScryptLanes;
-  return in_bounds && std::has_single_bit(static_cast<std::uint64_t>(rounds)) && rounds * block * lanes <= kMaxScryptWork && memory_kib() <= kMaxScryptKib;
+  const bool in_bounds = rounds > 1 && rounds <= kMaxScryptWork && block >= 1 && block <= kMaxScryptBlock &&
+                         lanes >= 1 && lanes <= kMaxScryptLanes;
+  return in_bounds && std::has_single_bit(static_cast<std::uint64_t>(rounds)) &&
+         rounds * block * lanes <= kMaxScryptWork && memory_kib() <= kMaxScryptKib;
 }
 
 std::string DerivedHash::to_string() const {
-  const auto name = std::find_if(std::begin(kDerivations), std::end(kDerivations), [this](auto& each) { return each.second == kind; })->first;
+  const auto name = std::find_if(std::begin(kDerivations), std::end(kDerivations), [this](auto& each) {
+                      return each.second == kind;
+                    })->first;
   const auto cost =
       kind != Kind::scrypt
           ? "i=" + std::to_string(rounds)
-          : "ln=" + std::to_string(std::countr_zero(static_cast<std::uint64_t>(rounds))) + ",r=" + std::to_string(block) + ",p=" + std::to_string(lanes);
-  return "$" + std::string(name) + "$" + cost + "$" + without_padding(runtime::base64_encode(salt)) + "$" + without_padding(runtime::base64_encode(digest));
+          : "ln=" + std::to_string(std::countr_zero(static_cast<std::uint64_t>(rounds))) +
+                ",r=" + std::to_string(block) + ",p=" + std::to_string(lanes);
+  return "$" + std::string(name) + "$" + cost + "$" + without_padding(runtime::base64_encode(salt)) + "$" +
+         without_padding(runtime::base64_encode(digest));
 }
 
 std::optional<DerivedHash> DerivedHash::parse(std::string_view text) {
   if (text.size() > kMaxHashText || !text.starts_with('$')) return std::nullopt;
   text.remove_prefix(1);
   const auto name = take_until(text, '$');
-  const auto known = std::find_if(std::begin(kDerivations), std::end(kDerivations), [&](auto& each) { return each.first == name; });
+  const auto known =
+      std::find_if(std::begin(kDerivations), std::end(kDerivations), [&](auto& each) { return each.first == name; });
   if (known == std::end(kDerivations)) return std::nullopt;
   DerivedHash hash{.kind = known->second, .salt = {}, .digest = {}};
   auto cost = take_until(text, '$');
@@ -99,10 +112,13 @@ core::Result<std::string> DerivedHash::digest_of(const std::string& password) co
   const auto* const salt_bytes = reinterpret_cast<const unsigned char*>(salt.data());
   const bool done =
       kind == Kind::scrypt
-          ? EVP_PBE_scrypt(password.data(), password.size(), salt_bytes, salt.size(), static_cast<std::uint64_t>(rounds), static_cast<std::uint64_t>(block),
-                           static_cast<std::uint64_t>(lanes), (static_cast<std::uint64_t>(memory_kib()) + 1024) * 1024, out, computed.size()) == 1
-          : PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), salt_bytes, static_cast<int>(salt.size()), static_cast<int>(rounds),
-                              function_of(kind), static_cast<int>(computed.size()), out) == 1;
+          ? EVP_PBE_scrypt(password.data(), password.size(), salt_bytes, salt.size(),
+                           static_cast<std::uint64_t>(rounds), static_cast<std::uint64_t>(block),
+                           static_cast<std::uint64_t>(lanes), (static_cast<std::uint64_t>(memory_kib()) + 1024) * 1024,
+                           out, computed.size()) == 1
+          : PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), salt_bytes,
+                              static_cast<int>(salt.size()), static_cast<int>(rounds), function_of(kind),
+                              static_cast<int>(computed.size()), out) == 1;
   if (!done) return core::internal("internal error", "a password's hash can't be computed");
   return computed;
 }

@@ -38,7 +38,8 @@ std::int64_t number(std::string_view text, int base = 10) {
 
 std::string bytes_of_hex(std::string_view digits) {
   std::string bytes;
-  for (std::size_t at = 0; at + 2 <= digits.size(); at += 2) bytes += static_cast<char>(number(digits.substr(at, 2), 16));
+  for (std::size_t at = 0; at + 2 <= digits.size(); at += 2)
+    bytes += static_cast<char>(number(digits.substr(at, 2), 16));
   return bytes;
 }
 
@@ -58,14 +59,20 @@ Spelling from_django(std::string_view text) {
                     .digest = *digest});
   const bool is_sha1 = parts.front() == "pbkdf2_sha1";
   if (parts.size() != 4 || (!is_sha1 && parts.front() != "pbkdf2_sha256")) return std::nullopt;
-  return spelled({.kind = is_sha1 ? Kind::pbkdf2_sha1 : Kind::pbkdf2_sha256, .rounds = number(parts[1]), .salt = std::string(parts[2]), .digest = *digest});
+  return spelled({.kind = is_sha1 ? Kind::pbkdf2_sha1 : Kind::pbkdf2_sha256,
+                  .rounds = number(parts[1]),
+                  .salt = std::string(parts[2]),
+                  .digest = *digest});
 }
 
-/// "400$8$1$salt$digest", all in hexadecimal digits, of Ruby's scrypt, which leaves out zero bytes at the salt's beginning.
+/// "400$8$1$salt$digest", all in hexadecimal digits, of Ruby's scrypt, which leaves out zero bytes at the salt's
+/// beginning.
 Spelling from_ruby(std::string_view text) {
   const auto parts = split(text, '$');
   constexpr std::size_t kOldSaltDigits = 40;  // then the digest is hashed once more, by SHA-1
-  if (parts.size() != 5 || text.find_first_not_of("0123456789abcdef$") != text.npos || parts[3].size() == kOldSaltDigits) return std::nullopt;
+  if (parts.size() != 5 || text.find_first_not_of("0123456789abcdef$") != text.npos ||
+      parts[3].size() == kOldSaltDigits)
+    return std::nullopt;
   auto salt = parts[3];
   while (salt.starts_with("00")) salt.remove_prefix(2);
   return spelled({.kind = Kind::scrypt,
@@ -94,9 +101,11 @@ std::string parameter(const runtime::JsonObject& parameters, std::string_view na
 Spelling from_keycloak(std::string_view text) {
   const auto credential = runtime::JsonObject::parse(text);
   if (!credential) return std::nullopt;
-  const auto secret = object_in(credential.value(), "secretData"), data = object_in(credential.value(), "credentialData");
+  const auto secret = object_in(credential.value(), "secretData"),
+             data = object_in(credential.value(), "credentialData");
   if (!secret || !data) return std::nullopt;
-  const auto value = secret->required_string("value"), salt = secret->required_string("salt"), algorithm = data->required_string("algorithm");
+  const auto value = secret->required_string("value"), salt = secret->required_string("salt"),
+             algorithm = data->required_string("algorithm");
   const auto iterations = data->integer("hashIterations");
   if (!value || !salt || !algorithm || !iterations || !iterations.value()) return std::nullopt;
   const auto digest = runtime::base64_decode(value.value()), salt_bytes = runtime::base64_decode(salt.value());
@@ -104,17 +113,22 @@ Spelling from_keycloak(std::string_view text) {
   if (algorithm.value() == "argon2") {
     const auto more = object_in(*data, "additionalParameters");
     const auto type = more ? parameter(*more, "type") : "";
-    if (!more || (type != "id" && type != "i" && type != "d") || parameter(*more, "version") != "1.3") return std::nullopt;
-    const Argon2Hash hash{{number(parameter(*more, "memory")), *iterations.value(), number(parameter(*more, "parallelism"))},
-                          *salt_bytes,
-                          *digest,
-                          type == "id"  ? Argon2Kind::id
-                          : type == "i" ? Argon2Kind::i
-                                        : Argon2Kind::d};
+    if (!more || (type != "id" && type != "i" && type != "d") || parameter(*more, "version") != "1.3")
+      return std::nullopt;
+    const Argon2Hash hash{
+        {number(parameter(*more, "memory")), *iterations.value(), number(parameter(*more, "parallelism"))},
+        *salt_bytes,
+        *digest,
+        type == "id"  ? Argon2Kind::id
+        : type == "i" ? Argon2Kind::i
+                      : Argon2Kind::d};
     return Argon2Hash::parse(hash.to_string()) ? Spelling(hash.to_string()) : std::nullopt;
   }
-  for (auto& [name, kind] : {std::pair{"pbkdf2", Kind::pbkdf2_sha1}, {"pbkdf2-sha256", Kind::pbkdf2_sha256}, {"pbkdf2-sha512", Kind::pbkdf2_sha512}})
-    if (algorithm.value() == name) return spelled({.kind = kind, .rounds = *iterations.value(), .salt = *salt_bytes, .digest = *digest});
+  for (auto& [name, kind] : {std::pair{"pbkdf2", Kind::pbkdf2_sha1},
+                             {"pbkdf2-sha256", Kind::pbkdf2_sha256},
+                             {"pbkdf2-sha512", Kind::pbkdf2_sha512}})
+    if (algorithm.value() == name)
+      return spelled({.kind = kind, .rounds = *iterations.value(), .salt = *salt_bytes, .digest = *digest});
   return std::nullopt;
 }
 
@@ -122,8 +136,10 @@ Spelling from_keycloak(std::string_view text) {
 
 Spelling known_hash(std::string_view given) {
   auto hash = runtime::trimmed(given);
-  if (hash.starts_with("{") && hash.find("}$") != hash.npos) hash.remove_prefix(hash.find("}$") + 1);  // "{bcrypt}$2a$…" of Spring, Dovecot and LDAP
-  if (hash.starts_with("bcrypt$$")) hash.remove_prefix(7);  // Django's name of the kind stands before the usual text, which begins with a "$"
+  // "{bcrypt}$2a$…" of Spring, Dovecot and LDAP.
+  if (hash.starts_with("{") && hash.find("}$") != hash.npos) hash.remove_prefix(hash.find("}$") + 1);
+  // Django's name of the kind stands before the usual text, which begins with a "$"
+  if (hash.starts_with("bcrypt$$")) hash.remove_prefix(7);
   if (hash.starts_with("argon2$argon2")) hash.remove_prefix(6);
   const auto inner = hash.starts_with(kBcryptOfSha256) ? hash.substr(kBcryptOfSha256.size()) : hash;
   if (is_bcrypt(inner) || Argon2Hash::parse(hash) || DerivedHash::parse(hash)) return std::string(hash);

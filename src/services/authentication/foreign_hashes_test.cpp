@@ -61,16 +61,21 @@ TEST(ForeignHashes, TheNextLoginMakesOneOfOurs) {
   runtime::Metrics metrics;
   const PasswordHasher hasher({.cost = 4}, metrics);
   for (const std::string hash : kHashes)
-    EXPECT_EQ(hasher.is_current(*known_hash(hash)), hash.find("$2") != hash.npos && hash.find("$2x") == hash.npos && !hash.starts_with(kBcryptOfSha256)) << hash;
+    EXPECT_EQ(hasher.is_current(*known_hash(hash)),
+              hash.find("$2") != hash.npos && hash.find("$2x") == hash.npos && !hash.starts_with(kBcryptOfSha256))
+        << hash;
 }
 
 TEST(ForeignHashes, OthersAreNone) {
   for (const char* hash :
-       {"", "!", "$6$rounds=5000$salt$x", "md5$salt$5f4dcc3b5aa765d61d8327deb882cf99", "5f4dcc3b5aa765d61d8327deb882cf99", "{}", "{\"secretData\":1}", "{x",
-        "pbkdf2_sha256$x$salt$AAAA", "pbkdf2_sha256$1000$salt$AAAA", "pbkdf2_sha256$99999999$salt$gQV4o8bSAk9lLV90oJ74VRcTZ9w9mWIZJC4kEwODp3Y=",
-        "scrypt$16383$pepper$8$5$jm/6dLnlnX1D7DogoYnmto7D81LTF4cGWVlKnj0ZzUi+9ZZYjCIe1XWxgEXENt8ATfMTYp7Q3nBwSJHIGzjNeA==",
-        "scrypt$1073741824$pepper$8$5$jm/6dLnlnX1D7DogoYnmto7D81LTF4cGWVlKnj0ZzUi+9ZZYjCIe1XWxgEXENt8ATfMTYp7Q3nBwSJHIGzjNeA==", "$$$$$",
-        "$2b$99$abcdefghijklmnopqrstuujydOTSfIH/d5oUHpsygqV5X9xJLQc6e"})
+       {"", "!", "$6$rounds=5000$salt$x", "md5$salt$5f4dcc3b5aa765d61d8327deb882cf99",
+        "5f4dcc3b5aa765d61d8327deb882cf99", "{}", "{\"secretData\":1}", "{x", "pbkdf2_sha256$x$salt$AAAA",
+        "pbkdf2_sha256$1000$salt$AAAA", "pbkdf2_sha256$99999999$salt$gQV4o8bSAk9lLV90oJ74VRcTZ9w9mWIZJC4kEwODp3Y=",
+        "scrypt$16383$pepper$8$5$jm/"
+        "6dLnlnX1D7DogoYnmto7D81LTF4cGWVlKnj0ZzUi+9ZZYjCIe1XWxgEXENt8ATfMTYp7Q3nBwSJHIGzjNeA==",
+        "scrypt$1073741824$pepper$8$5$jm/"
+        "6dLnlnX1D7DogoYnmto7D81LTF4cGWVlKnj0ZzUi+9ZZYjCIe1XWxgEXENt8ATfMTYp7Q3nBwSJHIGzjNeA==",
+        "$$$$$", "$2b$99$abcdefghijklmnopqrstuujydOTSfIH/d5oUHpsygqV5X9xJLQc6e"})
     EXPECT_FALSE(known_hash(hash)) << hash;
 }
 

@@ -15,12 +15,15 @@ using core::awaitable, core::CallContext, core::Reply, core::Result;
 awaitable<Result<core::User>> AuthenticationService::user_of(std::optional<std::string> token, CallContext context) {
   if (!token || token->starts_with(core::kKeyPrefix))
     co_return core::unauthenticated("a login's token is required: give the header Authorization: Bearer <token>");
-  if (!parts_.tokens) co_return core::unauthenticated("no token is valid here: authentication.token_key_file is not set");
+  if (!parts_.tokens)
+    co_return core::unauthenticated("no token is valid here: authentication.token_key_file is not set");
   const auto now = std::chrono::system_clock::now();
   FLEXI_CO_TRY(const auto claims, parts_.tokens->check(*token, now));
   auto user = co_await parts_.users.find(claims.user_id, context);
   if (!user && user.error().kind != core::ErrorKind::not_found) co_return user.error();
-  const auto invalid = [](const char* reason) { return core::unauthenticated("the token is not valid, or has expired: log in again", reason); };
+  const auto invalid = [](const char* reason) {
+    return core::unauthenticated("the token is not valid, or has expired: log in again", reason);
+  };
   if (!user) co_return invalid("no such user");
   if (!user.value().active) co_return invalid("inactive user");
   if (claims.is_revoked(user.value(), now)) co_return invalid("the password has changed");
@@ -40,7 +43,8 @@ awaitable<Result<Reply>> AuthenticationService::whose(core::Json params, CallCon
   co_return Reply{.message = "ok", .data = std::move(data)};
 }
 
-awaitable<Result<void>> AuthenticationService::confirm_password(core::User user, std::string password, CallContext context) {
+awaitable<Result<void>> AuthenticationService::confirm_password(core::User user, std::string password,
+                                                                CallContext context) {
   FLEXI_CO_TRY(check_login(user.email, password));
   // One count for all addresses: only the holder of a token can add to it, and it delays no login.
   auto attempt = lockout_.begin(runtime::without_case(user.email), "password change");
@@ -64,7 +68,8 @@ awaitable<Result<Reply>> AuthenticationService::change_password(core::Json param
   FLEXI_CO_TRY(auto typed, object.required_string("password"));
   FLEXI_CO_TRY(object.nothing_unknown());
   auto password = new_password(std::move(typed));
-  if (auto checked = parts_.policy.check(password, {user.email, user.first_name, user.last_name}); !checked) co_return checked.error();
+  if (auto checked = parts_.policy.check(password, {user.email, user.first_name, user.last_name}); !checked)
+    co_return checked.error();
   FLEXI_CO_TRY(co_await confirm_password(user, std::move(current), context));
   FLEXI_CO_TRY(const auto hash, co_await parts_.hasher.hash(std::move(password), context));
 

@@ -6,8 +6,9 @@
 
 namespace flexi::services::authentication {
 
-/// What may have been hashed when a password was set: as it is typed now, composed (NFC) and decomposed (NFD), for another system may type the same
-/// letters in another way. Each text once, so ASCII has one. None is longer than a password may be; all are overwritten in the end.
+/// What may have been hashed when a password was set: as it is typed now, composed (NFC) and decomposed (NFD), for
+/// another system may type the same letters in another way. Each text once, so ASCII has one. None is longer than a
+/// password may be; all are overwritten in the end.
 class PasswordSpellings {
  public:
   explicit PasswordSpellings(std::string typed);

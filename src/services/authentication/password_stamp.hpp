@@ -4,8 +4,9 @@
 #include <string>
 #include <string_view>
 
-// A token is bound to the password that it was issued for, without any stored state. Setting a password draws a new salt, whichever program does it.
-// Renewing a hash with another cost or algorithm keeps the salt. A token therefore carries a digest of the salt.
+// A token is bound to the password that it was issued for, without any stored state. Setting a password draws a new
+// salt, whichever program does it. Renewing a hash with another cost or algorithm keeps the salt. A token therefore
+// carries a digest of the salt.
 
 namespace flexi::services::authentication {
 

@@ -17,12 +17,22 @@ constexpr std::size_t kEntryOverheadBytes = 512;
 
 std::string cache_key(const core::Request& request, const core::CallContext& context) {
   // By value, because a queue does not preserve how the ingress compared the payload.
-  const auto digest = digest_of({.action = request.action, .payload = core::Json{.text = request.payload.get<core::Json>().text, .compared_by_value = true}});
-  return std::string(digest.bytes.begin(), digest.bytes.end()).append(core::caller_name(context.caller)).append(" ").append(request.id.str());
+  const auto digest =
+      digest_of({.action = request.action,
+                 .payload = core::Json{.text = request.payload.get<core::Json>().text, .compared_by_value = true}});
+  return std::string(digest.bytes.begin(), digest.bytes.end())
+      .append(core::caller_name(context.caller))
+      .append(" ")
+      .append(request.id.str());
 }
 
 Reply as_duplicate(const Reply& reply) {
-  return {.message = reply.message, .data = reply.data, .next = reply.next, .duplicate = true, .remarks = reply.remarks, .extra = reply.extra};
+  return {.message = reply.message,
+          .data = reply.data,
+          .next = reply.next,
+          .duplicate = true,
+          .remarks = reply.remarks,
+          .extra = reply.extra};
 }
 
 }  // namespace
@@ -55,17 +65,20 @@ bool AnswerCache::applies_to(const core::Request& request) const {
   return request.id_from_caller && limits_.keep.count() > 0 && request.payload.get_if<core::Json>();
 }
 
-core::awaitable<Result<Reply>> AnswerCache::call(core::Handler& service, core::Request request, core::CallContext context) {
+core::awaitable<Result<Reply>> AnswerCache::call(core::Handler& service, core::Request request,
+                                                 core::CallContext context) {
   if (!applies_to(request)) return service.handle(std::move(request), std::move(context));
   return call_once(service, std::move(request), std::move(context));
 }
 
-core::awaitable<Result<Reply>> AnswerCache::publish(core::Handler& queue, core::Request request, core::CallContext context) {
+core::awaitable<Result<Reply>> AnswerCache::publish(core::Handler& queue, core::Request request,
+                                                    core::CallContext context) {
   if (!applies_to(request)) return queue.handle(std::move(request), std::move(context));
   return publish_once(queue, std::move(request), std::move(context));
 }
 
-core::awaitable<Result<Reply>> AnswerCache::call_once(core::Handler& service, core::Request request, core::CallContext context) {
+core::awaitable<Result<Reply>> AnswerCache::call_once(core::Handler& service, core::Request request,
+                                                      core::CallContext context) {
   const auto key = cache_key(request, context);
   for (;;) {
     const Claim claim(*this, key);  // before the lookup, so that no call can finish between the two
@@ -79,16 +92,19 @@ core::awaitable<Result<Reply>> AnswerCache::call_once(core::Handler& service, co
   }
 }
 
-core::awaitable<Result<Reply>> AnswerCache::publish_once(core::Handler& queue, core::Request request, core::CallContext context) {
+core::awaitable<Result<Reply>> AnswerCache::publish_once(core::Handler& queue, core::Request request,
+                                                         core::CallContext context) {
   const auto key = cache_key(request, context);
   if (auto known = find(key)) co_return std::move(*known);
   const bool waits_for_service = request.ack == core::Ack::stored;
   auto result = co_await queue.handle(std::move(request), std::move(context));
-  if (result && waits_for_service && !result.value().duplicate) store(key, result.value());  // a queue answers its own duplicates without data
+  // A queue answers its own duplicates without data.
+  if (result && waits_for_service && !result.value().duplicate) store(key, result.value());
   co_return result;
 }
 
-core::awaitable<Result<void>> AnswerCache::wait_for_call(std::string key, core::CallContext::Clock::time_point deadline) {
+core::awaitable<Result<void>> AnswerCache::wait_for_call(std::string key,
+                                                         core::CallContext::Clock::time_point deadline) {
   auto late = runtime::cancelled_error(core::Sent::maybe);
   late.declined = true;
   boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, deadline);
@@ -111,8 +127,8 @@ std::optional<Reply> AnswerCache::find(const std::string& key) {
 }
 
 void AnswerCache::store(const std::string& key, const Reply& reply) {
-  const auto bytes =
-      kEntryOverheadBytes + 2 * key.size() + reply.message.size() + reply.data.size() + reply.next.size() + reply.remarks.size() + reply.extra.size();
+  const auto bytes = kEntryOverheadBytes + 2 * key.size() + reply.message.size() + reply.data.size() +
+                     reply.next.size() + reply.remarks.size() + reply.extra.size();
   if (reply.filtered || reply.events || bytes > limits_.max_bytes) return;
   auto copy = as_duplicate(reply);
   const std::lock_guard lock(mutex_);
@@ -123,7 +139,8 @@ void AnswerCache::store(const std::string& key, const Reply& reply) {
 }
 
 void AnswerCache::evict() {
-  for (const auto now = now_(); !expiries_.empty() && (bytes_ > limits_.max_bytes || expiries_.front().at <= now); expiries_.pop_front()) {
+  for (const auto now = now_(); !expiries_.empty() && (bytes_ > limits_.max_bytes || expiries_.front().at <= now);
+       expiries_.pop_front()) {
     answers_.erase(expiries_.front().key);
     bytes_ -= expiries_.front().bytes;
   }

@@ -11,21 +11,25 @@
 
 namespace flexi::services::broker {
 
-/// The successful answers of custom services to requests with an idempotency key, in memory. An answer is found only by the same caller,
-/// action, id and payload. Failures and a queue's "queued" are never kept. The oldest answers are evicted first.
-/// Lifetime/threads: any thread; outlives its calls
+/// The successful answers of custom services to requests with an idempotency key, in memory. An answer is found only by
+/// the same caller, action, id and payload. Failures and a queue's "queued" are never kept. The oldest answers are
+/// evicted first. Lifetime/threads: any thread; outlives its calls
 class AnswerCache {
  public:
   struct Limits {
     std::chrono::milliseconds keep{};
     std::size_t max_bytes = 0;
   };
-  explicit AnswerCache(Limits limits, runtime::policies::Now now = runtime::policies::steady_now) : limits_(limits), now_(std::move(now)) {}
+  explicit AnswerCache(Limits limits, runtime::policies::Now now = runtime::policies::steady_now)
+      : limits_(limits), now_(std::move(now)) {}
 
-  /// Calls `service` unless its answer is known. A repeat waits for a call that is still running, and makes its own if that one fails.
-  core::awaitable<core::Result<core::Reply>> call(core::Handler& service, core::Request request, core::CallContext context);
+  /// Calls `service` unless its answer is known. A repeat waits for a call that is still running, and makes its own if
+  /// that one fails.
+  core::awaitable<core::Result<core::Reply>> call(core::Handler& service, core::Request request,
+                                                  core::CallContext context);
   /// As call(), but repeats do not wait for each other, because the listener behind `queue` may use this cache too.
-  core::awaitable<core::Result<core::Reply>> publish(core::Handler& queue, core::Request request, core::CallContext context);
+  core::awaitable<core::Result<core::Reply>> publish(core::Handler& queue, core::Request request,
+                                                     core::CallContext context);
 
  private:
   using Waiter = std::shared_ptr<runtime::Completion<void>>;
@@ -37,8 +41,10 @@ class AnswerCache {
   class Claim;
 
   bool applies_to(const core::Request& request) const;
-  core::awaitable<core::Result<core::Reply>> call_once(core::Handler& service, core::Request request, core::CallContext context);
-  core::awaitable<core::Result<core::Reply>> publish_once(core::Handler& queue, core::Request request, core::CallContext context);
+  core::awaitable<core::Result<core::Reply>> call_once(core::Handler& service, core::Request request,
+                                                       core::CallContext context);
+  core::awaitable<core::Result<core::Reply>> publish_once(core::Handler& queue, core::Request request,
+                                                          core::CallContext context);
   core::awaitable<core::Result<void>> wait_for_call(std::string key, core::CallContext::Clock::time_point deadline);
   std::optional<core::Reply> find(const std::string& key);
   void store(const std::string& key, const core::Reply& reply);

@@ -23,7 +23,10 @@ class AnswerCacheTest : public ::testing::Test, public core::Handler {
   }
   bool calls_service(std::string_view key, std::string payload = "1", std::string caller = {}) {
     const auto before = service_.calls;
-    const core::Request request{.id = core::MessageId::parse(key).value(), .action = "do", .payload = core::Json{std::move(payload)}, .id_from_caller = true};
+    const core::Request request{.id = core::MessageId::parse(key).value(),
+                                .action = "do",
+                                .payload = core::Json{std::move(payload)},
+                                .id_from_caller = true};
     (void)call(*this, request, core::CallContext{.caller = std::move(caller)});
     return service_.calls > before;
   }

@@ -7,10 +7,14 @@
 namespace flexi::services::broker {
 
 void ActionRetryOptions::describe(runtime::OptionVisitor& v) {
-  v.field("attempts", attempts, "Total attempts before a message becomes a dead letter; 0: the default for the kind of destination", {.least = 0, .most = 1000});
-  v.field("first", first, "Delay before the second attempt; each further one is longer. 0: the default for the kind of destination",
+  v.field("attempts", attempts,
+          "Total attempts before a message becomes a dead letter; 0: the default for the kind of destination",
+          {.least = 0, .most = 1000});
+  v.field("first", first,
+          "Delay before the second attempt; each further one is longer. 0: the default for the kind of destination",
           {.least = 0, .most = std::chrono::hours(24)});
-  v.field("longest", longest, "Longest delay between attempts; 0: the default for the kind of destination", {.least = 0, .most = std::chrono::hours(24 * 7)});
+  v.field("longest", longest, "Longest delay between attempts; 0: the default for the kind of destination",
+          {.least = 0, .most = std::chrono::hours(24 * 7)});
 }
 
 runtime::Problems ActionRetryOptions::validate() const {
@@ -32,7 +36,8 @@ void DestinationOptions::describe(runtime::OptionVisitor& v) {
   v.field("when", when, "Replaces the action's filter");
   v.field("shape", shape, "Replaces the action's shape");
   v.group("retry", "Replaces the action's retries", retry);
-  v.field("timeout", timeout, "How long one attempt may take", {.least_bare = 100, .least = 0, .most = std::chrono::minutes(10)});
+  v.field("timeout", timeout, "How long one attempt may take",
+          {.least_bare = 100, .least = 0, .most = std::chrono::minutes(10)});
   v.field("rate", rate, "Maximum requests per second", {.least = 0, .most = 1'000'000});
   v.field("concurrency", concurrency, "Maximum requests in flight", {.least = 0, .most = 1024});
   v.field("ordered", ordered, "Send one request at a time, in order");
@@ -42,7 +47,8 @@ void DestinationOptions::describe(runtime::OptionVisitor& v) {
   v.group("oauth", "OAuth 2 client credentials", oauth);
 }
 
-core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddress& entry, const CustomActionOptions& action) {
+core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddress& entry,
+                                                        const CustomActionOptions& action) {
   DestinationOptions options{.when = action.when,
                              .shape = action.shape,
                              .retry = action.retry,
@@ -55,7 +61,8 @@ core::Result<DestinationOptions> DestinationOptions::of(const runtime::NamedAddr
     options.describe(v);
     v.field(BatchBody::kKey, batch_body, "The JSON body of a batch, with {{ messages }} in place of its array");
   });
-  if (!batch_body.empty() && options.batch == 0) problems.push_back({BatchBody::kKey, "requires batch, the maximum number of messages per request"});
+  if (!batch_body.empty() && options.batch == 0)
+    problems.push_back({BatchBody::kKey, "requires batch, the maximum number of messages per request"});
   runtime::append_problems(problems, "retry", options.retry.validate());
   const auto& oauth = options.oauth;
   runtime::append_problems(problems, "oauth", runtime::check_fields(oauth));

@@ -19,7 +19,8 @@ core::MessageId scoped_id(std::string_view key, std::string_view caller) {
 
 core::awaitable<core::Result<core::Reply>> KeyScope::handle(core::Request request, core::CallContext context) {
   // Only a broker, which has scoped it already, gets an id with '~' past the ingress.
-  if (request.id_from_caller && core::is_user_or_key(context.caller) && core::may_wait(request.action) && !request.id.str().starts_with('~'))
+  if (request.id_from_caller && core::is_user_or_key(context.caller) && core::may_wait(request.action) &&
+      !request.id.str().starts_with('~'))
     return handle_scoped(std::move(request), std::move(context));
   return inner_.handle(std::move(request), std::move(context));
 }
@@ -32,7 +33,8 @@ core::awaitable<core::Result<core::Reply>> KeyScope::handle_scoped(core::Request
     result = co_await inner_.handle(std::move(request), std::move(context));
   } catch (const boost::system::system_error& failure) {
     if (failure.code() != boost::asio::error::operation_aborted) throw;
-    result = runtime::cancelled_error(core::Sent::maybe);  // after a time-out, the caller needs the id to ask for a receipt
+    // After a time-out, the caller needs the id to ask for a receipt.
+    result = runtime::cancelled_error(core::Sent::maybe);
   }
   (result ? result.value().id : result.error().id) = std::move(id);
   co_return result;

@@ -6,7 +6,8 @@ namespace flexi::services::broker {
 using core::CallContext;
 using core::Result;
 
-core::awaitable<Result<void>> PublishedLetters::replay(core::DeadLetterKey key, std::optional<std::string> payload, CallContext context) {
+core::awaitable<Result<void>> PublishedLetters::replay(core::DeadLetterKey key, std::optional<std::string> payload,
+                                                       CallContext context) {
   auto done = co_await letters_.replay(key, std::move(payload), context);
   if (done) co_await messages_.replayed(std::move(key), std::move(context));
   co_return done;
@@ -22,7 +23,8 @@ core::awaitable<Result<void>> PublishedLetters::discard(core::DeadLetterKey key,
   co_return done;
 }
 
-core::awaitable<Result<core::DeadLettersSwept>> PublishedLetters::sweep(core::DeadLetterSweep what, CallContext context) {
+core::awaitable<Result<core::DeadLettersSwept>> PublishedLetters::sweep(core::DeadLetterSweep what,
+                                                                        CallContext context) {
   auto done = co_await letters_.sweep(std::move(what), std::move(context));
   co_await messages_.swept();
   co_return done;

@@ -16,7 +16,7 @@ using core::Published;
 namespace {
 
 constexpr std::chrono::milliseconds kNoteTime(2000);  ///< that one note may take
-constexpr std::size_t kMostNotes = 10'000;            ///< being written behind their callers' backs; then callers wait for theirs
+constexpr std::size_t kMostNotes = 10'000;  ///< being written behind their callers' backs; then callers wait for theirs
 
 asio::awaitable<void> wait_until(CallContext::Clock::time_point time) {
   asio::steady_timer timer(co_await asio::this_coro::executor, time);
@@ -27,9 +27,12 @@ asio::awaitable<void> wait_until(CallContext::Clock::time_point time) {
 
 PublishedNotes::PublishedNotes(const PublishedPorts& ports, runtime::TaskScope& scope)
     : ports_(ports), scope_(scope),
-      unnoted_(ports_.metrics.counter("flexi_published_unnoted_total",
-                                      "Messages in RabbitMQ that could not be recorded: they have no receipt until they are stored")),
-      full_(ports_.metrics.counter("flexi_published_full_total", "Messages in RabbitMQ that were not recorded because published.max_messages was reached")) {}
+      unnoted_(ports_.metrics.counter(
+          "flexi_published_unnoted_total",
+          "Messages in RabbitMQ that could not be recorded: they have no receipt until they are stored")),
+      full_(ports_.metrics
+                .counter("flexi_published_full_total",
+                         "Messages in RabbitMQ that were not recorded because published.max_messages was reached")) {}
 
 core::awaitable<void> PublishedNotes::add(Published message) {
   if (waiting_.fetch_add(1) >= kMostNotes) {
@@ -59,7 +62,8 @@ core::awaitable<void> PublishedNotes::write(Published message) {
     if (auto* answer = std::get_if<0>(&noted)) {
       if (*answer && answer->value() == core::Noted::full) {
         full_.add();
-        if (!notes_full_.exchange(true)) ports_.log.warning("RabbitMQ has more messages than are tracked", {{"setting", "published.max_messages"}});
+        if (!notes_full_.exchange(true))
+          ports_.log.warning("RabbitMQ has more messages than are tracked", {{"setting", "published.max_messages"}});
         co_return;
       }
       if (*answer) {
@@ -74,12 +78,14 @@ core::awaitable<void> PublishedNotes::write(Published message) {
   }
   unnoted_.add();
   if (!noting_fails_.exchange(true))
-    ports_.log.warning("messages in RabbitMQ can't be recorded: they have no receipt until they are stored", {{"reason", why}});
+    ports_.log.warning("messages in RabbitMQ can't be recorded: they have no receipt until they are stored",
+                       {{"reason", why}});
 }
 
 std::vector<Published> PublishedNotes::being_written(const core::MessageId& id) const {
   std::vector<Published> found;
-  std::copy_if(noting_.begin(), noting_.end(), std::back_inserter(found), [&](auto& message) { return message.id == id; });
+  std::copy_if(noting_.begin(), noting_.end(), std::back_inserter(found),
+               [&](auto& message) { return message.id == id; });
   return found;
 }
 

@@ -25,7 +25,7 @@ struct PublishedOptions {
 
 /// What is asked and where; everything outlives the messages.
 struct PublishedPorts {
-  core::Handler& publisher;    ///< of a queue that is not ours: an answer means that the queue has the message
+  core::Handler& publisher;  ///< of a queue that is not ours: an answer means that the queue has the message
   core::PublishedStore& store;
   core::DeadLetters& letters;  ///< of that queue
   /// What waits, by action.

@@ -96,8 +96,10 @@ core::awaitable<std::int64_t> PublishedTracker::sweep(std::int64_t after, core::
   co_return after;
 }
 
-core::awaitable<Result<PublishedTracker::Batch>> PublishedTracker::ask_stores(std::int64_t after, core::Timestamp before, CallContext context) {
-  FLEXI_CO_TRY(auto rows, co_await ports_.store.list({.after = after, .before = before, .limit = core::KnownIds::kMost}, within(context, kAskFor)));
+core::awaitable<Result<PublishedTracker::Batch>>
+PublishedTracker::ask_stores(std::int64_t after, core::Timestamp before, CallContext context) {
+  FLEXI_CO_TRY(auto rows, co_await ports_.store.list({.after = after, .before = before, .limit = core::KnownIds::kMost},
+                                                     within(context, kAskFor)));
   Batch batch{.seen = rows.size(), .ended = 0, .last = rows.empty() ? after : rows.back().seq};
   std::map<std::string, std::vector<Published>> by_action;
   for (auto& row : rows) by_action[row.action].push_back(std::move(row));
@@ -156,13 +158,16 @@ core::awaitable<void> PublishedTracker::look(CallContext context) {
 }
 
 /// Looking at the letters takes each of them in hand: only where that may tell something.
-bool PublishedTracker::must_list(const Followed& followed, const QueueSight& sight, const core::PublishedCount& count) const {
+bool PublishedTracker::must_list(const Followed& followed, const QueueSight& sight,
+                                 const core::PublishedCount& count) const {
   const bool changed = followed.listed != sight.dead;
   if (count.dead > 0 && changed) return true;
-  return sight.dead > 0 && count.under_way + count.gone > 0 && (changed || ports_.ticks() - followed.listed_at >= kListAgain);
+  return sight.dead > 0 && count.under_way + count.gone > 0 &&
+         (changed || ports_.ticks() - followed.listed_at >= kListAgain);
 }
 
-core::awaitable<void> PublishedTracker::list_letters(const std::map<std::string, QueueSight>& sights, CallContext context) {
+core::awaitable<void> PublishedTracker::list_letters(const std::map<std::string, QueueSight>& sights,
+                                                     CallContext context) {
   auto page = co_await ports_.letters.list(options_.letters, {}, within(context, 5 * kAskFor));
   if (!page) co_return;
   std::map<std::string, std::vector<MessageId>> letters;
@@ -174,14 +179,16 @@ core::awaitable<void> PublishedTracker::list_letters(const std::map<std::string,
     followed.listed = sight == sights.end() ? 0 : sight->second.dead;
     followed.listed_at = ports_.ticks();
     followed.unlisted = std::max<std::int64_t>(followed.listed - static_cast<std::int64_t>(ids.size()), 0);
-    if (followed.unlisted == 0 && page.value().next.empty()) complete.emplace(action, std::set<MessageId>(ids.begin(), ids.end()));
+    if (followed.unlisted == 0 && page.value().next.empty())
+      complete.emplace(action, std::set<MessageId>(ids.begin(), ids.end()));
     co_await mark(action, std::move(ids), Published::State::dead, context);
   }
   co_await mark_gone(complete, context);
 }
 
 /// In steps, so that the database's writer is there for others.
-core::awaitable<void> PublishedTracker::mark(std::string action, std::vector<MessageId> ids, Published::State state, CallContext context) {
+core::awaitable<void> PublishedTracker::mark(std::string action, std::vector<MessageId> ids, Published::State state,
+                                             CallContext context) {
   for (auto begin = ids.begin(); begin != ids.end();) {
     const auto end = begin + std::min<std::ptrdiff_t>(ids.end() - begin, core::KnownIds::kMost);
     std::vector<MessageId> some(begin, end);
@@ -191,29 +198,35 @@ core::awaitable<void> PublishedTracker::mark(std::string action, std::vector<Mes
 }
 
 /// Those that were dead letters and are not any more.
-core::awaitable<void> PublishedTracker::mark_gone(const std::map<std::string, std::set<MessageId>>& dead, CallContext context) {
+core::awaitable<void> PublishedTracker::mark_gone(const std::map<std::string, std::set<MessageId>>& dead,
+                                                  CallContext context) {
   for (std::int64_t after = 0;;) {
     auto rows = co_await ports_.store.list({.state = Published::State::dead, .after = after}, within(context, kAskFor));
     if (!rows || rows.value().empty()) co_return;
     after = rows.value().back().seq;
     std::map<std::string, std::vector<MessageId>> gone;
     for (auto& row : rows.value())
-      if (const auto known = dead.find(row.action); known != dead.end() && !known->second.contains(row.id)) gone[row.action].push_back(row.id);
+      if (const auto known = dead.find(row.action); known != dead.end() && !known->second.contains(row.id))
+        gone[row.action].push_back(row.id);
     for (auto& [action, ids] : gone) co_await mark(action, std::move(ids), Published::State::gone, context);
   }
 }
 
-/// Who left the dead letters and came nowhere was taken out of them: by another broker's operator, or by RabbitMQ's own tools.
+/// Who left the dead letters and came nowhere was taken out of them: by another broker's operator, or by RabbitMQ's own
+/// tools.
 core::awaitable<void> PublishedTracker::settle_gone(CallContext context) {
-  auto rows = co_await ports_.store.list({.state = Published::State::gone, .before = ports_.now() - options_.hold}, within(context, kAskFor));
+  auto rows = co_await ports_.store.list({.state = Published::State::gone, .before = ports_.now() - options_.hold},
+                                         within(context, kAskFor));
   if (!rows) co_return;
   std::map<std::string, std::vector<MessageId>> ended;
   for (auto& row : rows.value()) {
     const auto followed = followed_.find(row.action);
-    if (followed != followed_.end() && followed->second.asked && followed->second.unlisted == 0 && followed->second.watch.at_rest(ports_.ticks()))
+    if (followed != followed_.end() && followed->second.asked && followed->second.unlisted == 0 &&
+        followed->second.watch.at_rest(ports_.ticks()))
       ended[row.action].push_back(row.id);
   }
-  for (auto& [action, ids] : ended) (void)co_await ports_.store.discard(action, std::move(ids), within(context, kAskFor));
+  for (auto& [action, ids] : ended)
+    (void)co_await ports_.store.discard(action, std::move(ids), within(context, kAskFor));
 }
 
 void PublishedTracker::list_again() {

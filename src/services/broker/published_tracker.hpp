@@ -9,12 +9,13 @@
 
 namespace flexi::services::broker {
 
-/// Finds out what became of the messages that are noted: their store has them, they are dead letters, or they are nowhere.
-/// Lifetime/threads: on the ports' executor; `options` and `ports` outlive it
+/// Finds out what became of the messages that are noted: their store has them, they are dead letters, or they are
+/// nowhere. Lifetime/threads: on the ports' executor; `options` and `ports` outlive it
 class PublishedTracker {
  public:
   /// Asks a store which of some ids it has.
-  using Ask = std::function<core::awaitable<core::Result<core::KnownIds>>(std::vector<core::MessageId>, core::CallContext)>;
+  using Ask =
+      std::function<core::awaitable<core::Result<core::KnownIds>>(std::vector<core::MessageId>, core::CallContext)>;
 
   PublishedTracker(const PublishedOptions& options, const PublishedPorts& ports);
 
@@ -28,7 +29,8 @@ class PublishedTracker {
   /// @param young how young a message may be that is asked for
   core::awaitable<void> reconcile(std::chrono::milliseconds young, core::CallContext context);
 
-  core::awaitable<void> mark(std::string action, std::vector<core::MessageId> ids, core::Published::State state, core::CallContext context);
+  core::awaitable<void> mark(std::string action, std::vector<core::MessageId> ids, core::Published::State state,
+                             core::CallContext context);
   /// The dead letters have changed.
   void list_again();
 
@@ -42,10 +44,10 @@ class PublishedTracker {
   struct Followed {
     explicit Followed(QueueWatch w) : watch(w) {}
     QueueWatch watch;
-    std::int64_t listed = -1;  ///< dead letters when they were listed last; below 0: they must be again
-    std::int64_t unlisted = 0; ///< of those, how many nobody knows
+    std::int64_t listed = -1;   ///< dead letters when they were listed last; below 0: they must be again
+    std::int64_t unlisted = 0;  ///< of those, how many nobody knows
     QueueWatch::Time listed_at{};
-    bool asked = false;        ///< its store answered, this time
+    bool asked = false;  ///< its store answered, this time
   };
   struct Batch {
     std::size_t seen = 0, ended = 0;
@@ -53,11 +55,13 @@ class PublishedTracker {
   };
   core::awaitable<bool> pass(std::chrono::milliseconds young, core::CallContext context);
   core::awaitable<std::int64_t> sweep(std::int64_t after, core::Timestamp before, core::CallContext context);
-  core::awaitable<core::Result<Batch>> ask_stores(std::int64_t after, core::Timestamp before, core::CallContext context);
+  core::awaitable<core::Result<Batch>> ask_stores(std::int64_t after, core::Timestamp before,
+                                                  core::CallContext context);
   core::awaitable<void> look(core::CallContext context);
   bool must_list(const Followed& followed, const QueueSight& sight, const core::PublishedCount& count) const;
   core::awaitable<void> list_letters(const std::map<std::string, QueueSight>& sights, core::CallContext context);
-  core::awaitable<void> mark_gone(const std::map<std::string, std::set<core::MessageId>>& dead, core::CallContext context);
+  core::awaitable<void> mark_gone(const std::map<std::string, std::set<core::MessageId>>& dead,
+                                  core::CallContext context);
   core::awaitable<void> settle_gone(core::CallContext context);
 
   const PublishedOptions& options_;

@@ -34,17 +34,21 @@ std::string groups_json(std::vector<LetterGroup> groups) {
 
 }  // namespace
 
-core::awaitable<core::Result<core::DeadLetterPage>> find_dead_letters(core::DeadLetters& letters, DeadLetterFilter filter, unsigned limit, std::string cursor,
-                                                                      core::CallContext context) {
+core::awaitable<core::Result<core::DeadLetterPage>> find_dead_letters(core::DeadLetters& letters,
+                                                                      DeadLetterFilter filter, unsigned limit,
+                                                                      std::string cursor, core::CallContext context) {
   for (const auto budget = context.limited_to(context.remaining() / 2);;) {
     FLEXI_CO_TRY(auto page, co_await letters.list(limit, cursor, context));
-    std::erase_if(page.letters, [&filter](auto& letter) { return !core::is_selected(filter.action, filter.reason, letter.action, letter.reason); });
+    std::erase_if(page.letters, [&filter](auto& letter) {
+      return !core::is_selected(filter.action, filter.reason, letter.action, letter.reason);
+    });
     if (!page.letters.empty() || page.next.empty() || budget.expired()) co_return page;
     cursor = page.next;
   }
 }
 
-core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters& letters, std::string action, core::CallContext context) {
+core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters& letters, std::string action,
+                                                              core::CallContext context) {
   const auto budget = context.limited_to(context.remaining() / 2);
   std::vector<LetterGroup> groups;
   std::map<std::pair<std::string, std::string>, std::size_t> index;
@@ -73,7 +77,8 @@ core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters&
     cursor = page.next;
   } while (!cursor.empty() && !budget.expired());
   if (!cursor.empty()) missing = "only the newest were counted in the time allowed";
-  co_return core::Reply{.message = missing.empty() ? "ok" : "there may be more: " + missing, .data = groups_json(std::move(groups))};
+  co_return core::Reply{.message = missing.empty() ? "ok" : "there may be more: " + missing,
+                        .data = groups_json(std::move(groups))};
 }
 
 }  // namespace flexi::services::listener

@@ -15,10 +15,12 @@ struct DeadLetterFilter {
 };
 
 /// The first page that has a match. If the time ends first, the page is empty and has a `next`.
-core::awaitable<core::Result<core::DeadLetterPage>> find_dead_letters(core::DeadLetters& letters, DeadLetterFilter filter, unsigned limit, std::string cursor,
-                                                                      core::CallContext context);
+core::awaitable<core::Result<core::DeadLetterPage>> find_dead_letters(core::DeadLetters& letters,
+                                                                      DeadLetterFilter filter, unsigned limit,
+                                                                      std::string cursor, core::CallContext context);
 
 /// The reply to dlq.groups: one row per destination and cause, the largest first.
-core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters& letters, std::string action, core::CallContext context);
+core::awaitable<core::Result<core::Reply>> group_dead_letters(core::DeadLetters& letters, std::string action,
+                                                              core::CallContext context);
 
 }  // namespace flexi::services::listener

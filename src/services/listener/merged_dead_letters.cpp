@@ -65,10 +65,11 @@ void select_newest(std::vector<MergeInput>& inputs, unsigned limit) {
 
 }  // namespace
 
-core::awaitable<Result<DeadLetterPage>> list_merged(std::vector<std::reference_wrapper<core::DeadLetters>> stores, unsigned limit, std::string cursor,
-                                                    core::CallContext context) {
+core::awaitable<Result<DeadLetterPage>> list_merged(std::vector<std::reference_wrapper<core::DeadLetters>> stores,
+                                                    unsigned limit, std::string cursor, core::CallContext context) {
   std::vector<MergeInput> inputs(stores.size());
-  if (!cursor.empty() && !decode_cursors(cursor, inputs)) co_return core::invalid_argument("cursor must be the `next` of an earlier page of dead letters");
+  if (!cursor.empty() && !decode_cursors(cursor, inputs))
+    co_return core::invalid_argument("cursor must be the `next` of an earlier page of dead letters");
   for (std::size_t i = 0; i < stores.size(); ++i) {
     if (!inputs[i].cursor) continue;
     FLEXI_CO_TRY(inputs[i].page, co_await stores[i].get().list(limit, *inputs[i].cursor, context));
@@ -85,7 +86,8 @@ core::awaitable<Result<DeadLetterPage>> list_merged(std::vector<std::reference_w
     std::move(input.page.letters.begin(), input.page.letters.end(), std::back_inserter(merged.letters));
     input.cursor = input.page.next.empty() ? std::nullopt : std::optional(input.page.next);
   }
-  std::stable_sort(merged.letters.begin(), merged.letters.end(), [](auto& a, auto& b) { return a.dead_at > b.dead_at; });
+  std::stable_sort(merged.letters.begin(), merged.letters.end(),
+                   [](auto& a, auto& b) { return a.dead_at > b.dead_at; });
   merged.next = encode_cursors(inputs);
   co_return merged;
 }

@@ -22,13 +22,15 @@ using FieldParsers = std::array<runtime::JsonMembers, kMaxFieldDepth>;
 using FieldNames = std::unordered_map<std::string, int>;
 
 /// @return false: it is not an object, and nothing was written
-bool write_flattened(runtime::JsonWriter& json, FieldNames& names, std::string_view object, const std::string& prefix, std::span<runtime::JsonMembers> parsers) {
+bool write_flattened(runtime::JsonWriter& json, FieldNames& names, std::string_view object, const std::string& prefix,
+                     std::span<runtime::JsonMembers> parsers) {
   using Kind = runtime::JsonMember::Kind;
   if (parsers.empty() || prefix.size() > kMaxPrefixBytes || !parsers.front().parse(object)) return false;
   for (const auto& [name, kind, text] : parsers.front().members()) {
     auto path = prefix + std::string(name);
     if (kind == Kind::object && write_flattened(json, names, text, path + ".", parsers.subspan(1))) continue;
-    if (const int count = ++names[path]; count > 1) path += "#" + std::to_string(count);  // readers of JSON would keep only one
+    // Readers of JSON would keep only one.
+    if (const int count = ++names[path]; count > 1) path += "#" + std::to_string(count);
     const bool stays_json = kind != Kind::string && text.find_first_of("{\n\r") == text.npos;
     stays_json ? json.key(path).raw(text) : json.field(path, text);
   }
@@ -44,7 +46,8 @@ std::string flatten_fields(std::string_view text) {
   std::optional<FieldParsers> temporary;
   runtime::JsonWriter json;
   FieldNames names;
-  if (!write_flattened(json.begin_object(), names, text, "", text.size() < kLargeBytes ? kept : temporary.emplace())) json.field("value", text);
+  if (!write_flattened(json.begin_object(), names, text, "", text.size() < kLargeBytes ? kept : temporary.emplace()))
+    json.field("value", text);
   auto flat = json.end_object().take();
   return flat == "{}" ? std::string() : flat;
 }
@@ -53,13 +56,16 @@ core::Result<std::vector<core::FieldFilter>> parse_field_filters(std::string_vie
   std::vector<core::FieldFilter> filters;
   for (const auto& item : runtime::parse_list(list)) {
     const auto equals = item.find('=');
-    if (equals == 0 || equals == item.npos) return core::invalid_argument("field must be NAME=VALUE, as in field=user=ada; separate several with commas");
+    if (equals == 0 || equals == item.npos)
+      return core::invalid_argument("field must be NAME=VALUE, as in field=user=ada; separate several with commas");
     const auto name = item.substr(0, equals), value = item.substr(equals + 1);
     std::vector members{runtime::JsonWriter().field(name, value).take()};
     if (runtime::is_json_number(value) || value == "true" || value == "false" || value == "null")
       members.push_back(runtime::JsonWriter().key(name).raw(value).take());
     auto& spellings = filters.emplace_back().spellings;
-    for (const auto& member : members) spellings.insert(spellings.end(), {"{" + member + ",", "{" + member + "}", "," + member + ",", "," + member + "}"});
+    for (const auto& member : members)
+      spellings.insert(spellings.end(),
+                       {"{" + member + ",", "{" + member + "}", "," + member + ",", "," + member + "}"});
   }
   return filters;
 }

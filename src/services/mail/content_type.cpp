@@ -11,7 +11,9 @@ constexpr std::size_t kMaxBytes = 255;
 
 /// Takes the token that `text` begins with. @return false where there is none
 bool take_token(std::string_view& text) {
-  const auto ends = [](char c) { return c <= 0x20 || c >= 0x7f || std::string_view("()<>@,;:\\\"/[]?=").find(c) != std::string_view::npos; };
+  const auto ends = [](char c) {
+    return c <= 0x20 || c >= 0x7f || std::string_view("()<>@,;:\\\"/[]?=").find(c) != std::string_view::npos;
+  };
   const auto end = std::find_if(text.begin(), text.end(), ends);
   if (end == text.begin()) return false;
   text.remove_prefix(static_cast<std::size_t>(end - text.begin()));

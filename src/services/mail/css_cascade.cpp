@@ -12,7 +12,8 @@ namespace flexi::services::mail {
 struct CssCascade::Copy {
   const Voice* voice;
   bool certain;
-  std::tuple<bool, bool, CssSpecificity, std::size_t> weight;  ///< important, in an attribute, its selector's, its place
+  /// Important, in an attribute, its selector's, its place.
+  std::tuple<bool, bool, CssSpecificity, std::size_t> weight;
 };
 
 namespace {
@@ -89,7 +90,8 @@ bool CssCascade::settle(const Group& group, std::size_t longhand, const Claims& 
     }
   }
   if (raised) return true;
-  const auto strongest = std::find_if(claims.begin(), claims.end(), [&](auto& claim) { return claim.first == before.front(); });
+  const auto strongest =
+      std::find_if(claims.begin(), claims.end(), [&](auto& claim) { return claim.first == before.front(); });
   if (before.size() == 1 && before.front()->condition == 0 && group.can_inline && !strongest->first->forced) {
     strongest->first->forced = true;
   } else if (!doubled_[longhand]) {
@@ -101,11 +103,14 @@ bool CssCascade::settle(const Group& group, std::size_t longhand, const Claims& 
   return true;
 }
 
-/// One rule would have to be !important for these elements and must not be for others. Where all are, they are weighed as they were.
+/// One rule would have to be !important for these elements and must not be for others. Where all are, they are weighed
+/// as they were.
 void CssCascade::double_up(std::size_t longhand) {
   doubled_[longhand] = true;
   for (auto& statement : statements_) {
-    if (std::none_of(statement.sets->begin(), statement.sets->end(), [longhand](auto& set) { return set.first == longhand; })) continue;
+    if (std::none_of(statement.sets->begin(), statement.sets->end(),
+                     [longhand](auto& set) { return set.first == longhand; }))
+      continue;
     statement.raised = true;
     kept_[static_cast<std::size_t>(statement.rule - sheet_.rules.data())] = true;
   }
@@ -123,16 +128,20 @@ CssCascade::Chain CssCascade::winners_now(const Group& group, const Claims& clai
     const auto& [voice, certain] = claims[i];
     const bool own = voice->statement == kOwn;
     if (own) copies.push_back({voice, certain, {voice->forced || voice->declaration->important, true, {1, 0, 0}, i}});
-    else if (voice->condition == 0 && group.can_inline) copies.push_back({voice, certain, {voice->forced, true, {}, i}});
+    else if (voice->condition == 0 && group.can_inline)
+      copies.push_back({voice, certain, {voice->forced, true, {}, i}});
     if (own) continue;
     const auto rule = static_cast<std::size_t>(statements_[voice->statement].rule - sheet_.rules.data());
-    if (voice->condition != 0 || kept_[rule]) copies.push_back({voice, certain, {is_important(*voice), false, voice->specificity, voice->statement}});
+    if (voice->condition != 0 || kept_[rule])
+      copies.push_back({voice, certain, {is_important(*voice), false, voice->specificity, voice->statement}});
   }
   return winners(copies);
 }
 
 /// In <style>.
-bool CssCascade::is_important(const Voice& voice) const { return voice.declaration->important || statements_[voice.statement].raised; }
+bool CssCascade::is_important(const Voice& voice) const {
+  return voice.declaration->important || statements_[voice.statement].raised;
+}
 
 bool CssCascade::is_entangled(const Sets& sets) const {
   return std::any_of(sets.begin(), sets.end(), [this](auto& set) { return entangled_[set.first]; });
@@ -155,7 +164,8 @@ void CssCascade::entangle() {
 
 void CssCascade::keep_rules_of(const Group& group) {
   for (const auto& voice : group.voices)
-    if (voice.statement != kOwn) kept_[static_cast<std::size_t>(statements_[voice.statement].rule - sheet_.rules.data())] = true;
+    if (voice.statement != kOwn)
+      kept_[static_cast<std::size_t>(statements_[voice.statement].rule - sheet_.rules.data())] = true;
 }
 
 }  // namespace flexi::services::mail

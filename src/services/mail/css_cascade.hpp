@@ -12,10 +12,10 @@
 
 namespace flexi::services::mail {
 
-/// Parts a style sheet into style attributes and what stays in <style>, so that under every condition (a phone, dark mode, :hover) each
-/// element looks as it did. What stays is made !important where it won over what an attribute says now, and only there. Where that is not enough, all that is
-/// said of a property stays in <style>, too, as !important, and where even that would change who wins, there alone. Source: CSS Cascading and Inheritance Level
-/// 4 section 6
+/// Parts a style sheet into style attributes and what stays in <style>, so that under every condition (a phone, dark
+/// mode, :hover) each element looks as it did. What stays is made !important where it won over what an attribute says
+/// now, and only there. Where that is not enough, all that is said of a property stays in <style>, too, as !important,
+/// and where even that would change who wins, there alone. Source: CSS Cascading and Inheritance Level 4 section 6
 class CssCascade {
  public:
   /// @param sheet, html outlive this
@@ -91,11 +91,11 @@ class CssCascade {
   MatchBudget budget_;
   std::map<std::string, std::size_t> numbers_;
   std::map<std::string, Sets> sets_;
-  std::vector<bool> doubled_;  ///< by longhand: it is inlined, and stays in <style>
+  std::vector<bool> doubled_;    ///< by longhand: it is inlined, and stays in <style>
   std::vector<bool> entangled_;  ///< by longhand: it stays in <style>
   std::vector<Statement> statements_;
   std::vector<std::size_t> first_statement_;  ///< by rule, and the end
-  std::vector<bool> kept_;  ///< by rule: it stays, although it always holds
+  std::vector<bool> kept_;                    ///< by rule: it stays, although it always holds
   std::vector<Group> groups_;
   std::vector<std::size_t> group_of_;  ///< by element
 };

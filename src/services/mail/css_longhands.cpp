@@ -16,14 +16,17 @@ struct ShortForm {
 const std::vector<ShortForm>& short_forms() {
   static const std::vector<ShortForm> forms = {
       {"background",
-       {"background-color", "background-image", "background-repeat", "background-position-x", "background-position-y", "background-size",
-        "background-attachment", "background-origin", "background-clip"}},
+       {"background-color", "background-image", "background-repeat", "background-position-x", "background-position-y",
+        "background-size", "background-attachment", "background-origin", "background-clip"}},
       {"background-position", {"background-position-x", "background-position-y"}},
-      {"border-radius", {"border-top-left-radius", "border-top-right-radius", "border-bottom-right-radius", "border-bottom-left-radius"}},
+      {"border-radius",
+       {"border-top-left-radius", "border-top-right-radius", "border-bottom-right-radius",
+        "border-bottom-left-radius"}},
       {"columns", {"column-width", "column-count"}},
       {"flex", {"flex-grow", "flex-shrink", "flex-basis"}},
       {"flex-flow", {"flex-direction", "flex-wrap"}},
-      {"font", {"font-style", "font-variant", "font-weight", "font-stretch", "font-size", "line-height", "font-family"}},
+      {"font",
+       {"font-style", "font-variant", "font-weight", "font-stretch", "font-size", "line-height", "font-family"}},
       {"gap", {"row-gap", "column-gap"}},
       {"inset", {"top", "right", "bottom", "left"}},
       {"list-style", {"list-style-type", "list-style-position", "list-style-image"}},
@@ -34,14 +37,16 @@ const std::vector<ShortForm>& short_forms() {
       {"place-content", {"align-content", "justify-content"}},
       {"place-items", {"align-items", "justify-items"}},
       {"place-self", {"align-self", "justify-self"}},
-      {"text-decoration", {"text-decoration-line", "text-decoration-style", "text-decoration-color", "text-decoration-thickness"}},
+      {"text-decoration",
+       {"text-decoration-line", "text-decoration-style", "text-decoration-color", "text-decoration-thickness"}},
       {"word-wrap", {"overflow-wrap"}},
   };
   return forms;
 }
 
 /// Families that no mail sets by halves: each counts as one thing.
-constexpr std::string_view kWhole[] = {"animation", "border-image", "column-rule", "grid", "mask", "text-emphasis", "transition"};
+constexpr std::string_view kWhole[] = {"animation", "border-image",  "column-rule", "grid",
+                                       "mask",      "text-emphasis", "transition"};
 
 /// `border`, `border-top`, `border-color` and `border-top-color` cross each other.
 std::vector<CssLonghand> borders(std::string_view property) {
@@ -49,7 +54,8 @@ std::vector<CssLonghand> borders(std::string_view property) {
   for (const std::string side : {"top", "right", "bottom", "left"}) {
     for (const std::string what : {"width", "style", "color"}) {
       const auto name = "border-" + side + "-" + what;
-      if (property == "border" || property == "border-" + side || property == "border-" + what || property == name) found.push_back({name});
+      if (property == "border" || property == "border-" + side || property == "border-" + what || property == name)
+        found.push_back({name});
     }
   }
   if (property == "border") found.push_back({"border-image"});
@@ -82,7 +88,8 @@ std::vector<CssLonghand> longhands(std::string_view property) {
   for (const auto& form : short_forms()) {
     if (form.name != property) continue;
     std::vector<CssLonghand> found;
-    std::transform(form.longhands.begin(), form.longhands.end(), std::back_inserter(found), [](auto name) { return CssLonghand{std::string(name)}; });
+    std::transform(form.longhands.begin(), form.longhands.end(), std::back_inserter(found),
+                   [](auto name) { return CssLonghand{std::string(name)}; });
     return found;
   }
   const auto family = physical(property);

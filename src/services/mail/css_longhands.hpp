@@ -10,7 +10,8 @@ namespace flexi::services::mail {
 /// One thing that a declaration sets.
 struct CssLonghand {
   std::string name;
-  bool certain = true;  ///< false: it depends, on the direction of the text (margin-inline-start) or the reader (-webkit-…)
+  /// False: it depends, on the direction of the text (margin-inline-start) or the reader (-webkit-…).
+  bool certain = true;
 };
 
 /// What a declaration of `property` sets: `margin` all four margins, `color` itself.

@@ -44,10 +44,14 @@ struct Matcher {
     if (!compound.tag.empty() && compound.tag != element.tag) return false;
     if (compound.root && element.parent != HtmlElement::kNone) return false;
     if (compound.link && ((element.tag != "a" && element.tag != "area") || !element.attribute("href"))) return false;
-    return std::all_of(compound.places.begin(), compound.places.end(), [&](auto& test) { return is_at(test, element); }) &&
-           std::all_of(compound.tests.begin(), compound.tests.end(), [&](auto& test) { return test.passes(element.attribute(test.name), html.quirks); }) &&
+    return std::all_of(compound.places.begin(), compound.places.end(),
+                       [&](auto& test) { return is_at(test, element); }) &&
+           std::all_of(compound.tests.begin(), compound.tests.end(),
+                       [&](auto& test) { return test.passes(element.attribute(test.name), html.quirks); }) &&
            std::all_of(compound.choices.begin(), compound.choices.end(), [&](auto& choice) {
-             const bool any = std::any_of(choice.any_of.begin(), choice.any_of.end(), [&](auto& one) { return matches(one, html, index, budget); });
+             const bool any = std::any_of(choice.any_of.begin(), choice.any_of.end(), [&](auto& one) {
+               return matches(one, html, index, budget);
+             });
              return any != choice.negated;
            });
   }
@@ -60,7 +64,8 @@ struct Matcher {
     if (compound == 0) return true;
     switch (selector.compounds[compound].to_left) {
       case Combinator::child: return element.parent != HtmlElement::kNone && run(compound - 1, element.parent);
-      case Combinator::next_sibling: return element.previous != HtmlElement::kNone && run(compound - 1, element.previous);
+      case Combinator::next_sibling:
+        return element.previous != HtmlElement::kNone && run(compound - 1, element.previous);
       case Combinator::descendant: return any(compound - 1, element.parent, &HtmlElement::parent);
       case Combinator::later_sibling: return any(compound - 1, element.previous, &HtmlElement::previous);
     }
@@ -68,7 +73,8 @@ struct Matcher {
   }
 
   bool any(std::size_t compound, int index, int HtmlElement::*next) const {
-    for (; index != HtmlElement::kNone && budget.steps > 0; index = html.elements[static_cast<std::size_t>(index)].*next)
+    for (; index != HtmlElement::kNone && budget.steps > 0;
+         index = html.elements[static_cast<std::size_t>(index)].*next)
       if (run(compound, index)) return true;
     return false;
   }
@@ -84,11 +90,15 @@ bool CssAttributeTest::passes(const std::string* attribute, bool quirks) const {
     case Kind::exists: return true;
     case Kind::equals: return compare.equal(text, value);
     case Kind::has_word: return compare.has_word(text, value);
-    case Kind::dash_prefix: return compare.begins(text, value) && (text.size() == value.size() || text[value.size()] == '-');
+    case Kind::dash_prefix:
+      return compare.begins(text, value) && (text.size() == value.size() || text[value.size()] == '-');
     // An empty value matches nothing. Source: Selectors Level 3 section 6.3.2
     case Kind::prefix: return !value.empty() && compare.begins(text, value);
-    case Kind::suffix: return !value.empty() && text.size() >= value.size() && compare.equal(text.substr(text.size() - value.size()), value);
-    case Kind::contains: return !value.empty() && std::search(text.begin(), text.end(), value.begin(), value.end(), compare) != text.end();
+    case Kind::suffix:
+      return !value.empty() && text.size() >= value.size() &&
+             compare.equal(text.substr(text.size() - value.size()), value);
+    case Kind::contains:
+      return !value.empty() && std::search(text.begin(), text.end(), value.begin(), value.end(), compare) != text.end();
   }
   return false;
 }

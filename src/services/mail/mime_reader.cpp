@@ -35,8 +35,10 @@ AttachedFile read_part(std::string_view part) {
   if (const auto id = value_of(head, "Content-ID"); id.size() > 2) file.content_id = id.substr(1, id.size() - 2);
   const auto body = part.substr(std::min(head.size() + kHeadEnd.size(), part.size()));
   file.base64.reserve(body.size());
-  std::copy_if(body.begin(), body.end(), std::back_inserter(file.base64), [](char c) { return c != '\r' && c != '\n'; });
-  const auto padding = std::count(file.base64.end() - std::min<std::ptrdiff_t>(2, std::ssize(file.base64)), file.base64.end(), '=');
+  std::copy_if(body.begin(), body.end(), std::back_inserter(file.base64),
+               [](char c) { return c != '\r' && c != '\n'; });
+  const auto padding =
+      std::count(file.base64.end() - std::min<std::ptrdiff_t>(2, std::ssize(file.base64)), file.base64.end(), '=');
   file.bytes = file.base64.size() / 4 * 3 - static_cast<std::size_t>(padding);
   return file;
 }

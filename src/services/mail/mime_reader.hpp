@@ -17,7 +17,8 @@ struct AttachedFile {
   std::string base64;  ///< its content, without line breaks
 };
 
-/// The inline images and attachments of a message that compose_mime() made, of this version or an earlier one. Of any other message: none.
+/// The inline images and attachments of a message that compose_mime() made, of this version or an earlier one. Of any
+/// other message: none.
 /// @param id the mail's: the boundaries follow from it
 std::vector<AttachedFile> read_attachments(std::string_view mime, const core::MessageId& id);
 

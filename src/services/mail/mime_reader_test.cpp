@@ -10,7 +10,10 @@ namespace flexi::services::mail {
 namespace {
 
 MimeContent content(std::vector<core::Attachment> attachments) {
-  MimeContent made{.id = core::MessageId::parse("order:17").value(), .domain = "example.com", .from = {"", "a@example.com"}, .to = {{"", "b@example.com"}}};
+  MimeContent made{.id = core::MessageId::parse("order:17").value(),
+                   .domain = "example.com",
+                   .from = {"", "a@example.com"},
+                   .to = {{"", "b@example.com"}}};
   made.plain = "text";
   made.html = "<img src=\"cid:logo\">";
   made.attachments = std::move(attachments);
@@ -21,10 +24,11 @@ TEST(MimeReader, ReadsBackWhatWasAttached) {
   std::string long_name;
   for (int i = 0; i < 60; ++i) long_name += "é;%";
   const std::string bytes("\0\xff\r\n", 4);
-  const std::vector<core::Attachment> given{{"a \"b\\\"; Content-ID: <x>.txt", "text/plain; charset=\"utf-8\"", "x"},
-                                            {"logo.png", "image/png", bytes, "cid:logo"},
-                                            {long_name, "", std::string(1000, 'y')},
-                                            {"empty", "a/b; name=\"" + std::string(80, 'n') + "; x\"; c=d", "", "<two@example.com>"}};
+  const std::vector<core::Attachment> given{
+      {"a \"b\\\"; Content-ID: <x>.txt", "text/plain; charset=\"utf-8\"", "x"},
+      {"logo.png", "image/png", bytes, "cid:logo"},
+      {long_name, "", std::string(1000, 'y')},
+      {"empty", "a/b; name=\"" + std::string(80, 'n') + "; x\"; c=d", "", "<two@example.com>"}};
   const auto mail = content(given);
   const auto read = read_attachments(compose_mime(mail), mail.id);
   ASSERT_EQ(read.size(), given.size());
@@ -44,7 +48,8 @@ TEST(MimeReader, FindsNothingWhereThereIsNothing) {
   EXPECT_TRUE(read_attachments(compose_mime(mail), mail.id).empty());
   const auto mime = compose_mime(content({{"a", "", "x"}}));
   EXPECT_TRUE(read_attachments(mime, core::MessageId::parse("other").value()).empty());
-  for (std::size_t size = 0; size < mime.size(); ++size) read_attachments(mime.substr(0, size), mail.id);  // cut anywhere it does no harm
+  // Cut anywhere it does no harm.
+  for (std::size_t size = 0; size < mime.size(); ++size) read_attachments(mime.substr(0, size), mail.id);
   EXPECT_TRUE(read_attachments("From: somebody\r\n\r\nelse", mail.id).empty());
 }
 

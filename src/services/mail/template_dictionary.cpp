@@ -19,7 +19,9 @@ class TemplateDictionary::Rounds final : public Iterator {
  public:
   Rounds(const std::vector<TemplateScope>* rounds, const TemplateDictionary& outer) : rounds_(rounds), outer_(outer) {}
   bool HasNext() const override { return rounds_ && next_ < rounds_->size(); }
-  const TemplateDictionaryInterface& Next() override { return current_.emplace((*rounds_)[next_++], outer_.without_value_, &outer_); }
+  const TemplateDictionaryInterface& Next() override {
+    return current_.emplace((*rounds_)[next_++], outer_.without_value_, &outer_);
+  }
 
  private:
   const std::vector<TemplateScope>* rounds_;
@@ -51,7 +53,8 @@ const std::vector<TemplateScope>* TemplateDictionary::rounds_of(const TemplateSt
   return nullptr;
 }
 
-ctemplate::TemplateDictionaryInterface::Iterator* TemplateDictionary::CreateSectionIterator(const TemplateString& name) const {
+ctemplate::TemplateDictionaryInterface::Iterator* TemplateDictionary::CreateSectionIterator(const TemplateString& name)
+    const {
   return new Rounds(rounds_of(name), *this);  // ctemplate deletes it
 }
 

@@ -16,7 +16,8 @@ namespace flexi::services::mail {
 class TemplateDictionary final : public ctemplate::TemplateDictionaryInterface {
  public:
   /// @param without_value gets the variables that were asked for and that nobody named
-  TemplateDictionary(const TemplateScope& scope, std::set<std::string>& without_value, const TemplateDictionary* outer = nullptr)
+  TemplateDictionary(const TemplateScope& scope, std::set<std::string>& without_value,
+                     const TemplateDictionary* outer = nullptr)
       : scope_(scope), without_value_(without_value), outer_(outer) {}
 
  private:
@@ -30,7 +31,9 @@ class TemplateDictionary final : public ctemplate::TemplateDictionaryInterface {
   // Templates include no others.
   bool IsHiddenTemplate(const ctemplate::TemplateString&) const override { return true; }
   const char* GetIncludeTemplateName(const ctemplate::TemplateString&, int) const override { return ""; }
-  Iterator* CreateTemplateIterator(const ctemplate::TemplateString& name) const override { return CreateSectionIterator(name); }
+  Iterator* CreateTemplateIterator(const ctemplate::TemplateString& name) const override {
+    return CreateSectionIterator(name);
+  }
   void DumpToString(std::string*, int) const override {}
 
   /// Null where the section is hidden.

@@ -33,7 +33,8 @@ TextRange charset_in(std::string_view html) {
 core::Result<std::string> read_bytes(const std::string& file) {
   auto text = runtime::read_text_file(file, 2 * kMaxTemplateBytes, runtime::OtherBytes::keep);
   if (!text) return core::invalid_argument(text.error().message);
-  if (text.value().size() > kMaxTemplateBytes) return core::invalid_argument(file + " is over " + std::to_string(kMaxTemplateBytes) + " bytes");
+  if (text.value().size() > kMaxTemplateBytes)
+    return core::invalid_argument(file + " is over " + std::to_string(kMaxTemplateBytes) + " bytes");
   return text;
 }
 
@@ -43,7 +44,8 @@ core::Result<std::string> as_utf8(const std::string& file, std::string bytes, co
   if (runtime::is_one_byte_charset(charset) || runtime::is_many_byte_charset(charset)) {
     if (auto text = runtime::to_utf8(bytes, charset)) return text;
   }
-  return core::invalid_argument(file + ", " + runtime::decode_text(std::move(bytes)).error().message + ", or name its charset in the HTML's <meta>");
+  return core::invalid_argument(file + ", " + runtime::decode_text(std::move(bytes)).error().message +
+                                ", or name its charset in the HTML's <meta>");
 }
 
 core::Result<TemplateFiles> read_pair(const std::string& path) {
@@ -67,8 +69,11 @@ core::Result<std::set<std::string>> names_in(const std::string& folder) {
   for (; entries != std::filesystem::directory_iterator(); entries.increment(failure)) {
     const auto extension = entries->path().extension();
     const auto name = entries->path().stem().string();
-    if ((extension != ".html" && extension != ".txt") || name.starts_with('.')) continue;  // "._mail.html" is a Mac's, ".#mail.html" an editor's
-    if (!is_template_name(name)) return core::invalid_argument(entries->path().string() + " can't be a template's name: use letters, digits, - and _");
+    // "._mail.html" is a Mac's, ".#mail.html" an editor's.
+    if ((extension != ".html" && extension != ".txt") || name.starts_with('.')) continue;
+    if (!is_template_name(name))
+      return core::invalid_argument(entries->path().string() +
+                                    " can't be a template's name: use letters, digits, - and _");
     names.insert(name);
   }
   if (failure) return core::invalid_argument(folder + " can't be read");
@@ -86,7 +91,8 @@ bool is_template_name(std::string_view name) {
 core::Result<std::map<std::string, TemplateFiles>> read_templates(const std::string& folder) {
   FLEXI_TRY(const auto names, names_in(folder));
   if (names.empty()) return core::invalid_argument(folder + " contains no templates: put NAME.html and NAME.txt there");
-  if (names.size() > kMaxTemplates) return core::invalid_argument(folder + " contains more than " + std::to_string(kMaxTemplates) + " templates");
+  if (names.size() > kMaxTemplates)
+    return core::invalid_argument(folder + " contains more than " + std::to_string(kMaxTemplates) + " templates");
   std::map<std::string, TemplateFiles> templates;
   for (const auto& name : names) {
     FLEXI_TRY(auto files, read_pair(folder + "/" + name));

@@ -11,7 +11,8 @@ namespace flexi::services::mail {
 namespace {
 
 /// Source: HTML Living Standard, table of attributes: those that hold a URL
-constexpr std::array<std::string_view, 8> kAddresses = {"action", "background", "cite", "formaction", "href", "longdesc", "poster", "src"};
+constexpr std::array<std::string_view, 8> kAddresses = {"action", "background", "cite",   "formaction",
+                                                        "href",   "longdesc",   "poster", "src"};
 
 /// What the template itself says before a value: without its variables and sections.
 std::string literal_of(std::string_view text, bool& has_variable) {
@@ -20,7 +21,8 @@ std::string literal_of(std::string_view text, bool& has_variable) {
     const auto open = std::min(text.find("{{", at), text.size());
     literal.append(text.substr(at, open - at));
     if (open == text.size()) break;
-    has_variable = has_variable || (open + 2 < text.size() && std::string_view("#/!^").find(text[open + 2]) == std::string_view::npos);
+    has_variable = has_variable ||
+                   (open + 2 < text.size() && std::string_view("#/!^").find(text[open + 2]) == std::string_view::npos);
     const auto close = text.find("}}", open);
     at = close == std::string_view::npos ? text.size() : close + 2;
   }
@@ -30,7 +32,8 @@ std::string literal_of(std::string_view text, bool& has_variable) {
 std::string_view modifier_behind(std::string_view text, bool is_image) {
   bool has_variable = false;
   const auto before = literal_of(text, has_variable);
-  if (before.find_first_not_of(" \t\r\n") == std::string::npos) return has_variable ? ":x-link-more" : is_image ? ":x-link-image" : ":x-link";
+  if (before.find_first_not_of(" \t\r\n") == std::string::npos)
+    return has_variable ? ":x-link-more" : is_image ? ":x-link-image" : ":x-link";
   const auto query = before.find('?');
   if (query == std::string::npos || before.find('#') != std::string::npos) return ":x-link-path";
   return before.find('=', before.find_last_of("?&")) == std::string::npos ? ":x-link-query" : ":x-link-parameter";
@@ -62,7 +65,8 @@ std::string with_link_modifiers(std::string_view html) {
       for (auto open = html.find("{{", quote); open < range.end; open = html.find("{{", open + 2)) {
         const auto end = end_of_variable(html, open);
         if (end == std::string_view::npos) continue;
-        const auto modifier = modifier_behind(html.substr(quote + 1, open - quote - 1), name == "src" && element.tag == "img");
+        const auto modifier =
+            modifier_behind(html.substr(quote + 1, open - quote - 1), name == "src" && element.tag == "img");
         edits.push_back({{end, end}, std::string(modifier)});
       }
     }

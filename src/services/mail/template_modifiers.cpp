@@ -32,11 +32,13 @@ std::string scheme_of(std::string_view address) {
 class Link final : public ctemplate::TemplateModifier {
  public:
   explicit Link(bool is_image) : is_image_(is_image) {}
-  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData* data, ExpandEmitter* out, const std::string&) const override {
+  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData* data, ExpandEmitter* out,
+              const std::string&) const override {
     const auto scheme = scheme_of({in, size});
     const bool runs = scheme == "javascript" || scheme == "vbscript" || scheme == "file";
     constexpr std::string_view kImage = "data:image/";
-    const bool is_good_data = is_image_ && runtime::in_lower_case(std::string_view(in, std::min(size, kImage.size()))) == kImage;
+    const bool is_good_data =
+        is_image_ && runtime::in_lower_case(std::string_view(in, std::min(size, kImage.size()))) == kImage;
     if (runs || (scheme == "data" && !is_good_data)) out->Emit(is_image_ ? "data:," : "#");
     else ctemplate::html_escape.Modify(in, size, data, out, "");
   }
@@ -49,7 +51,8 @@ class Link final : public ctemplate::TemplateModifier {
 class Encoded final : public ctemplate::TemplateModifier {
  public:
   explicit Encoded(std::string_view plain) : plain_(plain) {}
-  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData*, ExpandEmitter* out, const std::string&) const override {
+  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData*, ExpandEmitter* out,
+              const std::string&) const override {
     for (std::size_t i = 0; i < size; ++i) {
       const auto c = static_cast<unsigned char>(in[i]);
       const bool encoded = runtime::leading_escape({in + i, size - i}).has_value();
@@ -66,7 +69,8 @@ class Encoded final : public ctemplate::TemplateModifier {
 
 class Lines final : public ctemplate::TemplateModifier {
  public:
-  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData* data, ExpandEmitter* out, const std::string&) const override {
+  void Modify(const char* in, std::size_t size, const ctemplate::PerExpandData* data, ExpandEmitter* out,
+              const std::string&) const override {
     for (std::string_view rest(in, size); !rest.empty();) {
       const auto end = std::min(rest.find('\n'), rest.size());
       const auto line = rest.substr(0, end > 0 && end < rest.size() && rest[end - 1] == '\r' ? end - 1 : end);

@@ -13,8 +13,9 @@ using core::Result;
 namespace {
 
 constexpr std::string EndpointIdentity::*kIdentityFields[] = {
-    &EndpointIdentity::name,    &EndpointIdentity::kind,  &EndpointIdentity::address,       &EndpointIdentity::base,
-    &EndpointIdentity::display, &EndpointIdentity::label, &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};
+    &EndpointIdentity::name,          &EndpointIdentity::kind,       &EndpointIdentity::address,
+    &EndpointIdentity::base,          &EndpointIdentity::display,    &EndpointIdentity::label,
+    &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};
 
 }  // namespace
 
@@ -26,7 +27,8 @@ std::string encode_targets(const std::vector<core::RowId>& targets) {
 
 std::vector<core::RowId> decode_targets(std::string_view bytes) {
   std::vector<core::RowId> targets;
-  for (core::ByteReader reader(bytes); reader.remaining() > 0;) targets.push_back(static_cast<core::RowId>(reader.varint()));
+  for (core::ByteReader reader(bytes); reader.remaining() > 0;)
+    targets.push_back(static_cast<core::RowId>(reader.varint()));
   return targets;
 }
 
@@ -51,10 +53,12 @@ std::vector<std::string> compress_batches(const core::Transaction& transaction) 
     const auto bytes = row.batch->bytes();
     const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
     auto& compressed = all.emplace_back(bound, '\0');
-    // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest acceleration reduces LZ4 to a copy.
+    // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest
+    // acceleration reduces LZ4 to a copy.
     constexpr int kSampleBytes = 16 << 10, kBulkAcceleration = 16, kHighestAcceleration = 65'537;
     int acceleration = size > 4 * kSampleBytes ? kBulkAcceleration : 1;
-    if (acceleration > 1 && LZ4_compress_fast(bytes.data(), compressed.data(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)
+    if (acceleration > 1 &&
+        LZ4_compress_fast(bytes.data(), compressed.data(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)
       acceleration = kHighestAcceleration;
     compressed.resize(LZ4_compress_fast(bytes.data(), compressed.data(), size, bound, acceleration));
   }
@@ -65,9 +69,12 @@ Result<void> decompress_batch(core::BatchRow& row, std::string_view compressed) 
   const auto damaged = core::internal("a batch in the journal is damaged: restore a backup");
   if (row.bytes < 0 || row.bytes > LZ4_MAX_INPUT_SIZE) return damaged;
   std::string plain(row.bytes, '\0');
-  if (LZ4_decompress_safe(compressed.data(), plain.data(), static_cast<int>(compressed.size()), static_cast<int>(row.bytes)) != row.bytes) return damaged;
+  if (LZ4_decompress_safe(compressed.data(), plain.data(), static_cast<int>(compressed.size()),
+                          static_cast<int>(row.bytes)) != row.bytes)
+    return damaged;
   FLEXI_TRY(auto batch, core::Batch::parse(std::move(plain)));
-  if (batch.size() != row.end - row.first) return core::internal("a batch in the journal is incomplete: restore a backup");
+  if (batch.size() != row.end - row.first)
+    return core::internal("a batch in the journal is incomplete: restore a backup");
   row.batch = std::make_shared<const core::Batch>(std::move(batch));
   return core::ok();
 }

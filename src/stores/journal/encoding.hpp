@@ -14,7 +14,8 @@ std::vector<core::RowId> decode_targets(std::string_view bytes);
 std::string encode_identity(const core::EndpointIdentity& identity);
 core::EndpointIdentity decode_identity(std::string_view bytes);
 
-/// The compressed batches of a transaction. Separate from write(), so that it does not occupy the database's only writer.
+/// The compressed batches of a transaction. Separate from write(), so that it does not occupy the database's only
+/// writer.
 std::vector<std::string> compress_batches(const core::Transaction& transaction);
 /// Sets `row.batch`.
 core::Result<void> decompress_batch(core::BatchRow& row, std::string_view compressed);

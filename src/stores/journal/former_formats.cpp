@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads what the release before the journal stored for flows: "embedded queue 6", where each destination had messages of its own under the
-// action "orders@address", and "sources 1", a table of positions and of the ids that were being delivered.
+// Reads what the release before the journal stored for flows: "embedded queue 6", where each destination had messages
+// of its own under the action "orders@address", and "sources 1", a table of positions and of the ids that were being
+// delivered.
 #include <algorithm>
 #include <limits>
 #include <sstream>
@@ -32,18 +33,22 @@ class QueueImport {
       FLEXI_TRY(import_finished_ids());
     }
     if (cursor_ == 0) return flush();
-    constexpr auto kDead = "SELECT m.id, payload, accepted_at, traceparent, caller, id_from_caller, m.hops, digest, 0, dead_at, m.attempts, reason "
-                           "FROM queue_dead m LEFT JOIN queue_ids USING(seq) WHERE m.action = ? ORDER BY seq";
+    constexpr auto kDead =
+        "SELECT m.id, payload, accepted_at, traceparent, caller, id_from_caller, m.hops, digest, 0, dead_at, "
+        "m.attempts, reason FROM queue_dead m LEFT JOIN queue_ids USING(seq) WHERE m.action = ? ORDER BY seq";
     constexpr auto kWaiting =
         "SELECT m.id, payload, accepted_at, traceparent, caller, id_from_caller, m.hops, digest, expires_at, "
         "iif(m.attempts + deliveries = 0 AND due_at > ?2 AND due_at < ?3, due_at, 0), m.attempts, reason, untaken "
         "FROM queue_messages m LEFT JOIN queue_ids USING(seq) WHERE m.action = ?1 ORDER BY seq";
     FLEXI_TRY(import_messages(query(c_, kDead, label_), core::HeldRow::State::dead));
-    FLEXI_TRY(import_messages(query(c_, kWaiting, label_, now_, std::numeric_limits<std::int64_t>::max()), core::HeldRow::State::delayed));
+    FLEXI_TRY(import_messages(query(c_, kWaiting, label_, now_, std::numeric_limits<std::int64_t>::max()),
+                              core::HeldRow::State::delayed));
     for (const auto* sql :
-         {"DELETE FROM queue_ids WHERE seq IN (SELECT seq FROM queue_messages WHERE action = ?1 UNION ALL SELECT seq FROM queue_dead WHERE action = ?1)",
+         {"DELETE FROM queue_ids WHERE seq IN (SELECT seq FROM queue_messages WHERE action = ?1 "
+          "UNION ALL SELECT seq FROM queue_dead WHERE action = ?1)",
           "DELETE FROM queue_messages WHERE action = ?", "DELETE FROM queue_dead WHERE action = ?",
-          "UPDATE queue_ledger SET accepted = accepted - in_flight - dead_lettered, in_flight = 0, dead_lettered = 0, bytes = 0 WHERE action = ?"}) {
+          "UPDATE queue_ledger SET accepted = accepted - in_flight - dead_lettered, in_flight = 0, "
+          "dead_lettered = 0, bytes = 0 WHERE action = ?"}) {
       FLEXI_TRY(query(c_, sql, label_).run());
     }
     return core::ok();
@@ -67,14 +72,16 @@ class QueueImport {
     for (const auto& row : stored.cursors)
       if (row.flow == flow_.id && row.identity.label == label_) cursor_ = row.id;
     if (cursor_ == 0) progress_.emplace();
-    if (cursor_ == 0) transaction_.cursors.push_back({cursor_ = ++last_id, flow_.id, {.display = label_.substr(at + 1), .label = label_}, true});
+    if (cursor_ == 0)
+      transaction_.cursors
+          .push_back({cursor_ = ++last_id, flow_.id, {.display = label_.substr(at + 1), .label = label_}, true});
     return core::ok();
   }
 
   /// They get the current time, because a source may send them again however long the process was down.
   Result<void> import_finished_ids() {
-    constexpr auto kSql = "INSERT INTO journal_keys SELECT ?2, ?3 + row_number() OVER (ORDER BY seq) - 1, id, digest, x'', ?4, 0 FROM queue_ids "
-                          "WHERE action = ?1 AND (?5 OR length(id) = 32)";
+    constexpr auto kSql = "INSERT INTO journal_keys SELECT ?2, ?3 + row_number() OVER (ORDER BY seq) - 1, id, digest, "
+                          "x'', ?4, 0 FROM queue_ids WHERE action = ?1 AND (?5 OR length(id) = 32)";
     FLEXI_TRY(query(c_, kSql, label_, flow_.id, flow_.end, now_, cursor_ != 0).run());
     flow_.end += c_.changes();
     return core::ok();
@@ -108,8 +115,12 @@ class QueueImport {
       counts.accepted += 1;
       if (row.integer(9) == 0) {
         batch_.add_encoded(encoded);
-        if (progress_ && progress_->pending.size() < kMaxRecordsWithFailures && (pending_bytes_ += encoded.size()) < kMaxBytesWithFailures) {
-          progress_->pending.push_back({key.offset, {.attempts = row.integer(10), .counted = row.integer(10) - row.integer(12), .reason = row.text(11)}});
+        if (progress_ && progress_->pending.size() < kMaxRecordsWithFailures &&
+            (pending_bytes_ += encoded.size()) < kMaxBytesWithFailures) {
+          progress_->pending.push_back({key.offset,
+                                        {.attempts = row.integer(10),
+                                         .counted = row.integer(10) - row.integer(12),
+                                         .reason = row.text(11)}});
           progress_->next = key.offset + 1;
         }
         transaction_.keys.emplace_back(std::move(key)).targets = {cursor_};
@@ -170,13 +181,16 @@ class QueueImport {
 };
 
 Result<void> import_queue(Connection& c) {
-  FLEXI_TRY(const bool first_time, c.use("UPDATE journal_state SET ids_imported = 1 WHERE NOT ids_imported RETURNING 1").step());
+  FLEXI_TRY(const bool first_time,
+            c.use("UPDATE journal_state SET ids_imported = 1 WHERE NOT ids_imported RETURNING 1").step());
   FLEXI_TRY(const bool has_queue, has_table(c, "queue_ledger"));
   if (!has_queue) return core::ok();
   FLEXI_TRY(const bool had_sources, has_table(c, "source_positions"));
   // Later imports find messages only if RabbitMQ was the queue in between, and left delayed ones.
-  constexpr auto kLabels = "SELECT action FROM queue_ledger WHERE iif(instr(action, '@'), ?1 OR in_flight + dead_lettered > 0, ?1 AND ?2)";
-  FLEXI_TRY(const auto labels, collect(query(c, kLabels, first_time, had_sources), [](const Statement& row) { return row.text(0); }));
+  constexpr auto kLabels =
+      "SELECT action FROM queue_ledger WHERE iif(instr(action, '@'), ?1 OR in_flight + dead_lettered > 0, ?1 AND ?2)";
+  FLEXI_TRY(const auto labels,
+            collect(query(c, kLabels, first_time, had_sources), [](const Statement& row) { return row.text(0); }));
   for (const auto& label : labels) {
     if (core::find_action(label)) continue;
     FLEXI_TRY(QueueImport(c, label).run(first_time));
@@ -188,14 +202,19 @@ Result<void> import_queue(Connection& c) {
 
 Result<void> import_queued_deliveries(drivers::sqlite::Database& database) { return database.write_now(import_queue); }
 
-Result<std::optional<core::Journal::FormerSource>> read_former_source(Connection& c, std::string_view action, std::string_view display) {
+Result<std::optional<core::Journal::FormerSource>> read_former_source(Connection& c, std::string_view action,
+                                                                      std::string_view display) {
   FLEXI_TRY(const bool had_sources, has_table(c, "source_positions"));
   if (!had_sources) return std::nullopt;
   const auto key = std::string(action).append(" ").append(display);
-  constexpr auto kSql = "SELECT source = ?1, position FROM source_positions WHERE source IN (?1, ?1 || ' in doubt', ?1 || ' directly') ORDER BY source DESC";
-  FLEXI_TRY(const auto rows, collect(query(c, kSql, key), [](const Statement& row) { return std::pair(row.integer(0) != 0, row.text(1)); }));
+  constexpr auto kSql = "SELECT source = ?1, position FROM source_positions WHERE source IN (?1, ?1 || ' in doubt', ?1 "
+                        "|| ' directly') ORDER BY source DESC";
+  FLEXI_TRY(const auto rows, collect(query(c, kSql, key), [](const Statement& row) {
+              return std::pair(row.integer(0) != 0, row.text(1));
+            }));
   // A source whose server keeps the position has no row, and neither has one that was killed early.
-  FLEXI_TRY(const bool had_messages, query(c, "SELECT 1 FROM queue_ledger WHERE instr(action || '@', ?1 || '@') = 1", action).step());
+  FLEXI_TRY(const bool had_messages,
+            query(c, "SELECT 1 FROM queue_ledger WHERE instr(action || '@', ?1 || '@') = 1", action).step());
   if (rows.empty() && !had_messages) return std::nullopt;
 
   core::Journal::FormerSource former;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Moves the embedded journal to PostgreSQL. It keeps its epoch, so destinations still recognise what they have stored.
 //
-// The table journal_moved marks the embedded journal. It is written before the commit in PostgreSQL, and its `done` after it, so that no crash
-// leaves two journals usable.
+// The table journal_moved marks the embedded journal. It is written before the commit in PostgreSQL, and its `done`
+// after it, so that no crash leaves two journals usable.
 #include "stores/journal/key_index.hpp"
 #include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_pool.hpp"
@@ -30,7 +30,8 @@ Result<void> write_mark(drivers::sqlite::Database& database, Mark mark) {
   return database.write_now([mark](Connection& c) -> Result<void> {
     FLEXI_TRY(c.execute("DROP TABLE IF EXISTS journal_moved"));
     if (mark == Mark::none) return core::ok();
-    return c.execute(mark == Mark::moved ? "CREATE TABLE journal_moved AS SELECT 1 AS done" : "CREATE TABLE journal_moved AS SELECT 0 AS done");
+    return c.execute(mark == Mark::moved ? "CREATE TABLE journal_moved AS SELECT 1 AS done"
+                                         : "CREATE TABLE journal_moved AS SELECT 0 AS done");
   });
 }
 
@@ -119,16 +120,21 @@ Result<std::pair<Snapshot, Mark>> read_embedded(drivers::sqlite::Database& datab
 Result<void> check_embedded(drivers::sqlite::Database& database, const JournalOptions& options) {
   FLEXI_TRY(const auto found, read_embedded(database));
   const auto& [state, mark] = found;
-  if (mark == Mark::moving) return core::conflict("moving the journal of the data folder was interrupted: run `flexiconnect journal move` again");
-  if (mark == Mark::moved && options.url.empty())
+  if (mark == Mark::moving)
     return core::conflict(
-        "the journal of the data folder has been moved to PostgreSQL: set journal.url, or run `flexiconnect journal clear` to start all flows afresh");
-  const bool has_state = std::ranges::any_of(state.sources, [](auto& row) { return !row.retired && !row.checkpoint.empty(); }) ||
-                         std::ranges::any_of(state.cursors, [](auto& row) { return row.counts.pending + row.counts.delayed + row.counts.dead > 0; });
+        "moving the journal of the data folder was interrupted: run `flexiconnect journal move` again");
+  if (mark == Mark::moved && options.url.empty())
+    return core::conflict("the journal of the data folder has been moved to PostgreSQL: set journal.url, or run "
+                          "`flexiconnect journal clear` to start all flows afresh");
+  const bool has_state =
+      std::ranges::any_of(state.sources, [](auto& row) { return !row.retired && !row.checkpoint.empty(); }) ||
+      std::ranges::any_of(state.cursors, [](auto& row) {
+        return row.counts.pending + row.counts.delayed + row.counts.dead > 0;
+      });
   if (mark == Mark::none && !options.url.empty() && has_state)
     return core::conflict(
-        "journal.url is set, but the data folder's journal has positions or undelivered messages: run `flexiconnect journal move` to take them "
-        "along, or `flexiconnect journal clear` to delete them");
+        "journal.url is set, but the data folder's journal has positions or undelivered messages: run `flexiconnect "
+        "journal move` to take them along, or `flexiconnect journal clear` to delete them");
   return core::ok();
 }
 
@@ -141,19 +147,24 @@ Result<Snapshot> move_to_shared(drivers::sqlite::Database& database, const Journ
   patient.lease = std::max<std::chrono::milliseconds>(options.lease, std::chrono::seconds(20));
   ConnectionPool pool(std::move(info), patient);
   FLEXI_TRY(pool.begin({}));
-  FLEXI_TRY(const auto target, pool.ask("SELECT (SELECT count(*) FROM flexi_journal_flows), " + kEpochColumn + " FROM flexi_journal_state", {}));
+  FLEXI_TRY(const auto target,
+            pool.ask("SELECT (SELECT count(*) FROM flexi_journal_flows), " + kEpochColumn + " FROM flexi_journal_state",
+                     {}));
   if (found.second == Mark::none || target.bytes(0, 1) != state.epoch) {
-    if (found.second == Mark::moved) return core::conflict("this journal has already been moved to another database than " + where);
+    if (found.second == Mark::moved)
+      return core::conflict("this journal has already been moved to another database than " + where);
     if (target.integer(0, 0) > 0) {
       FLEXI_TRY(write_mark(database, Mark::none));
       return core::conflict("the journal in " + where +
-                            " already has flows, and two journals cannot be merged: name an empty database, or let this one drain and run "
-                            "`flexiconnect journal clear`");
+                            " already has flows, and two journals cannot be merged: name an empty database, or let "
+                            "this one drain and run `flexiconnect journal clear`");
     }
     // The new epoch ends every current membership, so no member counts.
     FLEXI_TRY(const bool is_raised, raise_format(pool, ConnectionPool::Lane::work, std::nullopt));
     if (!is_raised)
-      return core::conflict("the journal in " + where + " has the format of 0.2.0, and its tables are locked or belong to another role: name an empty database");
+      return core::conflict(
+          "the journal in " + where +
+          " has the format of 0.2.0, and its tables are locked or belong to another role: name an empty database");
     FLEXI_TRY(database.write_now([&](Connection& c) { return JournalCopy(c, pool, state).run(); }));
     FLEXI_TRY(write_mark(database, Mark::moving));
     FLEXI_TRY(pool.commit());
@@ -164,8 +175,8 @@ Result<Snapshot> move_to_shared(drivers::sqlite::Database& database, const Journ
 
 Result<void> clear_embedded(drivers::sqlite::Database& database) {
   return database.write_now([](Connection& c) -> Result<void> {
-    for (const std::string table :
-         {"flows", "sources", "cursors", "batches", "spans", "keys", "key_index", "indexed", "held", "deliveries", "seen", "pauses", "attempts"}) {
+    for (const std::string table : {"flows", "sources", "cursors", "batches", "spans", "keys", "key_index", "indexed",
+                                    "held", "deliveries", "seen", "pauses", "attempts"}) {
       FLEXI_TRY(c.execute("DELETE FROM journal_" + table));
     }
     return c.execute("DROP TABLE IF EXISTS journal_moved; UPDATE journal_state SET epoch = lower(hex(randomblob(8)))");

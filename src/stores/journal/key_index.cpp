@@ -21,9 +21,12 @@ std::int64_t id_hash(std::string_view id) { return static_cast<std::int64_t>(XXH
 KeyIndex::Place read_place(const Statement& row) { return {row.integer(0), offset_at(row, 1)}; }
 
 Result<std::vector<std::pair<std::int64_t, KeyIndex::Place>>> unindexed_keys(Connection& c) {
-  constexpr auto kSql = "SELECT k.flow, at_offset, k.id FROM journal_flows f CROSS JOIN journal_keys k "
-                        "WHERE k.flow = f.id AND at_offset >= coalesce((SELECT i.end_offset FROM journal_indexed i WHERE i.flow = f.id), 0)";
-  return collect(c.use(kSql), [](const Statement& row) { return std::pair(id_hash(row.text_view(2)), read_place(row)); });
+  constexpr auto kSql =
+      "SELECT k.flow, at_offset, k.id FROM journal_flows f CROSS JOIN journal_keys k "
+      "WHERE k.flow = f.id AND at_offset >= coalesce((SELECT i.end_offset FROM journal_indexed i "
+      "WHERE i.flow = f.id), 0)";
+  return collect(c.use(kSql),
+                 [](const Statement& row) { return std::pair(id_hash(row.text_view(2)), read_place(row)); });
 }
 
 }  // namespace
@@ -48,7 +51,9 @@ Result<void> extend_key_index(Connection& c) {
 }
 
 Result<void> remove_from_key_index(Connection& c, const core::KeyRow& key) {
-  return query(c, "DELETE FROM journal_key_index WHERE hash = ? AND flow = ? AND at_offset = ?", id_hash(key.id), key.flow, key.offset).run();
+  return query(c, "DELETE FROM journal_key_index WHERE hash = ? AND flow = ? AND at_offset = ?", id_hash(key.id),
+               key.flow, key.offset)
+      .run();
 }
 
 bool KeyIndex::add(const std::vector<core::KeyRow>& keys) {
@@ -66,7 +71,8 @@ Result<void> KeyIndex::shrink(Connection& c) {
   return core::ok();
 }
 
-Result<std::vector<core::KeyRow>> KeyIndex::find(Connection& c, core::RowId flow, std::span<const std::string_view> ids) {
+Result<std::vector<core::KeyRow>> KeyIndex::find(Connection& c, core::RowId flow,
+                                                 std::span<const std::string_view> ids) {
   // Memory is read first, because an entry leaves it only after it is in the stored index.
   std::vector<std::set<Place>> places(ids.size());
   {
@@ -77,17 +83,21 @@ Result<std::vector<core::KeyRow>> KeyIndex::find(Connection& c, core::RowId flow
       loaded_ = true;
     }
     for (std::size_t i = 0; i < ids.size(); ++i)
-      for (auto [entry, end] = recent_.equal_range(id_hash(ids[i])); entry != end; ++entry) places[i].insert(entry->second);
+      for (auto [entry, end] = recent_.equal_range(id_hash(ids[i])); entry != end; ++entry)
+        places[i].insert(entry->second);
   }
   auto snapshot = c.use("SELECT 1 FROM journal_state");  // while it is open, all lookups share one read transaction
   FLEXI_TRY(snapshot.step());
   std::vector<core::KeyRow> keys;
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    FLEXI_TRY(const auto stored, collect(query(c, "SELECT flow, at_offset FROM journal_key_index WHERE hash = ?", id_hash(ids[i])), read_place));
+    FLEXI_TRY(const auto stored,
+              collect(query(c, "SELECT flow, at_offset FROM journal_key_index WHERE hash = ?", id_hash(ids[i])),
+                      read_place));
     places[i].insert(stored.begin(), stored.end());
     for (const auto& [owner, offset] : places[i]) {
       if (flow != 0 && owner != flow) continue;
-      auto row = query(c, "SELECT * FROM journal_keys WHERE flow = ? AND at_offset = ? AND id = ?", owner, offset, ids[i]);
+      auto row =
+          query(c, "SELECT * FROM journal_keys WHERE flow = ? AND at_offset = ? AND id = ?", owner, offset, ids[i]);
       FLEXI_TRY(const bool found, row.step());
       if (found) keys.push_back(read_key(row));
     }

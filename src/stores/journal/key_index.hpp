@@ -3,8 +3,9 @@
 
 // Finds rows of journal_keys by their id.
 //
-// Ids arrive in no order, so an ordinary index would write one page per id. Instead, journal_key_index is extended in bulk, and covers each flow
-// up to its row in journal_indexed. The newer keys are indexed in memory, which is rebuilt from the table after a restart.
+// Ids arrive in no order, so an ordinary index would write one page per id. Instead, journal_key_index is extended in
+// bulk, and covers each flow up to its row in journal_indexed. The newer keys are indexed in memory, which is rebuilt
+// from the table after a restart.
 
 #include <mutex>
 #include <unordered_map>
@@ -26,7 +27,8 @@ class KeyIndex {
   /// Drops the entries that the stored index covers.
   core::Result<void> shrink(Connection& connection);
   /// As Journal::find_keys().
-  core::Result<std::vector<core::KeyRow>> find(Connection& connection, core::RowId flow, std::span<const std::string_view> ids);
+  core::Result<std::vector<core::KeyRow>> find(Connection& connection, core::RowId flow,
+                                               std::span<const std::string_view> ids);
 
   using Place = std::pair<core::RowId, core::Offset>;
 

@@ -3,12 +3,13 @@
 
 // The step from format 1 of the shared journal to format 2, whose entries may have fields that 0.2.0 would misread.
 //
-// Both formats have the same columns, so both releases can use format 1 during a rolling upgrade. 0.2.0 reads the format only when it starts.
-// The step therefore also makes the statements of one that is still running fail:
+// Both formats have the same columns, so both releases can use format 1 during a rolling upgrade. 0.2.0 reads the
+// format only when it starts. The step therefore also makes the statements of one that is still running fail:
 //   heartbeats              a check refuses node rows below kFirstNodeVersion
 //   leases                  `retries` loses the default that its statement relies on
 //   polls, locks, commits   the stored epoch gets a suffix, so it takes the journal for another one
-// The step is one transaction, and locks the nodes before it reads them: a process of 0.2.0 either prevents it, or is refused after it.
+// The step is one transaction, and locks the nodes before it reads them: a process of 0.2.0 either prevents it, or is
+// refused after it.
 
 #include <chrono>
 #include <cstdint>
@@ -29,6 +30,7 @@ inline const std::string kEpochColumn = "btrim(epoch, '+'::bytea)";
 /// Raises the format, unless a process of 0.2.0 is a member, the tables stay locked, or the role does not own them.
 /// @param grace how long an expired member still counts if no process has taken its place; none: no member counts
 /// @return whether the journal has format 2 now
-core::Result<bool> raise_format(ConnectionPool& pool, ConnectionPool::Lane lane, std::optional<std::chrono::milliseconds> grace);
+core::Result<bool> raise_format(ConnectionPool& pool, ConnectionPool::Lane lane,
+                                std::optional<std::chrono::milliseconds> grace);
 
 }  // namespace flexi::stores::journal

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of the shared journal that commits, locks and coordinates. For the format and the invariants, see postgres_schema.cpp.
+// The part of the shared journal that commits, locks and coordinates. For the format and the invariants, see
+// postgres_schema.cpp.
 #include "stores/journal/postgres_journal.hpp"
 
 #include <algorithm>
@@ -25,10 +26,13 @@ constexpr std::chrono::seconds kFormerMemberGrace{30};
 constexpr std::chrono::milliseconds kRaiseInterval{500};
 const std::string kNoBytes = "''::bytea";
 
-core::Error replaced_journal() { return core::unavailable("the journal has been replaced since this process started: restart it"); }
+core::Error replaced_journal() {
+  return core::unavailable("the journal has been replaced since this process started: restart it");
+}
 
 core::Error between_generations() {
-  auto error = core::unavailable("the journal is being restored, or its database has just restarted; if a restore has failed, repeat it");
+  auto error = core::unavailable(
+      "the journal is being restored, or its database has just restarted; if a restore has failed, repeat it");
   error.retry_after = std::chrono::seconds(1);
   return error;
 }
@@ -44,7 +48,8 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     FLEXI_TRY(
         const auto rows,
         pool().ask(state_query("true", "true") +
-                       " UNION ALL SELECT 3, ARRAY[id, flow, retired, digest_ids_left, length(first_action), length(first_display), length(id_seed)], identity,"
+                       " UNION ALL SELECT 3, ARRAY[id, flow, retired, digest_ids_left, length(first_action), "
+                       "length(first_display), length(id_seed)], identity,"
                        " first_action || first_display || id_seed || reader, checkpoint FROM flexi_journal_sources"
                        " UNION ALL SELECT 4, ARRAY[endpoint], reason, '', '' FROM flexi_journal_pauses ORDER BY 1, 2",
                    {}));
@@ -85,8 +90,9 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     std::lock_guard lock(poll_mutex_);
     FLEXI_TRY(auto answer, read_changes());
     if (is_rewound(answer)) {
-      FLEXI_TRY(pool().ask("UPDATE flexi_journal_leases SET retries = 0 WHERE endpoint = 0 AND server + retries = " + std::to_string(polled_generation_), {},
-                           Lane::heartbeat));
+      FLEXI_TRY(pool().ask("UPDATE flexi_journal_leases SET retries = 0 WHERE endpoint = 0 AND server + retries = " +
+                               std::to_string(polled_generation_),
+                           {}, Lane::heartbeat));
       return between_generations();
     }
     if (answer.numbers[0] != polled_generation_) polled_versions_.clear();
@@ -95,24 +101,33 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     for (const auto& row : answer.state.cursors) polled_versions_[row.id] = row.version & kStoredBits;
     // A failover can take the counter back to a value that has been seen.
     const auto configuration = static_cast<std::int64_t>(generation_of(polled_generation_)) + answer.numbers[1];
-    return Changes{std::move(answer.state), configuration, answer.membership + " " + std::to_string(polled_generation_)};
+    return Changes{std::move(answer.state), configuration,
+                   answer.membership + " " + std::to_string(polled_generation_)};
   }
 
-  Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease, std::optional<std::chrono::milliseconds> forget_after) override {
+  Result<core::Members> heartbeat(const core::NodeRow& self, std::chrono::milliseconds lease,
+                                  std::optional<std::chrono::milliseconds> forget_after) override {
     Parameters p;
     const auto id = p.one(self.id);
-    const auto forgotten = forget_after ? "id <> " + id + " AND expires_at < (SELECT now FROM clock) - " + p.one(forget_after->count() * 1000) : "false";
-    const std::string node = "SELECT 1, ARRAY[(now - seen_at) / 1000, (expires_at <= now)::int], id, name, configured, offered, report FROM clock, ";
+    const auto forgotten =
+        forget_after
+            ? "id <> " + id + " AND expires_at < (SELECT now FROM clock) - " + p.one(forget_after->count() * 1000)
+            : "false";
+    const std::string node = "SELECT 1, ARRAY[(now - seen_at) / 1000, (expires_at <= now)::int], id, name, configured, "
+                             "offered, report FROM clock, ";
     const auto sql =
-        "WITH clock AS MATERIALIZED (SELECT " + kDatabaseNow + " AS now), own AS (INSERT INTO flexi_journal_nodes AS t SELECT " + id + ", " + p.one(self.name) +
-        ", " + p.one(encode_targets(self.configured)) + ", " + p.one(encode_targets(self.offered)) + ", " + p.one(self.report) + ", now, now + " +
-        p.one(lease.count() * 1000) + ", " + kFirstNodeVersion +
-        " FROM clock ON CONFLICT (id) DO UPDATE SET version = t.version + ((t.configured, t.offered) <> (EXCLUDED.configured, EXCLUDED.offered))::int,"
-        " (configured, offered, report, seen_at, expires_at) = (EXCLUDED.configured, EXCLUDED.offered, EXCLUDED.report, EXCLUDED.seen_at, EXCLUDED.expires_at)"
+        "WITH clock AS MATERIALIZED (SELECT " + kDatabaseNow +
+        " AS now), own AS (INSERT INTO flexi_journal_nodes AS t SELECT " + id + ", " + p.one(self.name) + ", " +
+        p.one(encode_targets(self.configured)) + ", " + p.one(encode_targets(self.offered)) + ", " +
+        p.one(self.report) + ", now, now + " + p.one(lease.count() * 1000) + ", " + kFirstNodeVersion +
+        " FROM clock ON CONFLICT (id) DO UPDATE SET version = t.version + ((t.configured, t.offered) <> "
+        "(EXCLUDED.configured, EXCLUDED.offered))::int,"
+        " (configured, offered, report, seen_at, expires_at) = (EXCLUDED.configured, EXCLUDED.offered, "
+        "EXCLUDED.report, EXCLUDED.seen_at, EXCLUDED.expires_at)"
         " RETURNING t.*), gone AS (DELETE FROM flexi_journal_nodes WHERE " +
         forgotten + " RETURNING id) " + node + "own UNION ALL " + node + "flexi_journal_nodes WHERE id <> " + id +
-        " AND id NOT IN (SELECT id FROM gone) UNION ALL SELECT 2, ARRAY[endpoint, slot, token, retries, (server <> " + kServerStart +
-        ")::int], node, '', '', '', '' FROM flexi_journal_leases WHERE endpoint <> 0";
+        " AND id NOT IN (SELECT id FROM gone) UNION ALL SELECT 2, ARRAY[endpoint, slot, token, retries, (server <> " +
+        kServerStart + ")::int], node, '', '', '', '' FROM flexi_journal_leases WHERE endpoint <> 0";
     FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
     if (stored_format_ < kSharedFormat && lease.count() > 0) {
       FLEXI_TRY(try_raising_format());
@@ -132,8 +147,12 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
                                  .silent_for = std::chrono::milliseconds(n[0]),
                                  .expired = n[1] != 0});
       else
-        members.leases
-            .push_back({.endpoint = n[0], .slot = n[1], .node = f.bytes(), .token = static_cast<std::uint64_t>(n[2]), .retries = n[3], .is_void = n[4] != 0});
+        members.leases.push_back({.endpoint = n[0],
+                                  .slot = n[1],
+                                  .node = f.bytes(),
+                                  .token = static_cast<std::uint64_t>(n[2]),
+                                  .retries = n[3],
+                                  .is_void = n[4] != 0});
     }
     std::ranges::sort(members.nodes, {}, &core::NodeRow::id);
     std::ranges::sort(members.leases, {}, [](auto& row) { return std::pair(row.endpoint, row.slot); });
@@ -141,18 +160,26 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
   }
 
   /// A token is at least the time, so that it exceeds those that a failover has lost.
-  Result<std::vector<core::LeaseRow>> change_leases(const std::string& self, std::span<const core::LeaseRow> leases) override {
+  Result<std::vector<core::LeaseRow>> change_leases(const std::string& self,
+                                                    std::span<const core::LeaseRow> leases) override {
     Parameters p;
-    const auto given = p.table(leases, [](auto& row) { return std::tuple(row.endpoint, row.slot, std::string_view(row.node), row.token); });
+    const auto given = p.table(leases, [](auto& row) {
+      return std::tuple(row.endpoint, row.slot, std::string_view(row.node), row.token);
+    });
     const auto sql =
-        "WITH given AS (SELECT * FROM " + given + " g(endpoint, slot, node, token)) INSERT INTO flexi_journal_leases AS t SELECT endpoint, slot, node, " +
+        "WITH given AS (SELECT * FROM " + given +
+        " g(endpoint, slot, node, token)) INSERT INTO flexi_journal_leases AS t SELECT endpoint, slot, node, " +
         kDatabaseNow + ", " + kServerStart +
-        ", 0 FROM given ORDER BY endpoint, slot ON CONFLICT (endpoint, slot) DO UPDATE SET node = EXCLUDED.node, server = EXCLUDED.server,"
-        " token = greatest(t.token + 1, EXCLUDED.token) WHERE (t.endpoint, t.slot, t.token) IN (SELECT endpoint, slot, token FROM given) AND (t.node = " +
-        p.one(self) + " OR NOT EXISTS (SELECT FROM flexi_journal_nodes n WHERE n.id = t.node AND expires_at > " + kDatabaseNow +
-        ")) RETURNING endpoint, slot, node, token, retries";
+        ", 0 FROM given ORDER BY endpoint, slot ON CONFLICT (endpoint, slot) DO UPDATE SET node = EXCLUDED.node, "
+        "server = EXCLUDED.server,"
+        " token = greatest(t.token + 1, EXCLUDED.token) WHERE (t.endpoint, t.slot, t.token) IN (SELECT endpoint, slot, "
+        "token FROM given) AND (t.node = " +
+        p.one(self) + " OR NOT EXISTS (SELECT FROM flexi_journal_nodes n WHERE n.id = t.node AND expires_at > " +
+        kDatabaseNow + ")) RETURNING endpoint, slot, node, token, retries";
     FLEXI_TRY(const auto rows, pool().ask(sql, p));
-    return read_rows(rows, [](Fields& f) { return core::LeaseRow{f.number(), f.number(), f.bytes(), f.offset(), f.number()}; });
+    return read_rows(rows, [](Fields& f) {
+      return core::LeaseRow{f.number(), f.number(), f.bytes(), f.offset(), f.number()};
+    });
   }
 
  private:
@@ -164,25 +191,29 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     std::string membership;
   };
 
-  static std::string state_query(const std::string& flows, const std::string& cursors, const std::string& membership = kNoBytes) {
-    return "SELECT 0, ARRAY[" + kGeneration + ", configuration, format], " + kEpochColumn + ", " + membership + ", " + kNoBytes +
-           " FROM flexi_journal_state UNION ALL SELECT " + kFlowColumns + " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns +
+  static std::string state_query(const std::string& flows, const std::string& cursors,
+                                 const std::string& membership = kNoBytes) {
+    return "SELECT 0, ARRAY[" + kGeneration + ", configuration, format], " + kEpochColumn + ", " + membership + ", " +
+           kNoBytes + " FROM flexi_journal_state UNION ALL SELECT " + kFlowColumns +
+           " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns +
            " FROM flexi_journal_cursors WHERE " + cursors;
   }
 
   /// Begins the next generation if one is due.
   Result<Answer> read_changes() {
     Parameters p;
-    const auto is_changed = "(" + kGeneration + " <> " + p.one(polled_generation_) + " OR (id, version) NOT IN (SELECT * FROM " +
-                            p.table(polled_versions_, [](auto& entry) { return std::tuple(entry.first, entry.second); }) + "))";
-    const auto membership =
-        "convert_to((SELECT concat(sum(token + retries)) FROM flexi_journal_leases) || (SELECT concat_ws(' ', '', count(*), sum(version), count(*) "
-        "FILTER (WHERE expires_at > " +
-        kDatabaseNow + ")) FROM flexi_journal_nodes), 'UTF8')";
+    const auto is_changed =
+        "(" + kGeneration + " <> " + p.one(polled_generation_) + " OR (id, version) NOT IN (SELECT * FROM " +
+        p.table(polled_versions_, [](auto& entry) { return std::tuple(entry.first, entry.second); }) + "))";
+    const auto membership = "convert_to((SELECT concat(sum(token + retries)) FROM flexi_journal_leases) || (SELECT "
+                            "concat_ws(' ', '', count(*), sum(version), count(*) FILTER (WHERE expires_at > " +
+                            kDatabaseNow + ")) FROM flexi_journal_nodes), 'UTF8')";
     const auto sql = state_query(is_changed, is_changed, membership);
     FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
     if (auto answer = read_state(rows)) return answer;
-    FLEXI_TRY(pool().ask(begin_generation_statement(polled_generation_ == 0 ? Unmarked::is_current : Unmarked::is_restored), {}, Lane::heartbeat));
+    FLEXI_TRY(pool().ask(begin_generation_statement(polled_generation_ == 0 ? Unmarked::is_current
+                                                                            : Unmarked::is_restored),
+                         {}, Lane::heartbeat));
     FLEXI_TRY(const auto repeated, pool().ask(sql, p, Lane::heartbeat));
     return read_state(repeated);
   }
@@ -190,17 +221,20 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
   /// The marker does not show a restore of single tables, or of a virtual machine with its memory.
   bool is_rewound(const Answer& answer) {
     const auto is_older = [this](const auto& row) { return (row.version & kStoredBits) < polled_versions_[row.id]; };
-    return answer.numbers[0] == polled_generation_ && (std::ranges::any_of(answer.state.flows, is_older) || std::ranges::any_of(answer.state.cursors, is_older));
+    return answer.numbers[0] == polled_generation_ &&
+           (std::ranges::any_of(answer.state.flows, is_older) || std::ranges::any_of(answer.state.cursors, is_older));
   }
 
   Result<void> try_raising_format() {
     const auto now = std::chrono::steady_clock::now();
     if (now < next_raise_.load()) return core::ok();
     next_raise_ = now + kRaiseInterval;
-    // A member that expires while this process runs may share an outage with it, so it counts until a heartbeat forgets it.
+    // A member that expires while this process runs may share an outage with it, so it counts until a heartbeat forgets
+    // it.
     const auto grace = std::chrono::ceil<std::chrono::milliseconds>(now - opened_at_ + kFormerMemberGrace);
     // If a failover has undone the step, extended entries are being written already.
-    FLEXI_TRY(const bool is_raised, raise_format(pool(), Lane::heartbeat, has_extended_entries_ ? std::nullopt : std::optional(grace)));
+    FLEXI_TRY(const bool is_raised,
+              raise_format(pool(), Lane::heartbeat, has_extended_entries_ ? std::nullopt : std::optional(grace)));
     if (is_raised) note_format(kSharedFormat);
     return core::ok();
   }
@@ -218,7 +252,8 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     switch (static_cast<Refusal>(answer.numbers[1])) {
       case Refusal::other_journal: return replaced_journal();
       case Refusal::fenced: return core::conflict("this process has lost its lease");
-      case Refusal::already_released: return core::conflict("another process has just replayed or discarded this message");
+      case Refusal::already_released:
+        return core::conflict("another process has just replayed or discarded this message");
       case Refusal::no_generation: return between_generations();
       case Refusal::none: break;
     }
@@ -303,7 +338,7 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
   std::atomic<bool> has_extended_entries_ = false;
   std::mutex generations_mutex_;
   std::vector<std::int64_t> generations_;  ///< values of kGeneration, in the order in which they were seen
-  std::mutex poll_mutex_;              ///< the next two members
+  std::mutex poll_mutex_;                  ///< the next two members
   std::int64_t polled_generation_ = 0;
   std::map<RowId, std::uint64_t> polled_versions_;
 };

@@ -21,27 +21,35 @@ constexpr milliseconds kWriteCheckInterval{2'500};
 constexpr std::size_t kMinTrialBytes = 64 << 10, kMaxTrialBytes = 1 << 20;
 
 /// A full disk or quota, an I/O error or a missing privilege.
-bool is_lasting_refusal(std::string_view sqlstate) { return sqlstate == "53100" || sqlstate == "53000" || sqlstate.starts_with("58") || sqlstate == "42501"; }
+bool is_lasting_refusal(std::string_view sqlstate) {
+  return sqlstate == "53100" || sqlstate == "53000" || sqlstate.starts_with("58") || sqlstate == "42501";
+}
 
 /// Inserts a batch, and rolls it back.
 std::string trial_write(std::size_t bytes) {
-  return "DO $$ BEGIN INSERT INTO flexi_journal_batches VALUES (0, 0, pg_backend_pid(), '', 0, '', 0, convert_to(repeat('x', " +
-         std::to_string(std::clamp(bytes, kMinTrialBytes, kMaxTrialBytes)) + "), 'UTF8')); RAISE 'undo'; EXCEPTION WHEN raise_exception THEN NULL; END $$";
+  return "DO $$ BEGIN INSERT INTO flexi_journal_batches VALUES (0, 0, pg_backend_pid(), '', 0, '', 0, "
+         "convert_to(repeat('x', " +
+         std::to_string(std::clamp(bytes, kMinTrialBytes, kMaxTrialBytes)) +
+         "), 'UTF8')); RAISE 'undo'; EXCEPTION WHEN raise_exception THEN NULL; END $$";
 }
 
 std::string lock_statements(std::span<const core::RowId> flows, milliseconds stall_time) {
-  auto sql = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = 500; SET LOCAL idle_in_transaction_session_timeout = " +
-             std::to_string(stall_time.count()) + "; SELECT pg_advisory_xact_lock" + (flows.empty() ? "" : "_shared") + "(" + kLockClass + "::int, 0)";
-  for (const auto flow : std::set(flows.begin(), flows.end())) sql += "; SELECT pg_advisory_xact_lock(" + kLockClass + "::int, " + std::to_string(flow) + ")";
+  auto sql = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = 500; SET LOCAL "
+             "idle_in_transaction_session_timeout = " +
+             std::to_string(stall_time.count()) + "; SELECT pg_advisory_xact_lock" + (flows.empty() ? "" : "_shared") +
+             "(" + kLockClass + "::int, 0)";
+  for (const auto flow : std::set(flows.begin(), flows.end()))
+    sql += "; SELECT pg_advisory_xact_lock(" + kLockClass + "::int, " + std::to_string(flow) + ")";
   return sql + "; SET LOCAL lock_timeout = 0";
 }
 
 /// No time-out of the server covers a client that stops in the middle of a statement.
 std::string terminate_stalled_holders(milliseconds stall_time) {
-  return "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Client' AND state_change < "
-         "clock_timestamp() - interval '" +
-         std::to_string(stall_time.count()) + " ms' AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted AND classid = " + kLockClass +
-         ")";
+  return "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND "
+         "wait_event_type = 'Client' AND state_change < clock_timestamp() - interval '" +
+         std::to_string(stall_time.count()) +
+         " ms' AND pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted AND classid = " +
+         kLockClass + ")";
 }
 
 core::Error unsent(core::Error error) {
@@ -55,10 +63,13 @@ ConnectionPool::ConnectionPool(pg::Conninfo info, const JournalOptions& options)
     : info_(std::move(info)), limit_(static_cast<std::size_t>(options.connections)), stall_time_(options.lease / 2) {}
 
 core::Error ConnectionPool::explain(core::Error error, std::string_view sqlstate) const {
-  if (sqlstate.starts_with("28")) error.message = "the database refuses the login: check the user and password in journal.url";
+  if (sqlstate.starts_with("28"))
+    error.message = "the database refuses the login: check the user and password in journal.url";
   else if (sqlstate == "3D000") error.message = "the database does not exist: create it, or correct journal.url";
-  else if (sqlstate == "42501") error.message = "the role lacks a privilege: make it the owner of the database, or grant it CREATE on its schema";
-  else if (pg::is_missing_object(sqlstate)) error.message = "its tables are missing: restore them, or restart all processes to begin a new journal";
+  else if (sqlstate == "42501")
+    error.message = "the role lacks a privilege: make it the owner of the database, or grant it CREATE on its schema";
+  else if (pg::is_missing_object(sqlstate))
+    error.message = "its tables are missing: restore them, or restart all processes to begin a new journal";
   else if (error.kind == core::ErrorKind::internal || error.kind == core::ErrorKind::conflict)
     error.message = "the database refuses a statement (SQLSTATE " + std::string(sqlstate) + ")";
   else if (sqlstate.empty() && abandoned_.waited_for_standby())
@@ -135,7 +146,9 @@ Result<ConnectionPool::Connection> ConnectionPool::connect(Lane lane) {
 
 Result<std::string> ConnectionPool::probe() {
   FLEXI_TRY(const auto connection, dial(Lane::heartbeat));
-  const auto rows = connection->ask("SELECT to_regclass('flexi_journal_state') IS NOT NULL, has_schema_privilege(current_schema(), 'CREATE')", {}, stall_time_);
+  const auto rows = connection->ask(
+      "SELECT to_regclass('flexi_journal_state') IS NOT NULL, has_schema_privilege(current_schema(), 'CREATE')", {},
+      stall_time_);
   if (!rows) return explain(rows.error(), connection->state());
   if (rows.value().integer(0, 0) != 0) return info_.where() + " is there";
   if (rows.value().integer(0, 1) == 0) return explain({}, "42501");
@@ -191,7 +204,8 @@ Result<pg::Rows> ConnectionPool::ask(const std::string& sql, const Parameters& p
   }
   FLEXI_TRY(auto connection, take());
   auto rows = connection->ask(sql, parameters.values(), timeout);
-  if (!rows && connection->state().starts_with("08")) rows.error().sent = core::Sent::maybe;  // from a pooler that has lost the server
+  // From a pooler that has lost the server.
+  if (!rows && connection->state().starts_with("08")) rows.error().sent = core::Sent::maybe;
   if (!rows) rows = note_failure(rows.error(), connection->state(), bytes);
   put_back(std::move(connection));
   return rows;
@@ -233,7 +247,8 @@ Result<void> ConnectionPool::begin(std::span<const core::RowId> flows) {
     const auto sqlstate = connection->state();
     const bool timed_out = sqlstate == kLockTimedOut;
     if (!connection->is_broken()) (void)connection->run("ROLLBACK", stall_time_);
-    if (timed_out && !connection->is_broken()) (void)connection->run(terminate_stalled_holders(stall_time_), stall_time_);
+    if (timed_out && !connection->is_broken())
+      (void)connection->run(terminate_stalled_holders(stall_time_), stall_time_);
     put_back(std::move(connection));
     if (!timed_out || Clock::now() >= deadline) return explain(unsent(locked.error()), sqlstate);
   }

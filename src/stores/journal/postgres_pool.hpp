@@ -14,8 +14,8 @@
 
 namespace flexi::stores::journal {
 
-/// The connections to the journal's primary server. They rely on no session state, so they work through a transaction pooler.
-/// Lifetime/threads: any thread
+/// The connections to the journal's primary server. They rely on no session state, so they work through a transaction
+/// pooler. Lifetime/threads: any thread
 class ConnectionPool {
  public:
   /// The heartbeat has a connection of its own. While that finds the server unreachable, all other calls fail at once.
@@ -36,7 +36,8 @@ class ConnectionPool {
   std::string epoch() const;
   /// As core::WriteHealth.
   std::string write_failure() const;
-  /// Clears write_failure() once a trial write succeeds. A process that is not ready may get no messages that would show it.
+  /// Clears write_failure() once a trial write succeeds. A process that is not ready may get no messages that would
+  /// show it.
   void recheck_writes();
 
  private:

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shared journal's tables, format 2 (see postgres_format.hpp). They mirror those of schema.cpp, and are created in the role's default schema.
+// The shared journal's tables, format 2 (see postgres_format.hpp). They mirror those of schema.cpp, and are created in
+// the role's default schema.
 //
 // Invariants
-//   - A flow's batches, keys and held rows are written under its advisory lock. Offsets are therefore committed in order, and no reader can
+//   - A flow's batches, keys and held rows are written under its advisory lock. Offsets are therefore committed in
+//   order, and no reader can
 //     pass a batch that commits late.
 //   - A transaction of the journal is one statement, whose parts all depend on its fences.
 //   - A fence holds only in the generation that granted its lease (see postgres_generation.hpp).
-// Recovery: there is none. After an unknown outcome, the pipeline acquires its lease again, which waits for the statement in doubt.
+// Recovery: there is none. After an unknown outcome, the pipeline acquires its lease again, which waits for the
+// statement in doubt.
 #include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_generation.hpp"
 #include "stores/journal/postgres_pool.hpp"
@@ -19,7 +22,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kSchemaTimeout{20'000};
 
-// Rows that change with every commit have room for heap-only updates. Batches are already compressed, and are vacuumed early, so that their space is reused.
+// Rows that change with every commit have room for heap-only updates. Batches are already compressed, and are vacuumed
+// early, so that their space is reused.
 constexpr const char* kCreateTables = R"(
 DO $$ BEGIN
 PERFORM pg_advisory_xact_lock(hashtext('flexi_journal_state'));
@@ -79,12 +83,16 @@ Result<std::string> ensure_schema(JournalSession& connection) {
   const std::string select = "SELECT format, " + kEpochColumn + " FROM flexi_journal_state";
   auto state = connection.ask(select, {}, kSchemaTimeout);
   if (!state && connection.state() == "42P01") {
-    FLEXI_TRY(connection.run(std::string("BEGIN ISOLATION LEVEL READ COMMITTED;") + kCreateTables + "; COMMIT", kSchemaTimeout));
+    FLEXI_TRY(connection.run(std::string("BEGIN ISOLATION LEVEL READ COMMITTED;") + kCreateTables + "; COMMIT",
+                             kSchemaTimeout));
     state = connection.ask(select, {}, kSchemaTimeout);
   }
   FLEXI_TRY(const auto rows, std::move(state));
-  if (rows.size() == 0) return core::unavailable("flexi_journal_state is empty: restore the journal, or drop its tables to begin a new one");
-  if (rows.integer(0, 0) > kSharedFormat) return core::unavailable("it has the format of a later release: upgrade this process");
+  if (rows.size() == 0)
+    return core::unavailable(
+        "flexi_journal_state is empty: restore the journal, or drop its tables to begin a new one");
+  if (rows.integer(0, 0) > kSharedFormat)
+    return core::unavailable("it has the format of a later release: upgrade this process");
   FLEXI_TRY(connection.run(begin_generation_statement(Unmarked::is_current), kSchemaTimeout));
   return std::string(rows.bytes(0, 1));
 }

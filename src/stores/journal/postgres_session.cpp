@@ -31,9 +31,11 @@ void AbandonedSessions::terminate(JournalSession& session, std::chrono::millisec
   lock.unlock();
   Parameters p;
   // An idle backend may belong to a pooler, and serve another client next.
-  const auto sql = "SELECT wait_event IS NOT DISTINCT FROM 'SyncRep', pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database()"
-                   " AND usename = session_user AND state <> 'idle' AND split_part(query, ' ', 1) || ' ' IN (SELECT encode(unnest(" +
-                   p.array(tags, std::identity()) + "), 'escape'))";
+  const auto sql =
+      "SELECT wait_event IS NOT DISTINCT FROM 'SyncRep', pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname "
+      "= current_database()"
+      " AND usename = session_user AND state <> 'idle' AND split_part(query, ' ', 1) || ' ' IN (SELECT encode(unnest(" +
+      p.array(tags, std::identity()) + "), 'escape'))";
   const auto rows = session.ask(sql, p.values(), timeout);
   if (!rows) {
     for (const auto& tag : tags)

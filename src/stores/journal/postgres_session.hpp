@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A backend that waits for a lock or a synchronous standby does not notice that its client has left, so each time-out would leak a connection.
-// Every statement therefore begins with a comment that names its session, by which another session finds and terminates it, also behind a pooler.
+// A backend that waits for a lock or a synchronous standby does not notice that its client has left, so each time-out
+// would leak a connection. Every statement therefore begins with a comment that names its session, by which another
+// session finds and terminates it, also behind a pooler.
 
 #include <atomic>
 #include <chrono>
@@ -43,10 +44,13 @@ class JournalSession {
   JournalSession(std::unique_ptr<pg::BlockingConnection> connection, AbandonedSessions& abandoned);
   ~JournalSession();
 
-  core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values, std::chrono::milliseconds timeout) {
+  core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values,
+                             std::chrono::milliseconds timeout) {
     return connection_->ask(tag_ + sql, values, timeout);
   }
-  core::Result<pg::Rows> run(const std::string& sql, std::chrono::milliseconds timeout) { return connection_->run(tag_ + sql, timeout); }
+  core::Result<pg::Rows> run(const std::string& sql, std::chrono::milliseconds timeout) {
+    return connection_->run(tag_ + sql, timeout);
+  }
   const std::string& state() const { return connection_->state(); }
   bool is_broken() const { return connection_->is_broken(); }
   bool is_alive() { return connection_->is_alive(); }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Builds statements and reads their rows. Every column is a bigint or a bytea, so any bytes can be stored. A list of rows is passed as one array per column.
+// Builds statements and reads their rows. Every column is a bigint or a bytea, so any bytes can be stored. A list of
+// rows is passed as one array per column.
 
 #include <tuple>
 
@@ -47,7 +48,9 @@ class Parameters {
     for (const auto& row : rows) tuples.push_back(columns(row));
     std::string arrays;
     [&]<std::size_t... kIndex>(std::index_sequence<kIndex...>) {
-      (arrays.append(kIndex == 0 ? "" : ", ").append(array(tuples, [](const Tuple& tuple) -> const auto& { return std::get<kIndex>(tuple); })), ...);
+      (arrays.append(kIndex == 0 ? "" : ", ")
+           .append(array(tuples, [](const Tuple& tuple) -> const auto& { return std::get<kIndex>(tuple); })),
+       ...);
     }(std::make_index_sequence<std::tuple_size_v<Tuple>>());
     return "unnest(" + arrays + ")";
   }

@@ -33,10 +33,17 @@ core::HeldRow read_held(const Statement& row) {
           .entry = row.text(8)};
 }
 
-core::SpanRow read_span(const Statement& row) { return {row.integer(0), offset_at(row, 1), offset_at(row, 2) * 4, offset_at(row, 3) * 4 + 3}; }
+core::SpanRow read_span(const Statement& row) {
+  return {row.integer(0), offset_at(row, 1), offset_at(row, 2) * 4, offset_at(row, 3) * 4 + 3};
+}
 
 core::DeliveryRow read_delivery(const Statement& row) {
-  return {.flow = row.integer(0), .cursor = row.integer(1), .first = offset_at(row, 2), .end = offset_at(row, 3), .at = time_at(row, 4), .outcomes = row.text(5)};
+  return {.flow = row.integer(0),
+          .cursor = row.integer(1),
+          .first = offset_at(row, 2),
+          .end = offset_at(row, 3),
+          .at = time_at(row, 4),
+          .outcomes = row.text(5)};
 }
 
 core::SeenRow read_seen(const Statement& row) { return {row.integer(0), row.integer(1), decode_ids(row.text_view(2))}; }

@@ -7,7 +7,8 @@ using core::Result;
 
 namespace {
 
-constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
+constexpr drivers::sqlite::Migration kMigrations[] = {
+    {1, R"(
   CREATE TABLE journal_state(one INTEGER PRIMARY KEY CHECK(one = 1), epoch TEXT NOT NULL, ids_imported INTEGER NOT NULL);
   INSERT INTO journal_state VALUES(1, lower(hex(randomblob(8))), 0);
   CREATE TABLE journal_flows(id INTEGER PRIMARY KEY, action TEXT NOT NULL, first_action TEXT NOT NULL, end_offset INTEGER NOT NULL, bytes INTEGER NOT NULL);
@@ -43,7 +44,7 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
     outcomes BLOB NOT NULL, PRIMARY KEY(cursor, end_offset)) WITHOUT ROWID;
   CREATE TABLE journal_seen(source INTEGER NOT NULL, serial INTEGER NOT NULL, ids BLOB NOT NULL, UNIQUE(source, serial));
 )"},
-                                                      {2, R"(
+    {2, R"(
   CREATE TABLE journal_pauses(endpoint INTEGER PRIMARY KEY, reason TEXT NOT NULL);
   CREATE TABLE journal_attempts(
     flow INTEGER NOT NULL, cursor INTEGER NOT NULL, id TEXT NOT NULL, number INTEGER NOT NULL, at INTEGER NOT NULL, duration_us INTEGER NOT NULL,
@@ -51,8 +52,8 @@ constexpr drivers::sqlite::Migration kMigrations[] = {{1, R"(
   CREATE INDEX journal_attempts_by_id ON journal_attempts(id, cursor, number);
   CREATE INDEX journal_attempts_by_time ON journal_attempts(flow, at);
 )"},
-                                                      // Entries may have an origin, a cell format and an input id, which 0.2.0 would misread.
-                                                      {3, "SELECT 1"}};
+    // Entries may have an origin, a cell format and an input id, which 0.2.0 would misread.
+    {3, "SELECT 1"}};
 
 }  // namespace
 
@@ -63,7 +64,9 @@ Result<bool> has_table(Connection& connection, std::string_view name) {
 }
 
 Result<core::Journal::Snapshot> load_snapshot(Connection& connection) {
-  const auto read_flow = [](const Statement& row) { return core::FlowRow{row.integer(0), row.text(1), row.text(2), offset_at(row, 3), row.integer(4)}; };
+  const auto read_flow = [](const Statement& row) {
+    return core::FlowRow{row.integer(0), row.text(1), row.text(2), offset_at(row, 3), row.integer(4)};
+  };
   const auto read_source = [](const Statement& row) {
     return core::SourceRow{
         .id = row.integer(0),

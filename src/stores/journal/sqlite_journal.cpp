@@ -32,7 +32,8 @@ class SqliteJournal : public core::Journal {
 
   Result<std::optional<core::BatchRow>> read(RowId flow, Offset offset) override {
     FLEXI_TRY(const auto c, reader());
-    auto row = query(*c, "SELECT * FROM journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT 1", flow, offset);
+    auto row = query(*c, "SELECT * FROM journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT 1",
+                     flow, offset);
     FLEXI_TRY(const bool found, row.step());
     if (!found) return std::nullopt;
     FLEXI_TRY(auto batch_row, read_whole_batch(row));
@@ -41,9 +42,9 @@ class SqliteJournal : public core::Journal {
 
   Result<void> scan(const Scan& range, const Visitor& visit) override {
     const auto sql =
-        std::string("SELECT * FROM journal_batches WHERE flow = ?1 AND end_offset > ?2 AND first_offset < ?3 AND appended_at >= ?4 AND appended_at < ?5 "
-                    "AND end_offset <= coalesce((SELECT min(end_offset) FROM journal_batches WHERE flow = ?1 AND end_offset >= ?3), ?3) "
-                    "ORDER BY end_offset") +
+        std::string("SELECT * FROM journal_batches WHERE flow = ?1 AND end_offset > ?2 AND first_offset < ?3 AND "
+                    "appended_at >= ?4 AND appended_at < ?5 AND end_offset <= coalesce((SELECT min(end_offset) FROM "
+                    "journal_batches WHERE flow = ?1 AND end_offset >= ?3), ?3) ORDER BY end_offset") +
         (range.newest_first ? " DESC" : "");
     FLEXI_TRY(const auto c, reader());
     auto row = query(*c, sql, range.flow, range.first, range.end, range.since, range.until);
@@ -62,8 +63,8 @@ class SqliteJournal : public core::Journal {
   }
 
   Result<std::vector<core::BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) override {
-    constexpr auto kSql = "SELECT flow, first_offset, end_offset, targets, appended_at, hops, bytes FROM journal_batches WHERE flow = ? AND end_offset > ? "
-                          "ORDER BY end_offset LIMIT ?";
+    constexpr auto kSql = "SELECT flow, first_offset, end_offset, targets, appended_at, hops, bytes FROM "
+                          "journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT ?";
     FLEXI_TRY(const auto c, reader());
     return collect(query(*c, kSql, flow, offset, limit), read_batch_row);
   }
@@ -71,7 +72,8 @@ class SqliteJournal : public core::Journal {
   Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override {
     constexpr auto kSql =
         "WITH RECURSIVE widths(w) AS (VALUES(0) UNION ALL SELECT w + 1 FROM widths WHERE w < 62) "
-        "SELECT flow, batch, low, high FROM widths CROSS JOIN journal_spans WHERE width = w AND low BETWEEN ?1 - (1 << w) AND ?1 AND high >= ?1";
+        "SELECT flow, batch, low, high FROM widths CROSS JOIN journal_spans WHERE width = w AND low "
+        "BETWEEN ?1 - (1 << w) AND ?1 AND high >= ?1";
     FLEXI_TRY(const auto c, reader());
     return collect(query(*c, kSql, position / 4), read_span);
   }
@@ -87,11 +89,12 @@ class SqliteJournal : public core::Journal {
   }
 
   Result<std::vector<core::HeldRow>> list_held(const HeldQuery& wanted) override {
-    const auto sql =
-        std::string("SELECT * FROM journal_held WHERE ") + (wanted.cursor ? "cursor = ?1 AND " : "") +
-        "state = ?2 AND (at, serial) < (?3, ?4) AND (at, serial) > (?5, ?6) ORDER BY " + (wanted.newest_first ? "at DESC, serial DESC" : "at, serial");
+    const auto sql = std::string("SELECT * FROM journal_held WHERE ") + (wanted.cursor ? "cursor = ?1 AND " : "") +
+                     "state = ?2 AND (at, serial) < (?3, ?4) AND (at, serial) > (?5, ?6) ORDER BY " +
+                     (wanted.newest_first ? "at DESC, serial DESC" : "at, serial");
     FLEXI_TRY(const auto c, reader());
-    auto row = query(*c, sql, wanted.cursor, static_cast<int>(wanted.state), wanted.before.first, wanted.before.second, wanted.after.first, wanted.after.second);
+    auto row = query(*c, sql, wanted.cursor, static_cast<int>(wanted.state), wanted.before.first, wanted.before.second,
+                     wanted.after.first, wanted.after.second);
     std::vector<core::HeldRow> rows;
     for (std::size_t bytes = 0; rows.size() < wanted.limit && bytes < kMaxHeldBytes;) {
       FLEXI_TRY(const bool found, row.step());
@@ -103,7 +106,9 @@ class SqliteJournal : public core::Journal {
 
   Result<std::optional<core::DeliveryRow>> find_delivery(RowId, RowId cursor, Offset offset) override {
     FLEXI_TRY(const auto c, reader());
-    auto row = query(*c, "SELECT * FROM journal_deliveries WHERE cursor = ? AND end_offset > ? ORDER BY end_offset LIMIT 1", cursor, offset);
+    auto row =
+        query(*c, "SELECT * FROM journal_deliveries WHERE cursor = ? AND end_offset > ? ORDER BY end_offset LIMIT 1",
+              cursor, offset);
     FLEXI_TRY(const bool found, row.step());
     if (!found || offset_at(row, 2) > offset) return std::nullopt;
     return std::optional(read_delivery(row));
@@ -122,12 +127,14 @@ class SqliteJournal : public core::Journal {
   Result<Offset> purge(const core::Transaction::Range& range, core::Timestamp before, Offset below) override {
     FLEXI_TRY(const auto end, purgeable_end(range, before, below));
     if (end == range.first) return end;
-    constexpr auto kKeys = "DELETE FROM journal_keys WHERE flow = ?1 AND at_offset >= ?2 AND at_offset < ?3 "
-                           "AND NOT EXISTS(SELECT 1 FROM journal_held h WHERE h.id = journal_keys.id AND +h.flow = ?1) RETURNING *";
+    constexpr auto kKeys =
+        "DELETE FROM journal_keys WHERE flow = ?1 AND at_offset >= ?2 AND at_offset < ?3 "
+        "AND NOT EXISTS(SELECT 1 FROM journal_held h WHERE h.id = journal_keys.id AND +h.flow = ?1) RETURNING *";
     constexpr auto kDeliveries =
-        "DELETE FROM journal_deliveries AS d WHERE cursor IN (SELECT id FROM journal_cursors WHERE flow = ?1) AND end_offset > ?2 AND end_offset <= ?3 "
-        "AND NOT EXISTS(SELECT 1 FROM journal_keys k WHERE k.flow = ?1 AND at_offset >= d.first_offset AND at_offset < d.end_offset) "
-        "AND NOT EXISTS(SELECT 1 FROM journal_batches b WHERE b.flow = ?1 AND b.end_offset > d.first_offset AND b.end_offset <= d.end_offset)";
+        "DELETE FROM journal_deliveries AS d WHERE cursor IN (SELECT id FROM journal_cursors WHERE flow = ?1) AND "
+        "end_offset > ?2 AND end_offset <= ?3 AND NOT EXISTS(SELECT 1 FROM journal_keys k WHERE k.flow = ?1 AND "
+        "at_offset >= d.first_offset AND at_offset < d.end_offset) AND NOT EXISTS(SELECT 1 FROM journal_batches b "
+        "WHERE b.flow = ?1 AND b.end_offset > d.first_offset AND b.end_offset <= d.end_offset)";
     FLEXI_TRY(transact([&](Connection& c) -> Result<void> {
       FLEXI_TRY(const auto keys, collect(query(c, kKeys, range.flow, range.first, end), read_key));
       for (const auto& key : keys) {
@@ -156,7 +163,8 @@ class SqliteJournal : public core::Journal {
   Result<Offset> purgeable_end(const core::Transaction::Range& range, core::Timestamp before, Offset below) {
     FLEXI_TRY(const auto c, reader());
     auto row =
-        query(*c, "SELECT * FROM journal_keys WHERE flow = ? AND at_offset >= ? AND at_offset < ? ORDER BY at_offset", range.flow, range.first, range.end);
+        query(*c, "SELECT * FROM journal_keys WHERE flow = ? AND at_offset >= ? AND at_offset < ? ORDER BY at_offset",
+              range.flow, range.first, range.end);
     for (std::size_t count = 0;; ++count) {
       FLEXI_TRY(const bool found, row.step());
       if (!found) return range.end;
@@ -176,7 +184,8 @@ class SqliteJournal : public core::Journal {
 
 class DatabaseJournal final : public SqliteJournal {
  public:
-  DatabaseJournal(drivers::sqlite::Database& database, std::string path) : database_(database), path_(std::move(path)) {}
+  DatabaseJournal(drivers::sqlite::Database& database, std::string path)
+      : database_(database), path_(std::move(path)) {}
 
  private:
   bool is_contended() const override { return database_.has_recent_requests(); }
@@ -241,7 +250,9 @@ Result<std::unique_ptr<core::Journal>> open(Connection& connection) {
 
 Result<void> begin_new_epoch(drivers::sqlite::Database& database) {
   FLEXI_TRY(database.migrate("journal", migrations()));
-  return database.write_now([](Connection& connection) { return connection.execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))"); });
+  return database.write_now([](Connection& connection) {
+    return connection.execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))");
+  });
 }
 
 }  // namespace flexi::stores::journal

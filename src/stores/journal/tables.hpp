@@ -3,8 +3,8 @@
 
 // The journal's tables. Format 1 is in schema.cpp.
 //
-// A batch is one row (see encoding.hpp). Times are microseconds since 1970. A transaction of the journal is part of one SQLite
-// transaction, so there is nothing to recover after a crash.
+// A batch is one row (see encoding.hpp). Times are microseconds since 1970. A transaction of the journal is part of one
+// SQLite transaction, so there is nothing to recover after a crash.
 
 #include <span>
 #include <string>
@@ -27,10 +27,14 @@ struct Blob {
   std::string_view bytes;
 };
 
-inline void bind_value(Statement& statement, int index, std::integral auto number) { statement.bind(index, static_cast<std::int64_t>(number)); }
+inline void bind_value(Statement& statement, int index, std::integral auto number) {
+  statement.bind(index, static_cast<std::int64_t>(number));
+}
 inline void bind_value(Statement& statement, int index, std::string_view text) { statement.bind(index, text); }
 inline void bind_value(Statement& statement, int index, Blob blob) { statement.bind_blob(index, blob.bytes); }
-inline void bind_value(Statement& statement, int index, core::Timestamp time) { statement.bind(index, core::to_unix_micros(time)); }
+inline void bind_value(Statement& statement, int index, core::Timestamp time) {
+  statement.bind(index, core::to_unix_micros(time));
+}
 
 /// A statement with its parameters, which are not copied.
 Statement query(Connection& connection, std::string_view sql, const auto&... values) {
@@ -51,7 +55,9 @@ auto collect(Statement statement, Read read) -> core::Result<std::vector<decltyp
   }
 }
 
-inline core::Offset offset_at(const Statement& row, int column) { return static_cast<core::Offset>(row.integer(column)); }
+inline core::Offset offset_at(const Statement& row, int column) {
+  return static_cast<core::Offset>(row.integer(column));
+}
 inline core::Timestamp time_at(const Statement& row, int column) { return core::from_unix_micros(row.integer(column)); }
 
 // Each reads the columns of its table, in their order.
@@ -64,8 +70,10 @@ core::SeenRow read_seen(const Statement& row);
 core::AttemptRow read_attempt(const Statement& row);
 
 /// Must run inside a transaction.
-core::Result<void> write(Connection& connection, const core::Transaction& transaction, const std::vector<std::string>& compressed);
+core::Result<void> write(Connection& connection, const core::Transaction& transaction,
+                         const std::vector<std::string>& compressed);
 core::Result<core::Journal::Snapshot> load_snapshot(Connection& connection);
-core::Result<std::optional<core::Journal::FormerSource>> read_former_source(Connection& connection, std::string_view action, std::string_view display);
+core::Result<std::optional<core::Journal::FormerSource>>
+read_former_source(Connection& connection, std::string_view action, std::string_view display);
 
 }  // namespace flexi::stores::journal

@@ -16,7 +16,9 @@ Result<std::uint64_t> count_all(Session& session, const std::string& collection)
   Bson command;
   command.text("count", collection);
   std::uint64_t all = 0;
-  FLEXI_TRY(session.command(command, [&](Fields reply) { all = static_cast<std::uint64_t>(reply.integer("n").value_or(0)); }));
+  FLEXI_TRY(session.command(command, [&](Fields reply) {
+    all = static_cast<std::uint64_t>(reply.integer("n").value_or(0));
+  }));
   return all;
 }
 

@@ -15,9 +15,11 @@ constexpr std::size_t kMaxSpellings = 8;
 void add_spellings(const std::string& token, std::set<std::string>& tokens) {
   std::vector<std::string> spellings{token};
   // From the end, so that a replacement leaves earlier offsets valid.
-  for (auto at = token.rfind("ss"); at != std::string::npos && spellings.size() < kMaxSpellings; at = at ? token.rfind("ss", at - 1) : std::string::npos) {
+  for (auto at = token.rfind("ss"); at != std::string::npos && spellings.size() < kMaxSpellings;
+       at = at ? token.rfind("ss", at - 1) : std::string::npos) {
     for (std::size_t i = 0, count = spellings.size(); i < count; ++i) {
-      if (spellings[i].compare(at, 2, "ss") == 0) spellings.push_back(std::string(spellings[i]).replace(at, 2, "\u00df"));
+      if (spellings[i].compare(at, 2, "ss") == 0)
+        spellings.push_back(std::string(spellings[i]).replace(at, 2, "\u00df"));
     }
   }
   tokens.insert(spellings.begin(), spellings.end());
@@ -25,7 +27,9 @@ void add_spellings(const std::string& token, std::set<std::string>& tokens) {
 
 /// The word at `at` with the neighbours that underscores join it to.
 std::string token_around(const runtime::SearchTerms::Term& term, std::size_t at, std::size_t size) {
-  const auto is_part = [](char c) { return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80; };
+  const auto is_part = [](char c) {
+    return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80;
+  };
   auto end = at + size;
   while (at > 0 && is_part(term.text[at - 1])) --at;
   while (end < term.text.size() && is_part(term.text[end])) ++end;
@@ -50,7 +54,8 @@ std::vector<std::string> text_searches_of(const runtime::SearchTerms& terms) {
       const auto& word = words[i];
       at = term.text.find(word, at);
       std::set<std::string> tokens;
-      for (const auto& token : {word, token_around(term, at, word.size()), joined(words, '_')}) add_spellings(token, tokens);
+      for (const auto& token : {word, token_around(term, at, word.size()), joined(words, '_')})
+        add_spellings(token, tokens);
       by_length.emplace_back(word.size(), joined(tokens, ' '));
       at += word.size();
     }

@@ -8,8 +8,8 @@
 
 namespace flexi::stores::mongo {
 
-/// One $text search for each word of the terms, the longest words first. A search lists the tokens under which MongoDB may have indexed
-/// that word: its index does not split at underscores, and does not fold "ß" to "ss".
+/// One $text search for each word of the terms, the longest words first. A search lists the tokens under which MongoDB
+/// may have indexed that word: its index does not split at underscores, and does not fold "ß" to "ss".
 std::vector<std::string> text_searches_of(const runtime::SearchTerms& terms);
 
 }  // namespace flexi::stores::mongo

@@ -12,9 +12,13 @@ using drivers::postgres::Database, drivers::postgres::Query, drivers::postgres::
 
 constexpr Statement kHasKeyTable{"flexi_keys_exist", "SELECT to_regclass('public.flexi_api_keys') IS NOT NULL"};
 // Concurrent CREATE TABLE IF NOT EXISTS statements can fail.
-constexpr Statement kLockKeyTable{"flexi_keys_lock", "SELECT pg_advisory_xact_lock(hashtextextended('flexi.api_keys', 0))"};
-constexpr Statement kListKeys{"flexi_keys_list", R"(SELECT name, digest, actions, created_at FROM public.flexi_api_keys ORDER BY name COLLATE "C")"};
-constexpr Statement kFindKey{"flexi_keys_find", "SELECT name, digest, actions, created_at FROM public.flexi_api_keys WHERE digest = $1::text"};
+constexpr Statement kLockKeyTable{"flexi_keys_lock",
+                                  "SELECT pg_advisory_xact_lock(hashtextextended('flexi.api_keys', 0))"};
+constexpr Statement kListKeys{
+    "flexi_keys_list",
+    R"(SELECT name, digest, actions, created_at FROM public.flexi_api_keys ORDER BY name COLLATE "C")"};
+constexpr Statement kFindKey{
+    "flexi_keys_find", "SELECT name, digest, actions, created_at FROM public.flexi_api_keys WHERE digest = $1::text"};
 constexpr Statement kInsertKey{"flexi_keys_insert", R"(
   INSERT INTO public.flexi_api_keys(name, digest, actions, created_at) VALUES ($1::text, $2::text, $3::text, $4::timestamp) ON CONFLICT DO NOTHING)"};
 constexpr Statement kRemoveKey{"flexi_keys_remove", "DELETE FROM public.flexi_api_keys WHERE name = $1::text"};
@@ -23,7 +27,9 @@ class PostgresKeyStore final : public core::KeyStore {
  public:
   explicit PostgresKeyStore(Database& database) : database_(database) {}
 
-  awaitable<Result<std::vector<ApiKey>>> list(CallContext context) override { return select({&kListKeys}, std::move(context)); }
+  awaitable<Result<std::vector<ApiKey>>> list(CallContext context) override {
+    return select({&kListKeys}, std::move(context));
+  }
 
   awaitable<Result<std::vector<ApiKey>>> find(std::string digest, CallContext context) override {
     return select({&kFindKey, {text(std::move(digest))}}, std::move(context));
@@ -34,7 +40,8 @@ class PostgresKeyStore final : public core::KeyStore {
     if (!exists) {
       FLEXI_CO_TRY(co_await create_table(context));
     }
-    const Query query{&kInsertKey, {text(key.name), text(key.digest), text(key.actions), drivers::postgres::time(key.created_at)}};
+    const Query query{&kInsertKey,
+                      {text(key.name), text(key.digest), text(key.actions), drivers::postgres::time(key.created_at)}};
     co_return co_await change(query, context);
   }
 
@@ -57,7 +64,8 @@ class PostgresKeyStore final : public core::KeyStore {
     const std::vector<Query> queries{{&kLockKeyTable}, {&kCreate}};
     auto created = co_await database_.write(queries, context);
     if (created) co_return core::ok();
-    created.error().message = "the table flexi_api_keys cannot be created (schemas/postgres/0006_api_keys.sql): " + created.error().message;
+    created.error().message =
+        "the table flexi_api_keys cannot be created (schemas/postgres/0006_api_keys.sql): " + created.error().message;
     co_return created.error();
   }
 
@@ -85,6 +93,8 @@ class PostgresKeyStore final : public core::KeyStore {
 
 }  // namespace
 
-std::unique_ptr<core::KeyStore> open_key_store(Database& database) { return std::make_unique<PostgresKeyStore>(database); }
+std::unique_ptr<core::KeyStore> open_key_store(Database& database) {
+  return std::make_unique<PostgresKeyStore>(database);
+}
 
 }  // namespace flexi::stores::postgres

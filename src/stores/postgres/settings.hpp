@@ -28,7 +28,8 @@ struct PostgresSettings {
   const std::string& url() const { return postgres.dsn; }
   /// Whether `text` is the DSN of one.
   static bool names(std::string_view text) {
-    return text.starts_with("postgresql://") || text.starts_with("postgres://") || (text.find('=') != text.npos && text.find('/') > text.find('='));
+    return text.starts_with("postgresql://") || text.starts_with("postgres://") ||
+           (text.find('=') != text.npos && text.find('/') > text.find('='));
   }
   std::string where() const {
     const auto info = drivers::postgres::Conninfo::parse(postgres.dsn);
@@ -47,11 +48,17 @@ struct PostgresSettings {
     return all;
   }
   void describe(runtime::OptionVisitor& v) {
-    v.group("postgres", "PostgreSQL: users, and the ids of mails that were sent by SMTP. Without it they are kept in the data folder", postgres);
+    v.group(
+        "postgres",
+        "PostgreSQL: users, and the ids of mails that were sent by SMTP. Without it they are kept in the data folder",
+        postgres);
   }
-  void validate(runtime::Problems& problems) const { runtime::append_problems(problems, "postgres", postgres.validate()); }
+  void validate(runtime::Problems& problems) const {
+    runtime::append_problems(problems, "postgres", postgres.validate());
+  }
   core::Result<OpenDatabase> open(Kept kept, DatabaseParts parts) const {
-    auto database = std::make_shared<drivers::postgres::Database>(postgres, parts.executor, parts.log, parts.metrics, std::move(parts.on_health));
+    auto database = std::make_shared<drivers::postgres::Database>(postgres, parts.executor, parts.log, parts.metrics,
+                                                                  std::move(parts.on_health));
     OpenDatabase open{.stop = [database] { return database->stop(); }};
     if (kept & kUsers) open.users = open_user_store(*database);
     if (kept & kUsers) open.keys = open_key_store(*database);

@@ -12,13 +12,17 @@ using drivers::sqlite::Connection;
 using ApiKeys = core::Result<std::vector<core::ApiKey>>;
 
 constexpr drivers::sqlite::Migration kApiKeyMigrations[] = {
-    {1, "CREATE TABLE api_keys(name TEXT PRIMARY KEY, digest TEXT NOT NULL UNIQUE, actions TEXT NOT NULL, created_at INTEGER NOT NULL);"}};
+    {1, "CREATE TABLE api_keys(name TEXT PRIMARY KEY, digest TEXT NOT NULL UNIQUE, actions TEXT NOT NULL, created_at "
+        "INTEGER NOT NULL);"}};
 
 ApiKeys read_api_keys(drivers::sqlite::Statement rows) {
   for (std::vector<core::ApiKey> keys;;) {
     FLEXI_TRY(const auto found, rows.step());
     if (!found) return keys;
-    keys.push_back({.name = rows.text(0), .digest = rows.text(1), .actions = rows.text(2), .created_at = core::from_unix_micros(rows.integer(3))});
+    keys.push_back({.name = rows.text(0),
+                    .digest = rows.text(1),
+                    .actions = rows.text(2),
+                    .created_at = core::from_unix_micros(rows.integer(3))});
   }
 }
 
@@ -27,7 +31,9 @@ class SqliteKeyStore final : public core::KeyStore {
   explicit SqliteKeyStore(drivers::sqlite::Database& database) : database_(database) {}
 
   core::awaitable<ApiKeys> list(core::CallContext context) override {
-    auto job = [](Connection& connection) { return read_api_keys(connection.use("SELECT name, digest, actions, created_at FROM api_keys ORDER BY name")); };
+    auto job = [](Connection& connection) {
+      return read_api_keys(connection.use("SELECT name, digest, actions, created_at FROM api_keys ORDER BY name"));
+    };
     return database_.read(job, std::move(context));
   }
 
@@ -42,8 +48,12 @@ class SqliteKeyStore final : public core::KeyStore {
 
   core::awaitable<core::Result<bool>> insert(core::ApiKey key, core::CallContext context) override {
     auto job = [key = std::move(key)](Connection& connection) -> core::Result<bool> {
-      auto statement = connection.use("INSERT INTO api_keys(name, digest, actions, created_at) VALUES(?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING");
-      statement.bind(1, key.name).bind(2, key.digest).bind(3, key.actions).bind(4, core::to_unix_micros(key.created_at));
+      auto statement = connection.use(
+          "INSERT INTO api_keys(name, digest, actions, created_at) VALUES(?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING");
+      statement.bind(1, key.name)
+          .bind(2, key.digest)
+          .bind(3, key.actions)
+          .bind(4, core::to_unix_micros(key.created_at));
       FLEXI_TRY(statement.run());
       return connection.changes() == 1;
     };

@@ -22,8 +22,12 @@ void read_extras(std::string_view column, core::LogEntry& entry) {
   }
 }
 
-std::string written_extra(std::string_view name, std::string_view text) { return runtime::JsonWriter().key(name).value(text).take(); }
+std::string written_extra(std::string_view name, std::string_view text) {
+  return runtime::JsonWriter().key(name).value(text).take();
+}
 
-std::string listed_extra(std::string_view name, std::string_view text) { return std::string(name).append("=").append(text); }
+std::string listed_extra(std::string_view name, std::string_view text) {
+  return std::string(name).append("=").append(text);
+}
 
 }  // namespace flexi::stores::sqlite

@@ -8,7 +8,8 @@
 
 namespace flexi::stores::sqlite {
 
-// An entry's extra texts stand together in one column, as JSON: {"severity":"error"}. So another one needs no migration.
+// An entry's extra texts stand together in one column, as JSON: {"severity":"error"}. So another one needs no
+// migration.
 
 /// @return empty: there are none
 std::string write_extras(const core::LogEntry& entry);

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t kShortest = 2, kLongest = 4;
 constexpr std::size_t kMostBytes = 64 * 1024, kFewestBytes = 128;  ///< powers of two
-constexpr double kFullest = 0.33;  ///< what is not there looks as if it were with the square of this, for each of its sequences
+/// What is not there looks as if it were with the square of this, for each of its sequences.
+constexpr double kFullest = 0.33;
 
 std::uint64_t hash_of(std::string_view gram) {
   std::uint64_t hash = gram.size();

@@ -23,7 +23,8 @@ TEST(LogGrams, WhatStandsThereIsNeverMissed) {
     const auto taken = filter.take();
     for (auto& text : all)
       for (std::size_t at = 0; at < text.size(); at += 7)
-        for (std::size_t size : {1u, 2u, 3u, 4u, 5u, 20u}) ASSERT_TRUE(Grams(std::string_view(text).substr(at, size)).may_stand_in(taken)) << text;
+        for (std::size_t size : {1u, 2u, 3u, 4u, 5u, 20u})
+          ASSERT_TRUE(Grams(std::string_view(text).substr(at, size)).may_stand_in(taken)) << text;
     EXPECT_EQ(GramFilter().take(), filter.take()) << "the next begins anew";
   }
 }
@@ -31,7 +32,8 @@ TEST(LogGrams, WhatStandsThereIsNeverMissed) {
 TEST(LogGrams, WhatIsNotThereIsSeldomSuspected) {
   std::mt19937 random(2);
   GramFilter filter;
-  for (int i = 0; i < 512; ++i) filter.add("order " + std::to_string(random() % 1'000'000) + " was shipped to customer " + random_word(random, 8));
+  for (int i = 0; i < 512; ++i)
+    filter.add("order " + std::to_string(random() % 1'000'000) + " was shipped to customer " + random_word(random, 8));
   const auto taken = filter.take();
   EXPECT_LE(taken.size(), 32u * 1024);
   int suspected = 0;

@@ -32,7 +32,8 @@ Result<Block> read_block(Connection& connection, std::int64_t after, std::int64_
   Block block;
   GramFilter grams;
   std::string folded;
-  auto rows = connection.use("SELECT seq, created_at, name, data FROM log_entries WHERE seq > ?1 AND seq <= ?2 ORDER BY seq LIMIT ?3");
+  auto rows = connection.use(
+      "SELECT seq, created_at, name, data FROM log_entries WHERE seq > ?1 AND seq <= ?2 ORDER BY seq LIMIT ?3");
   rows.bind(1, after).bind(2, indexed).bind(3, kBlockRows);
   while (block.bytes < kBlockBytes) {
     FLEXI_TRY(auto found, rows.step());
@@ -57,8 +58,13 @@ Result<void> add_blocks(Connection& connection, LogIndexState& state, std::int64
   while (state.indexed - state.in_blocks >= kBlockRows || bytes >= kBlockBytes) {
     FLEXI_TRY(auto block, read_block(connection, state.in_blocks, state.indexed));
     if (block.rows == 0) return core::ok();  // they were removed
-    auto add = connection.use("INSERT INTO log_blocks(last_seq, after_seq, oldest, newest, grams) VALUES(?1, ?2, ?3, ?4, ?5)");
-    add.bind(1, block.last_seq).bind(2, state.in_blocks).bind(3, block.oldest).bind(4, block.newest).bind_blob(5, block.grams);
+    auto add =
+        connection.use("INSERT INTO log_blocks(last_seq, after_seq, oldest, newest, grams) VALUES(?1, ?2, ?3, ?4, ?5)");
+    add.bind(1, block.last_seq)
+        .bind(2, state.in_blocks)
+        .bind(3, block.oldest)
+        .bind(4, block.newest)
+        .bind_blob(5, block.grams);
     FLEXI_TRY(add.run());
     state.in_blocks = block.last_seq;
     bytes -= block.bytes;
@@ -73,9 +79,8 @@ std::int64_t counted_bytes(std::size_t id, std::size_t name, std::size_t data, s
 }
 
 Result<LogIndexState> read_index_state(Connection& connection) {
-  auto row =
-      connection
-          .use("SELECT indexed_seq, coalesce((SELECT max(last_seq) FROM log_blocks), 0), coalesce((SELECT max(seq) FROM log_entries), 0) FROM log_index_state");
+  auto row = connection.use("SELECT indexed_seq, coalesce((SELECT max(last_seq) FROM log_blocks), 0), coalesce((SELECT "
+                            "max(seq) FROM log_entries), 0) FROM log_index_state");
   FLEXI_TRY(auto found, row.step());
   if (!found) return core::internal("internal error", "log_index_state is empty");
   return LogIndexState{row.integer(0), row.integer(1), row.integer(2)};
@@ -87,8 +92,8 @@ Result<LogIndexState> index_rows(Connection& connection, std::int64_t max_rows, 
   std::int64_t counted = 0;
   std::size_t bytes = 0;
   {
-    auto rows =
-        connection.use("SELECT seq, id, name, length(CAST(data AS BLOB)), created_at, trace_id, extras FROM log_entries WHERE seq > ?1 ORDER BY seq LIMIT ?2");
+    auto rows = connection.use("SELECT seq, id, name, length(CAST(data AS BLOB)), created_at, trace_id, extras FROM "
+                               "log_entries WHERE seq > ?1 ORDER BY seq LIMIT ?2");
     rows.bind(1, state.indexed).bind(2, max_rows);
     while (bytes < max_bytes) {
       FLEXI_TRY(auto found, rows.step());
@@ -105,7 +110,8 @@ Result<LogIndexState> index_rows(Connection& connection, std::int64_t max_rows, 
       }
       const auto extras = rows.text_view(6);
       if (!extras.empty()) {
-        auto by_extras = connection.use("INSERT INTO log_extras SELECT key || '=' || value, ?2, ?3 FROM json_each(?1) WHERE key <> 'fields'");
+        auto by_extras = connection.use(
+            "INSERT INTO log_extras SELECT key || '=' || value, ?2, ?3 FROM json_each(?1) WHERE key <> 'fields'");
         by_extras.bind(1, extras).bind(2, rows.integer(4)).bind(3, rows.integer(0));
         FLEXI_TRY(by_extras.run());
       }

@@ -36,8 +36,8 @@ core::Result<std::int64_t> bytes_there(Connection& connection) {
   FLEXI_TRY(auto state, read_index_state(connection));
   auto counted = connection.use("SELECT indexed_bytes FROM log_index_state");
   FLEXI_TRY(counted.step());
-  auto waiting =
-      connection.use("SELECT coalesce(avg(length(name) + length(data)), 0) FROM (SELECT name, data FROM log_entries WHERE seq > ?1 ORDER BY seq LIMIT 100)");
+  auto waiting = connection.use("SELECT coalesce(avg(length(name) + length(data)), 0) FROM (SELECT name, data FROM "
+                                "log_entries WHERE seq > ?1 ORDER BY seq LIMIT 100)");
   waiting.bind(1, state.indexed);
   FLEXI_TRY(waiting.step());
   return counted.integer(0) + (state.newest - state.indexed) * waiting.integer(0);
@@ -50,7 +50,8 @@ core::Result<Removal> removal_by_size(Connection& connection, std::int64_t max_b
   if (bytes / 2 <= max_bytes) return removal;
   removal.estimated = true;
   FLEXI_TRY(removal.there, count_at_most(connection, std::numeric_limits<std::int64_t>::max()));
-  removal.going = static_cast<std::uint64_t>(static_cast<double>(removal.there) * static_cast<double>(bytes - max_bytes) / static_cast<double>(bytes));
+  removal.going = static_cast<std::uint64_t>(static_cast<double>(removal.there) *
+                                             static_cast<double>(bytes - max_bytes) / static_cast<double>(bytes));
   return removal;
 }
 
@@ -61,7 +62,8 @@ core::Result<Removal> removal_of(Connection& connection, const LogStoreOptions& 
   FLEXI_TRY(auto by_size, removal_by_size(connection, options.retention_max_bytes));
   auto removal = by_size.going > by_age.going ? by_size : by_age;
   if (!removal.is_most()) return removal;
-  auto rows = connection.use("SELECT DISTINCT name FROM (SELECT name FROM log_entries ORDER BY created_at, seq LIMIT 1000)");
+  auto rows =
+      connection.use("SELECT DISTINCT name FROM (SELECT name FROM log_entries ORDER BY created_at, seq LIMIT 1000)");
   for (;;) {
     FLEXI_TRY(auto found, rows.step());
     if (!found) return removal;

@@ -33,14 +33,17 @@ std::string canonical_number(std::string_view text) {
     if (c > '0' || (c == '0' && !digits.empty())) digits += c;
   if (digits.empty()) return "0";
   for (; digits.back() == '0'; ++exponent) digits.pop_back();
-  digits += exponent >= 0 && exponent <= kMaxWrittenZeros ? std::string(static_cast<std::size_t>(exponent), '0') : "e" + std::to_string(exponent);
+  digits += exponent >= 0 && exponent <= kMaxWrittenZeros
+                ? std::string(static_cast<std::size_t>(exponent), '0')
+                : "e" + std::to_string(exponent);
   return text.starts_with('-') ? "-" + digits : digits;
 }
 
 std::string canonical_real(const std::string& text) {
   if (!runtime::is_json_number(text) && text != "Infinity" && text != "-Infinity") return text;
   char buffer[32];
-  return {buffer, std::to_chars(buffer, std::end(buffer), std::strtod(text.c_str(), nullptr) + 0.0).ptr};  // SQLite has no negative zero
+  // SQLite has no negative zero.
+  return {buffer, std::to_chars(buffer, std::end(buffer), std::strtod(text.c_str(), nullptr) + 0.0).ptr};
 }
 
 std::string instant_text(std::int64_t seconds, std::string_view fraction) {
@@ -54,7 +57,9 @@ std::string canonical_time(const std::string& text) {
   int year = 0, length = 0;
   unsigned month = 0, day = 0, hour = 0, minute = 0, second = 0, zone_hours = 0, zone_minutes = 0;
   const auto consume = [&] { rest.remove_prefix(static_cast<std::size_t>(length)); };
-  if (std::sscanf(rest.data(), "%5d-%2u-%2u%n", &year, &month, &day, &length) != 3 || year > static_cast<int>(chrono::year::max())) return text;
+  if (std::sscanf(rest.data(), "%5d-%2u-%2u%n", &year, &month, &day, &length) != 3 ||
+      year > static_cast<int>(chrono::year::max()))
+    return text;
   consume();
   if (std::sscanf(rest.data(), "%*1[T ]%2u:%2u:%2u%n", &hour, &minute, &second, &length) == 3) consume();
   const auto fraction = rest.starts_with('.') ? rest.substr(1, rest.find_first_not_of("0123456789", 1) - 1) : "";
@@ -62,9 +67,11 @@ std::string canonical_time(const std::string& text) {
   const std::int64_t zone_sign = rest.starts_with('-') ? -1 : 1;
   if (rest.starts_with('Z')) rest.remove_prefix(1);
   else if (std::sscanf(rest.data(), "%*1[+-]%2u%n:%2u%n", &zone_hours, &length, &zone_minutes, &length) > 0) consume();
-  const chrono::year_month_day date{chrono::year(rest == " BC" ? 1 - year : year), chrono::month(month), chrono::day(day)};
+  const chrono::year_month_day date{chrono::year(rest == " BC" ? 1 - year : year), chrono::month(month),
+                                    chrono::day(day)};
   if (!date.ok() || !(rest.empty() || rest == " BC")) return text;
-  const auto minutes = (chrono::sys_days(date).time_since_epoch().count() * 24 + hour - zone_sign * zone_hours) * 60 + minute - zone_sign * zone_minutes;
+  const auto minutes = (chrono::sys_days(date).time_since_epoch().count() * 24 + hour - zone_sign * zone_hours) * 60 +
+                       minute - zone_sign * zone_minutes;
   return instant_text(minutes * 60 + second, fraction);
 }
 
@@ -108,7 +115,9 @@ void CanonicalValues::append(std::string& out, const JsonMember& value, Type typ
   if (value.kind == Kind::null) return out.push_back('n');
   const auto append_scalar = [&] { core::append_sized(out += 's', canonical_scalar(value, type)); };
   const bool is_array = value.kind == Kind::array;
-  if ((!is_array && value.kind != Kind::object) || !parser(depth).parse(is_array ? array_as_object(value.text) : value.text)) return append_scalar();
+  if ((!is_array && value.kind != Kind::object) ||
+      !parser(depth).parse(is_array ? array_as_object(value.text) : value.text))
+    return append_scalar();
   auto members = parser(depth).members();
   if (unwraps_ && members.size() == 1 && append_unwrapped(out, members.front(), type, depth + 1)) return;
   if (!is_array && type == Type::text) return append_scalar();
@@ -136,14 +145,16 @@ bool CanonicalValues::append_unwrapped(std::string& out, const JsonMember& wrapp
     if (wrapper.name == "$date") return append_plain(wrapper.text, Type::timestamptz);
     return (wrapper.name == "$oid" || wrapper.name == "$uuid") && append_plain(wrapper.text, Type::json);
   }
-  if (!wrapper.name.starts_with('$') || !parser(depth).parse(wrapper.text) || parser(depth).members().empty()) return false;
+  if (!wrapper.name.starts_with('$') || !parser(depth).parse(wrapper.text) || parser(depth).members().empty())
+    return false;
   const auto& inner = parser(depth).members().front();
   if (wrapper.name == "$date" && inner.name == "$numberLong") {
     const auto count = std::strtoll(std::string(inner.text).c_str(), nullptr, 10);
     const auto fraction = std::to_string(1000 + (count % 1000 + 1000) % 1000).substr(1);
     return append_plain(instant_text(count / 1000 - (count % 1000 < 0), fraction), Type::timestamptz);
   }
-  const auto bytes = wrapper.name == "$binary" && inner.name == "base64" ? runtime::base64_decode(inner.text) : std::nullopt;
+  const auto bytes =
+      wrapper.name == "$binary" && inner.name == "base64" ? runtime::base64_decode(inner.text) : std::nullopt;
   return bytes && append_plain("\\x" + runtime::to_hex(*bytes), Type::json);
 }
 

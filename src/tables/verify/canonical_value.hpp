@@ -10,7 +10,8 @@
 
 namespace flexi::tables {
 
-/// Gives a value the same text in whichever engine it is stored. It never rounds, so different values of a type keep different texts.
+/// Gives a value the same text in whichever engine it is stored. It never rounds, so different values of a type keep
+/// different texts.
 class CanonicalValues {
  public:
   /// @param unwraps whether Extended JSON, such as {"$oid":…}, stands for its plain value

@@ -13,7 +13,7 @@ inline bool is_collection(const Schema& table) { return table.engine == "mongodb
 /// Which values of a table and its mirror correspond, by the rules of `apply=changes`.
 struct ColumnMapping {
   struct Side {
-    Schema table{};                ///< for Database::read()
+    Schema table{};                 ///< for Database::read()
     std::vector<Column> columns{};  ///< in the same order on both sides, beginning with the key
     std::string document_column{};  ///< empty: the row itself is the document
   };

@@ -20,7 +20,9 @@ const JsonMember* find_member(const runtime::JsonMembers& object, std::string_vi
   return found == object.members().end() ? nullptr : &*found;
 }
 
-void append_exact(std::string& out, const JsonMember& value) { out.append(1, static_cast<char>(value.kind)).append(value.text); }
+void append_exact(std::string& out, const JsonMember& value) {
+  out.append(1, static_cast<char>(value.kind)).append(value.text);
+}
 
 void append_hash(std::string& out, std::string_view bytes) {
   const auto hash = runtime::murmur64(bytes);
@@ -33,7 +35,10 @@ RowDigest RowDigest::decode(std::string_view encoded) {
   core::ByteReader reader(encoded);
   reader.sized();
   // With its length, a key has the order of the encoded digests.
-  return {.key = encoded.substr(0, encoded.size() - reader.remaining()), .values = reader.sized(), .label = reader.sized(), .can_look_up = reader.varint() != 0};
+  return {.key = encoded.substr(0, encoded.size() - reader.remaining()),
+          .values = reader.sized(),
+          .label = reader.sized(),
+          .can_look_up = reader.varint() != 0};
 }
 
 std::vector<std::string> differing_columns(std::string_view one, std::string_view other) {
@@ -51,7 +56,8 @@ std::vector<std::string> differing_columns(std::string_view one, std::string_vie
 
 RowDigester::RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side& side)
     : mapping_(mapping), side_(side), is_exact_(mapping.is_exact()),
-      has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)), cell_values_(has_collection_) {
+      has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)),
+      cell_values_(has_collection_) {
   for (std::size_t i = 0; i < side.columns.size(); ++i) columns_by_name_[side.columns[i].name].push_back(i);
 }
 
@@ -98,11 +104,14 @@ const std::string& RowDigester::canonical(std::size_t column) {
   } else if (cell.kind != JsonMember::Kind::null || !has_collection_) {  // a document has only one kind of null
     const auto &source = mapping_.source.columns[column], &own = side_.columns[column];
     const auto& typed = source.type == Type::other && !source.is_array ? mapping_.mirror.columns[column] : source;
-    if (cell.kind == JsonMember::Kind::array && typed.type == Type::text && !typed.is_array) cell.kind = JsonMember::Kind::string;
+    if (cell.kind == JsonMember::Kind::array && typed.type == Type::text && !typed.is_array)
+      cell.kind = JsonMember::Kind::string;
     const bool may_be_json = typed.is_array ? cell.text.starts_with('[') : typed.type == Type::json;
-    const bool has_json_values = is_collection(side_.table) || (own.type == Type::json && side_.table.engine != "sqlite");
+    const bool has_json_values =
+        is_collection(side_.table) || (own.type == Type::json && side_.table.engine != "sqlite");
     const bool is_json_text = may_be_json && cell.kind == JsonMember::Kind::string && !has_json_values;
-    if (!is_json_text || !cell_values_.append_parsed(text_, cell.text, typed.type)) cell_values_.append(text_, cell, typed.type);
+    if (!is_json_text || !cell_values_.append_parsed(text_, cell.text, typed.type))
+      cell_values_.append(text_, cell, typed.type);
   }
   return text_;
 }
@@ -115,7 +124,8 @@ void RowDigester::add_value(std::string_view name, std::string_view text) {
 
 void RowDigester::add_document() {
   const auto& column = side_.document_column;
-  if (const auto* stored = find_member(row_, column); !column.empty() && !(stored && nested_.parse(stored->text))) return add_value(column, "no document");
+  if (const auto* stored = find_member(row_, column); !column.empty() && !(stored && nested_.parse(stored->text)))
+    return add_value(column, "no document");
   auto fields = (column.empty() ? row_ : nested_).members();
   std::ranges::stable_sort(fields, {}, &JsonMember::name);
   for (const auto& field : fields) {
@@ -128,11 +138,13 @@ void RowDigester::add_document() {
   }
 }
 
-/// A row that a lookup failed to find would pass for deleted, so this allows only keys that mean the same to both databases.
+/// A row that a lookup failed to find would pass for deleted, so this allows only keys that mean the same to both
+/// databases.
 bool RowDigester::can_look_up(std::size_t column) const {
   const auto* cell = cells_[column];
   const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
-  if (!cell || source.name != mirror.name || (source.type != mirror.type && !is_collection(mapping_.mirror.table))) return false;
+  if (!cell || source.name != mirror.name || (source.type != mirror.type && !is_collection(mapping_.mirror.table)))
+    return false;
   if (is_exact_) return true;
   if (cell->kind == JsonMember::Kind::string) return source.type == Type::text;
   return source.type == Type::integer && cell->text.find_first_not_of("-0123456789") == cell->text.npos;
@@ -147,7 +159,8 @@ std::string RowDigester::label() const {
     const auto* cell = cells_[i];
     json.key(mapping_.source.columns[i].name);
     if (!cell) json.raw("null");
-    else if (!has_key && cell->text.size() > kMaxValueBytes) json.value(std::string(cell->text.substr(0, kMaxValueBytes)) + "…");
+    else if (!has_key && cell->text.size() > kMaxValueBytes)
+      json.value(std::string(cell->text.substr(0, kMaxValueBytes)) + "…");
     else if (cell->kind == JsonMember::Kind::string) json.value(cell->text);
     else json.raw(cell->text);
   }

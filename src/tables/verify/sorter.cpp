@@ -26,7 +26,8 @@ std::string temporary_folder() {
 
 core::Error spool_error() {
   const std::string reason = std::strerror(errno);
-  return core::unavailable("a temporary file in " + temporary_folder() + " cannot be used: " + reason + " (set TMPDIR to a writable folder with free space)");
+  return core::unavailable("a temporary file in " + temporary_folder() + " cannot be used: " + reason +
+                           " (set TMPDIR to a writable folder with free space)");
 }
 
 }  // namespace
@@ -45,7 +46,9 @@ Result<void> Spool::write_block() {
     file_.reset(::fdopen(descriptor, "w+"));
   }
   const auto size = block_.size();
-  if (!file_ || std::fwrite(&size, sizeof size, 1, file_.get()) != 1 || std::fwrite(block_.data(), 1, size, file_.get()) != size) return spool_error();
+  if (!file_ || std::fwrite(&size, sizeof size, 1, file_.get()) != 1 ||
+      std::fwrite(block_.data(), 1, size, file_.get()) != size)
+    return spool_error();
   block_.clear();
   return core::ok();
 }

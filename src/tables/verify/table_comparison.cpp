@@ -29,7 +29,8 @@ class SortedRows {
  public:
   explicit SortedRows(std::size_t memory_bytes) : sorter_(memory_bytes) {}
 
-  Result<void> load(Database& database, const ColumnMapping& mapping, const ColumnMapping::Side& side, std::span<const std::string> keys) {
+  Result<void> load(Database& database, const ColumnMapping& mapping, const ColumnMapping::Side& side,
+                    std::span<const std::string> keys) {
     RowDigester digester(mapping, side);
     Result<void> added = core::ok();
     const auto read = database.read(side.table, keys, [&](std::string_view row) {
@@ -77,14 +78,18 @@ struct SortedSides {
 
   explicit SortedSides(std::size_t memory_bytes) : source(memory_bytes), mirror(memory_bytes) {}
 
-  Result<void> load(Database& source_database, Database& mirror_database, const ColumnMapping& mapping, std::span<const std::string> keys) {
-    auto loaded = std::async(std::launch::async, [&] { return mirror.load(mirror_database, mapping, mapping.mirror, keys); });
+  Result<void> load(Database& source_database, Database& mirror_database, const ColumnMapping& mapping,
+                    std::span<const std::string> keys) {
+    auto loaded =
+        std::async(std::launch::async, [&] { return mirror.load(mirror_database, mapping, mapping.mirror, keys); });
     FLEXI_TRY(source.load(source_database, mapping, mapping.source, keys));
     return loaded.get();
   }
 };
 
-std::string_view version_bytes(const RowGroup& group) { return {reinterpret_cast<const char*>(&group.version), sizeof group.version}; }
+std::string_view version_bytes(const RowGroup& group) {
+  return {reinterpret_cast<const char*>(&group.version), sizeof group.version};
+}
 
 }  // namespace
 
@@ -123,7 +128,9 @@ struct TableComparison::Suspect {
 
   static Suspect decode(std::string_view encoded) {
     core::ByteReader reader(encoded);
-    const auto group = [&reader] { return RowGroup{.count = reader.varint(), .version = reader.varint(), .first = std::string(reader.sized())}; };
+    const auto group = [&reader] {
+      return RowGroup{.count = reader.varint(), .version = reader.varint(), .first = std::string(reader.sized())};
+    };
     return {.source = group(), .mirror = group(), .history = std::string(reader.bytes(reader.remaining()))};
   }
 };
@@ -193,8 +200,10 @@ Result<void> TableComparison::keep(const Suspect& suspect) {
   const auto count = kind == Kind::different ? 1 : std::max(expected, found) - std::min(expected, found);
   (kind == Kind::missing ? verdict_.missing : kind == Kind::extra ? verdict_.extra : verdict_.different) += count;
   if (verdict_.examples.size() < options_.max_examples) {
-    auto& example = verdict_.examples.emplace_back(RowDifference{.kind = kind, .key = std::string(suspect.digest().label), .count = count});
-    if (kind == Kind::different) example.columns = differing_columns(suspect.digest().values, RowDigest::decode(suspect.mirror.first).values);
+    auto& example = verdict_.examples.emplace_back(RowDifference{
+        .kind = kind, .key = std::string(suspect.digest().label), .count = count});
+    if (kind == Kind::different)
+      example.columns = differing_columns(suspect.digest().values, RowDigest::decode(suspect.mirror.first).values);
   }
   return suspects_.add(suspect.encode());
 }
@@ -205,7 +214,9 @@ Result<std::vector<std::string>> TableComparison::suspect_keys() {
     FLEXI_TRY(const auto encoded, suspects_.next());
     if (encoded.empty()) return keys;
     const auto suspect = Suspect::decode(encoded);
-    if (!suspect.digest().can_look_up || (suspect.mirror.count > 0 && !RowDigest::decode(suspect.mirror.first).can_look_up)) break;
+    if (!suspect.digest().can_look_up ||
+        (suspect.mirror.count > 0 && !RowDigest::decode(suspect.mirror.first).can_look_up))
+      break;
     if (suspect.mirror.count > 1) break;  // its key is not unique, so a lookup may not return all
     keys.emplace_back(suspect.digest().label);
   }

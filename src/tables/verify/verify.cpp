@@ -17,7 +17,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 std::string name_of(const Schema& table) { return display_name(table.schema, table.table); }
-std::string text_of(const core::Error& error) { return error.message + (error.detail.empty() ? "" : " (" + error.detail + ")"); }
+std::string text_of(const core::Error& error) {
+  return error.message + (error.detail.empty() ? "" : " (" + error.detail + ")");
+}
 
 struct WatchedTable {
   TableComparison comparison;
@@ -62,7 +64,8 @@ class Rechecks {
       }
       const auto all_read_at = std::ranges::min(open, {}, &WatchedTable::read_at)->read_at;
       if (all_read_at - changed_at_ >= required_period()) return true;
-      if (all_read_at - began_at_ >= options_.wait) return changed_at_ == began_at_ || all_read_at - changed_at_ >= options_.busy_period;
+      if (all_read_at - began_at_ >= options_.wait)
+        return changed_at_ == began_at_ || all_read_at - changed_at_ >= options_.busy_period;
       recheck(*std::ranges::min(open, {}, &WatchedTable::due_at));
     }
   }
@@ -72,8 +75,10 @@ class Rechecks {
 
   /// If only one side is being written, the mirror is stalled or is working off a backlog.
   Clock::duration required_period() const {
-    const bool is_source_busy = source_.was_written_within(options_.quiet_period), is_mirror_busy = mirror_.was_written_within(options_.quiet_period);
-    if (is_source_busy != is_mirror_busy && !source_.marker.empty() && !mirror_.marker.empty()) return Clock::duration::max();
+    const bool is_source_busy = source_.was_written_within(options_.quiet_period),
+               is_mirror_busy = mirror_.was_written_within(options_.quiet_period);
+    if (is_source_busy != is_mirror_busy && !source_.marker.empty() && !mirror_.marker.empty())
+      return Clock::duration::max();
     return is_source_busy || is_mirror_busy || changed_at_ != began_at_ ? options_.busy_period : options_.quiet_period;
   }
 
@@ -96,23 +101,29 @@ class Rechecks {
   Clock::time_point changed_at_ = began_at_;
 };
 
-Result<std::vector<std::string>> find_extra_tables(Database& mirror, const Selection& selection, const std::deque<WatchedTable>& compared) {
+Result<std::vector<std::string>> find_extra_tables(Database& mirror, const Selection& selection,
+                                                   const std::deque<WatchedTable>& compared) {
   FLEXI_TRY(const auto tables, mirror.tables());
   std::vector<std::string> names;
   for (const auto& table : tables)
     if (selection.contains(table.schema, table.table)) names.push_back(name_of(table));
   for (const auto& table : compared)
-    std::erase(names, table.comparison.mirror_table() ? name_of(*table.comparison.mirror_table()) : table.comparison.verdict().name);
+    std::erase(names, table.comparison.mirror_table() ? name_of(*table.comparison.mirror_table())
+                                                      : table.comparison.verdict().name);
   return names;
 }
 
 Result<std::vector<Schema>> selected_tables(Database& source, const Selection& selection) {
   FLEXI_TRY(auto tables, source.tables());
   for (const auto& name : selection.included())
-    if (!Selection::is_pattern(name) && std::ranges::none_of(tables, [&name](auto& table) { return Selection::matches(name, table.schema, table.table); }))
-      return core::not_found("the source has no table " + name + " (names are case-sensitive; write schema.table for another schema)");
+    if (!Selection::is_pattern(name) && std::ranges::none_of(tables, [&name](auto& table) {
+          return Selection::matches(name, table.schema, table.table);
+        }))
+      return core::not_found("the source has no table " + name +
+                             " (names are case-sensitive; write schema.table for another schema)");
   std::erase_if(tables, [&selection](auto& table) { return !selection.contains(table.schema, table.table); });
-  if (tables.empty()) return core::not_found("the source has no table to compare: check its address, --include and --exclude");
+  if (tables.empty())
+    return core::not_found("the source has no table to compare: check its address, --include and --exclude");
   std::ranges::sort(tables, {}, name_of);
   return tables;
 }
@@ -126,12 +137,15 @@ Result<void> check_pairing(Database& source, Database& mirror, const Selection& 
   if (mirror.names_table()) {
     FLEXI_TRY(const auto tables, selected_tables(source, selection));
     if (tables.size() > 1)
-      return core::invalid_argument(
-          "the destination is one table, but the source has several: end its address with the database, or choose one with --include");
+      return core::invalid_argument("the destination is one table, but the source has several: end its address with "
+                                    "the database, or choose one with --include");
     FLEXI_TRY(const auto target, mirror.mirror_of(tables.front()));
-    is_itself &= (target && name_of(*target) == name_of(tables.front())) || (!source.names_table() && selection.has_patterns());
+    is_itself &=
+        (target && name_of(*target) == name_of(tables.front())) || (!source.names_table() && selection.has_patterns());
   }
-  if (is_itself) return core::invalid_argument("the source and the destination are the same database: name another one as the destination");
+  if (is_itself)
+    return core::invalid_argument(
+        "the source and the destination are the same database: name another one as the destination");
   return core::ok();
 }
 
@@ -140,7 +154,8 @@ Result<Verdict> verify(Database& source, Database& mirror, const Selection& sele
   FLEXI_TRY(auto definitions, selected_tables(source, selection));
   std::deque<WatchedTable> tables;
   for (auto& definition : definitions) {
-    options.progress("comparing " + name_of(definition) + " (" + std::to_string(tables.size() + 1) + " of " + std::to_string(definitions.size()) + ")");
+    options.progress("comparing " + name_of(definition) + " (" + std::to_string(tables.size() + 1) + " of " +
+                     std::to_string(definitions.size()) + ")");
     auto& table = tables.emplace_back(WatchedTable{.comparison = {source, mirror, std::move(definition), options}});
     if (const auto compared = table.comparison.compare(); !compared) table.error = text_of(compared.error());
   }
@@ -148,9 +163,12 @@ Result<Verdict> verify(Database& source, Database& mirror, const Selection& sele
 
   Verdict verdict;
   for (const auto& [comparison, error, read_at, due_at] : tables)
-    verdict.tables.push_back(error.empty() ? comparison.verdict() : TableVerdict{.name = comparison.verdict().name, .error = error});
-  if (std::ranges::any_of(tables, [](auto& table) { return !table.error.empty(); })) verdict.outcome = Verdict::Outcome::failed;
-  else if (std::ranges::any_of(tables, &WatchedTable::is_open)) verdict.outcome = has_settled ? Verdict::Outcome::different : Verdict::Outcome::lagging;
+    verdict.tables.push_back(error.empty() ? comparison.verdict()
+                                           : TableVerdict{.name = comparison.verdict().name, .error = error});
+  if (std::ranges::any_of(tables, [](auto& table) { return !table.error.empty(); }))
+    verdict.outcome = Verdict::Outcome::failed;
+  else if (std::ranges::any_of(tables, &WatchedTable::is_open))
+    verdict.outcome = has_settled ? Verdict::Outcome::different : Verdict::Outcome::lagging;
   if (verdict.outcome != Verdict::Outcome::failed && !source.names_table() && !mirror.names_table()) {
     FLEXI_TRY(verdict.extra_tables, find_extra_tables(mirror, selection, tables));
   }

@@ -3,8 +3,9 @@
 
 // Compares a database with its mirror, while both may be written.
 //
-// A first pass finds the rows that differ, which are then read again and again. A row was only lagging once the mirror shows a version that
-// the source has had since that pass. Mirrors apply changes in commit order, so the remaining rows are damaged once none of them changes any more.
+// A first pass finds the rows that differ, which are then read again and again. A row was only lagging once the mirror
+// shows a version that the source has had since that pass. Mirrors apply changes in commit order, so the remaining rows
+// are damaged once none of them changes any more.
 
 #include <chrono>
 #include <cstdint>
@@ -31,7 +32,7 @@ struct TableVerdict {
   bool is_missing = false;
   std::vector<std::string> missing_columns{}, extra_columns{};
   std::vector<std::string> omitted_columns{};  ///< generated ones that the mirror lacks
-  std::uint64_t rows = 0;  ///< of the source
+  std::uint64_t rows = 0;                      ///< of the source
   std::uint64_t missing = 0, extra = 0, different = 0;
   std::uint64_t lagged = 0;  ///< they differed only at first
   std::vector<RowDifference> examples{};
@@ -58,6 +59,7 @@ struct VerifyOptions {
 /// Refuses a mirror of a database in itself, and of several tables in one.
 core::Result<void> check_pairing(Database& source, Database& mirror, const Selection& selection);
 
-core::Result<Verdict> verify(Database& source, Database& mirror, const Selection& selection, const VerifyOptions& options);
+core::Result<Verdict> verify(Database& source, Database& mirror, const Selection& selection,
+                             const VerifyOptions& options);
 
 }  // namespace flexi::tables

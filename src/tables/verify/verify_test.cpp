@@ -30,7 +30,10 @@ struct ScriptedDatabase final : Database {
   }
 
   std::function<Rows(int)> rows_at;
-  Schema table{.engine = "postgresql", .table = "t", .columns = {{.name = "id", .type = Type::integer}, {.name = "v"}}, .key = {"id"}};
+  Schema table{.engine = "postgresql",
+               .table = "t",
+               .columns = {{.name = "id", .type = Type::integer}, {.name = "v"}},
+               .key = {"id"}};
   int reads = 0, written_until = 0;
 };
 
@@ -45,7 +48,8 @@ TEST(Sorter, SortsAcrossFilesAndMerges) {
   Sorter sorter(200);
   Rows records;
   for (int i = 0; i < 20'000; ++i) {
-    records.push_back(std::to_string(random() % 5000) + std::string(i % 9000 == 0 ? 70'000 : random() % 30, static_cast<char>(random())));
+    records.push_back(std::to_string(random() % 5000) +
+                      std::string(i % 9000 == 0 ? 70'000 : random() % 30, static_cast<char>(random())));
     ASSERT_TRUE(sorter.add(records.back()));
   }
   ASSERT_TRUE(sorter.sort());
@@ -69,21 +73,27 @@ TEST(Verify, ValuesAreEqualAcrossEnginesOnlyIfNothingIsLost) {
       {Type::decimal, "sqlite", "-19.90", R"("-1.99e1")", "19.9"},
       {Type::real, "sqlite", R"("Infinity")", "9e999", "1e308"},
       {Type::real, "sqlite", "0.1", "0.10000000000000001", "0.10000000000000002"},
-      {Type::json, "sqlite", R"({"a": [1, "],"], "b": 2})", R"("{\"b\":2.0,\"a\":[1,\"],\"]}")", R"("{\"b\":2,\"a\":[\"],\",1]}")"},
-      {Type::timestamptz, "sqlite", R"("9999-04-03T00:00:00.5Z")", R"("9999-04-02 18:30:00.500-05:30")", R"("9998-04-03T00:00:00.5Z")"},
-      {Type::timestamptz, "mongodb", R"("1969-12-31T23:59:59.001Z")", R"({"$date":{"$numberLong":"-999"}})", R"("1969-12-31T23:59:59.001001Z")"},
+      {Type::json, "sqlite", R"({"a": [1, "],"], "b": 2})", R"("{\"b\":2.0,\"a\":[1,\"],\"]}")",
+       R"("{\"b\":2,\"a\":[\"],\",1]}")"},
+      {Type::timestamptz, "sqlite", R"("9999-04-03T00:00:00.5Z")", R"("9999-04-02 18:30:00.500-05:30")",
+       R"("9998-04-03T00:00:00.5Z")"},
+      {Type::timestamptz, "mongodb", R"("1969-12-31T23:59:59.001Z")", R"({"$date":{"$numberLong":"-999"}})",
+       R"("1969-12-31T23:59:59.001001Z")"},
       {Type::integer, "mongodb", "9007199254740993", R"({"$numberLong":"9007199254740993"})", "9007199254740992"},
       {Type::json, "mongodb", "[1.50]", R"([{"$numberDecimal":"1.5"}])", R"(["1.5"])"},
       {Type::bytes, "mongodb", R"("\\x00ff")", R"({"$binary":{"base64":"AP8=","subType":"00"}})", R"("\\x00")"},
       {Type::text, "mongodb", "", "null", R"("null")"},
   };
-  const auto holding = [](const std::string& value) { return [value](int) { return Rows{value.empty() ? R"({"id":1})" : R"({"id":1,"v":)" + value + "}"}; }; };
+  const auto holding = [](const std::string& value) {
+    return [value](int) { return Rows{value.empty() ? R"({"id":1})" : R"({"id":1,"v":)" + value + "}"}; };
+  };
   for (const auto& each : cases)
     for (const auto* stored : {&each.same, &each.other}) {
       ScriptedDatabase source(holding(each.value)), mirror(holding(*stored));
       source.table.columns[1].type = each.type;
       mirror.table.engine = each.engine;
-      EXPECT_EQ(compare(source, mirror, 0s).outcome, stored == &each.same ? Outcome::equal : Outcome::different) << each.value << " and " << *stored;
+      EXPECT_EQ(compare(source, mirror, 0s).outcome, stored == &each.same ? Outcome::equal : Outcome::different)
+          << each.value << " and " << *stored;
     }
 }
 

@@ -17,8 +17,9 @@ using core::Result;
 
 namespace {
 
-constexpr std::pair<std::string_view, HookKind> kKinds[] = {{"github", HookKind::github},     {"stripe", HookKind::stripe}, {"slack", HookKind::slack},
-                                                            {"standard", HookKind::standard}, {"hmac", HookKind::hmac},     {"open", HookKind::open}};
+constexpr std::pair<std::string_view, HookKind> kKinds[] = {
+    {"github", HookKind::github},     {"stripe", HookKind::stripe}, {"slack", HookKind::slack},
+    {"standard", HookKind::standard}, {"hmac", HookKind::hmac},     {"open", HookKind::open}};
 
 constexpr std::string_view kEvent = "event";  ///< the message's header with the event's type, whoever sent it
 
@@ -60,18 +61,23 @@ Delivery delivery_of(HookKind kind, const HmacScheme& hmac, const HeaderOf& head
   return {std::string(id.empty() ? core::unquoted_key(header("Idempotency-Key")) : id), {}};
 }
 
-/// What has no id of its own is known by its signature, which holds the time: the same request, sent again by whoever saw it, is the same message.
+/// What has no id of its own is known by its signature, which holds the time: the same request, sent again by whoever
+/// saw it, is the same message.
 std::string signature_of(HookKind kind, const HeaderOf& header) {
   if (kind == HookKind::slack) return std::string(header("X-Slack-Signature"));
   const auto list = header("Stripe-Signature");
   const auto first = list.find("v1=");
-  return kind == HookKind::stripe && first != list.npos ? std::string(list.substr(first, list.find(',', first) - first)) : std::string();
+  return kind == HookKind::stripe && first != list.npos
+             ? std::string(list.substr(first, list.find(',', first) - first))
+             : std::string();
 }
 
 }  // namespace
 
 Result<Hooks::Hook> Hooks::make(const HookOptions& options) {
-  const auto kind = std::find_if(std::begin(kKinds), std::end(kKinds), [&options](auto& known) { return known.first == options.kind; });
+  const auto kind = std::find_if(std::begin(kKinds), std::end(kKinds), [&options](auto& known) {
+    return known.first == options.kind;
+  });
   if (kind == std::end(kKinds)) return core::invalid_argument("unknown signature scheme \"" + options.kind + "\"");
   Hook hook{.kind = kind->second, .hmac = options.hmac, .max_body_bytes = options.max_body_bytes};
   hook.accepts_get = options.accepts_get && hook.kind == HookKind::open;
@@ -80,7 +86,9 @@ Result<Hooks::Hook> Hooks::make(const HookOptions& options) {
     if (std::ranges::count(hook.origin_names, name) == 0) hook.origin_names.push_back(std::move(name));
   }
   if (hook.kind != HookKind::open) {
-    FLEXI_TRY(hook.secrets, Secrets::open(options.secret_file, hook.kind == HookKind::standard ? Secrets::Form::standard : Secrets::Form::text));
+    FLEXI_TRY(hook.secrets,
+              Secrets::open(options.secret_file,
+                            hook.kind == HookKind::standard ? Secrets::Form::standard : Secrets::Form::text));
   }
   return hook;
 }
@@ -94,7 +102,8 @@ Result<void> Hooks::replace(const std::vector<HookOptions>& all) {
   auto next = std::make_shared<All>();
   for (auto& options : all) {
     auto hook = make(options);
-    if (!hook) return core::invalid_argument("actions." + options.action + ".hook_secret_file: " + hook.error().message);
+    if (!hook)
+      return core::invalid_argument("actions." + options.action + ".hook_secret_file: " + hook.error().message);
     next->emplace(options.action, std::move(hook).value());
   }
   std::lock_guard lock(mutex_);
@@ -120,20 +129,24 @@ void Hooks::report_refusal(std::string_view action, core::Error error) const {
   on_refusal_(action, error);
 }
 
-Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now, const HookRequest& request) const {
+Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now,
+                                const HookRequest& request) const {
   const auto all = [this] {
     std::lock_guard lock(mutex_);
     return all_;
   }();
   const auto found = all->find(action);
-  if (found == all->end() || (request.is_get && !found->second.accepts_get)) return core::not_found("there is nothing at this path");
+  if (found == all->end() || (request.is_get && !found->second.accepts_get))
+    return core::not_found("there is nothing at this path");
   const auto& hook = found->second;
   Call call;
   if (hook.secrets) {
     FLEXI_TRY(check_signature(hook.kind, *hook.secrets->keys(), header, body, now, hook.hmac));
     call.caller = "hook";
   }
-  const Texts texts(hook.kind == HookKind::open || hook.kind == HookKind::hmac || hook.kind == HookKind::github ? "" : body);
+  const Texts texts(hook.kind == HookKind::open || hook.kind == HookKind::hmac || hook.kind == HookKind::github
+                        ? ""
+                        : body);
   // Slack asks once whether this address wants its events.
   if (hook.kind == HookKind::slack && texts.at("type") == "url_verification") {
     call.answer = texts.at("challenge");
@@ -143,19 +156,24 @@ Result<Hooks::Call> Hooks::read(std::string_view action, const HeaderOf& header,
   FLEXI_TRY(auto query, read_hook_query(request, hook.origin_names));
   auto delivery = delivery_of(hook.kind, hook.hmac, header, texts);
   // Nothing says that a configured header is unique, so another body under the same value is another message.
-  if (hook.kind == HookKind::hmac && !delivery.id.empty()) delivery.id += "-" + std::to_string(runtime::name_hash(body));
+  if (hook.kind == HookKind::hmac && !delivery.id.empty())
+    delivery.id += "-" + std::to_string(runtime::name_hash(body));
   if (delivery.id.empty()) delivery.id = signature_of(hook.kind, header);
   if (delivery.id.empty()) {
     if (hook.kind == HookKind::github) return core::invalid_argument("the header X-GitHub-Delivery is missing");
     call.request.id = core::MessageId::generate();
   } else {
     if (const auto& stored = request.is_get ? query.message : query.origin; !stored.empty())
-      delivery.id = drivers::wire::QueryId{.delivery_id = delivery.id, .digest = runtime::name_hash(delivery.id + stored)}.str();
+      delivery.id =
+          drivers::wire::QueryId{.delivery_id = delivery.id, .digest = runtime::name_hash(delivery.id + stored)}.str();
     FLEXI_TRY(call.request.id, core::MessageId::from_key(delivery.id, {}, "the delivery's id"));
   }
-  Content content{.bytes = std::string(body), .type = std::string(header("Content-Type")), .key = std::string(header("X-Flexi-Key"))};
+  Content content{.bytes = std::string(body),
+                  .type = std::string(header("Content-Type")),
+                  .key = std::string(header("X-Flexi-Key"))};
   if (!delivery.event.empty()) content.headers.emplace_back(kEvent, std::move(delivery.event));
-  if (const auto encoding = header("Content-Encoding"); !encoding.empty()) content.headers.emplace_back("content-encoding", encoding);
+  if (const auto encoding = header("Content-Encoding"); !encoding.empty())
+    content.headers.emplace_back("content-encoding", encoding);
   if (request.is_get) content = {.bytes = std::move(query.message), .key = std::move(content.key)};
   if (!query.warning.empty() && !hook.has_warned->exchange(true)) call.warning = std::move(query.warning);
   call.request.origin = std::move(query.origin);

@@ -43,7 +43,7 @@ class Hooks {
   /// What came, understood.
   struct Call {
     core::Request request{};
-    std::string caller{};                  ///< as CallContext::caller: who signed is no stranger
+    std::string caller{};                 ///< as CallContext::caller: who signed is no stranger
     std::optional<std::string> answer{};  ///< set: that is all that is wanted of us
     std::string warning{};                ///< for the log; set once per action and configuration
   };
@@ -54,8 +54,10 @@ class Hooks {
   /// @return the first that can't be, by its setting: then nothing has changed
   core::Result<void> replace(const std::vector<HookOptions>& all);
 
-  /// @return not_found where the action takes none; unauthenticated where the signature is wrong: nothing of the body has been read then
-  core::Result<Call> read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now, const HookRequest& request = {}) const;
+  /// @return not_found where the action takes none; unauthenticated where the signature is wrong: nothing of the body
+  /// has been read then
+  core::Result<Call> read(std::string_view action, const HeaderOf& header, std::string_view body, std::time_t now,
+                          const HookRequest& request = {}) const;
   bool accepts_get(std::string_view action) const;
   /// 0: it has no limit of its own.
   std::size_t max_body_bytes(std::string_view action) const;

@@ -36,19 +36,22 @@ struct Signed {
 };
 
 // What the providers themselves give as examples.
-const Signed kGithub{HookKind::github,
-                     "It's a Secret to Everybody",
-                     {{"X-Hub-Signature-256", "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"}},
-                     "Hello, World!",
-                     0};
-const Signed kSlack{
-    HookKind::slack,
-    "8f742231b10e8888abcd99yyyzzz85a5",
-    {{"X-Slack-Request-Timestamp", "1531420618"}, {"X-Slack-Signature", "v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503"}},
-    "token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow&channel_id=G8PSS9T3V&channel_name=foobar&user_id=U2CERLKJA&user_name="
-    "roadrunner&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com%2Fcommands%2FT1DC2JH3J%2F397700885554%2F96rGlfmibIGlgcZRskXaIFfN"
-    "&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c",
-    1531420618};
+const Signed kGithub{
+    HookKind::github,
+    "It's a Secret to Everybody",
+    {{"X-Hub-Signature-256", "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"}},
+    "Hello, World!",
+    0};
+const Signed kSlack{HookKind::slack,
+                    "8f742231b10e8888abcd99yyyzzz85a5",
+                    {{"X-Slack-Request-Timestamp", "1531420618"},
+                     {"X-Slack-Signature", "v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503"}},
+                    "token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow&channel_id=G8PSS9T3V&"
+                    "channel_name=foobar&user_id=U2CERLKJA&user_name="
+                    "roadrunner&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com%2Fcommands%"
+                    "2FT1DC2JH3J%2F397700885554%2F96rGlfmibIGlgcZRskXaIFfN"
+                    "&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c",
+                    1531420618};
 const Signed kStandard{HookKind::standard,
                        *runtime::base64_decode_any("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"),
                        {{"webhook-id", "msg_p5jXN8AQM9LWM0D4loKWxJek"},
@@ -59,7 +62,8 @@ const Signed kStandard{HookKind::standard,
 
 TEST(Signature, OfEveryProviderIsTakenAndNoOther) {
   for (auto& [kind, key, headers, body, at] : {kGithub, kSlack, kStandard}) {
-    const auto check = [&, k = kind, &h = headers](const std::vector<std::string>& keys, std::string_view text, std::time_t now) {
+    const auto check = [&, k = kind,
+                        &h = headers](const std::vector<std::string>& keys, std::string_view text, std::time_t now) {
       return check_signature(k, keys, in(h), text, now);
     };
     EXPECT_TRUE(check({key}, body, at)) << check({key}, body, at).error().message;
@@ -125,10 +129,11 @@ TEST_F(HooksTest, ARequestWithoutAnIdIsKnownByItsSignature) {
 }
 
 TEST_F(HooksTest, AFileThatCantBeUsedIsNamed) {
-  const std::pair<HookOptions, const char*> table[] = {{{"a", "github", folder_ + "/none"}, "/none"},
-                                                       {{"a", "github", file("empty", "\n")}, "contains no secret"},
-                                                       {{"a", "github", file("three", "1\n2\n3\n")}, "or two during a rotation"},
-                                                       {{"a", "standard", file("text", "whsec_no base64!")}, "echo whsec_$(openssl rand -base64 32)"}};
+  const std::pair<HookOptions, const char*> table[] = {
+      {{"a", "github", folder_ + "/none"}, "/none"},
+      {{"a", "github", file("empty", "\n")}, "contains no secret"},
+      {{"a", "github", file("three", "1\n2\n3\n")}, "or two during a rotation"},
+      {{"a", "standard", file("text", "whsec_no base64!")}, "echo whsec_$(openssl rand -base64 32)"}};
   for (auto& [options, message] : table) {
     Hooks hooks;
     const auto taken = hooks.replace({options});
@@ -144,7 +149,9 @@ TEST_F(HooksTest, ASecretLosesOnlyItsPadding) {
 
 TEST_F(HooksTest, AWebhookGetsTheMessageItselfAndIsBelievedByItsReceiver) {
   PeerHeader peer{.host = "erp", .target = "/in", .webhook = true};
-  peer.secrets = Secrets::open(file("standard", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\nwhsec_bmV3\n"), Secrets::Form::standard).value();
+  peer.secrets =
+      Secrets::open(file("standard", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw\nwhsec_bmV3\n"), Secrets::Form::standard)
+          .value();
   core::Request request;
   request.id = core::MessageId::parse("m.1").value();
   request.action = "orders@https://erp/in";
@@ -152,11 +159,16 @@ TEST_F(HooksTest, AWebhookGetsTheMessageItselfAndIsBelievedByItsReceiver) {
       payload_of({.bytes = std::string("a;b\0c\r\n", 7),
                   .type = "text/csv",
                   .key = "customer 7",
-                  .headers = {{"trace", "17"}, {"Host", "evil"}, {"webhook-id", "other"}, {"a b", "1"}, {"line", "1\r\nX-Evil: 1"}}});
+                  .headers = {{"trace", "17"},
+                              {"Host", "evil"},
+                              {"webhook-id", "other"},
+                              {"a b", "1"},
+                              {"line", "1\r\nX-Evil: 1"}}});
   std::string wire;
   ASSERT_TRUE(append_webhook(wire, peer, request, {}));
-  for (auto* line : {"POST /in HTTP/1.1\r\nHost: erp\r\n", "Content-Type: text/csv\r\n", "Content-Length: 7\r\n", "webhook-id: m%2E1\r\n",
-                     "X-Flexi-Id: m.1\r\n", "trace: 17\r\n", "X-Flexi-Key: customer 7\r\n", "X-Flexi-Action: orders\r\n"})
+  for (auto* line : {"POST /in HTTP/1.1\r\nHost: erp\r\n", "Content-Type: text/csv\r\n", "Content-Length: 7\r\n",
+                     "webhook-id: m%2E1\r\n", "X-Flexi-Id: m.1\r\n", "trace: 17\r\n", "X-Flexi-Key: customer 7\r\n",
+                     "X-Flexi-Action: orders\r\n"})
     EXPECT_THAT(wire, HasSubstr(line));
   for (auto* text : {"evil", "Evil", "other", "a b"}) EXPECT_THAT(wire, Not(HasSubstr(text)));
   EXPECT_TRUE(wire.ends_with(std::string("\r\n\r\na;b\0c\r\n", 11)));
@@ -164,9 +176,12 @@ TEST_F(HooksTest, AWebhookGetsTheMessageItselfAndIsBelievedByItsReceiver) {
     const auto begin = wire.find(name + ": ") + name.size() + 2;
     return wire.substr(begin, wire.find("\r\n", begin) - begin);
   };
-  const Headers headers{{"webhook-id", "m%2E1"}, {"webhook-timestamp", value("webhook-timestamp")}, {"webhook-signature", value("webhook-signature")}};
+  const Headers headers{{"webhook-id", "m%2E1"},
+                        {"webhook-timestamp", value("webhook-timestamp")},
+                        {"webhook-signature", value("webhook-signature")}};
   for (auto key : {"MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "bmV3"})
-    EXPECT_TRUE(check_signature(HookKind::standard, {*runtime::base64_decode_any(key)}, in(headers), std::string_view("a;b\0c\r\n", 7), std::time(nullptr)))
+    EXPECT_TRUE(check_signature(HookKind::standard, {*runtime::base64_decode_any(key)}, in(headers),
+                                std::string_view("a;b\0c\r\n", 7), std::time(nullptr)))
         << key;
 }
 

@@ -45,11 +45,13 @@ Result<Secrets::Keys> Secrets::read() const {
     if (line.starts_with(kPrefix)) line.remove_prefix(kPrefix.size());
     auto key = runtime::base64_decode_any(line);
     if (!key || key->empty())
-      return core::invalid_argument(file_ + " must contain whsec_ and a base64 key; to create one: echo whsec_$(openssl rand -base64 32)");
+      return core::invalid_argument(
+          file_ + " must contain whsec_ and a base64 key; to create one: echo whsec_$(openssl rand -base64 32)");
     keys->push_back(std::move(*key));
   }
   if (keys->empty()) return core::invalid_argument(file_ + " contains no secret");
-  if (keys->size() > kMost) return core::invalid_argument(file_ + " must contain one secret, or two during a rotation, each on its own line");
+  if (keys->size() > kMost)
+    return core::invalid_argument(file_ + " must contain one secret, or two during a rotation, each on its own line");
   return Keys(std::move(keys));
 }
 

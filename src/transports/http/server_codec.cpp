@@ -29,7 +29,8 @@ Claims claims_of(const Head& head, Target target) {
           .deliver_at = head.deliver_at,
           .hops = head.hops,
           .client = head.client,
-          .trace = head.traceparent.empty() ? core::TraceContext() : core::TraceContext::from_traceparent(head.traceparent)};
+          .trace =
+              head.traceparent.empty() ? core::TraceContext() : core::TraceContext::from_traceparent(head.traceparent)};
 }
 
 core::Result<std::optional<std::chrono::milliseconds>> read_timeout(std::string_view text) {
@@ -43,8 +44,10 @@ core::Result<std::optional<std::chrono::milliseconds>> read_timeout(std::string_
 }
 
 std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && std::string_view(" \t\r\n").find(text.front()) != std::string_view::npos) text.remove_prefix(1);
-  while (!text.empty() && std::string_view(" \t\r\n").find(text.back()) != std::string_view::npos) text.remove_suffix(1);
+  while (!text.empty() && std::string_view(" \t\r\n").find(text.front()) != std::string_view::npos)
+    text.remove_prefix(1);
+  while (!text.empty() && std::string_view(" \t\r\n").find(text.back()) != std::string_view::npos)
+    text.remove_suffix(1);
   return text;
 }
 
@@ -57,8 +60,10 @@ bool is_json_type(std::string_view type) {
   return boost::beast::iequals(type, kJsonType);
 }
 
-ServerCodec::ServerCodec(const HttpServerOptions& options, const Ingress& ingress, core::Via log_grpc, std::string own_host)
-    : log_(ingress.process.log), log_grpc_(log_grpc), house_(house_of(ingress, core::Via::http, options.default_timeout, options.max_timeout)),
+ServerCodec::ServerCodec(const HttpServerOptions& options, const Ingress& ingress, core::Via log_grpc,
+                         std::string own_host)
+    : log_(ingress.process.log), log_grpc_(log_grpc),
+      house_(house_of(ingress, core::Via::http, options.default_timeout, options.max_timeout)),
       rules_{std::move(own_host), options.allowed_origins} {
   for (auto& proxy : options.trusted_proxies)
     if (auto network = Network::parse(proxy)) trusted_proxies_.push_back(*network);
@@ -66,12 +71,16 @@ ServerCodec::ServerCodec(const HttpServerOptions& options, const Ingress& ingres
 
 core::Result<void> ServerCodec::check_administrator(const Asker& asker) const {
   FLEXI_TRY(const auto from, judge(rules_, house_, asker));
-  return drivers::wire::check_administrator({.names = kNames, .from = from, .bearer = bearer_of(asker.authorization)}, house_);
+  return drivers::wire::check_administrator({.names = kNames, .from = from, .bearer = bearer_of(asker.authorization)},
+                                            house_);
 }
 
-std::string ServerCodec::id_of_refused(const Head& head, Target target) const { return drivers::wire::id_of_refused(claims_of(head, target), house_); }
+std::string ServerCodec::id_of_refused(const Head& head, Target target) const {
+  return drivers::wire::id_of_refused(claims_of(head, target), house_);
+}
 
-core::Result<void> ServerCodec::read(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const {
+core::Result<void> ServerCodec::read(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body,
+                                     const Asker& asker) const {
   auto& request = plan.request;
   OwnWords own;
   if (plan.target == Target::handle || plan.target == Target::log_grpc) {
@@ -97,12 +106,14 @@ core::Result<void> ServerCodec::read(Plan& plan, const Head& head, const RouteMa
   return admit_call(plan, head, asker, own);
 }
 
-core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const Asker& asker, const OwnWords& own) const {
+core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const Asker& asker,
+                                           const OwnWords& own) const {
   auto& request = plan.request;
   auto claims = claims_of(head, plan.target);
   claims.action = request.action;
   std::string address;
-  if (request.action == core::actions::kAuth) claims.address = address = client_address(trusted_proxies_, asker.peer, head.forwarded_for);
+  if (request.action == core::actions::kAuth)
+    claims.address = address = client_address(trusted_proxies_, asker.peer, head.forwarded_for);
   if (core::is_administrative(request.action)) {
     FLEXI_TRY(claims.from, judge(rules_, house_, asker));
   } else if (request.action == core::actions::kAuth || !core::find_action(request.action)) {
@@ -126,7 +137,8 @@ core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const A
   return core::ok();
 }
 
-core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body) const {
+core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, const RouteMatch& match,
+                                                std::string_view body) const {
   runtime::JsonWriter json;
   json.begin_object();
   auto query = head.query;
@@ -135,8 +147,10 @@ core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, co
     auto value = percent_decode(parameter->value, true);
     if (!name || !value) return core::invalid_argument("query parameters must be valid UTF-8 with valid %XX escapes");
     // Proxies write it to their logs.
-    if (*name == "password" || *name == "current_password") return core::invalid_argument("password must be sent in the body, not in the URL");
-    if (*name == "token" && plan.target == Target::account) return core::invalid_argument("the token must be sent in the Authorization header, not in the URL");
+    if (*name == "password" || *name == "current_password")
+      return core::invalid_argument("password must be sent in the body, not in the URL");
+    if (*name == "token" && plan.target == Target::account)
+      return core::invalid_argument("the token must be sent in the Authorization header, not in the URL");
     json.field(*name, *value);
   }
   const auto object = trimmed(body);
@@ -161,7 +175,8 @@ Answer ServerCodec::answer(const Plan& plan, const core::Result<core::Reply>& re
     auto& error = result.error();
     const bool contract = plan.target == Target::handle || plan.target == Target::log_grpc;
     log_failure(log_, {plan.action, plan.id.str(), plan.context.trace, plan.own_call}, error);
-    answer = error_answer(error, contract && error.kind == core::ErrorKind::unimplemented ? 400 : status_of(error.kind));
+    answer =
+        error_answer(error, contract && error.kind == core::ErrorKind::unimplemented ? 400 : status_of(error.kind));
     if (!error.way.empty()) answer.header("X-Flexi-Way", error.way);
   } else {
     auto& reply = result.value();

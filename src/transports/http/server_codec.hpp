@@ -15,28 +15,29 @@ namespace flexi::transports::http {
 
 /// A request that has been understood: either answered already, or a call for a handler.
 struct Plan {
-  std::optional<Answer> answer{};    ///< set: no handler is asked
+  std::optional<Answer> answer{};  ///< set: no handler is asked
   core::Handler* handler = nullptr;
   core::Request request{};
   core::CallContext context{};
-  core::MessageId id{};              ///< the request's: it stands in the answer when the request is long gone
+  core::MessageId id{};  ///< the request's: it stands in the answer when the request is long gone
   std::string action{};
   Target target = Target::hit;
-  std::string ignored{};             ///< names of the body's fields that nobody reads
-  std::string cors{};                ///< header lines for every answer to this request
-  bool own_call = false;             ///< as Admitted::own_call
-  bool parallel = false;             ///< may run beside the requests pipelined after it
+  std::string ignored{};  ///< names of the body's fields that nobody reads
+  std::string cors{};     ///< header lines for every answer to this request
+  bool own_call = false;  ///< as Admitted::own_call
+  bool parallel = false;  ///< may run beside the requests pipelined after it
 };
 
-/// A call's request as a core::Request, and a handler's result as an answer: the server's counterpart of client_codec.hpp.
-/// Lifetime/threads: immutable, any thread; views of a Head must live while it is read
+/// A call's request as a core::Request, and a handler's result as an answer: the server's counterpart of
+/// client_codec.hpp. Lifetime/threads: immutable, any thread; views of a Head must live while it is read
 class ServerCodec {
  public:
   ServerCodec(const HttpServerOptions& options, const Ingress& ingress, core::Via log_grpc, std::string own_host);
 
   /// Reads the call to `plan.target` into `plan`.
   /// @param body as text, body_text.hpp
-  core::Result<void> read(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body, const Asker& asker) const;
+  core::Result<void> read(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body,
+                          const Asker& asker) const;
   /// The answer to a handler's result. A Reply with events gives the header of the stream; its body follows.
   Answer answer(const Plan& plan, const core::Result<core::Reply>& result) const;
 
@@ -53,7 +54,8 @@ class ServerCodec {
     std::optional<std::string> id{};
     bool has_via = false;
   };
-  core::Result<void> read_parameters(Plan& plan, const Head& head, const RouteMatch& match, std::string_view body) const;
+  core::Result<void> read_parameters(Plan& plan, const Head& head, const RouteMatch& match,
+                                     std::string_view body) const;
   core::Result<void> admit_call(Plan& plan, const Head& head, const Asker& asker, const OwnWords& own) const;
 
   runtime::LogSink& log_;

@@ -31,10 +31,14 @@ std::string hmac(const EVP_MD* hash, std::string_view key, std::initializer_list
   return digest;
 }
 
-std::string hmac_sha256(std::string_view key, std::initializer_list<std::string_view> parts) { return hmac(EVP_sha256(), key, parts); }
+std::string hmac_sha256(std::string_view key, std::initializer_list<std::string_view> parts) {
+  return hmac(EVP_sha256(), key, parts);
+}
 
 /// How long a signature is, everybody knows; what stands in it, nobody learns from the time this takes.
-bool is_same(std::string_view a, std::string_view b) { return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0; }
+bool is_same(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
 
 /// Calls `each` with every part of `list`.
 void split(std::string_view list, char separator, auto each) {
@@ -48,12 +52,14 @@ void split(std::string_view list, char separator, auto each) {
 }
 
 core::Error missing(std::string_view header) {
-  return core::unauthenticated("the header " + std::string(header) + " is missing: check that the sender has the secret configured");
+  return core::unauthenticated("the header " + std::string(header) +
+                               " is missing: check that the sender has the secret configured");
 }
 
 core::Error does_not_fit(std::string_view header) {
-  return core::unauthenticated("the signature in " + std::string(header) +
-                               " does not match: check that both sides have the same secret, and that the body is unmodified");
+  return core::unauthenticated(
+      "the signature in " + std::string(header) +
+      " does not match: check that both sides have the same secret, and that the body is unmodified");
 }
 
 enum class Future { refused, taken };
@@ -64,7 +70,8 @@ Result<void> check_time(std::string_view timestamp, std::time_t now, Future futu
   if (ec != std::errc() || end != timestamp.data() + timestamp.size() || sent < 0)
     return core::unauthenticated("the signature's time stamp must be seconds since 1970");
   if (sent >= now - kTolerance && (sent <= now + kTolerance || future == Future::taken)) return core::ok();
-  return core::unauthenticated("the signature's time stamp is more than 5 minutes from the current time: the request was replayed, or a clock is wrong");
+  return core::unauthenticated("the signature's time stamp is more than 5 minutes from the current time: the request "
+                               "was replayed, or a clock is wrong");
 }
 
 /// @param expected of a key, what the signature must be
@@ -83,12 +90,14 @@ Result<void> check_github(const std::vector<std::string>& keys, const HeaderOf& 
   constexpr std::string_view kName = "X-Hub-Signature-256";
   const auto given = header(kName);
   if (given.empty()) return missing(kName);
-  if (!fits_one(keys, {given}, [body](auto& key) { return "sha256=" + runtime::to_hex(hmac_sha256(key, {body})); })) return does_not_fit(kName);
+  if (!fits_one(keys, {given}, [body](auto& key) { return "sha256=" + runtime::to_hex(hmac_sha256(key, {body})); }))
+    return does_not_fit(kName);
   return core::ok();
 }
 
 /// Stripe signs "<time>.<body>": "t=<time>,v1=<hex>,v1=<hex>". A clock of ours that is late does no harm.
-Result<void> check_stripe(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now) {
+Result<void> check_stripe(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body,
+                          std::time_t now) {
   constexpr std::string_view kName = "Stripe-Signature";
   const auto list = header(kName);
   if (list.empty()) return missing(kName);
@@ -98,38 +107,48 @@ Result<void> check_stripe(const std::vector<std::string>& keys, const HeaderOf& 
     if (part.starts_with("t=")) timestamp = part.substr(2);
     if (part.starts_with("v1=")) given.push_back(part.substr(3));
   });
-  if (!fits_one(keys, given, [&](auto& key) { return runtime::to_hex(hmac_sha256(key, {timestamp, ".", body})); })) return does_not_fit(kName);
+  if (!fits_one(keys, given, [&](auto& key) { return runtime::to_hex(hmac_sha256(key, {timestamp, ".", body})); }))
+    return does_not_fit(kName);
   return check_time(timestamp, now, Future::taken);
 }
 
 /// Slack signs "v0:<time>:<body>".
-Result<void> check_slack(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now) {
+Result<void> check_slack(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body,
+                         std::time_t now) {
   constexpr std::string_view kName = "X-Slack-Signature";
   const auto given = header(kName), timestamp = header("X-Slack-Request-Timestamp");
   if (given.empty()) return missing(kName);
-  if (!fits_one(keys, {given}, [&](auto& key) { return "v0=" + runtime::to_hex(hmac_sha256(key, {"v0:", timestamp, ":", body})); })) return does_not_fit(kName);
+  if (!fits_one(keys, {given}, [&](auto& key) {
+        return "v0=" + runtime::to_hex(hmac_sha256(key, {"v0:", timestamp, ":", body}));
+      }))
+    return does_not_fit(kName);
   return check_time(timestamp, now, Future::refused);
 }
 
-std::string standard_signature(std::string_view key, std::string_view id, std::string_view timestamp, std::string_view body) {
+std::string standard_signature(std::string_view key, std::string_view id, std::string_view timestamp,
+                               std::string_view body) {
   return "v1," + runtime::base64_encode(hmac_sha256(key, {id, ".", timestamp, ".", body}));
 }
 
 /// Standard Webhooks sign "<id>.<time>.<body>".
-Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now) {
+Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body,
+                            std::time_t now) {
   constexpr std::string_view kName = "webhook-signature";
-  const auto list = standard_header(header, "signature"), id = standard_header(header, "id"), timestamp = standard_header(header, "timestamp");
+  const auto list = standard_header(header, "signature"), id = standard_header(header, "id"),
+             timestamp = standard_header(header, "timestamp");
   if (list.empty()) return missing(kName);
   if (id.empty()) return missing("webhook-id");
   // What is signed could else be read as another id, time and body. Source: Standard Webhooks, "Signature scheme"
   if (id.find('.') != id.npos) return core::unauthenticated("webhook-id must not contain a dot");
   std::vector<std::string_view> given;
   split(list, ' ', [&given](std::string_view part) { given.push_back(part); });
-  if (!fits_one(keys, given, [&](auto& key) { return standard_signature(key, id, timestamp, body); })) return does_not_fit(kName);
+  if (!fits_one(keys, given, [&](auto& key) { return standard_signature(key, id, timestamp, body); }))
+    return does_not_fit(kName);
   return check_time(timestamp, now, Future::refused);
 }
 
-Result<void> check_hmac(const HmacScheme& scheme, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body) {
+Result<void> check_hmac(const HmacScheme& scheme, const std::vector<std::string>& keys, const HeaderOf& header,
+                        std::string_view body) {
   const auto given = header(scheme.header);
   if (given.empty()) return missing(scheme.header);
   const bool is_hex = scheme.encoding == "hex";
@@ -138,7 +157,8 @@ Result<void> check_hmac(const HmacScheme& scheme, const std::vector<std::string>
     const auto digest = hmac(EVP_get_digestbyname(scheme.algorithm.c_str()), key, {body});
     return is_hex ? runtime::to_hex(digest) : runtime::base64_encode(digest);
   };
-  if (!given.starts_with(scheme.prefix) || !fits_one(keys, {is_hex ? runtime::in_lower_case(signature) : std::string(signature)}, expected))
+  if (!given.starts_with(scheme.prefix) ||
+      !fits_one(keys, {is_hex ? runtime::in_lower_case(signature) : std::string(signature)}, expected))
     return does_not_fit(scheme.header);
   return core::ok();
 }
@@ -146,17 +166,19 @@ Result<void> check_hmac(const HmacScheme& scheme, const std::vector<std::string>
 }  // namespace
 
 std::string_view standard_header(const HeaderOf& header, const std::string& part) {
-  return header((header("webhook-signature").empty() && !header("svix-signature").empty() ? "svix-" : "webhook-") + part);
+  return header((header("webhook-signature").empty() && !header("svix-signature").empty() ? "svix-" : "webhook-") +
+                part);
 }
 
-std::string sign_standard(const std::vector<std::string>& keys, std::string_view id, std::string_view timestamp, std::string_view body) {
+std::string sign_standard(const std::vector<std::string>& keys, std::string_view id, std::string_view timestamp,
+                          std::string_view body) {
   std::string list;
   for (auto& key : keys) list.append(list.empty() ? "" : " ").append(standard_signature(key, id, timestamp, body));
   return list;
 }
 
-Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now,
-                             const HmacScheme& scheme) {
+Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header,
+                             std::string_view body, std::time_t now, const HmacScheme& scheme) {
   switch (kind) {
     case HookKind::hmac: return check_hmac(scheme, keys, header, body);
     case HookKind::github: return check_github(keys, header, body);

@@ -27,11 +27,13 @@ using HeaderOf = std::function<std::string_view(std::string_view name)>;
 std::string_view standard_header(const HeaderOf& header, const std::string& part);
 
 /// What a webhook's receiver checks: "v1,<base64>" for each key. Source: Standard Webhooks, "Signature scheme"
-std::string sign_standard(const std::vector<std::string>& keys, std::string_view id, std::string_view timestamp, std::string_view body);
+std::string sign_standard(const std::vector<std::string>& keys, std::string_view id, std::string_view timestamp,
+                          std::string_view body);
 
-/// Whether one of the keys has signed these very bytes, and lately, where the provider signs the time, too. Takes as long for any wrong signature.
+/// Whether one of the keys has signed these very bytes, and lately, where the provider signs the time, too. Takes as
+/// long for any wrong signature.
 /// @return unauthenticated that says what to look at
-core::Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header, std::string_view body, std::time_t now,
-                                   const HmacScheme& scheme = {});
+core::Result<void> check_signature(HookKind kind, const std::vector<std::string>& keys, const HeaderOf& header,
+                                   std::string_view body, std::time_t now, const HmacScheme& scheme = {});
 
 }  // namespace flexi::transports::http

@@ -23,13 +23,17 @@ bool accepts_gzip(std::string_view list) {
   return false;
 }
 
-bool etag_matches(std::string_view header, std::string_view etag) { return header == "*" || (!header.empty() && header.find(etag) != header.npos); }
+bool etag_matches(std::string_view header, std::string_view etag) {
+  return header == "*" || (!header.empty() && header.find(etag) != header.npos);
+}
 
 }  // namespace
 
 StaticFiles::StaticFiles(std::vector<StaticResource> files) {
   for (auto& file : files) {
-    if (file.etag.empty()) file.etag = '"' + std::to_string(std::hash<std::string>{}(file.body)) + '-' + std::to_string(file.body.size()) + '"';
+    if (file.etag.empty())
+      file.etag =
+          '"' + std::to_string(std::hash<std::string>{}(file.body)) + '-' + std::to_string(file.body.size()) + '"';
     std::string headers = "ETag: " + file.etag + "\r\n";
     if (!file.gzip_body.empty()) headers += "Vary: Accept-Encoding\r\n";
     for (auto& [name, value] : file.headers) headers.append(name).append(": ").append(value).append("\r\n");

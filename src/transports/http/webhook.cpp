@@ -19,8 +19,23 @@ using boost::beast::iequals;
 
 /// What says how the request itself travels, and what stands in it anyway: no message's own header takes their place.
 constexpr std::string_view kOurs[] = {
-    "Host",       "Content-Type",     "Content-Length", "Transfer-Encoding", "Connection",        "Upgrade",           "Expect",          "Trailer",    "TE",
-    "Keep-Alive", "Proxy-Connection", "User-Agent",     "webhook-id",        "webhook-timestamp", "webhook-signature", "Idempotency-Key", "traceparent"};
+    "Host",
+    "Content-Type",
+    "Content-Length",
+    "Transfer-Encoding",
+    "Connection",
+    "Upgrade",
+    "Expect",
+    "Trailer",
+    "TE",
+    "Keep-Alive",
+    "Proxy-Connection",
+    "User-Agent",
+    "webhook-id",
+    "webhook-timestamp",
+    "webhook-signature",
+    "Idempotency-Key",
+    "traceparent"};
 
 /// Source: RFC 9110 section 5.6.2
 bool is_token(std::string_view name) {
@@ -59,24 +74,32 @@ std::string without_dots(std::string_view id) {
 
 core::Result<void> check_webhook_header(std::string_view name, std::string_view value) {
   const auto about = "the header \"" + std::string(name) + "\" ";
-  if (!is_token(name) || !is_field_value(value)) return core::invalid_argument(about + "has a character that HTTP does not allow there");
-  if (is_of_the_message(name) || iequals(name, "User-Agent") || iequals(name, "Content-Type") || iequals(name, "Host")) return core::ok();
+  if (!is_token(name) || !is_field_value(value))
+    return core::invalid_argument(about + "has a character that HTTP does not allow there");
+  if (is_of_the_message(name) || iequals(name, "User-Agent") || iequals(name, "Content-Type") || iequals(name, "Host"))
+    return core::ok();
   return core::invalid_argument(about + "is set by FlexiConnect");
 }
 
-core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request, const core::CallContext& context) {
+core::Result<void> append_webhook(std::string& out, const PeerHeader& peer, const core::Request& request,
+                                  const core::CallContext& context) {
   const auto* payload = request.payload.get_if<core::Json>();
   if (!payload) return core::invalid_argument("only custom actions have destinations");
   FLEXI_TRY(const auto content, content_of(*payload));
-  const auto action = std::string_view(request.action).substr(0, request.action.find('@'));  // of a queue with a name for each destination
+  // Of a queue with a name for each destination.
+  const auto action = std::string_view(request.action).substr(0, request.action.find('@'));
   const auto header = [&](std::string_view name, std::string_view value) {
-    const bool is_configured = std::ranges::any_of(peer.headers, [name](auto& own) { return iequals(own.first, name); });
+    const bool is_configured =
+        std::ranges::any_of(peer.headers, [name](auto& own) { return iequals(own.first, name); });
     if (!is_configured && is_field_value(value)) out.append(name).append(": ").append(value).append("\r\n");
     else if (!is_configured) peer.on_dropped_header(action, name);
   };
   const auto id = (request.id_scope.empty() ? "" : request.id_scope + ":") + without_dots(request.id.str());
   const auto timestamp = std::to_string(std::time(nullptr));  // of this attempt
-  out.append(peer.method).append(" ").append(request.target.empty() ? peer.target : request.target).append(" HTTP/1.1\r\n");
+  out.append(peer.method)
+      .append(" ")
+      .append(request.target.empty() ? peer.target : request.target)
+      .append(" HTTP/1.1\r\n");
   for (const auto& [name, value] : peer.headers) out.append(name).append(": ").append(value).append("\r\n");
   if (peer.access_token) header("Authorization", "Bearer " + peer.access_token());
   header("Host", peer.host);

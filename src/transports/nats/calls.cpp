@@ -16,7 +16,9 @@ using core::Result;
 
 namespace {
 
-std::string inbox_of(std::span<const std::uint8_t> bytes) { return "_INBOX.flexiconnect-" + runtime::to_hex(bytes.first(16)); }
+std::string inbox_of(std::span<const std::uint8_t> bytes) {
+  return "_INBOX.flexiconnect-" + runtime::to_hex(bytes.first(16));
+}
 
 }  // namespace
 
@@ -37,7 +39,8 @@ Result<Server> server_of(std::string_view url) {
   if (endpoint.scheme != "nats" && endpoint.scheme != "natss")
     return core::invalid_argument("an endpoint must be nats://host:port/subject, not \"" + endpoint.name + "\"");
   if (endpoint.hosts.empty()) return endpoint.wrong("names no server: write nats://host:4222/flexi.logger");
-  if (!drivers::nats::libnats.is_there()) return endpoint.wrong("needs a library that is not installed: apt install libnats" FLEXI_LIBNATS_VERSION);
+  if (!drivers::nats::libnats.is_there())
+    return endpoint.wrong("needs a library that is not installed: apt install libnats" FLEXI_LIBNATS_VERSION);
   CommonOptions options;
   FLEXI_TRY(endpoint.read_options([&options](runtime::OptionVisitor& v) { options.LoginOptions::describe(v); }));
   return Server::of(endpoint, std::move(options), Server::Subject::one);
@@ -49,10 +52,14 @@ Result<void> check_calls_address(std::string_view url) {
 }
 
 void NatsServerOptions::describe(runtime::OptionVisitor& v) {
-  v.field("listen", listen, "Subject to receive calls on, e.g. nats://host:4222/flexi.logger; processes with the same subject share its calls; empty: none",
+  v.field("listen", listen,
+          "Subject to receive calls on, e.g. nats://host:4222/flexi.logger; processes with the same subject share its "
+          "calls; empty: none",
           {.audience = runtime::kEveryday});
-  v.field("max_payload_bytes", max_payload_bytes, "Largest payload; a larger one is refused", {.least = 1, .most = 1 << 28});
-  v.field("max_calls", max_calls, "Calls that may run at once, per core; one more is refused with 429", {.least = 1, .most = 1'000'000});
+  v.field("max_payload_bytes", max_payload_bytes, "Largest payload; a larger one is refused",
+          {.least = 1, .most = 1 << 28});
+  v.field("max_calls", max_calls, "Calls that may run at once, per core; one more is refused with 429",
+          {.least = 1, .most = 1'000'000});
   v.field("default_timeout", default_timeout, "Time-out of a call that has no timeout_ms", {.least = 1ms, .most = 24h});
   v.field("max_timeout", max_timeout, "Longest time-out that timeout_ms may ask for", {.least = 1ms, .most = 24h});
 }
@@ -64,7 +71,8 @@ runtime::Problems NatsServerOptions::validate() const {
 }
 
 void NatsClientOptions::describe(runtime::OptionVisitor& v) {
-  v.field("max_calls", max_calls, "Pending calls to one service; one more is refused with 429", {.least = 1, .most = 1'000'000});
+  v.field("max_calls", max_calls, "Pending calls to one service; one more is refused with 429",
+          {.least = 1, .most = 1'000'000});
 }
 
 }  // namespace flexi::transports::nats

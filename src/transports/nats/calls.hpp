@@ -9,15 +9,16 @@
 #include "runtime/net/tls.hpp"
 #include "transports/driver_names.hpp"
 
-// Calls between services over core NATS: a question to a subject, whose answer comes to the asker's own. Sources and destinations are in nats.hpp.
+// Calls between services over core NATS: a question to a subject, whose answer comes to the asker's own. Sources and
+// destinations are in nats.hpp.
 
 namespace flexi::transports::nats {
 
 /// What is wrong with "nats://host:4222/flexi.logger"; natss:// is over TLS.
 core::Result<void> check_calls_address(std::string_view url);
 
-inline const core::Via kVia =
-    core::Via::add("nats", {{.name = "nats", .port = 4222, .check = check_calls_address}, {.name = "natss", .port = 4222, .check = check_calls_address}});
+inline const core::Via kVia = core::Via::add("nats", {{.name = "nats", .port = 4222, .check = check_calls_address},
+                                                      {.name = "natss", .port = 4222, .check = check_calls_address}});
 
 struct NatsServerOptions {
   std::string listen{};
@@ -37,11 +38,14 @@ struct NatsClientOptions {
   runtime::Problems validate() const { return runtime::check_fields(*this); }
 };
 
-/// Takes calls from `options.listen`, which the server's processes share. A server that is away is asked again: its calls come when it is back.
+/// Takes calls from `options.listen`, which the server's processes share. A server that is away is asked again: its
+/// calls come when it is back.
 core::Result<std::unique_ptr<core::Server>> serve(NatsServerOptions options, Ingress ingress);
-/// A client of whoever hears the subject; of this process alone where `process` has its key. The caller's deadline is kept whether or not he cancels.
+/// A client of whoever hears the subject; of this process alone where `process` has its key. The caller's deadline is
+/// kept whether or not he cancels.
 /// @return invalid_argument where the endpoint can't be understood
-core::Result<std::unique_ptr<core::Client>> connect(NatsClientOptions options, Process process, const std::string& endpoint);
+core::Result<std::unique_ptr<core::Client>> connect(NatsClientOptions options, Process process,
+                                                    const std::string& endpoint);
 
 /// What the program has of this transport: its settings, and both of its ends.
 struct NatsSettings {
@@ -57,10 +61,12 @@ struct NatsSettings {
     v.group("nats_client", "Calls to other services over NATS", nats_client);
   }
   runtime::Problems validate() const { return check_ends("nats", nats, nats_client); }
-  core::Result<std::unique_ptr<core::Server>> serve(const Ingress& ingress, const std::shared_ptr<const runtime::net::Tls>&) const {
+  core::Result<std::unique_ptr<core::Server>> serve(const Ingress& ingress,
+                                                    const std::shared_ptr<const runtime::net::Tls>&) const {
     return nats::serve(nats, ingress);
   }
-  core::Result<std::unique_ptr<core::Client>> connect(Process process, const std::string& endpoint, const runtime::net::Trust&) const {
+  core::Result<std::unique_ptr<core::Client>> connect(Process process, const std::string& endpoint,
+                                                      const runtime::net::Trust&) const {
     // The own endpoint is shown without its login.
     return nats::connect(nats_client, process, process.process_key.empty() ? endpoint : nats.listen);
   }

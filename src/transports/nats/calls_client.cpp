@@ -28,7 +28,8 @@ core::Error client_stopped() { return core::unavailable("the client has stopped"
 class CallsClient final : public core::Client {
  public:
   CallsClient(NatsClientOptions options, const Process& process, Server server)
-      : options_(options), token_(process.admin_token), process_key_(process.process_key), log_(process.log), server_(std::move(server)), inbox_(new_inbox()) {}
+      : options_(options), token_(process.admin_token), process_key_(process.process_key), log_(process.log),
+        server_(std::move(server)), inbox_(new_inbox()) {}
   ~CallsClient() override { end(); }
 
   core::awaitable<Result<Reply>> handle(core::Request request, core::CallContext context) override {
@@ -45,7 +46,8 @@ class CallsClient final : public core::Client {
   core::awaitable<void> stop(core::StopOptions options) override {
     stopping_ = true;
     asio::steady_timer timer(co_await asio::this_coro::executor);
-    for (const auto until = std::chrono::steady_clock::now() + options.grace; calls_under_way() && std::chrono::steady_clock::now() < until;) {
+    for (const auto until = std::chrono::steady_clock::now() + options.grace;
+         calls_under_way() && std::chrono::steady_clock::now() < until;) {
       timer.expires_after(std::chrono::milliseconds(5));
       co_await timer.async_wait(asio::use_awaitable);
     }
@@ -83,11 +85,13 @@ class CallsClient final : public core::Client {
   void open() {
     auto hear = [this](Telegram telegram) { take(std::move(telegram)); };
     auto changed = [this](const Result<void>& attempt) { note(attempt); };
-    messenger_ = std::make_unique<Messenger>(server_, std::vector<Hearing>{{inbox_ + ".*"}}, std::move(hear), std::move(changed), log_);
+    messenger_ = std::make_unique<Messenger>(server_, std::vector<Hearing>{{inbox_ + ".*"}}, std::move(hear),
+                                             std::move(changed), log_);
   }
 
   template <class T>
-  static void end_at(asio::steady_timer& timer, const core::CallContext& context, std::shared_ptr<runtime::Completion<T>> waiting, Sent sent) {
+  static void end_at(asio::steady_timer& timer, const core::CallContext& context,
+                     std::shared_ptr<runtime::Completion<T>> waiting, Sent sent) {
     if (!context.has_deadline()) return;
     timer.expires_at(context.deadline);
     timer.async_wait([waiting = std::move(waiting), sent](boost::system::error_code ec) {
@@ -111,8 +115,9 @@ class CallsClient final : public core::Client {
         return waiting->complete(std::move(error));
       }
       if (const auto most = messenger_->most_bytes(); text.size() > most)
-        return waiting->complete(core::invalid_argument("the payload is too large for the NATS server: including metadata, the limit is " +
-                                                        std::to_string(most) + " bytes"));
+        return waiting->complete(core::invalid_argument(
+            "the payload is too large for the NATS server: including metadata, the limit is " + std::to_string(most) +
+            " bytes"));
       calls_.emplace(number, std::move(waiting));
       if (events) events_.emplace(number, events);
       // Into this very process, past all others that share the subject.
@@ -121,8 +126,10 @@ class CallsClient final : public core::Client {
                        .text = std::move(text),
                        .to_services = true});
     };
-    auto answer = co_await runtime::wait_for_completion<Answer>(std::move(start), runtime::cancelled_error(Sent::maybe));
-    if (answer && answer.value().reply && events) answer.value().reply.value().events = std::make_unique<EventReader>(events);
+    auto answer =
+        co_await runtime::wait_for_completion<Answer>(std::move(start), runtime::cancelled_error(Sent::maybe));
+    if (answer && answer.value().reply && events)
+      answer.value().reply.value().events = std::make_unique<EventReader>(events);
     else if (events) events->left = true;
     co_return answer;
   }
@@ -140,9 +147,12 @@ class CallsClient final : public core::Client {
   void take(Telegram telegram) {
     const auto number = number_of(telegram.subject);
     std::lock_guard lock(mutex_);
-    if (telegram.unheard) return answer(number, core::unavailable("the service can't be reached", server_.name + ": the subject has no subscribers"));
+    if (telegram.unheard)
+      return answer(number, core::unavailable("the service can't be reached",
+                                              server_.name + ": the subject has no subscribers"));
     // An event, or a look whether somebody waits for one, says where to leave.
-    if (const auto found = events_.find(number); !telegram.reply.empty() && (found == events_.end() || found->second->left)) {
+    if (const auto found = events_.find(number);
+        !telegram.reply.empty() && (found == events_.end() || found->second->left)) {
       events_.erase(number);
       return messenger_->say({.subject = std::move(telegram.reply), .text = json_rpc::cancel_text(number)});
     }
@@ -151,7 +161,8 @@ class CallsClient final : public core::Client {
     if (read.value().kind == Answer::Kind::reply) return answer(number, std::move(read).value());
     const auto found = events_.find(number);
     if (found == events_.end()) return;
-    if (read.value().kind == Answer::Kind::event) return found->second->buffer.push(std::make_shared<const std::string>(std::move(read.value().event)));
+    if (read.value().kind == Answer::Kind::event)
+      return found->second->buffer.push(std::make_shared<const std::string>(std::move(read.value().event)));
     found->second->buffer.close(read.value().reply ? std::nullopt : std::optional(read.value().reply.error()));
     events_.erase(found);
   }

@@ -23,7 +23,8 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 constexpr milliseconds kTick{20}, kRoom{10}, kFirstConnection{2'000};
-constexpr std::chrono::seconds kEventPause{1}, kSilence{5};  ///< after such silence a reader is asked whether he is still there
+/// After such silence a reader is asked whether he is still there.
+constexpr std::chrono::seconds kEventPause{1}, kSilence{5};
 constexpr std::size_t kMostUnsentBytes = 16 << 20;
 
 /// What all shards of a server share.
@@ -38,14 +39,17 @@ struct Shared {
   std::atomic<std::uint64_t> followed{0};
   std::atomic<bool> draining{false};
 
-  void answer(const std::string& reply, const std::string& id, std::string_view message, std::string_view ignored, const Result<core::Reply>& result) {
+  void answer(const std::string& reply, const std::string& id, std::string_view message, std::string_view ignored,
+              const Result<core::Reply>& result) {
     (result ? answered : failed).add(1);
     if (reply.empty()) return;  // nobody waits for it
     auto text = json_rpc::answer_text(id, message, ignored, result);
     if (const auto most = messenger->most_bytes(); text.size() > most)
       text = json_rpc::answer_text(id, message, {},
-                                   core::invalid_argument("the answer has " + std::to_string(text.size()) + " bytes, but the NATS server's limit is " +
-                                                          std::to_string(most) + ": request less data, or use another transport"));
+                                   core::invalid_argument("the answer has " + std::to_string(text.size()) +
+                                                          " bytes, but the NATS server's limit is " +
+                                                          std::to_string(most) +
+                                                          ": request less data, or use another transport"));
     messenger->say({.subject = reply, .text = std::move(text)});
   }
 };
@@ -55,7 +59,8 @@ struct Shared {
 class Shard {
  public:
   Shard(asio::any_io_executor executor, Shared& shared)
-      : shared_(shared), scope_(std::move(executor), "calls by NATS", shared.log), calls_(scope_), ticker_(scope_.executor()) {}
+      : shared_(shared), scope_(std::move(executor), "calls by NATS", shared.log), calls_(scope_),
+        ticker_(scope_.executor()) {}
 
   const asio::any_io_executor& executor() const { return scope_.executor(); }
 
@@ -65,11 +70,13 @@ class Shard {
       error.retry_after = std::chrono::seconds(1);
       return shared_.answer(reply, id, call.request.id.str(), {}, error);
     }
-    auto done = [this, id = std::move(id), reply = std::move(reply), action = call.request.action, message = call.request.id.str(),
-                 ignored = std::move(call.ignored), trace = call.context.trace, own_call = call.own_call](Result<core::Reply> result) {
+    auto done = [this, id = std::move(id), reply = std::move(reply), action = call.request.action,
+                 message = call.request.id.str(), ignored = std::move(call.ignored), trace = call.context.trace,
+                 own_call = call.own_call](Result<core::Reply> result) {
       if (!result) log_failure(shared_.log, {action, message, trace, own_call}, result.error());
       shared_.answer(reply, id, message, ignored, result);
-      if (result && result.value().events && !reply.empty()) scope_.spawn(follow(id, reply, std::move(result.value().events)));
+      if (result && result.value().events && !reply.empty())
+        scope_.spawn(follow(id, reply, std::move(result.value().events)));
     };
     calls_.begin(*call.handler, std::move(call.request), std::move(call.context), std::move(done));
     if (!std::exchange(ticking_, true)) scope_.spawn(tick());
@@ -139,8 +146,10 @@ class CallsServer final : public core::Server {
                 .log = ingress.process.log,
                 .answered = counter(ingress.process, "ok"),
                 .failed = counter(ingress.process, "error"),
-                .inbox = ingress.process.process_key.empty() ? new_inbox() : inbox_of_process(ingress.process.process_key)} {
-    for (unsigned i = 0; i < shards_of_process_.size(); ++i) shards_.push_back(std::make_unique<Shard>(shards_of_process_.executor(i), shared_));
+                .inbox =
+                    ingress.process.process_key.empty() ? new_inbox() : inbox_of_process(ingress.process.process_key)} {
+    for (unsigned i = 0; i < shards_of_process_.size(); ++i)
+      shards_.push_back(std::make_unique<Shard>(shards_of_process_.executor(i), shared_));
     auto hear = [this](Telegram telegram) { take(std::move(telegram)); };
     auto changed = [this](const Result<void>&) {
       std::lock_guard lock(mutex_);
@@ -148,7 +157,8 @@ class CallsServer final : public core::Server {
       changed_.notify_all();
     };
     const std::vector<Hearing> hearings{{.subject = subject_, .shared = true}, {.subject = shared_.inbox + ".*"}};
-    shared_.messenger = std::make_unique<Messenger>(std::move(server), hearings, std::move(hear), std::move(changed), shared_.log);
+    shared_.messenger =
+        std::make_unique<Messenger>(std::move(server), hearings, std::move(hear), std::move(changed), shared_.log);
     std::unique_lock lock(mutex_);
     changed_.wait_for(lock, kFirstConnection, [this] { return tried_; });
   }
@@ -167,7 +177,8 @@ class CallsServer final : public core::Server {
 
  private:
   static runtime::Metrics::Counter counter(const Process& process, const char* outcome) {
-    return process.metrics.counter("flexi_nats_calls_total", "Calls over NATS answered, by outcome", {{"outcome", outcome}});
+    return process.metrics.counter("flexi_nats_calls_total", "Calls over NATS answered, by outcome",
+                                   {{"outcome", outcome}});
   }
 
   /// On the library's thread.
@@ -188,9 +199,10 @@ class CallsServer final : public core::Server {
     if (!call) return shared_.answer(reply, id, {}, {}, call.error());
     if (!call.value().cancelled.empty()) return;  // a call ends by its own time
     auto& shard = *shards_[next_++ % shards_.size()];
-    asio::post(shard.executor(), [&shard, call = std::move(call).value(), id = std::move(id), reply = std::move(reply)]() mutable {
-      shard.begin(std::move(call), std::move(id), std::move(reply));
-    });
+    asio::post(shard.executor(),
+               [&shard, call = std::move(call).value(), id = std::move(id), reply = std::move(reply)]() mutable {
+                 shard.begin(std::move(call), std::move(id), std::move(reply));
+               });
   }
 
   const std::string name_, subject_;

@@ -11,13 +11,16 @@
 
 namespace flexi::transports::nats {
 
-// A process's own subjects: "_INBOX.flexiconnect-…". Those below it are numbered: one for each call that it waits for, or that somebody follows.
+// A process's own subjects: "_INBOX.flexiconnect-…". Those below it are numbered: one for each call that it waits for,
+// or that somebody follows.
 
 std::string new_inbox();
 /// Where a process calls itself. Who does not know the key can't tell it from others.
 std::string inbox_of_process(std::string_view process_key);
 
-inline std::string numbered(std::string_view inbox, std::uint64_t number) { return std::string(inbox) + "." + std::to_string(number); }
+inline std::string numbered(std::string_view inbox, std::uint64_t number) {
+  return std::string(inbox) + "." + std::to_string(number);
+}
 /// 0: it has none.
 inline std::uint64_t number_of(std::string_view subject) {
   std::uint64_t number = 0;

@@ -14,7 +14,8 @@ namespace {
 
 constexpr milliseconds kWake{100}, kFirstPause{100}, kLongestPause{2'000}, kSubscribed{1'000};
 constexpr const char* kToServices = "X-Flexi-To";
-/// A stream takes a message only where it has the name that this header wants; none has a dot in it. Calls carry passwords, which no disk is to keep.
+/// A stream takes a message only where it has the name that this header wants; none has a dot in it. Calls carry
+/// passwords, which no disk is to keep.
 constexpr const char *kStreamHeader = "Nats-Expected-Stream", *kNoStream = "no.stream";
 
 }  // namespace
@@ -30,7 +31,8 @@ struct Messenger::Ear {
     const char* header = nullptr;
     Telegram telegram{.subject = natsMsg_GetSubject(given),
                       .reply = reply ? reply : "",
-                      .text = std::string(natsMsg_GetData(given), static_cast<std::size_t>(natsMsg_GetDataLength(given))),
+                      .text =
+                          std::string(natsMsg_GetData(given), static_cast<std::size_t>(natsMsg_GetDataLength(given))),
                       .to_services = natsMsgHeader_Get(given, kToServices, &header) == NATS_OK,
                       .unheard = natsMsg_IsNoResponders(given)};
     std::lock_guard lock(mutex);
@@ -39,7 +41,8 @@ struct Messenger::Ear {
 };
 
 Messenger::Messenger(Server server, std::vector<Hearing> hearings, Hear hear, Changed changed, runtime::LogSink& log)
-    : server_(std::move(server)), hearings_(std::move(hearings)), changed_(std::move(changed)), log_(log), ear_(std::make_shared<Ear>()) {
+    : server_(std::move(server)), hearings_(std::move(hearings)), changed_(std::move(changed)), log_(log),
+      ear_(std::make_shared<Ear>()) {
   ear_->hear = std::move(hear);
   thread_ = std::thread([this] { run(); });
 }
@@ -75,14 +78,18 @@ void Messenger::end() {
 }
 
 Result<std::vector<Subscription>> Messenger::subscribe(const Connection& connection) const {
-  const auto hear = [](natsConnection*, natsSubscription*, natsMsg* message, void* ear) { (*static_cast<std::shared_ptr<Ear>*>(ear))->take(message); };
+  const auto hear = [](natsConnection*, natsSubscription*, natsMsg* message, void* ear) {
+    (*static_cast<std::shared_ptr<Ear>*>(ear))->take(message);
+  };
   const auto let_go = [](void* ear) { delete static_cast<std::shared_ptr<Ear>*>(ear); };
   std::vector<Subscription> all;
   for (auto& hearing : hearings_) {
     auto ear = std::make_unique<std::shared_ptr<Ear>>(ear_);
     natsSubscription* made = nullptr;
-    const auto status = hearing.shared ? natsConnection_QueueSubscribe(&made, connection.client(), hearing.subject.c_str(), "flexiconnect", hear, ear.get())
-                                       : natsConnection_Subscribe(&made, connection.client(), hearing.subject.c_str(), hear, ear.get());
+    const auto status =
+        hearing.shared ? natsConnection_QueueSubscribe(&made, connection.client(), hearing.subject.c_str(),
+                                                       "flexiconnect", hear, ear.get())
+                       : natsConnection_Subscribe(&made, connection.client(), hearing.subject.c_str(), hear, ear.get());
     if (status != NATS_OK) return connection.error_of(status);
     all.emplace_back(made);
     natsSubscription_SetOnCompleteCB(made, let_go, ear.release());
@@ -140,7 +147,9 @@ void Messenger::work(const Connection& connection, std::vector<Subscription> sub
 bool Messenger::publish(const Connection& connection, const Telegram& telegram) {
   natsMsg* made = nullptr;
   const auto& [subject, reply, text, to_services, unheard] = telegram;
-  if (natsMsg_Create(&made, subject.c_str(), reply.empty() ? nullptr : reply.c_str(), text.data(), static_cast<int>(text.size())) != NATS_OK) return true;
+  if (natsMsg_Create(&made, subject.c_str(), reply.empty() ? nullptr : reply.c_str(), text.data(),
+                     static_cast<int>(text.size())) != NATS_OK)
+    return true;
   const Message message(made);
   natsMsgHeader_Add(made, kStreamHeader, kNoStream);
   if (to_services) natsMsgHeader_Add(made, kToServices, "services");

@@ -26,8 +26,9 @@ struct Hearing {
   bool shared = false;  ///< each message goes to one of those who share it
 };
 
-/// A connection that is made again whenever it breaks. Who says something never waits for a socket. No stream keeps what it says.
-/// Lifetime/threads: any thread; `hear` and `changed` run on the library's thread and on its own, and not after end()
+/// A connection that is made again whenever it breaks. Who says something never waits for a socket. No stream keeps
+/// what it says. Lifetime/threads: any thread; `hear` and `changed` run on the library's thread and on its own, and not
+/// after end()
 class Messenger {
  public:
   using Hear = std::function<void(Telegram)>;

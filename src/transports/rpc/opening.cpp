@@ -16,7 +16,8 @@ constexpr std::size_t kFirstReadBytes = 16 * 1024;
 constexpr std::chrono::milliseconds kSpareAfter{250};  // a silent connection, where there is no room for another
 }  // namespace
 
-Opening::Opening(ServerShard& shard, runtime::net::Stream stream) : shard_(shard), stream_(std::move(stream)), opened_at_(Clock::now()) {
+Opening::Opening(ServerShard& shard, runtime::net::Stream stream)
+    : shard_(shard), stream_(std::move(stream)), opened_at_(Clock::now()) {
   notice_a_vanished_peer(stream_.socket());
 }
 
@@ -62,7 +63,9 @@ void Opening::tick(Clock::time_point now) {
   if (late || (shard_.draining() && now >= shard_.linger_until())) end();
 }
 
-bool Opening::can_be_spared(Clock::time_point now) const { return !ending_ && began_at_ == Clock::time_point{} && now >= opened_at_ + kSpareAfter; }
+bool Opening::can_be_spared(Clock::time_point now) const {
+  return !ending_ && began_at_ == Clock::time_point{} && now >= opened_at_ + kSpareAfter;
+}
 
 void Opening::end() {
   ending_ = true;

@@ -37,7 +37,8 @@ asio::awaitable<void> wait_for_the_peers_end(runtime::net::Stream& stream) {
   co_await stream.shutdown();
   error_code ec;
   char dropped[4096];
-  for (std::size_t total = 0; total < kMostDroppedBytes && !ec;) total += co_await stream.read_some(asio::buffer(dropped), ec);
+  for (std::size_t total = 0; total < kMostDroppedBytes && !ec;)
+    total += co_await stream.read_some(asio::buffer(dropped), ec);
 }
 
 }  // namespace flexi::transports::rpc

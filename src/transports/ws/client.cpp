@@ -26,9 +26,11 @@ struct Calling {
 
 class ClientConnection final : public PeerConnection {
  public:
-  ClientConnection(PeerShared& shared, const Calling& calling, Endpoint endpoint) : PeerConnection(shared, std::move(endpoint)), calling_(calling) {}
+  ClientConnection(PeerShared& shared, const Calling& calling, Endpoint endpoint)
+      : PeerConnection(shared, std::move(endpoint)), calling_(calling) {}
 
-  core::awaitable<core::Result<core::Reply>> call(const core::Request& request, const core::CallContext& context, bool& going_away) override;
+  core::awaitable<core::Result<core::Reply>> call(const core::Request& request, const core::CallContext& context,
+                                                  bool& going_away) override;
   void tick(Clock::time_point now) override;
 
  private:
@@ -65,10 +67,12 @@ asio::awaitable<void> ClientConnection::serve(runtime::net::Stream stream) {
   socket_->set_option(websocket::stream_base::timeout::suggested(boost::beast::role_type::client));
   socket_->read_message_max(calling_.max_answer_bytes);
   error_code ec;
-  co_await socket_->async_handshake(calling_.host, boost::beast::string_view(kServicesPath.data(), kServicesPath.size()),
+  co_await socket_->async_handshake(calling_.host,
+                                    boost::beast::string_view(kServicesPath.data(), kServicesPath.size()),
                                     asio::redirect_error(asio::use_awaitable, ec));
   if (ec) {
-    down(core::unavailable("the service can't be reached", runtime::net::to_authority(endpoint()) + ": it does not speak WebSocket: " + ec.message()));
+    down(core::unavailable("the service can't be reached",
+                           runtime::net::to_authority(endpoint()) + ": it does not speak WebSocket: " + ec.message()));
   } else {
     up();
     boost::beast::flat_buffer buffer;
@@ -97,7 +101,8 @@ void ClientConnection::fail_all() {
 void ClientConnection::take(std::string_view text) {
   auto read = json_rpc::read_answer(text);
   if (!read) {
-    peer_shared().log.warning("a service's answer was not understood", {{"peer", runtime::net::to_authority(endpoint())}, {"error", read.error().message}});
+    peer_shared().log.warning("a service's answer was not understood",
+                              {{"peer", runtime::net::to_authority(endpoint())}, {"error", read.error().message}});
     return close();
   }
   auto& answer = read.value();
@@ -111,12 +116,14 @@ void ClientConnection::take(std::string_view text) {
   }
   const auto found = events_.find(answer.id);
   if (found == events_.end()) return;
-  if (answer.kind == json_rpc::Answer::Kind::event) return found->second->buffer.push(std::make_shared<const std::string>(std::move(answer.event)));
+  if (answer.kind == json_rpc::Answer::Kind::event)
+    return found->second->buffer.push(std::make_shared<const std::string>(std::move(answer.event)));
   found->second->buffer.close(answer.reply ? std::nullopt : std::optional(answer.reply.error()));
   events_.erase(found);
 }
 
-core::awaitable<core::Result<core::Reply>> ClientConnection::call(const core::Request& request, const core::CallContext& context, bool& going_away) {
+core::awaitable<core::Result<core::Reply>> ClientConnection::call(const core::Request& request,
+                                                                  const core::CallContext& context, bool& going_away) {
   if (!up_now()) co_return core::unavailable("the connection to the service broke");
   const auto self = shared_from_this();
   const Running running(*this);
@@ -124,7 +131,8 @@ core::awaitable<core::Result<core::Reply>> ClientConnection::call(const core::Re
   const auto id = ++last_;
   auto text = json_rpc::call_text(id, request, context, {calling_.token, calling_.process_key});
   if (text.size() > calling_.max_request_bytes + kEnvelopeBytes)
-    co_return core::invalid_argument("the payload must be at most " + std::to_string(calling_.max_request_bytes) + " bytes as JSON");
+    co_return core::invalid_argument("the payload must be at most " + std::to_string(calling_.max_request_bytes) +
+                                     " bytes as JSON");
   Pending pending;
   struct Listed {
     ClientConnection& connection;
@@ -143,7 +151,8 @@ core::awaitable<core::Result<core::Reply>> ClientConnection::call(const core::Re
     pending.waiting = std::move(waiting);
     writer_->say(std::move(text));
   };
-  const auto woken = co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
+  const auto woken =
+      co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
   if (watch.expired()) expired(began, last_read_);
   const bool goes_on = woken && *pending.reply && events;
   if (!goes_on) events_.erase(id);
@@ -177,16 +186,20 @@ class WsConnector final : public Connector {
 
 }  // namespace
 
-core::Result<std::unique_ptr<core::Client>> connect(WsClientOptions options, Process process, std::string endpoint, runtime::net::Trust trust) {
+core::Result<std::unique_ptr<core::Client>> connect(WsClientOptions options, Process process, std::string endpoint,
+                                                    runtime::net::Trust trust) {
   const auto scheme = core::scheme_of(endpoint);
-  if (!scheme || scheme->via != kVia) return core::invalid_argument("an endpoint must be ws://host:port, not \"" + endpoint + "\"");
+  if (!scheme || scheme->via != kVia)
+    return core::invalid_argument("an endpoint must be ws://host:port, not \"" + endpoint + "\"");
   FLEXI_TRY(auto authority, runtime::net::parse_endpoint(endpoint, scheme->name, scheme->port));
   FLEXI_TRY(trust, runtime::net::trust_in(authority, scheme->secure, std::move(trust)));
   const auto name = runtime::net::to_authority(authority);
-  auto calling = std::make_shared<const Calling>(Calling{static_cast<std::size_t>(options.max_request_bytes), static_cast<std::size_t>(options.max_answer_bytes),
-                                                         trust.name + ":" + std::to_string(authority.port), process.admin_token, process.process_key});
+  auto calling = std::make_shared<const Calling>(Calling{
+      static_cast<std::size_t>(options.max_request_bytes), static_cast<std::size_t>(options.max_answer_bytes),
+      trust.name + ":" + std::to_string(authority.port), process.admin_token, process.process_key});
   auto make = [calling](PeerShared& shared) { return std::make_unique<WsConnector>(shared, *calling); };
-  return make_peer_client(options, process, authority, std::move(trust), std::string(scheme->name) + "://" + name, std::move(make));
+  return make_peer_client(options, process, authority, std::move(trust), std::string(scheme->name) + "://" + name,
+                          std::move(make));
 }
 
 }  // namespace flexi::transports::ws

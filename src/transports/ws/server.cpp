@@ -10,7 +10,8 @@ constexpr std::uint16_t kDefaultPort = 80;
 
 class ServerShard final : public runtime::net::ListenerShard {
  public:
-  ServerShard(Place place, std::shared_ptr<ServerShared> shared) : ListenerShard(std::move(place)), shared_(std::move(shared)) {}
+  ServerShard(Place place, std::shared_ptr<ServerShared> shared)
+      : ListenerShard(std::move(place)), shared_(std::move(shared)) {}
 
  private:
   boost::asio::awaitable<void> serve(runtime::net::Stream stream, boost::asio::cancellation_signal&) override {
@@ -23,10 +24,12 @@ class ServerShard final : public runtime::net::ListenerShard {
 
 }  // namespace
 
-core::Result<std::unique_ptr<core::Server>> serve(WsServerOptions options, Ingress ingress, std::shared_ptr<const runtime::net::Tls> tls) {
+core::Result<std::unique_ptr<core::Server>> serve(WsServerOptions options, Ingress ingress,
+                                                  std::shared_ptr<const runtime::net::Tls> tls) {
   const auto& process = ingress.process;
   auto counter = [&process](const char* outcome) {
-    return process.metrics.counter("flexi_ws_calls_total", "Calls over WebSockets answered, by outcome", {{"outcome", outcome}});
+    return process.metrics.counter("flexi_ws_calls_total", "Calls over WebSockets answered, by outcome",
+                                   {{"outcome", outcome}});
   };
   const std::shared_ptr<ServerShared> shared(new ServerShared{
       .options = options,
@@ -35,7 +38,9 @@ core::Result<std::unique_ptr<core::Server>> serve(WsServerOptions options, Ingre
       .log = process.log,
       .answered = counter("ok"),
       .failed = counter("error")});
-  const auto make = [&shared](runtime::net::ListenerShard::Place place) { return std::make_unique<ServerShard>(std::move(place), shared); };
+  const auto make = [&shared](runtime::net::ListenerShard::Place place) {
+    return std::make_unique<ServerShard>(std::move(place), shared);
+  };
   return runtime::net::open_listener({.listen = options.listen,
                                       .default_port = kDefaultPort,
                                       .scheme = "ws",

@@ -27,16 +27,20 @@ auto told(error_code& ec) { return asio::redirect_error(asio::use_awaitable, ec)
 
 std::string_view view(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
-/// What a library says of itself that copies browsers. Under another name than these any page could say so, once that name leads here.
+/// What a library says of itself that copies browsers. Under another name than these any page could say so, once that
+/// name leads here.
 bool is_own_origin(std::string_view origin, std::string_view host) {
   const auto parts = runtime::split_url(origin);
   const auto name = runtime::split_host_port(host).host;
-  return parts.authority == host && parts.target.empty() && (name == "localhost" || name == "127.0.0.1" || name == "::1");
+  return parts.authority == host && parts.target.empty() &&
+         (name == "localhost" || name == "127.0.0.1" || name == "::1");
 }
 
-/// Programs on this machine administer without a token; a browser's page may be anybody's, and so may what a proxy hands on.
+/// Programs on this machine administer without a token; a browser's page may be anybody's, and so may what a proxy
+/// hands on.
 From judge(const http::request<http::empty_body>& request, const asio::ip::address& peer) {
-  if (request.find(http::field::origin) != request.end() && !is_own_origin(view(request[http::field::origin]), view(request[http::field::host])))
+  if (request.find(http::field::origin) != request.end() &&
+      !is_own_origin(view(request[http::field::origin]), view(request[http::field::host])))
     return From::elsewhere;
   for (const char* sign : {"Forwarded", "Via", "X-Real-IP", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"})
     if (request.find(sign) != request.end()) return From::elsewhere;
@@ -45,10 +49,14 @@ From judge(const http::request<http::empty_body>& request, const asio::ip::addre
 
 }  // namespace
 
-ServerConnection::ServerConnection(runtime::net::ListenerShard& shard, ServerShared& shared, runtime::net::Stream stream)
+ServerConnection::ServerConnection(runtime::net::ListenerShard& shard, ServerShared& shared,
+                                   runtime::net::Stream stream)
     : shard_(shard), shared_(shared),
-      caller_{.house = shared.house, .max_payload_bytes = static_cast<std::size_t>(shared.options.max_payload_bytes), .handlers = shared.handlers},
-      socket_(std::move(stream)), calls_(shard.scope()), changed_(shard.executor(), asio::steady_timer::time_point::max()),
+      caller_{.house = shared.house,
+              .max_payload_bytes = static_cast<std::size_t>(shared.options.max_payload_bytes),
+              .handlers = shared.handlers},
+      socket_(std::move(stream)), calls_(shard.scope()),
+      changed_(shard.executor(), asio::steady_timer::time_point::max()),
       writer_(socket_, shard.scope(), [this] { changed_.cancel(); }), begun_(shard.now()) {}
 
 asio::awaitable<void> ServerConnection::run() {
@@ -101,7 +109,8 @@ asio::awaitable<bool> ServerConnection::shake_hands() {
 }
 
 asio::awaitable<void> ServerConnection::refuse_plain_http() {
-  http::response<http::string_body> answer{http::status::upgrade_required, 11, "This port speaks WebSocket: connect with ws://\n"};
+  http::response<http::string_body> answer{http::status::upgrade_required, 11,
+                                           "This port speaks WebSocket: connect with ws://\n"};
   answer.set(http::field::upgrade, "websocket");
   answer.set(http::field::connection, "upgrade, close");
   answer.set(http::field::content_type, "text/plain; charset=utf-8");
@@ -136,9 +145,11 @@ void ServerConnection::leave(std::string_view id) {
 
 void ServerConnection::begin(json_rpc::Call call, std::string id) {
   if (!id.empty() && !ids_.try_emplace(id).second)
-    return writer_.say(json_rpc::answer_text(id, {}, {}, core::invalid_argument("id is already used by a call in progress")));
-  auto done = [self = shared_from_this(), id, action = call.request.action, message = call.request.id.str(), ignored = std::move(call.ignored),
-               trace = call.context.trace, own_call = call.own_call](core::Result<core::Reply> result) {
+    return writer_.say(json_rpc::answer_text(id, {}, {},
+                                             core::invalid_argument("id is already used by a call in progress")));
+  auto done = [self = shared_from_this(), id, action = call.request.action, message = call.request.id.str(),
+               ignored = std::move(call.ignored), trace = call.context.trace,
+               own_call = call.own_call](core::Result<core::Reply> result) {
     self->changed_.cancel();
     (result ? self->shared_.answered : self->shared_.failed).add(1);
     if (!result) log_failure(self->shared_.log, {action, message, trace, own_call}, result.error());
@@ -179,7 +190,8 @@ asio::awaitable<void> ServerConnection::say_goodbye() {
   const auto self = shared_from_this();
   co_await asio::this_coro::throw_if_cancelled(false);
   error_code ec;
-  co_await socket_.async_close(websocket::close_reason(websocket::close_code::going_away, "the server is stopping"), told(ec));
+  co_await socket_.async_close(websocket::close_reason(websocket::close_code::going_away, "the server is stopping"),
+                               told(ec));
   --tasks_;
   close();
 }
@@ -195,7 +207,9 @@ void ServerConnection::close() {
   changed_.cancel();
 }
 
-bool ServerConnection::can_be_spared(Clock::time_point now) const { return !open_ && now >= begun_ + std::chrono::seconds(1); }
+bool ServerConnection::can_be_spared(Clock::time_point now) const {
+  return !open_ && now >= begun_ + std::chrono::seconds(1);
+}
 
 void ServerConnection::tick(Clock::time_point now) {
   const auto self = shared_from_this();

@@ -51,7 +51,8 @@ class ServerConnection final : public runtime::net::Connection, public std::enab
   json_rpc::Caller caller_;
   WebSocket socket_;
   RunningCalls calls_;
-  std::map<std::string, std::uint64_t, std::less<>> ids_;  ///< what runs, by the client's id as JSON: the call's number; 0: its events are being told
+  /// What runs, by the client's id as JSON: the call's number; 0: its events are being told.
+  std::map<std::string, std::uint64_t, std::less<>> ids_;
   boost::asio::steady_timer changed_;  ///< cancelled when a call has ended, or the client has taken something
   Writer writer_;
   std::size_t tasks_ = 0;  ///< beside calls and writer

@@ -25,7 +25,8 @@ class Socket {
 
   template <class Buffers, class Token>
   auto async_read_some(const Buffers& buffers, Token&& token) {
-    if (!stream_.secure() && head_.empty()) return stream_.socket().async_read_some(buffers, std::forward<Token>(token));
+    if (!stream_.secure() && head_.empty())
+      return stream_.socket().async_read_some(buffers, std::forward<Token>(token));
     const boost::asio::mutable_buffer first = *boost::asio::buffer_sequence_begin(buffers);
     return start([first](Socket& self, Done& done) { return self.read(first, done); }, token);
   }
@@ -52,16 +53,19 @@ class Socket {
     if (head_.empty()) done.size = co_await stream_.read_some(into, done.error);
     else head_.erase(0, done.size = boost::asio::buffer_copy(into, boost::asio::buffer(head_)));
   }
-  boost::asio::awaitable<void> write(Done& done) { done.size = co_await stream_.write_some(boost::asio::buffer(out_), done.error); }
+  boost::asio::awaitable<void> write(Done& done) {
+    done.size = co_await stream_.write_some(boost::asio::buffer(out_), done.error);
+  }
 
   template <class Work, class Token>
   auto start(Work work, Token& token) {
     auto begin = [this, work](auto handler) {
       auto done = std::make_unique<Done>();
       auto task = work(*this, *done);
-      boost::asio::co_spawn(get_executor(), std::move(task), [done = std::move(done), handler = std::move(handler)](const std::exception_ptr&) mutable {
-        std::move(handler)(done->error, done->size);
-      });
+      boost::asio::co_spawn(get_executor(), std::move(task),
+                            [done = std::move(done), handler = std::move(handler)](const std::exception_ptr&) mutable {
+                              std::move(handler)(done->error, done->size);
+                            });
     };
     return boost::asio::async_initiate<Token, void(boost::system::error_code, std::size_t)>(std::move(begin), token);
   }
@@ -79,7 +83,9 @@ inline void teardown(boost::beast::role_type, Socket& socket, boost::system::err
 template <class Handler>
 void async_teardown(boost::beast::role_type, Socket& socket, Handler&& handler) {
   socket.close();
-  boost::asio::post(socket.get_executor(), [handler = std::forward<Handler>(handler)]() mutable { std::move(handler)(boost::system::error_code()); });
+  boost::asio::post(socket.get_executor(), [handler = std::forward<Handler>(handler)]() mutable {
+    std::move(handler)(boost::system::error_code());
+  });
 }
 
 /// Without compression: most messages are short, and each would keep 300 KiB for it.

@@ -20,7 +20,8 @@ class Writer {
   using Clock = std::chrono::steady_clock;
 
   /// @param changed called whenever the peer has taken a message, or the socket broke
-  Writer(WebSocket& socket, runtime::TaskScope& scope, std::function<void()> changed) : socket_(socket), scope_(scope), changed_(std::move(changed)) {}
+  Writer(WebSocket& socket, runtime::TaskScope& scope, std::function<void()> changed)
+      : socket_(socket), scope_(scope), changed_(std::move(changed)) {}
 
   void say(std::string text) {
     if (broken_) return;
@@ -32,7 +33,9 @@ class Writer {
   bool idle() const { return !writing_; }
   bool broken() const { return broken_; }
   /// The peer has taken nothing for so long.
-  bool stuck(Clock::time_point now, std::chrono::milliseconds time) const { return writing_ && now - written_at_ >= time; }
+  bool stuck(Clock::time_point now, std::chrono::milliseconds time) const {
+    return writing_ && now - written_at_ >= time;
+  }
 
  private:
   boost::asio::awaitable<void> write() {
@@ -42,7 +45,8 @@ class Writer {
       waiting_.pop_front();
       written_at_ = Clock::now();
       boost::system::error_code ec;
-      co_await socket_.async_write(boost::asio::buffer(text), boost::asio::redirect_error(boost::asio::use_awaitable, ec));
+      co_await socket_.async_write(boost::asio::buffer(text),
+                                   boost::asio::redirect_error(boost::asio::use_awaitable, ec));
       broken_ = ec.failed();
       unsent_ -= text.size();
       if (waiting_.empty() || broken_) writing_ = false;

@@ -52,9 +52,12 @@ class Client {
  public:
   Client(const std::string& endpoint, const std::string& origin = {}) {
     const auto colon = endpoint.rfind(':');
-    socket_.next_layer().connect({asio::ip::make_address("127.0.0.1"), static_cast<std::uint16_t>(std::stoi(endpoint.substr(colon + 1)))});
+    socket_.next_layer().connect({asio::ip::make_address("127.0.0.1"),
+                                  static_cast<std::uint16_t>(std::stoi(endpoint.substr(colon + 1)))});
     if (!origin.empty())
-      socket_.set_option(websocket::stream_base::decorator([origin](websocket::request_type& request) { request.set(http::field::origin, origin); }));
+      socket_.set_option(websocket::stream_base::decorator([origin](websocket::request_type& request) {
+        request.set(http::field::origin, origin);
+      }));
     socket_.handshake("localhost", "/");
   }
   void say(const std::string& text) { socket_.write(asio::buffer(text)); }
@@ -79,7 +82,8 @@ struct WsTest : testing::Test {
   runtime::Readiness readiness;
   Mirror mirror;
   Process process{metrics, readiness, runtime::LogSink::none(), shards, "secret"};
-  std::unique_ptr<core::Server> server = serve({.listen = "127.0.0.1:0", .max_payload_bytes = 4096}, {process, &mirror, nullptr}).value();
+  std::unique_ptr<core::Server> server =
+      serve({.listen = "127.0.0.1:0", .max_payload_bytes = 4096}, {process, &mirror, nullptr}).value();
 
   ~WsTest() override {
     shards.run([](core::Server* s) -> core::awaitable<void> { co_await s->stop({}); }(server.get()));
@@ -103,7 +107,8 @@ TEST_F(WsTest, AnyJsonRpcClientCallsAnyAction) {
 
 TEST_F(WsTest, ErrorsSayWhatIsWrongAndWhetherToWait) {
   Client client(server->endpoint());
-  EXPECT_THAT(client.ask(R"({"id":1,"method":"log","params":{"data":"d"}})"), HasSubstr(R"("id":1,"error":{"code":-32602,"message":"name is required)"));
+  EXPECT_THAT(client.ask(R"({"id":1,"method":"log","params":{"data":"d"}})"),
+              HasSubstr(R"("id":1,"error":{"code":-32602,"message":"name is required)"));
   EXPECT_THAT(client.ask(R"({"id":2,"method":"busy"})"), HasSubstr(R"("kind":"overloaded","retry_after_ms":2000)"));
   EXPECT_THAT(client.ask(R"({"id":3,"method":"log","params":{"name":"n","data":"d"},"meta":{"via":"pigeon"}})"),
               HasSubstr("meta.via must be one of auto, inproc, http"));
@@ -126,7 +131,8 @@ TEST_F(WsTest, APageAdministersWithATokenAlone) {
   const std::string list = R"({"id":1,"method":"users.list"})";
   EXPECT_THAT(program.ask(list), HasSubstr("done"));
   EXPECT_THAT(page.ask(list), HasSubstr(R"("kind":"unauthenticated")"));
-  EXPECT_THAT(Client(server->endpoint(), "http://localhost").ask(list), HasSubstr("done")) << "some libraries always say where they connect to";
+  EXPECT_THAT(Client(server->endpoint(), "http://localhost").ask(list), HasSubstr("done"))
+      << "some libraries always say where they connect to";
   EXPECT_THAT(page.ask(R"({"id":2,"method":"users.list","meta":{"token":"secret"}})"), HasSubstr("done"));
   EXPECT_THAT(page.ask(R"({"id":3,"method":"log","params":{"name":"n","data":"d"}})"), HasSubstr("done"));
 }
@@ -141,7 +147,8 @@ TEST_F(WsTest, WhoSpeaksPlainHttpIsToldWhatThisIs) {
   asio::io_context io;
   asio::ip::tcp::socket socket(io);
   const auto endpoint = server->endpoint();
-  socket.connect({asio::ip::make_address("127.0.0.1"), static_cast<std::uint16_t>(std::stoi(endpoint.substr(endpoint.rfind(':') + 1)))});
+  socket.connect({asio::ip::make_address("127.0.0.1"),
+                  static_cast<std::uint16_t>(std::stoi(endpoint.substr(endpoint.rfind(':') + 1)))});
   http::write(socket, http::request<http::empty_body>(http::verb::get, "/", 11));
   boost::beast::flat_buffer buffer;
   http::response<http::string_body> answer;

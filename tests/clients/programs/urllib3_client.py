@@ -9,15 +9,25 @@ import openapi_client as api
 
 url, payload, *reads = sys.argv[1:]
 anonymous = api.ContractApi(api.ApiClient(api.Configuration(host=url)))
-login = anonymous.handle_with_http_info(api.HandleRequest(action="auth", auth=api.Credentials(email="admin@example.com", password="verysecret")))
+login = anonymous.handle_with_http_info(
+    api.HandleRequest(action="auth", auth=api.Credentials(email="admin@example.com", password="verysecret"))
+)
 token = {name.lower(): value for name, value in login.headers.items()}["x-flexi-token"]
 client = api.ApiClient(api.Configuration(host=url, access_token=token))
 contract, administration = api.ContractApi(client), api.AdministrationApi(client)
 seen = {"login": login.data, "me": contract.me().data.email}
 
-anonymous.handle(api.HandleRequest(action="log", ack=api.Ack.STORED, log=api.LogEntry(name="event", data="Grüße")), idempotency_key="entry")
+anonymous.handle(
+    api.HandleRequest(action="log", ack=api.Ack.STORED, log=api.LogEntry(name="event", data="Grüße")),
+    idempotency_key="entry",
+)
 seen["receipt"] = administration.get_receipt("entry").data.state
-mail = api.Mail(to=api.Addresses(["ann@example.com", "bob@example.com"]), bcc=api.Addresses("archive@example.com"), subject="Hello", message="Hello")
+mail = api.Mail(
+    to=api.Addresses(["ann@example.com", "bob@example.com"]),
+    bcc=api.Addresses("archive@example.com"),
+    subject="Hello",
+    message="Hello",
+)
 seen["mail"] = anonymous.send(mail, idempotency_key="letter").message
 
 order = api.HandleRequest(action="orders", additional_properties={"orders": json.loads(payload)})

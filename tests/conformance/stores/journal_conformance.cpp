@@ -29,10 +29,13 @@ class JournalConformance : public ::testing::TestWithParam<Kind> {
   /// Their ids are "id-" and their offset.
   void add_keys(core::Offset first, core::Offset end) {
     core::Transaction transaction{.flows = {{1, "orders", "orders", end}}};
-    for (auto offset = first; offset < end; ++offset) transaction.keys.push_back({1, offset, "id-" + std::to_string(offset)});
+    for (auto offset = first; offset < end; ++offset)
+      transaction.keys.push_back({1, offset, "id-" + std::to_string(offset)});
     ASSERT_TRUE(journal->commit(transaction));
   }
-  std::size_t count_keys(std::string_view id, core::RowId flow = 1) { return journal->find_keys(flow, {&id, 1}).value().size(); }
+  std::size_t count_keys(std::string_view id, core::RowId flow = 1) {
+    return journal->find_keys(flow, {&id, 1}).value().size();
+  }
 
   const std::unique_ptr<drivers::sqlite::Connection> connection =
       drivers::sqlite::Connection::open(":memory:", drivers::sqlite::Connection::Mode::read_write_create).value();
@@ -40,15 +43,15 @@ class JournalConformance : public ::testing::TestWithParam<Kind> {
   std::unique_ptr<core::Journal> journal;
 };
 
-INSTANTIATE_TEST_SUITE_P(Journals, JournalConformance, ::testing::Values(Kind::sqlite, Kind::postgresql), [](auto& test) {
-  return test.param == Kind::sqlite ? "sqlite" : "postgresql";
-});
+INSTANTIATE_TEST_SUITE_P(Journals, JournalConformance, ::testing::Values(Kind::sqlite, Kind::postgresql),
+                         [](auto& test) { return test.param == Kind::sqlite ? "sqlite" : "postgresql"; });
 
 TEST_P(JournalConformance, KeysAreFoundOnceUntilTheyArePurged) {
   for (core::Offset end = 7000; end <= 42'000; end += 7000) {
     add_keys(end - 7000, end);
     if (end % 14'000 == 0) reopen();
-    for (core::Offset offset = 0; offset < end; offset += 499) ASSERT_EQ(count_keys("id-" + std::to_string(offset)), 1u) << offset << " of " << end;
+    for (core::Offset offset = 0; offset < end; offset += 499)
+      ASSERT_EQ(count_keys("id-" + std::to_string(offset)), 1u) << offset << " of " << end;
   }
   EXPECT_EQ(count_keys("id-42000"), 0u);
   EXPECT_EQ(count_keys("id-0", 2), 0u);
@@ -59,7 +62,9 @@ TEST_P(JournalConformance, KeysAreFoundOnceUntilTheyArePurged) {
 
 TEST_P(JournalConformance, AFailedCommitLeavesNothing) {
   const core::DeliveryRow twice{1, 2, 0, 1};
-  ASSERT_FALSE(journal->commit({.flows = {{1, "orders", "orders", 1}}, .keys = {{1, 0, "lost"}}, .deliveries = {twice, twice}}));
+  ASSERT_FALSE(journal->commit({.flows = {{1, "orders", "orders", 1}},
+                                .keys = {{1, 0, "lost"}},
+                                .deliveries = {twice, twice}}));
   EXPECT_TRUE(journal->load().value().flows.empty());
   add_keys(0, 1);
   EXPECT_EQ(count_keys("lost"), 0u);
@@ -67,8 +72,12 @@ TEST_P(JournalConformance, AFailedCommitLeavesNothing) {
 
 TEST_P(JournalConformance, OverlappingSpansAreAllFound) {
   constexpr auto kLast = ~std::uint64_t{0};
-  ASSERT_TRUE(journal->commit({.spans = {{1, 0, 0, 1'000'000}, {1, 1, 400, 800}, {1, 2, 600, 600}, {1, 3, kLast - 100, kLast}}}));
-  for (const auto& [position, count] : {std::pair<std::uint64_t, std::size_t>{0, 1}, {600, 3}, {800, 2}, {2'000'000, 0}, {kLast, 1}})
+  ASSERT_TRUE(journal->commit({.spans = {{1, 0, 0, 1'000'000},
+                                         {1, 1, 400, 800},
+                                         {1, 2, 600, 600},
+                                         {1, 3, kLast - 100, kLast}}}));
+  for (const auto& [position, count] :
+       {std::pair<std::uint64_t, std::size_t>{0, 1}, {600, 3}, {800, 2}, {2'000'000, 0}, {kLast, 1}})
     EXPECT_EQ(journal->find_spans(position).value().size(), count) << position;
 }
 
@@ -76,10 +85,18 @@ TEST_P(JournalConformance, RecordsKeepNullsTypesAndTimes) {
   std::string headers;
   core::append_header(headers, {"a", std::nullopt});
   core::append_header(headers, {"a", "17", core::HeaderType::integer});
-  const core::Record records[] = {{}, {"", ""}, {std::string_view("\0\xff", 2), "key", "text/csv", {headers}, core::Timestamp(std::chrono::seconds(-5))}};
+  const core::Record records[] = {
+      {},
+      {"", ""},
+      {std::string_view("\0\xff", 2), "key", "text/csv", {headers}, core::Timestamp(std::chrono::seconds(-5))}};
   const auto batch = std::make_shared<core::Batch>();
   for (const auto& record : records) batch->add({.record = record});
-  ASSERT_TRUE(journal->commit({.batches = {{.flow = 1, .first = 5, .end = 8, .targets = {2, 300}, .bytes = std::ssize(batch->bytes()), .batch = batch}}}));
+  ASSERT_TRUE(journal->commit({.batches = {{.flow = 1,
+                                            .first = 5,
+                                            .end = 8,
+                                            .targets = {2, 300},
+                                            .bytes = std::ssize(batch->bytes()),
+                                            .batch = batch}}}));
   reopen();
   const auto row = journal->read(1, 0).value().value();
   EXPECT_EQ(row.targets, (std::vector<core::RowId>{2, 300}));
@@ -105,13 +122,15 @@ TEST_P(JournalConformance, EndpointsKeepTheirStateAndCountsAddUp) {
                                .cursors = {{2, 1, identity, false, "start"}},
                                .pauses = {{2, "why"}, {3, "so"}}}));
   ASSERT_TRUE(journal->commit({.changes = {{2, {.accepted = 5, .pending = 5}, {}, 5}}, .pauses = {{3, ""}}}));
-  ASSERT_TRUE(journal->commit({.cursors = {{2, 1, identity, true, "ignored"}}, .changes = {{2, {.delivered = 2, .pending = -2}, "later", 3}}}));
+  ASSERT_TRUE(journal->commit({.cursors = {{2, 1, identity, true, "ignored"}},
+                               .changes = {{2, {.delivered = 2, .pending = -2}, "later", 3}}}));
   reopen();
   const auto state = journal->load().value();
   EXPECT_EQ(state.sources.at(0), source);
   EXPECT_EQ(state.flows.at(0).first_action, "first");
   const auto& cursor = state.cursors.at(0);
-  EXPECT_EQ(std::tuple(cursor.identity, cursor.parked, cursor.progress, cursor.end), std::tuple(identity, true, "later", 5u));
+  EXPECT_EQ(std::tuple(cursor.identity, cursor.parked, cursor.progress, cursor.end),
+            std::tuple(identity, true, "later", 5u));
   EXPECT_EQ(std::tuple(cursor.counts.accepted, cursor.counts.delivered, cursor.counts.pending), std::tuple(5, 2, 3));
   ASSERT_EQ(state.pauses.size(), 1u);
   EXPECT_EQ(state.pauses[0].reason, "why");
@@ -133,7 +152,8 @@ TEST_P(JournalConformance, HeldRowsArePagedByTimeUntilTheyAreReleased) {
   const auto newest = journal->list_held({.newest_first = true, .limit = 3}).value();
   ASSERT_EQ(newest.size(), 3u);
   EXPECT_EQ(newest[0].id + newest[1].id + newest[2].id, "321");
-  EXPECT_EQ(journal->list_held({.cursor = 2, .before = {newest[2].at, newest[2].serial}, .limit = 9}).value().at(0).id, "0");
+  EXPECT_EQ(journal->list_held({.cursor = 2, .before = {newest[2].at, newest[2].serial}, .limit = 9}).value().at(0).id,
+            "0");
   EXPECT_EQ(journal->list_held({.state = State::delayed, .limit = 9}).value().size(), 1u);
   EXPECT_TRUE(journal->list_held({.cursor = 9}).value().empty());
   ASSERT_TRUE(journal->commit({.released = {newest[0].serial}}));
@@ -165,7 +185,8 @@ TEST_P(JournalConformance, BatchesAreScannedInBothDirectionsUntilTheyAreTrimmed)
     return std::tuple(firsts.size(), firsts.at(0), firsts.back());
   };
   EXPECT_EQ(ends_of({1, 3, 1197}), std::tuple(598u, 2u, 1196u));
-  EXPECT_EQ(ends_of({.flow = 1, .first = 0, .end = 1200, .since = at(1), .until = at(599), .newest_first = true}), std::tuple(598u, 1196u, 2u));
+  EXPECT_EQ(ends_of({.flow = 1, .first = 0, .end = 1200, .since = at(1), .until = at(599), .newest_first = true}),
+            std::tuple(598u, 1196u, 2u));
   ASSERT_TRUE(journal->commit({.trimmed = {{1, 0, 2}, {1, 2, 4}, {1, 6, 8}}}));
   const auto rest = journal->list_batches(1, 0, 2).value();
   EXPECT_EQ(std::pair(rest.at(0).first, rest.at(1).first), std::pair(core::Offset(4), core::Offset(8)));
@@ -176,7 +197,8 @@ TEST_P(JournalConformance, AKeyStaysWhileItsDeliveryIsRecentOrItsRecordIsHeld) {
                                .cursors = {{2, 1}},
                                .keys = {{1, 0, "held", 0, {2}}, {1, 1, "old", 0, {2}}, {1, 2, "recent", 0, {2}}},
                                .held = {{0, 1, 2, "held"}},
-                               .deliveries = {{1, 2, 0, 1, at(1)}, {1, 2, 1, 2, at(1)}, {1, 2, 2, 3, at(9), "outcomes"}}}));
+                               .deliveries = {
+                                   {1, 2, 0, 1, at(1)}, {1, 2, 1, 2, at(1)}, {1, 2, 2, 3, at(9), "outcomes"}}}));
   EXPECT_EQ(journal->purge({1, 0, 3}, at(5), 0).value(), 2u);
   EXPECT_EQ(std::tuple(count_keys("held"), count_keys("old"), count_keys("recent")), std::tuple(1u, 0u, 1u));
   EXPECT_TRUE(journal->find_delivery(1, 2, 0).value());
@@ -193,7 +215,8 @@ TEST_P(JournalConformance, OnlyTheFirstAndLastAttemptsAndTheLatestSeenRowsAreKep
   const auto attempts = journal->find_attempts("id").value();
   ASSERT_EQ(attempts.size(), 20u);
   EXPECT_EQ(std::pair(attempts[4].number, attempts[5].number), std::pair(std::int64_t{5}, std::int64_t{16}));
-  ASSERT_TRUE(journal->commit({.seen = {{3, 0, {{1, 2}}}, {3, 1, {{3, 4}}}, {3, 0}}, .expired_attempts = {{1, at(30)}}}));
+  ASSERT_TRUE(journal->commit({.seen = {{3, 0, {{1, 2}}}, {3, 1, {{3, 4}}}, {3, 0}},
+                               .expired_attempts = {{1, at(30)}}}));
   EXPECT_EQ(journal->find_attempts("id").value().size(), 1u);
   const auto seen = journal->load_seen(3).value();
   ASSERT_EQ(seen.size(), 1u);

@@ -21,7 +21,8 @@ class SharedJournalConformance : public ::testing::Test {
     two = stores::journal::open_shared({.url = database->dsn(), .lease = 4s}).value();
     ASSERT_TRUE(one->commit({.flows = {{1, "orders", "orders"}}, .cursors = {{2, 1}}}));
   }
-  static std::vector<core::LeaseRow> acquire(core::SharedJournal& journal, const std::string& node, std::uint64_t token) {
+  static std::vector<core::LeaseRow> acquire(core::SharedJournal& journal, const std::string& node,
+                                             std::uint64_t token) {
     const core::LeaseRow wanted{2, 0, node, token};
     return journal.change_leases(node, {&wanted, 1}).value();
   }
@@ -39,7 +40,8 @@ TEST_F(SharedJournalConformance, ALeaseChangesHandsOnlyOnceItsHolderHasExpiredAn
   ASSERT_TRUE(one->heartbeat({"one"}, 0ms, {}));
   EXPECT_TRUE(acquire(*two, "two", 0).empty());
   EXPECT_GT(acquire(*two, "two", first.token).at(0).token, first.token);
-  EXPECT_EQ(one->commit({.changes = {{2, {.accepted = 1}}}, .held = {{0, 1, 2, "id"}}, .fences = {first}}).error().kind, core::ErrorKind::conflict);
+  EXPECT_EQ(one->commit({.changes = {{2, {.accepted = 1}}}, .held = {{0, 1, 2, "id"}}, .fences = {first}}).error().kind,
+            core::ErrorKind::conflict);
   EXPECT_EQ(two->load().value().cursors.at(0).counts.accepted, 1);
   EXPECT_TRUE(two->find_held("id").value().empty());
   EXPECT_EQ(two->heartbeat({"two"}, 1h, {}).value().nodes.size(), 2u);

@@ -38,7 +38,9 @@ export function mount(root, { go, ...first }) {
 
   /** @param {{status?: number, message: string}} [answer] */
   function failed(answer) {
-    if (answer?.status !== 401 && answer?.status !== 403) return notify(notice, answer && words.unreadable(answer.message));
+    if (answer?.status !== 401 && answer?.status !== 403) {
+      return notify(notice, answer && words.unreadable(answer.message));
+    }
     part?.leave();
     part = undefined;
     content.replaceChildren(signInCard(words.why, answer));

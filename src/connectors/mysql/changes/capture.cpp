@@ -22,7 +22,8 @@ Result<binlog::GtidSet> Capture::wait_until_executed(const binlog::GtidSet& tran
     FLEXI_TRY(auto executed, server.executed());
     if (executed.contains(transactions)) return executed;
     if (std::chrono::steady_clock::now() >= deadline || !intake.sleep(std::chrono::milliseconds(20)))
-      return changes_missed("the server lacks transactions that were read: it has been restored to an earlier state, or is a replica that is behind");
+      return changes_missed("the server lacks transactions that were read: it has been restored to an earlier state, "
+                            "or is a replica that is behind");
   }
 }
 
@@ -53,7 +54,8 @@ Result<Table> Capture::describe(const std::string& table) {
 
 Result<void> Capture::adopt(const std::string& table) {
   const auto described = describe(table);
-  if (!described) return described.error().kind == core::ErrorKind::not_found ? Result<void>(core::ok()) : described.error();
+  if (!described)
+    return described.error().kind == core::ErrorKind::not_found ? Result<void>(core::ok()) : described.error();
   auto& own = position.tables[table];
   own.define(TableDefinition::of(described.value(), own.definition()));
   own.state = State::following;
@@ -65,7 +67,9 @@ const std::string* Capture::followed(const binlog::TableName& name, const binlog
   if (server.normal(name.database) != server.normal(server.database())) return nullptr;
   auto found = position.tables.find(name.table);
   if (found == position.tables.end())
-    found = std::ranges::find(position.tables, server.normal(name.table), [this](auto& entry) { return server.normal(entry.first); });
+    found = std::ranges::find(position.tables, server.normal(name.table), [this](auto& entry) {
+      return server.normal(entry.first);
+    });
   return found != position.tables.end() && found->second.takes(transaction) ? &found->first : nullptr;
 }
 
@@ -78,7 +82,8 @@ void Capture::mark_missing(const binlog::TableName& name, const binlog::Gtid& tr
     if (options.snapshot) table.state = State::waiting;
   }
   const auto subject = named ? *named : "every table";
-  if (is_affected && options.snapshot) intake.report_notice("warning: " + subject + " needs a new snapshot, because " + reason);
+  if (is_affected && options.snapshot)
+    intake.report_notice("warning: " + subject + " needs a new snapshot, because " + reason);
   else if (is_affected) intake.report_lost(0, subject + " may lack changes, because " + reason);
   mark_dependents(name, transaction);
 }
@@ -114,7 +119,9 @@ void Capture::report_tables() {
     const auto state = position.tables.contains(name) ? position.tables.at(name).state : State::waiting;
     row.name = name;
     row.estimated_rows = estimated_rows;
-    row.state = state == State::following ? Shown::following : state == State::copying ? Shown::copying : Shown::waiting;
+    row.state = state == State::following ? Shown::following
+                : state == State::copying ? Shown::copying
+                                          : Shown::waiting;
   }
   for (const auto& [name, reason] : choice.refusals) report.push_back({.name = name, .state = Shown::failing});
   intake.report_tables(report);

@@ -3,7 +3,8 @@
 
 // What the snapshots and the log of one run share.
 //
-// Invariant: whenever the log lacks rows that have changed, their table is marked for a new snapshot in the checkpoint that passes them.
+// Invariant: whenever the log lacks rows that have changed, their table is marked for a new snapshot in the checkpoint
+// that passes them.
 
 #include <map>
 #include <set>

@@ -21,7 +21,9 @@ std::set<std::string> take_column_names(binlog::SqlCursor& sql) {
 
 }  // namespace
 
-Result<void> Cascades::add(Server& server, const std::string& table) { return follow(server, table, {.database = server.database(), .table = table}, nullptr); }
+Result<void> Cascades::add(Server& server, const std::string& table) {
+  return follow(server, table, {.database = server.database(), .table = table}, nullptr);
+}
 
 const Cascades::Dependents& Cascades::dependents(const binlog::TableName& parent) const {
   static const Dependents kNone;
@@ -36,7 +38,8 @@ Result<std::vector<Cascades::ForeignKey>> Cascades::foreign_keys(Server& server,
   const auto rows = server.connection().query("SHOW CREATE TABLE " + name);
   if (!rows && rows.error().kind == core::ErrorKind::not_found) return foreign_keys_[table];
   if (!rows && rows.error().kind == core::ErrorKind::permission_denied)
-    return core::invalid_argument("the user may not read the definition of " + name + ". To fix it: " + server.grant("SELECT ON " + name));
+    return core::invalid_argument("the user may not read the definition of " + name +
+                                  ". To fix it: " + server.grant("SELECT ON " + name));
   if (!rows) return rows.error();
   const auto tokens = binlog::tokenize(rows.value().at(0).at(1));
   auto& keys = foreign_keys_[table];
@@ -56,12 +59,16 @@ Result<std::vector<Cascades::ForeignKey>> Cascades::foreign_keys(Server& server,
   return keys;
 }
 
-Result<void> Cascades::follow(Server& server, const std::string& dependent, const binlog::TableName& table, const CascadeCause* cause) {
+Result<void> Cascades::follow(Server& server, const std::string& dependent, const binlog::TableName& table,
+                              const CascadeCause* cause) {
   FLEXI_TRY(const auto keys, foreign_keys(server, table));
   for (const auto& key : keys) {
     const bool deletes_matter = !cause || cause->on_delete;
-    const bool columns_matter = !cause || std::ranges::any_of(key.columns, [cause](auto& name) { return cause->updated_columns.contains(name); });
-    const bool on_delete = (key.on_delete == Action::cascade && deletes_matter) || (key.on_delete == Action::set && columns_matter);
+    const bool columns_matter = !cause || std::ranges::any_of(key.columns, [cause](auto& name) {
+      return cause->updated_columns.contains(name);
+    });
+    const bool on_delete =
+        (key.on_delete == Action::cascade && deletes_matter) || (key.on_delete == Action::set && columns_matter);
     const bool on_update = key.on_update != Action::none && columns_matter;
     if (!on_delete && !on_update) continue;
     auto& known = by_parent_[server.normal(key.parent)][dependent];

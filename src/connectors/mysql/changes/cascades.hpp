@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// InnoDB does not log the rows that ON DELETE and ON UPDATE actions change. This finds the logged changes that can cause such actions.
+// InnoDB does not log the rows that ON DELETE and ON UPDATE actions change. This finds the logged changes that can
+// cause such actions.
 
 #include <map>
 #include <set>
@@ -40,7 +41,8 @@ class Cascades {
 
   core::Result<std::vector<ForeignKey>> foreign_keys(Server& server, const binlog::TableName& table);
   /// @param cause the changes of `table` that matter; null: all
-  core::Result<void> follow(Server& server, const std::string& dependent, const binlog::TableName& table, const CascadeCause* cause);
+  core::Result<void> follow(Server& server, const std::string& dependent, const binlog::TableName& table,
+                            const CascadeCause* cause);
 
   std::map<binlog::TableName, std::vector<ForeignKey>> foreign_keys_;
   std::map<binlog::TableName, Dependents> by_parent_;

@@ -27,18 +27,23 @@ Result<void> check_not_restored(Capture& capture) {
   const auto& latest = capture.position.latest;
   FLEXI_TRY(const auto executed, capture.wait_until_executed(capture.position.executed));
   for (const auto& [name, table] : capture.position.tables)
-    if (!executed.contains(table.snapshot)) return changes_missed("the server has been restored to a state before the snapshot of " + name);
+    if (!executed.contains(table.snapshot))
+      return changes_missed("the server has been restored to a state before the snapshot of " + name);
   if (latest.commit_micros == 0) return core::ok();
   FLEXI_TRY(const auto found, read_landmark(capture.server, latest.gtid));
   // A MariaDB replica does not log the original time of a commit.
   const bool has_same_clock = !capture.server.is_mariadb() || latest.server_id == found.server_id;
-  if (found.commit_micros == 0 || (found.gtid == latest.gtid && (found.commit_micros == latest.commit_micros || !has_same_clock))) return core::ok();
-  return changes_missed("the server has been restored to an earlier state, and has used the GTID " + latest.gtid.str() + " again");
+  if (found.commit_micros == 0 ||
+      (found.gtid == latest.gtid && (found.commit_micros == latest.commit_micros || !has_same_clock)))
+    return core::ok();
+  return changes_missed("the server has been restored to an earlier state, and has used the GTID " + latest.gtid.str() +
+                        " again");
 }
 
 class ChangeSource final : public core::Source {
  public:
-  ChangeSource(Address address, Options options, bool peek) : address_(std::move(address)), options_(std::move(options)), peek_(peek) {}
+  ChangeSource(Address address, Options options, bool peek)
+      : address_(std::move(address)), options_(std::move(options)), peek_(peek) {}
 
   Result<void> run(core::Intake& intake) override {
     auto result = read(intake);
@@ -51,7 +56,8 @@ class ChangeSource final : public core::Source {
  private:
   Result<void> read(core::Intake& intake) {
     FLEXI_TRY(auto server, Server::open(address_, [&intake] { return intake.stopping(); }));
-    Capture capture{.intake = intake, .server = server, .options = options_, .selection = selection_, .progress = progress_};
+    Capture capture{
+        .intake = intake, .server = server, .options = options_, .selection = selection_, .progress = progress_};
     if (peek_) {
       FLEXI_TRY(capture.choice, readable_tables(server));
       return preview_tables(capture);
@@ -66,8 +72,9 @@ class ChangeSource final : public core::Source {
   Result<Position> load_position(const core::Intake& intake) const {
     const auto& login = address_.login;
     const auto checkpoint = intake.checkpoint();
-    auto position =
-        checkpoint.empty() ? Position{.origin = login.database + " on " + login.host + ":" + std::to_string(login.port)} : Position::parse(checkpoint);
+    auto position = checkpoint.empty()
+                        ? Position{.origin = login.database + " on " + login.host + ":" + std::to_string(login.port)}
+                        : Position::parse(checkpoint);
     if (!position) return changes_missed("its stored position is not a binary log position");
     // A mirror has not seen the definitions of a run without control events.
     if (!std::exchange(position->has_control_events, intake.needs_control_events()) && position->has_control_events)
@@ -111,10 +118,14 @@ class ChangeSource final : public core::Source {
 
 void Options::describe(runtime::OptionVisitor& v) {
   v.field("changes", changes,
-          "Tables or patterns with *, separated by commas, whose changes are read from the binary log; the address then ends with the database");
+          "Tables or patterns with *, separated by commas, whose changes are read from the binary log; the address "
+          "then ends with the database");
   v.field("exclude", exclude, "With changes: tables or patterns to leave out");
-  v.field("snapshot", snapshot, "With changes: begin with the rows that the tables have, and read a table again if the log lacks changes of it");
-  v.field("cascades", cascades, "With changes: what follows a foreign key's action, which the log omits", {.one_of = "snapshot, ignore"});
+  v.field(
+      "snapshot", snapshot,
+      "With changes: begin with the rows that the tables have, and read a table again if the log lacks changes of it");
+  v.field("cascades", cascades, "With changes: what follows a foreign key's action, which the log omits",
+          {.one_of = "snapshot, ignore"});
 }
 
 Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from) {
@@ -123,8 +134,11 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
               options.describe(v);
               options.zero_dates.describe(v);
             }));
-  if (!address.table.empty()) return from.wrong("the tables are named by the option alone: write mysql://user:password@host/database?changes=orders,customers");
-  return std::unique_ptr<core::Source>(std::make_unique<ChangeSource>(std::move(address), std::move(options), from.peek));
+  if (!address.table.empty())
+    return from.wrong(
+        "the tables are named by the option alone: write mysql://user:password@host/database?changes=orders,customers");
+  return std::unique_ptr<core::Source>(std::make_unique<ChangeSource>(std::move(address), std::move(options),
+                                                                      from.peek));
 }
 
 std::optional<std::string> describe_checkpoint(const std::string& checkpoint) {
@@ -137,7 +151,8 @@ std::optional<std::string> describe_checkpoint(const std::string& checkpoint) {
 
 Result<std::string> reset_table(const std::string& checkpoint, const std::string& table) {
   auto position = Position::parse(checkpoint);
-  if (!position || !position->tables.contains(table)) return core::not_found("the source has not read a table " + table + " (names are case-sensitive)");
+  if (!position || !position->tables.contains(table))
+    return core::not_found("the source has not read a table " + table + " (names are case-sensitive)");
   position->tables.at(table).state = TablePosition::State::waiting;
   return position->str();
 }

@@ -25,10 +25,17 @@ bool is_ascii(std::string_view text) {
 
 Result<const Charset*> Charsets::of_collation(std::uint64_t id) {
   if (const auto known = by_collation_.find(id); known != by_collation_.end()) return &known->second;
-  const std::string collations = connection_.is_mariadb() && connection_.server_version() >= 101000 ? "collation_character_set_applicability" : "collations";
-  FLEXI_TRY(const auto rows, connection_.query("SELECT character_set_name, maxlen FROM information_schema." + collations +
-                                               " JOIN information_schema.character_sets USING (character_set_name) WHERE id = " + std::to_string(id)));
-  if (rows.empty()) return core::invalid_argument("the binary log has the collation " + std::to_string(id) + ", which the server does not know");
+  const std::string collations =
+      connection_.is_mariadb() && connection_.server_version() >= 101000
+          ? "collation_character_set_applicability"
+          : "collations";
+  FLEXI_TRY(const auto rows,
+            connection_.query("SELECT character_set_name, maxlen FROM information_schema." + collations +
+                              " JOIN information_schema.character_sets USING (character_set_name) WHERE id = " +
+                              std::to_string(id)));
+  if (rows.empty())
+    return core::invalid_argument("the binary log has the collation " + std::to_string(id) +
+                                  ", which the server does not know");
   const auto& name = rows[0][0];
   Charset charset{.name = name,
                   .needs_conversion = name != "binary" && !name.starts_with("utf8"),
@@ -36,7 +43,8 @@ Result<const Charset*> Charsets::of_collation(std::uint64_t id) {
   if (charset.needs_conversion && rows[0][1] == "1") {
     std::string sql;
     for (int byte = 0; byte < 256; ++byte)
-      sql += (byte == 0 ? "SELECT IFNULL(" : ", IFNULL(") + conversion_sql(charset, std::string(1, static_cast<char>(byte))) + ", '?')";
+      sql += (byte == 0 ? "SELECT IFNULL(" : ", IFNULL(") +
+             conversion_sql(charset, std::string(1, static_cast<char>(byte))) + ", '?')";
     FLEXI_TRY(const auto converted, connection_.query(sql));
     charset.characters = converted.at(0);
   }
@@ -47,7 +55,8 @@ Result<void> Charsets::to_utf8(const Charset& charset, std::string& text) {
   if (!charset.needs_conversion || text.empty() || (charset.extends_ascii && is_ascii(text))) return core::ok();
   if (charset.characters.empty()) {
     FLEXI_TRY(auto rows, connection_.query("SELECT " + conversion_sql(charset, text)));
-    if (rows.at(0).at(0).empty()) return core::invalid_argument("the server cannot convert a value from " + charset.name);
+    if (rows.at(0).at(0).empty())
+      return core::invalid_argument("the server cannot convert a value from " + charset.name);
     text = std::move(rows[0][0]);
     return core::ok();
   }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The log has text in each column's own character set. The server defines the conversion, because iconv's tables differ from its own.
+// The log has text in each column's own character set. The server defines the conversion, because iconv's tables differ
+// from its own.
 
 #include <cstdint>
 #include <map>
@@ -16,7 +17,8 @@ struct Charset {
   std::string name;
   bool needs_conversion = false;
   bool extends_ascii = false;
-  std::vector<std::string> characters{};  ///< by byte; empty: some have several bytes, and the server converts each value
+  /// By byte; empty: some have several bytes, and the server converts each value.
+  std::vector<std::string> characters{};
 };
 
 /// Lifetime/threads: one thread; the connection outlives it

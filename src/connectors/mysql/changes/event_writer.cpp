@@ -11,7 +11,8 @@
 
 namespace flexi::connectors::mysql::changes {
 
-void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes) {
+void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row,
+                               const std::vector<std::size_t>& indexes) {
   char separator = '{';
   if (!row.empty())
     for (const auto i : indexes) {
@@ -29,13 +30,19 @@ void EventWriter::warn_once(const std::string& text) {
 
 RowLayout::RowLayout(const std::string& database, const Table& table)
     : table_name(table.name), columns(table.columns),
-      source(runtime::JsonWriter().begin_object().field("connector", kEngine).field("db", database).field("table", table.name).take()) {
+      source(runtime::JsonWriter()
+                 .begin_object()
+                 .field("connector", kEngine)
+                 .field("db", database)
+                 .field("table", table.name)
+                 .take()) {
   for (std::size_t i = 0; i < columns.size(); ++i) {
     quoted_names.push_back(runtime::JsonWriter().value(columns[i].name).take());
     all.push_back(i);
     if (columns[i].family == Family::json) json.push_back(i);
   }
-  for (const auto& name : table.key) key.push_back(static_cast<std::size_t>(std::ranges::find(columns, name, &Column::name) - columns.begin()));
+  for (const auto& name : table.key)
+    key.push_back(static_cast<std::size_t>(std::ranges::find(columns, name, &Column::name) - columns.begin()));
   if (std::ranges::count(key, columns.size()) > 0) key.clear();
 }
 
@@ -47,13 +54,16 @@ void EventWriter::begin_snapshot(const RowLayout& layout) {
 }
 
 void EventWriter::begin_transaction(const Landmark& transaction) {
-  stamp_.assign(R"(,"snapshot":false,"ts_ms":)").append(std::to_string(transaction.commit_micros / 1000)).append(R"(,"gtid":)");
+  stamp_.assign(R"(,"snapshot":false,"ts_ms":)")
+      .append(std::to_string(transaction.commit_micros / 1000))
+      .append(R"(,"gtid":)");
   runtime::append_json_string(stamp_, transaction.gtid.str());
   stamp_ += "}}";
 }
 
 bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
-  if (event.op == 'u' && std::ranges::any_of(layout.key, [&event](auto i) { return event.before[i] != event.after[i]; })) {
+  if (event.op == 'u' &&
+      std::ranges::any_of(layout.key, [&event](auto i) { return event.before[i] != event.after[i]; })) {
     add(layout, {.op = 'd', .before = event.before});
     return add(layout, {.op = 'c', .after = event.after});
   }
@@ -79,7 +89,8 @@ void EventWriter::append_json_nulls(std::string_view member, const RowLayout& la
 void EventWriter::add_control_event(tables::ControlEvent::Kind kind, const std::string& table) {
   position_.is_settled = kind == tables::ControlEvent::Kind::settled;
   if (!intake_.needs_control_events()) return;
-  tables::ControlEvent event{.kind = kind, .definition = {.engine = kEngine, .origin = position_.origin, .table = table}};
+  tables::ControlEvent event{.kind = kind,
+                             .definition = {.engine = kEngine, .origin = position_.origin, .table = table}};
   if (!table.empty()) {
     const auto& definition = position_.tables.at(table).definition();
     event.definition.columns = definition.columns;
@@ -90,8 +101,10 @@ void EventWriter::add_control_event(tables::ControlEvent::Kind kind, const std::
 
 bool EventWriter::add_record(const core::Record& record, std::string_view definition) {
   if (partition_.empty()) partition_ = "binlog " + std::to_string(position_.start_micros);
-  core::Origin origin{.partition = partition_, .sequence = ++position_.count, .schema = definition, .is_control = !definition.empty()};
-  if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(position_.count));
+  core::Origin origin{
+      .partition = partition_, .sequence = ++position_.count, .schema = definition, .is_control = !definition.empty()};
+  if (intake_.needs_dedup_keys())
+    origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(position_.count));
   return intake_.add(record, origin);
 }
 

@@ -19,7 +19,7 @@ struct RowLayout {
 
   std::string table_name;
   std::vector<Column> columns;
-  std::vector<std::string> quoted_names;  ///< as JSON
+  std::vector<std::string> quoted_names;    ///< as JSON
   std::vector<std::size_t> all, key, json;  ///< indexes of columns
   std::string source;                       ///< the start of the member "source"
 };
@@ -46,7 +46,8 @@ class EventWriter {
 
  private:
   bool add_record(const core::Record& record, std::string_view definition = {});
-  void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row, const std::vector<std::size_t>& indexes);
+  void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row,
+                    const std::vector<std::size_t>& indexes);
   void append_json_nulls(std::string_view member, const RowLayout& layout, std::span<const Cell> row);
 
   core::Intake& intake_;

@@ -15,7 +15,8 @@ namespace {
 
 class Follower {
  public:
-  explicit Follower(Capture& capture) : capture_(capture), position_(capture.position), intake_(capture.intake), transactions_(capture) {}
+  explicit Follower(Capture& capture)
+      : capture_(capture), position_(capture.position), intake_(capture.intake), transactions_(capture) {}
 
   Result<void> run() {
     while (!intake_.stopping()) {
@@ -34,7 +35,9 @@ class Follower {
   static constexpr int kPauseFactor = 4;
 
   bool needs_snapshots() const {
-    return std::ranges::any_of(capture_.choice.tables, [this](auto& entry) { return capture_.needs_snapshot(entry.first); });
+    return std::ranges::any_of(capture_.choice.tables, [this](auto& entry) {
+      return capture_.needs_snapshot(entry.first);
+    });
   }
 
   Result<void> take_snapshots() {
@@ -75,7 +78,9 @@ class Follower {
       const bool is_complete = has_reached_end && !needs_snapshots();
       if (has_reached_end && !is_complete && (intake_.is_draining() || now >= next_snapshot_)) return push();
       if (is_complete) settle();
-      FLEXI_TRY(reaches_end || position_.count != pushed_count_ || now >= pushed_at_ + kQuietCheckpointInterval ? push() : core::ok());
+      FLEXI_TRY(reaches_end || position_.count != pushed_count_ || now >= pushed_at_ + kQuietCheckpointInterval
+                    ? push()
+                    : core::ok());
       if (is_complete && (reaches_end || !stream.has_input())) intake_.report_caught_up();
     }
     return core::ok();

@@ -16,8 +16,8 @@ Result<LogStream> LogStream::open(const Server& server, const binlog::GtidSet& a
   const auto flags = at_end == AtEnd::stop ? kNonBlocking : 0;
   const auto replica_id = std::random_device()() | 1U << 31;  // the server disconnects a replica whose id is used again
 
-  std::string session =
-      "SET @master_binlog_checksum = 'CRC32', @source_binlog_checksum = 'CRC32', @master_heartbeat_period = 250000000, @source_heartbeat_period = 250000000";
+  std::string session = "SET @master_binlog_checksum = 'CRC32', @source_binlog_checksum = 'CRC32', "
+                        "@master_heartbeat_period = 250000000, @source_heartbeat_period = 250000000";
   std::string request;
   if (server.is_mariadb()) {
     session += ", @mariadb_slave_capability = 4, @slave_connect_state = " + literal(after.str());
@@ -45,7 +45,8 @@ Result<std::string_view> LogStream::next() {
   const auto packet = connection_->read_packet(kMaxSilence);
   if (packet) return packet.value().starts_with('\0') ? packet.value().substr(1) : std::string_view();
   if (connection_->error_number() != kCannotReadLog) return packet.error();
-  return changes_missed("the binary log was purged or cannot be read (the server says: " + packet.error().message + ")");
+  return changes_missed("the binary log was purged or cannot be read (the server says: " + packet.error().message +
+                        ")");
 }
 
 Result<Landmark> read_landmark(Server& server, const binlog::Gtid& gtid) {

@@ -20,7 +20,8 @@ Column column_without_definition(const LoggedColumn& logged) {
   constexpr std::array kTypeNames{"bigint",   "double",    "decimal", "year", "bit(64)", "date",     "time",
                                   "datetime", "timestamp", "enum",    "set",  "text",    "geometry", "json"};
   if (logged.type == LoggedColumn::Type::real && logged.size == 4) return Column::of(logged.name, "float");
-  if (logged.type == LoggedColumn::Type::string && logged.collation == binlog::kBinaryCollation) return Column::of(logged.name, "blob");
+  if (logged.type == LoggedColumn::Type::string && logged.collation == binlog::kBinaryCollation)
+    return Column::of(logged.name, "blob");
   return Column::of(logged.name, kTypeNames.at(static_cast<std::size_t>(logged.type)));
 }
 
@@ -33,7 +34,8 @@ bool is_logged_as(const Column& defined, Family logged, const Charset& charset) 
 /// Unlike inet_ntop(), MariaDB also abbreviates a single zero group.
 std::string address_text(const std::string& bytes) {
   char buffer[INET6_ADDRSTRLEN] = "";
-  if (bytes.size() == 4 || bytes.size() == 16) ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), buffer, sizeof buffer);
+  if (bytes.size() == 4 || bytes.size() == 16)
+    ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), buffer, sizeof buffer);
   std::string text = buffer;
   const auto zero = (":" + text + ":").find(":0:");
   if (zero == text.npos || text.find("::") != text.npos) return text;
@@ -50,10 +52,12 @@ Result<LoggedTable> LoggedTable::of(Capture& capture, const std::string& name, c
   for (std::size_t i = 0; i < map.columns.size(); ++i) {
     auto logged = map.columns[i];
     const auto* defined = definition.find(logged.name);
-    if (!defined && (logged.name.starts_with("DB_ROW_HASH_") || logged.name.starts_with("!hidden!"))) continue;  // parts of indexes
+    // Parts of indexes.
+    if (!defined && (logged.name.starts_with("DB_ROW_HASH_") || logged.name.starts_with("!hidden!"))) continue;
     FLEXI_TRY(const auto* charset, capture.charsets.of_collation(logged.collation));
     auto& column = table.columns.emplace_back(column_without_definition(logged));
-    if (auto known = defined ? Column::of(defined->name, defined->native_type) : Column(); defined && is_logged_as(known, column.family, *charset)) {
+    if (auto known = defined ? Column::of(defined->name, defined->native_type) : Column();
+        defined && is_logged_as(known, column.family, *charset)) {
       column = std::move(known);
       ++matches;
     }
@@ -71,7 +75,9 @@ Result<LoggedTable> LoggedTable::of(Capture& capture, const std::string& name, c
 }
 
 bool LoggedTable::is_complete_in(const binlog::RowReader& rows) const {
-  return std::ranges::all_of(fields_, [&rows](auto& field) { return !field.logged.name.empty() && rows.has_column(field.index); });
+  return std::ranges::all_of(fields_, [&rows](auto& field) {
+    return !field.logged.name.empty() && rows.has_column(field.index);
+  });
 }
 
 Result<std::span<const Cell>> LoggedTable::convert(Capture& capture, const binlog::RowImage& image, Row& row) const {
@@ -89,8 +95,10 @@ Result<std::span<const Cell>> LoggedTable::convert(Capture& capture, const binlo
     if (charset) {
       const auto question_marks = std::ranges::count(text, '?');
       FLEXI_TRY(capture.charsets.to_utf8(*charset, text));
-      if (std::ranges::count(text, '?') > question_marks) capture.writer.warn_once(lossy_text_warning(layout_.table_name, logged.name));
-    } else if (const auto& column = layout_.columns[i]; column.family == Family::text && logged.padded_size > 0 && logged.collation == binlog::kBinaryCollation) {
+      if (std::ranges::count(text, '?') > question_marks)
+        capture.writer.warn_once(lossy_text_warning(layout_.table_name, logged.name));
+    } else if (const auto& column = layout_.columns[i]; column.family == Family::text && logged.padded_size > 0 &&
+                                                        logged.collation == binlog::kBinaryCollation) {
       text = column.data_type == "uuid" ? binlog::uuid_text(text) : address_text(text);
     }
     row.cells[i] = text;

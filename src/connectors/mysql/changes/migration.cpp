@@ -9,24 +9,33 @@ namespace flexi::connectors::mysql::changes {
 namespace {
 
 bool keeps_values(const tables::Column& earlier, const tables::Column& later) {
-  const auto collation = [](const std::string& type) { return type.substr(std::min(type.rfind(" COLLATE "), type.size())); };
+  const auto collation = [](const std::string& type) {
+    return type.substr(std::min(type.rfind(" COLLATE "), type.size()));
+  };
   const auto from = binlog::DeclaredType::of(earlier.native_type), to = binlog::DeclaredType::of(later.native_type);
-  if (earlier.type != later.type || from.is_unsigned != to.is_unsigned || collation(earlier.native_type) != collation(later.native_type)) return false;
+  if (earlier.type != later.type || from.is_unsigned != to.is_unsigned ||
+      collation(earlier.native_type) != collation(later.native_type))
+    return false;
   if (later.is_required && !earlier.is_required) return false;  // a non-strict session replaces NULLs
   if (from.name != to.name) {
-    constexpr std::array kWidths{"tinyint", "smallint", "mediumint", "int", "bigint", "tinytext", "text", "mediumtext", "longtext"};
+    constexpr std::array kWidths{"tinyint",  "smallint", "mediumint",  "int",     "bigint",
+                                 "tinytext", "text",     "mediumtext", "longtext"};
     return std::find(std::ranges::find(kWidths, from.name), kWidths.end(), to.name) != kWidths.end();
   }
-  if (from.name == "enum" || from.name == "set") return std::ranges::mismatch(from.arguments, to.arguments).in1 == from.arguments.end();
-  return from == to || (from.name.starts_with("var") && Column::of({}, earlier.native_type).length <= Column::of({}, later.native_type).length);
+  if (from.name == "enum" || from.name == "set")
+    return std::ranges::mismatch(from.arguments, to.arguments).in1 == from.arguments.end();
+  return from == to || (from.name.starts_with("var") &&
+                        Column::of({}, earlier.native_type).length <= Column::of({}, later.native_type).length);
 }
 
-bool apply_edit(const binlog::ColumnEdit& edit, const TableDefinition& earlier, const TableDefinition& current, TableDefinition& result) {
+bool apply_edit(const binlog::ColumnEdit& edit, const TableDefinition& earlier, const TableDefinition& current,
+                TableDefinition& result) {
   const auto *former = earlier.find(edit.from), *declared = current.find(edit.to);
   if (!edit.from.empty() && !former) return edit.is_conditional;
   if (!former && edit.is_conditional && earlier.find(edit.to) && result.find(edit.to)) return true;
   const bool has_type = !edit.type.name.empty();
-  if (has_type && (edit.sets_values || !declared || binlog::DeclaredType::of(declared->native_type) != edit.type || declared->is_required != edit.is_required))
+  if (has_type && (edit.sets_values || !declared || binlog::DeclaredType::of(declared->native_type) != edit.type ||
+                   declared->is_required != edit.is_required))
     return false;
   if (former && (edit.to != former->name && std::ranges::count(earlier.key, former->name) > 0)) return false;
   if (former && has_type && !keeps_values(*former, *declared)) return false;
@@ -44,7 +53,8 @@ bool apply_edit(const binlog::ColumnEdit& edit, const TableDefinition& earlier, 
 
 }  // namespace
 
-std::optional<TableDefinition> migrate_in_place(const TableDefinition& earlier, const binlog::Statement& statement, const TableDefinition& current) {
+std::optional<TableDefinition> migrate_in_place(const TableDefinition& earlier, const binlog::Statement& statement,
+                                                const TableDefinition& current) {
   if (statement.changes_rows || (statement.changes_unique_keys && !earlier.has_primary_key)) return std::nullopt;
   auto result = earlier;
   for (const auto& edit : statement.edits)

@@ -26,7 +26,13 @@ binlog::GtidSet gtid_set_in(const json::value& text) {
 }
 
 void write_landmark(runtime::JsonWriter& out, const Landmark& mark) {
-  out.begin_array().value(mark.gtid.source).value(mark.gtid.number).value(mark.gtid.server).value(mark.commit_micros).value(mark.server_id).end_array();
+  out.begin_array()
+      .value(mark.gtid.source)
+      .value(mark.gtid.number)
+      .value(mark.gtid.server)
+      .value(mark.commit_micros)
+      .value(mark.server_id)
+      .end_array();
 }
 
 Landmark landmark_in(const json::value& list) {
@@ -71,24 +77,39 @@ TableDefinition TableDefinition::of(const Table& table, const TableDefinition& e
 
 const tables::Column* TableDefinition::find(std::string_view name) const {
   auto found = std::ranges::find(columns, name, &tables::Column::name);
-  if (found == columns.end()) found = std::ranges::find(columns, runtime::without_case(name), [](auto& column) { return runtime::without_case(column.name); });
+  if (found == columns.end())
+    found = std::ranges::find(columns, runtime::without_case(name), [](auto& column) {
+      return runtime::without_case(column.name);
+    });
   return found == columns.end() ? nullptr : &*found;
 }
 
 void TablePosition::define(TableDefinition definition) {
   json::array columns;
-  for (const auto& column : definition.columns) columns.emplace_back(json::array{column.number, column.name, column.native_type, column.is_required});
-  definition_json_ = json::serialize(json::object{
-      {"key", json::value_from(definition.key)}, {"primary", definition.has_primary_key}, {"last", definition.last_number}, {"columns", columns}});
+  for (const auto& column : definition.columns)
+    columns.emplace_back(json::array{column.number, column.name, column.native_type, column.is_required});
+  definition_json_ =
+      json::serialize(json::object{{"key", json::value_from(definition.key)},
+                                   {"primary", definition.has_primary_key},
+                                   {"last", definition.last_number},
+                                   {"columns", columns}});
   definition_ = std::move(definition);
 }
 
 std::string Position::str() const {
   runtime::JsonWriter out;
-  out.begin_object().field("gtids", executed.str()).field("start", start_micros).field("count", count).field("origin", origin);
+  out.begin_object()
+      .field("gtids", executed.str())
+      .field("start", start_micros)
+      .field("count", count)
+      .field("origin", origin);
   write_landmark(out.key("latest"), latest);
   write_landmark(out.key("partial"), partial);
-  out.field("ordinal", ordinal).field("control", has_control_events).field("settled", is_settled).key("tables").begin_object();
+  out.field("ordinal", ordinal)
+      .field("control", has_control_events)
+      .field("settled", is_settled)
+      .key("tables")
+      .begin_object();
   for (const auto& [name, table] : tables) {
     out.key(name).begin_array().value(static_cast<int>(table.state)).value(table.snapshot.str()).begin_array();
     for (const auto& value : table.last_key) out.value(value);
@@ -105,7 +126,9 @@ std::string Position::str() const {
 
 std::optional<Position> Position::parse(std::string_view checkpoint) try {
   const auto object = json::parse(checkpoint);
-  Position position{.executed = gtid_set_in(object.at("gtids")), .latest = landmark_in(object.at("latest")), .partial = landmark_in(object.at("partial"))};
+  Position position{.executed = gtid_set_in(object.at("gtids")),
+                    .latest = landmark_in(object.at("latest")),
+                    .partial = landmark_in(object.at("partial"))};
   read_member(object, "start", position.start_micros);
   read_member(object, "count", position.count);
   read_member(object, "origin", position.origin);
@@ -121,7 +144,8 @@ std::optional<Position> Position::parse(std::string_view checkpoint) try {
   }
   for (const auto& [id, list] : object.at("prepared").as_object()) {
     auto& names = position.prepared[id];
-    for (const auto& name : list.as_array()) names.insert({.database = name.at(0).as_string().c_str(), .table = name.at(1).as_string().c_str()});
+    for (const auto& name : list.as_array())
+      names.insert({.database = name.at(0).as_string().c_str(), .table = name.at(1).as_string().c_str()});
   }
   return position;
 } catch (const std::exception&) {

@@ -3,7 +3,8 @@
 
 // The checkpoint of a change source. Format: a JSON object; position.cpp names its members.
 //
-// Invariant: a table's definition is that of the position, or of the table's snapshot if that is later. The catalog may be ahead of both.
+// Invariant: a table's definition is that of the position, or of the table's snapshot if that is later. The catalog may
+// be ahead of both.
 
 #include <cstdint>
 #include <map>
@@ -42,10 +43,12 @@ class TablePosition {
   };
 
   State state = State::waiting;
-  binlog::GtidSet snapshot{};           ///< the transactions that its snapshot includes; empty once the position has passed them
+  binlog::GtidSet snapshot{};  ///< the transactions that its snapshot includes; empty once the position has passed them
   std::vector<std::string> last_key{};  ///< while copying, as SQL literals
 
-  bool takes(const binlog::Gtid& transaction) const { return state <= State::outdated && !snapshot.contains(transaction); }
+  bool takes(const binlog::Gtid& transaction) const {
+    return state <= State::outdated && !snapshot.contains(transaction);
+  }
   const TableDefinition& definition() const { return definition_; }
   const std::string& definition_json() const { return definition_json_; }
   void define(TableDefinition definition);

@@ -15,7 +15,8 @@ Result<binlog::GtidSet> mariadb_snapshot_gtids(Connection& connection) {
   FLEXI_TRY(const auto end, connection.query("SHOW MASTER STATUS"));
   FLEXI_TRY(const auto place, connection.query("SHOW STATUS LIKE 'binlog_snapshot_%'"));
   if (end.at(0).at(0) == place.at(0).at(1) && end.at(0).at(1) == place.at(1).at(1)) return current;
-  auto found = select_gtids(connection, "BINLOG_GTID_POS(" + literal(place.at(0).at(1)) + ", " + literal(place.at(1).at(1)) + ")");
+  auto found = select_gtids(connection,
+                            "BINLOG_GTID_POS(" + literal(place.at(0).at(1)) + ", " + literal(place.at(1).at(1)) + ")");
   if (!found && !connection.is_broken()) found.error().message += ". To fix it: FLUSH BINARY LOGS";
   return found;
 }
@@ -25,7 +26,8 @@ Result<binlog::GtidSet> mariadb_snapshot_gtids(Connection& connection) {
 Result<std::unique_ptr<Connection>> ReadView::connect() const {
   FLEXI_TRY(auto connection, capture_.server.connect());
   FLEXI_TRY(connection->execute("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
-  FLEXI_TRY(connection->execute(connection->is_mariadb() ? "SET max_statement_time = 0" : "SET max_execution_time = 0"));
+  FLEXI_TRY(connection->execute(connection->is_mariadb() ? "SET max_statement_time = 0"
+                                                         : "SET max_execution_time = 0"));
   return connection;
 }
 
@@ -41,7 +43,8 @@ Result<void> ReadView::open(const Table& table) {
   if (connection_->is_mariadb()) {
     FLEXI_TRY(included_, mariadb_snapshot_gtids(*connection_));
   }
-  if (!included_.contains(required)) return core::unavailable("the server has not yet committed all that it has logged");
+  if (!included_.contains(required))
+    return core::unavailable("the server has not yet committed all that it has logged");
   return connection_->execute("SAVEPOINT unlocked");
 }
 
@@ -84,9 +87,11 @@ Result<void> ReadView::lock(const std::string& table) {
   FLEXI_TRY(lock_holder_->execute("SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, autocommit = 0"));
   auto locked = lock_holder_->execute("LOCK TABLES " + quoted_name(table) + " READ");
   // Overlapping writers starve a read lock.
-  if (!locked && lock_holder_->error_number() == kLockWaitTimeout) locked = lock_holder_->execute("LOCK TABLES " + quoted_name(table) + " WRITE");
+  if (!locked && lock_holder_->error_number() == kLockWaitTimeout)
+    locked = lock_holder_->execute("LOCK TABLES " + quoted_name(table) + " WRITE");
   if (locked) return core::ok();
-  const auto remedy = ". To fix it: " + capture_.server.grant("LOCK TABLES ON " + quoted_name(capture_.server.database()) + ".*");
+  const auto remedy =
+      ". To fix it: " + capture_.server.grant("LOCK TABLES ON " + quoted_name(capture_.server.database()) + ".*");
   return core::unavailable("the snapshot of " + table + " waits for a lock (" + locked.error().message + ")" +
                            (locked.error().kind == core::ErrorKind::permission_denied ? remedy : ""));
 }

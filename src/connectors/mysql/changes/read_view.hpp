@@ -10,8 +10,8 @@ namespace flexi::connectors::mysql::changes {
 
 /// A transaction that sees exactly a known set of transactions, among them all that the source has read.
 ///
-/// MariaDB reports that set. MySQL does not, so its view must begin while nothing commits; failing that, it holds for one table, which is locked
-/// for that instant. A table without transactions stays locked until the next is opened.
+/// MariaDB reports that set. MySQL does not, so its view must begin while nothing commits; failing that, it holds for
+/// one table, which is locked for that instant. A table without transactions stays locked until the next is opened.
 class ReadView {
  public:
   explicit ReadView(Capture& capture) : capture_(capture) {}

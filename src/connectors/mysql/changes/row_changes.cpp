@@ -17,7 +17,8 @@ void RowChanges::limit_memory() {
 
 Result<void> RowChanges::parse_map(MappedTable& table) const {
   if (!table.map.columns.empty()) return core::ok();
-  FLEXI_TRY(table.map, binlog::TableMap::parse(table.body, capture_.server.is_mariadb() ? binlog::Flavor::mariadb : binlog::Flavor::mysql));
+  FLEXI_TRY(table.map, binlog::TableMap::parse(table.body, capture_.server.is_mariadb() ? binlog::Flavor::mariadb
+                                                                                        : binlog::Flavor::mysql));
   return core::ok();
 }
 
@@ -25,7 +26,8 @@ Result<void> RowChanges::add(const Event& event, const Landmark& transaction, st
   constexpr std::uint64_t kNoTable = 0xffff'ffff'ffff;  // of an event that only ends a statement
   auto& table = tables_[event.table_id];
   if (event.kind == Event::Kind::table_map) {
-    if (table.body != event.body) table = {.body = std::string(event.body), .name = capture_.server.normal(binlog::TableMap::name_in(event.body))};
+    if (table.body != event.body)
+      table = {.body = std::string(event.body), .name = capture_.server.normal(binlog::TableMap::name_in(event.body))};
     return core::ok();
   }
   if (table.body.empty() && event.table_id != kNoTable) return binlog::damaged("table id");
@@ -44,12 +46,17 @@ Result<void> RowChanges::add(const Event& event, const Landmark& transaction, st
   const binlog::RowReader rows(table.map, event);
   if (!logged.is_complete_in(rows)) {
     capture_.mark_missing(table.name, transaction.gtid,
-                          "a session logged incomplete rows (see its binlog_row_image and binlog_row_value_options, and binlog_row_metadata)");
+                          "a session logged incomplete rows (see its binlog_row_image and binlog_row_value_options, "
+                          "and binlog_row_metadata)");
   } else if (!logged.matches_definition() && capture_.options.snapshot) {
     capture_.mark_missing(table.name, transaction.gtid, "its logged columns differ from its known definition");
   } else {
     const auto earlier_count = capture_.position.count;
-    FLEXI_TRY(add_rows(logged, rows, event.kind == Event::Kind::insert ? 'c' : event.kind == Event::Kind::update ? 'u' : 'd', transaction, number << 32));
+    FLEXI_TRY(add_rows(logged, rows,
+                       event.kind == Event::Kind::insert   ? 'c'
+                       : event.kind == Event::Kind::update ? 'u'
+                                                           : 'd',
+                       transaction, number << 32));
     capture_.progress[*name].changes += capture_.position.count - earlier_count;
   }
   return core::ok();
@@ -61,7 +68,9 @@ Result<bool> RowChanges::causes(const CascadeCause& cause, MappedTable& table, c
     if (!parse_map(table)) return true;
     const auto& columns = table.map.columns;
     const auto index =
-        static_cast<std::size_t>(std::ranges::find(columns, name, [](auto& column) { return runtime::without_case(column.name); }) - columns.begin());
+        static_cast<std::size_t>(std::ranges::find(columns, name,
+                                                   [](auto& column) { return runtime::without_case(column.name); }) -
+                                 columns.begin());
     binlog::RowReader rows(table.map, event);
     if (index == columns.size() || !rows.has_column(index)) return true;
     for (bool has_row = true; has_row;) {
@@ -72,7 +81,8 @@ Result<bool> RowChanges::causes(const CascadeCause& cause, MappedTable& table, c
   return false;
 }
 
-Result<void> RowChanges::add_rows(const LoggedTable& table, binlog::RowReader rows, char op, const Landmark& transaction, std::uint64_t ordinal) {
+Result<void> RowChanges::add_rows(const LoggedTable& table, binlog::RowReader rows, char op,
+                                  const Landmark& transaction, std::uint64_t ordinal) {
   auto& position = capture_.position;
   position.partial = transaction;
   for (;;) {

@@ -32,7 +32,8 @@ class RowChanges {
 
   core::Result<bool> causes(const CascadeCause& cause, MappedTable& table, const binlog::Event& event);
   core::Result<void> parse_map(MappedTable& table) const;
-  core::Result<void> add_rows(const LoggedTable& table, binlog::RowReader rows, char op, const Landmark& transaction, std::uint64_t ordinal);
+  core::Result<void> add_rows(const LoggedTable& table, binlog::RowReader rows, char op, const Landmark& transaction,
+                              std::uint64_t ordinal);
 
   Capture& capture_;
   std::map<std::uint64_t, MappedTable> tables_;

@@ -16,7 +16,8 @@ Result<void> migrate_table(Capture& capture, const std::string& name, const Stat
   auto& own = capture.position.tables.at(name);
   const auto current = capture.describe(name);
   if (!current && current.error().kind != core::ErrorKind::not_found) return current.error();
-  if (auto migrated = migrate_in_place(own.definition(), statement, current ? TableDefinition::of(current.value(), {}) : TableDefinition())) {
+  if (auto migrated = migrate_in_place(own.definition(), statement,
+                                       current ? TableDefinition::of(current.value(), {}) : TableDefinition())) {
     if (*migrated == own.definition()) return core::ok();
     own.define(std::move(*migrated));
     capture.writer.add_control_event(tables::ControlEvent::Kind::alter, name);
@@ -33,7 +34,8 @@ Result<void> migrate_table(Capture& capture, const std::string& name, const Stat
 Result<void> refresh_choice(Capture& capture, const Statement& statement, const binlog::Gtid& transaction) {
   const auto& server = capture.server;
   const auto matters = [&](auto& name) {
-    return server.normal(name.database) == server.normal(server.database()) || !capture.choice.cascades.dependents(server.normal(name)).empty();
+    return server.normal(name.database) == server.normal(server.database()) ||
+           !capture.choice.cascades.dependents(server.normal(name)).empty();
   };
   if (statement.kind == Statement::Kind::truncate || capture.in_choice.contains(transaction)) return core::ok();
   if (statement.kind != Statement::Kind::grant && std::ranges::none_of(statement.tables, matters)) return core::ok();
@@ -47,7 +49,8 @@ Result<void> refresh_choice(Capture& capture, const Statement& statement, const 
 
 Result<void> follow_schema_change(Capture& capture, Statement statement, const binlog::Gtid& transaction) {
   if (statement.kind == Statement::Kind::drop_database) {
-    for (const auto& [name, table] : capture.position.tables) statement.tables.push_back({.database = statement.name, .table = name});
+    for (const auto& [name, table] : capture.position.tables)
+      statement.tables.push_back({.database = statement.name, .table = name});
     statement.changes_rows = true;
   }
   FLEXI_TRY(refresh_choice(capture, statement, transaction));

@@ -29,14 +29,17 @@ Result<Server> Server::open(const Address& address, std::function<bool()> interr
 std::string Server::normal(const std::string& name) const { return ignores_case_ ? runtime::without_case(name) : name; }
 
 Result<std::vector<std::string>> Server::problems() {
-  FLEXI_TRY(const auto rows, connection_->query("SHOW GLOBAL VARIABLES WHERE variable_name REGEXP '^(binlog|log|gtid)_'"));
+  FLEXI_TRY(const auto rows,
+            connection_->query("SHOW GLOBAL VARIABLES WHERE variable_name REGEXP '^(binlog|log|gtid)_'"));
   std::map<std::string, std::string> settings;
   for (const auto& row : rows) settings[row[0]] = row[1];
-  if (!settings.contains("binlog_row_metadata")) return std::vector<std::string>{"changes require MySQL 8.0, MariaDB 10.5, or later"};
+  if (!settings.contains("binlog_row_metadata"))
+    return std::vector<std::string>{"changes require MySQL 8.0, MariaDB 10.5, or later"};
 
   std::vector<std::string> found;
   const auto require_at_start = [&](const std::string& name, const std::string& options) {
-    if (settings.contains(name) && settings[name] != "ON") found.push_back(name + " is " + settings[name] + ": restart the server with " + options);
+    if (settings.contains(name) && settings[name] != "ON")
+      found.push_back(name + " is " + settings[name] + ": restart the server with " + options);
   };
   require_at_start("log_bin", "--log-bin=binlog");
   require_at_start("gtid_mode", "--gtid-mode=ON --enforce-gtid-consistency=ON");
@@ -48,33 +51,46 @@ Result<std::vector<std::string>> Server::problems() {
   }
   std::string assignments;
   for (const auto& [name, value] :
-       {std::pair("binlog_format", "ROW"), {"binlog_row_image", "FULL"}, {"binlog_row_metadata", "FULL"}, {"binlog_row_value_options", ""}})
+       {std::pair("binlog_format", "ROW"),
+        {"binlog_row_image", "FULL"},
+        {"binlog_row_metadata", "FULL"},
+        {"binlog_row_value_options", ""}})
     if (settings[name] != value)
-      assignments += (assignments.empty() ? "" : ", ") + std::string(is_mariadb() ? "GLOBAL " : "PERSIST ") + name + " = " + literal(value);
+      assignments += (assignments.empty() ? "" : ", ") + std::string(is_mariadb() ? "GLOBAL " : "PERSIST ") + name +
+                     " = " + literal(value);
   if (!assignments.empty())
     found.push_back(std::string("the binary log needs other settings, which apply to new connections") +
-                    (is_mariadb() ? " and belong in the server's option file too" : "") + ". To fix it: SET " + assignments);
+                    (is_mariadb() ? " and belong in the server's option file too" : "") + ". To fix it: SET " +
+                    assignments);
   return found;
 }
 
 Result<std::string> Server::access_problem() {
   const auto refused = [this](const core::Error& error) -> Result<std::string> {
-    if (error.kind != core::ErrorKind::permission_denied && error.kind != core::ErrorKind::unauthenticated) return error;
+    if (error.kind != core::ErrorKind::permission_denied && error.kind != core::ErrorKind::unauthenticated)
+      return error;
     return "the user may not read the binary log. To fix it: " + grant("REPLICATION SLAVE, REPLICATION CLIENT ON *.*");
   };
-  const auto status = connection_->query(is_mariadb() || connection_->server_version() < 80200 ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS");
+  const auto status =
+      connection_->query(is_mariadb() || connection_->server_version() < 80200 ? "SHOW MASTER STATUS"
+                                                                               : "SHOW BINARY LOG STATUS");
   if (!status) return refused(status.error());
   const auto& row = status.value().at(0);
-  const auto lists_database = [this](const std::string& list) { return std::ranges::count(runtime::parse_list(normal(list)), normal(database())) > 0; };
+  const auto lists_database = [this](const std::string& list) {
+    return std::ranges::count(runtime::parse_list(normal(list)), normal(database())) > 0;
+  };
   if (row.at(2).empty() ? lists_database(row.at(3)) : !lists_database(row.at(2)))
-    return "the binary log leaves out " + database() + ": restart the server without --binlog-do-db and --binlog-ignore-db";
+    return "the binary log leaves out " + database() +
+           ": restart the server without --binlog-do-db and --binlog-ignore-db";
   FLEXI_TRY(const auto end, executed());
   FLEXI_TRY(auto stream, LogStream::open(*this, end, LogStream::AtEnd::stop));
   const auto first = stream.next();
   return first ? std::string() : refused(first.error());
 }
 
-Result<binlog::GtidSet> Server::executed() { return select_gtids(*connection_, is_mariadb() ? "@@gtid_binlog_pos" : "@@global.gtid_executed"); }
+Result<binlog::GtidSet> Server::executed() {
+  return select_gtids(*connection_, is_mariadb() ? "@@gtid_binlog_pos" : "@@global.gtid_executed");
+}
 
 Result<binlog::GtidSet> select_gtids(Connection& connection, const std::string& expression) {
   FLEXI_TRY(const auto rows, connection.query("SELECT COALESCE(" + expression + ", 'NULL')", LogStream::kMaxSilence));
@@ -84,8 +100,8 @@ Result<binlog::GtidSet> select_gtids(Connection& connection, const std::string& 
 }
 
 core::Error changes_missed(const std::string& cause) {
-  return core::invalid_argument(cause + ", so changes are missing. To begin again with a snapshot, use --restart or `flexiconnect sources reset`; "
-                                        "first empty any mirror that lacks create=yes");
+  return core::invalid_argument(cause + ", so changes are missing. To begin again with a snapshot, use --restart or "
+                                        "`flexiconnect sources reset`; first empty any mirror that lacks create=yes");
 }
 
 }  // namespace flexi::connectors::mysql::changes

@@ -28,7 +28,9 @@ class Server {
   const std::string& database() const { return address_->login.database; }
   /// A table's or database's name, equal for all spellings that the server takes as the same.
   std::string normal(const std::string& name) const;
-  binlog::TableName normal(const binlog::TableName& name) const { return {.database = normal(name.database), .table = normal(name.table)}; }
+  binlog::TableName normal(const binlog::TableName& name) const {
+    return {.database = normal(name.database), .table = normal(name.table)};
+  }
   /// @param privileges "SELECT ON db.t"
   std::string grant(const std::string& privileges) const { return "GRANT " + privileges + " TO " + account_; }
 

@@ -16,13 +16,17 @@ namespace {
 
 constexpr std::chrono::minutes kSnapshotSilence{30};
 
-/// Whether the primary key sorts as it compares with its literals. Another character set may not survive the conversion.
+/// Whether the primary key sorts as it compares with its literals. Another character set may not survive the
+/// conversion.
 bool has_ordered_key(const Table& table) {
-  if (table.unique_keys.empty() || table.unique_keys.front().name != "PRIMARY" || table.unique_keys.front().is_partial) return false;
+  if (table.unique_keys.empty() || table.unique_keys.front().name != "PRIMARY" || table.unique_keys.front().is_partial)
+    return false;
   return std::ranges::all_of(table.key, [&table](auto& name) {
     const auto& column = *table.find(name);
-    if (column.data_type.ends_with("char")) return column.length <= 255 && (column.charset.starts_with("utf8") || column.charset == "latin1");
-    return column.family == Family::integer || column.family == Family::decimal || (column.data_type.ends_with("binary") && column.length <= 255);
+    if (column.data_type.ends_with("char"))
+      return column.length <= 255 && (column.charset.starts_with("utf8") || column.charset == "latin1");
+    return column.family == Family::integer || column.family == Family::decimal ||
+           (column.data_type.ends_with("binary") && column.length <= 255);
   });
 }
 
@@ -30,7 +34,9 @@ bool has_ordered_key(const Table& table) {
 std::string after_key(std::span<const std::string> key, std::span<const std::string> literals) {
   const auto name = quoted_name(key.front());
   const auto greater = name + " > " + literals.front();
-  return key.size() == 1 ? greater : greater + " OR " + name + " = " + literals.front() + " AND (" + after_key(key.subspan(1), literals.subspan(1)) + ")";
+  return key.size() == 1 ? greater
+                         : greater + " OR " + name + " = " + literals.front() + " AND (" +
+                               after_key(key.subspan(1), literals.subspan(1)) + ")";
 }
 
 Result<void> copy_table(Capture& capture, Connection& connection, const Table& table, const binlog::GtidSet& included) {
@@ -40,7 +46,8 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   const RowLayout layout(capture.server.database(), table);
   auto definition = TableDefinition::of(table, own.definition());
   // It keeps its earlier GTID set, so the changes since then are applied to both parts.
-  const bool resumes = own.state == Capture::State::copying && is_ordered && !own.last_key.empty() && definition == own.definition();
+  const bool resumes =
+      own.state == Capture::State::copying && is_ordered && !own.last_key.empty() && definition == own.definition();
   capture.intake.report_notice((resumes ? "resuming the snapshot of " : "reading a snapshot of ") + table.name);
   capture.intake.report_connected();
   capture.writer.begin_snapshot(layout);
@@ -56,7 +63,8 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   Result<void> pushed = core::ok();
   const auto add_row = [&](std::span<const Cell> row) {
     ++copied_rows;
-    if (row.size() > table.columns.size() && row.back()) capture.writer.warn_once(lossy_text_warning(table.name, row.back().value_or("")));
+    if (row.size() > table.columns.size() && row.back())
+      capture.writer.warn_once(lossy_text_warning(table.name, row.back().value_or("")));
     if (capture.writer.add(layout, {.after = row})) return true;
     own.last_key.clear();
     if (is_ordered)
@@ -65,9 +73,11 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
     pushed = capture.push();
     return pushed.has_value();
   };
-  const auto range = (resumes ? " WHERE " + after_key(table.key, own.last_key) : "") + (is_ordered ? " ORDER BY " + quoted_names(table.key) : "");
+  const auto range = (resumes ? " WHERE " + after_key(table.key, own.last_key) : "") +
+                     (is_ordered ? " ORDER BY " + quoted_names(table.key) : "");
   const auto selected = select_list(table.columns) + select_lossy_column(table.columns);
-  FLEXI_TRY(connection.stream("SELECT " + selected + " FROM " + quoted_name(table.name) + range, add_row, kSnapshotSilence));
+  FLEXI_TRY(connection.stream("SELECT " + selected + " FROM " + quoted_name(table.name) + range, add_row,
+                              kSnapshotSilence));
   FLEXI_TRY(pushed);
   own.state = Capture::State::following;
   own.last_key.clear();
@@ -90,9 +100,12 @@ struct PlannedTable {
 /// Locks it against migrations. @return whether the view shows it as planned
 Result<bool> pin_table(Connection& connection, const PlannedTable& planned) {
   constexpr unsigned kDefinitionChanged = 1412;
-  const auto read =
-      connection.execute("SELECT " + select_list(planned.table.columns) + " FROM " + quoted_name(planned.table.name) + " LIMIT 1", kSnapshotSilence);
-  if (!read && (connection.error_number() == kDefinitionChanged || read.error().kind == core::ErrorKind::invalid_argument)) return false;
+  const auto read = connection.execute("SELECT " + select_list(planned.table.columns) + " FROM " +
+                                           quoted_name(planned.table.name) + " LIMIT 1",
+                                       kSnapshotSilence);
+  if (!read &&
+      (connection.error_number() == kDefinitionChanged || read.error().kind == core::ErrorKind::invalid_argument))
+    return false;
   FLEXI_TRY(read);
   FLEXI_TRY(const auto statement, read_create_statement(connection, planned.table.name));
   return statement == planned.create_statement;

@@ -11,9 +11,11 @@ using core::Result;
 
 Result<TableChoice> TableChoice::of(Server& server, const tables::Selection& selection) {
   constexpr std::array kEngines{"InnoDB", "MyISAM", "Aria", "MEMORY", "ARCHIVE", "CSV"};
-  FLEXI_TRY(const auto rows, server.connection().query("SELECT table_name, table_type, engine, table_rows FROM information_schema.tables "
-                                                       "WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')",
-                                                       std::chrono::minutes(1)));
+  FLEXI_TRY(const auto rows,
+            server.connection()
+                .query("SELECT table_name, table_type, engine, table_rows FROM information_schema.tables WHERE "
+                       "table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')",
+                       std::chrono::minutes(1)));
   TableChoice choice;
   for (const auto& row : rows) {
     const auto &name = row[0], &type = row[1], &engine = row[2];
@@ -21,14 +23,16 @@ Result<TableChoice> TableChoice::of(Server& server, const tables::Selection& sel
     const auto added = choice.cascades.add(server, name);
     if (!added && added.error().kind != core::ErrorKind::invalid_argument) return added.error();
     if (!added) choice.refusals[name] = added.error().message;
-    else if (type != "BASE TABLE") choice.refusals[name] = name + " is system-versioned, so the binary log mixes its rows with their history";
+    else if (type != "BASE TABLE")
+      choice.refusals[name] = name + " is system-versioned, so the binary log mixes its rows with their history";
     else if (!engine.empty() && std::ranges::count(kEngines, engine) == 0)
       choice.refusals[name] = name + " has the engine " + engine + ", whose changes may not be logged";
     else choice.tables[name] = std::strtoull(row[3].c_str(), nullptr, 10);
   }
   for (const auto& name : selection.included())
     if (!tables::Selection::is_pattern(name) && !selection.excludes("", name) && !choice.tables.contains(name))
-      choice.refusals.try_emplace(name, "there is no table " + name + " (names are case-sensitive), or the user has no privilege on it");
+      choice.refusals.try_emplace(name, "there is no table " + name +
+                                            " (names are case-sensitive), or the user has no privilege on it");
   return choice;
 }
 
@@ -47,7 +51,8 @@ SELECT 'routines', GROUP_CONCAT(routine_name SEPARATOR ', ') FROM information_sc
   std::vector<std::string> lines;
   for (const auto& row : rows)
     if (!row[1].empty()) lines.push_back(row[0] + ": " + row[1]);
-  lines.emplace_back("secondary indexes, constraints, defaults, AUTO_INCREMENT, partitions, events, grants and comments");
+  lines.emplace_back(
+      "secondary indexes, constraints, defaults, AUTO_INCREMENT, partitions, events, grants and comments");
   return lines;
 }
 

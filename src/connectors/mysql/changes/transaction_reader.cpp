@@ -23,7 +23,8 @@ constexpr const char* kLostXaRows = "an XA transaction was too large, or was pre
 Result<void> TransactionReader::handle(const Event& event) {
   if (event.kind == Event::Kind::begin) return begin(event);
   if (event.kind == Event::Kind::incident) {
-    capture_.mark_missing({}, is_open_ ? transaction_.gtid : binlog::Gtid(), "the server reports that it could not log a change");
+    capture_.mark_missing({}, is_open_ ? transaction_.gtid : binlog::Gtid(),
+                          "the server reports that it could not log a change");
     return is_open_ && is_standalone_ ? commit() : core::ok();
   }
   if (!is_open_) return binlog::damaged("event outside a transaction");
@@ -37,9 +38,11 @@ Result<void> TransactionReader::handle(const Event& event) {
 
 Result<void> TransactionReader::begin(const Event& event) {
   auto& position = capture_.position;
-  if (position.executed.contains(event.gtid)) return changes_missed("the GTID " + event.gtid.str() + " is out of order (gtid_strict_mode=ON prevents that)");
+  if (position.executed.contains(event.gtid))
+    return changes_missed("the GTID " + event.gtid.str() + " is out of order (gtid_strict_mode=ON prevents that)");
   transaction_ = {.gtid = event.gtid, .commit_micros = event.commit_micros, .server_id = capture_.server.id()};
-  // Another server may order transactions and divide their rows differently. A transaction without an end was cut off by a crash.
+  // Another server may order transactions and divide their rows differently. A transaction without an end was cut off
+  // by a crash.
   if (position.ordinal != 0 && position.partial != transaction_) {
     capture_.mark_missing({}, {}, "the server has failed or changed in the middle of a transaction");
     position.ordinal = 0;
@@ -81,7 +84,9 @@ Result<void> TransactionReader::handle_statement(const Event& event) {
   if (event.collation != 0 && !is_ascii(text)) {
     FLEXI_TRY(const auto* charset, capture_.charsets.of_collation(event.collation));
     // A binary literal prevents the conversion.
-    if (auto converted = capture_.charsets.to_utf8(*charset, text); !converted && converted.error().kind != core::ErrorKind::invalid_argument) return converted;
+    if (auto converted = capture_.charsets.to_utf8(*charset, text);
+        !converted && converted.error().kind != core::ErrorKind::invalid_argument)
+      return converted;
   }
   const auto statement = Statement::parse(text, event.database, event.sql_mode);
   switch (statement.kind) {
@@ -107,11 +112,17 @@ Result<void> TransactionReader::handle_statement(const Event& event) {
 void TransactionReader::note_statement_write(const Event& event, const std::string& text) {
   const auto& server = capture_.server;
   const auto normal_text = server.normal(text), default_database = server.normal(std::string(event.database));
-  const auto concerns = [&](const std::string& database) { return default_database == database || normal_text.find(database) != std::string::npos; };
+  const auto concerns = [&](const std::string& database) {
+    return default_database == database || normal_text.find(database) != std::string::npos;
+  };
   if (!concerns(server.normal(server.database())) &&
-      std::ranges::none_of(capture_.choice.cascades.by_parent(), [&](auto& entry) { return concerns(entry.first.database); })) {
-    if (default_database != "mysql" && normal_text.find(" mysql.") == std::string::npos)  // hosted servers log their heartbeats there
-      capture_.writer.warn_once("a session in another database logged a statement instead of its rows (see its binlog_format). If it wrote to " +
+      std::ranges::none_of(capture_.choice.cascades.by_parent(), [&](auto& entry) {
+        return concerns(entry.first.database);
+      })) {
+    // Hosted servers log their heartbeats there.
+    if (default_database != "mysql" && normal_text.find(" mysql.") == std::string::npos)
+      capture_.writer.warn_once("a session in another database logged a statement instead of its rows (see its "
+                                "binlog_format). If it wrote to " +
                                 server.database() + " through a trigger, view or function, those changes are missing");
     return;
   }
@@ -148,7 +159,8 @@ Result<void> TransactionReader::commit() {
   auto& position = capture_.position;
   position.executed.add(gtid);
   position.ordinal = 0;
-  if (gtid.source != position.latest.gtid.source || gtid.number > position.latest.gtid.number) position.latest = transaction_;
+  if (gtid.source != position.latest.gtid.source || gtid.number > position.latest.gtid.number)
+    position.latest = transaction_;
   is_open_ = false;
   return core::ok();
 }

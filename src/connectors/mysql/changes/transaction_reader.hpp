@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The log also has rows that are rolled back later: those of prepared XA transactions, and some after a savepoint. Rows are therefore held until
-// their commit. A large ordinary transaction is passed on in parts, and a large XA transaction is replaced by snapshots of its tables.
+// The log also has rows that are rolled back later: those of prepared XA transactions, and some after a savepoint. Rows
+// are therefore held until their commit. A large ordinary transaction is passed on in parts, and a large XA transaction
+// is replaced by snapshots of its tables.
 
 #include <cstdint>
 #include <map>

@@ -23,7 +23,10 @@ namespace {
 /// MariaDB's InnoDB lists tables by their file names.
 std::string as_file_name(std::string_view name) {
   std::string encoded;
-  for (const char c : name) encoded += std::isalnum(static_cast<unsigned char>(c)) || c == '_' ? std::string(1, c) : "@00" + runtime::to_hex(std::string(1, c));
+  for (const char c : name)
+    encoded += std::isalnum(static_cast<unsigned char>(c)) || c == '_'
+                   ? std::string(1, c)
+                   : "@00" + runtime::to_hex(std::string(1, c));
   return encoded;
 }
 
@@ -36,7 +39,8 @@ class IntegerCursorReader {
   Result<void> run() {
     while (!intake_.stopping()) {
       FLEXI_TRY(scanner_.borrow_connection());
-      FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));  // one snapshot for the gaps and the new rows
+      // One snapshot for the gaps and the new rows.
+      FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
       FLEXI_TRY(scanner_.begin());
       FLEXI_TRY(check_for_restart());
       FLEXI_TRY(const bool has_more, read_page());
@@ -68,7 +72,8 @@ class IntegerCursorReader {
   /// @param gaps their highest numbers
   std::string within(std::span<const std::int64_t> gaps) const {
     std::string sql = "false";
-    for (const auto to : gaps) sql += " OR " + column_ + " BETWEEN " + std::to_string(position_.gaps.at(to).from) + " AND " + std::to_string(to);
+    for (const auto to : gaps)
+      sql += " OR " + column_ + " BETWEEN " + std::to_string(position_.gaps.at(to).from) + " AND " + std::to_string(to);
     return sql;
   }
 
@@ -77,14 +82,15 @@ class IntegerCursorReader {
     std::vector<std::int64_t> filled;
     while (!gaps.empty()) {
       const auto part = gaps.first(std::min(gaps.size(), kGapsPerQuery));
-      FLEXI_TRY(const auto first, scanner_.query("SELECT " + column_ + " FROM " + scanner_.from() + " WHERE " + within(part) + " ORDER BY 1 LIMIT " +
-                                                 std::to_string(kGapsPerQuery)));
+      FLEXI_TRY(const auto first, scanner_.query("SELECT " + column_ + " FROM " + scanner_.from() + " WHERE " +
+                                                 within(part) + " ORDER BY 1 LIMIT " + std::to_string(kGapsPerQuery)));
       auto checked = part.begin();
       for (const auto& row : first) {
         checked = std::lower_bound(checked, part.end() - 1, std::strtoll(row[0].c_str(), nullptr, 10));
         if (filled.empty() || filled.back() != *checked) filled.push_back(*checked);
       }
-      gaps = gaps.subspan(first.size() < kGapsPerQuery ? part.size() : static_cast<std::size_t>(checked - part.begin()) + 1);
+      gaps = gaps.subspan(first.size() < kGapsPerQuery ? part.size()
+                                                       : static_cast<std::size_t>(checked - part.begin()) + 1);
     }
     return filled;
   }
@@ -96,8 +102,10 @@ class IntegerCursorReader {
     FLEXI_TRY(gaps, find_filled(gaps));
     const bool has_more_gaps = gaps.size() > kGapsPerQuery;
     // Reading the last row again shows whether its number is repeated.
-    const auto condition = has_more_gaps ? within(std::span(gaps).first(kGapsPerQuery))
-                                         : column_ + " >= " + std::to_string(position_.last) + " OR " + column_ + " IS NULL OR " + within(gaps);
+    const auto condition =
+        has_more_gaps
+            ? within(std::span(gaps).first(kGapsPerQuery))
+            : column_ + " >= " + std::to_string(position_.last) + " OR " + column_ + " IS NULL OR " + within(gaps);
     const auto partition = "rows " + std::to_string(position_.restarts);
     std::size_t count = 0;
     std::optional<std::int64_t> previous;
@@ -107,7 +115,9 @@ class IntegerCursorReader {
       if (!problem.empty()) return;
       const auto text = scanner_.row().back().value_or("NULL");
       std::int64_t number = 0;
-      if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc() || number == NumberPosition().last) problem = text;
+      if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc() ||
+          number == NumberPosition().last)
+        problem = text;
       else if (std::exchange(previous, number) == number) problem = std::string(text) + " in several rows";
       else if (position_.take(number)) add_row(partition, number);
     }));
@@ -142,36 +152,46 @@ class IntegerCursorReader {
   /// TRUNCATE changes it, but so does OPTIMIZE. Empty: the user lacks the PROCESS privilege.
   Result<std::string> innodb_id() {
     const auto &database = scanner_.options().address.login.database, &table = scanner_.table().name;
-    const auto found = scanner_.query(std::string("SELECT min(table_id) FROM information_schema.") +
-                                      (scanner_.is_mariadb() ? "innodb_sys_tables" : "innodb_tables") + " WHERE substring_index(name, '#', 1) IN (" +
-                                      literal(database + "/" + table) + ", " + literal(as_file_name(database) + "/" + as_file_name(table)) + ")");
+    const auto found =
+        scanner_.query(std::string("SELECT min(table_id) FROM information_schema.") +
+                       (scanner_.is_mariadb() ? "innodb_sys_tables" : "innodb_tables") +
+                       " WHERE substring_index(name, '#', 1) IN (" + literal(database + "/" + table) + ", " +
+                       literal(as_file_name(database) + "/" + as_file_name(table)) + ")");
     if (!found && found.error().kind != core::ErrorKind::permission_denied) return found.error();
     return found ? found.value().at(0)[0] : "";
   }
 
-  /// The numbers have begun again if the counter is behind, or if a new table of the same columns has another row under the last number.
+  /// The numbers have begun again if the counter is behind, or if a new table of the same columns has another row under
+  /// the last number.
   Result<void> check_for_restart() {
     const auto& table = scanner_.table();
     std::uint64_t hash = 0;
-    FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.last), {column_}, 1, [&] { hash = scanner_.row_hash(); }));
+    FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.last), {column_}, 1, [&] {
+      hash = scanner_.row_hash();
+    }));
     const bool has_changed = std::exchange(position_.last_hash, hash) != hash;
-    FLEXI_TRY(const auto status, scanner_.query("SELECT max(auto_increment), max(create_time) FROM information_schema.tables WHERE table_schema = DATABASE() "
-                                                "AND table_name = " +
-                                                literal(table.name)));
+    FLEXI_TRY(const auto status,
+              scanner_.query("SELECT max(auto_increment), max(create_time) FROM information_schema.tables WHERE "
+                             "table_schema = DATABASE() AND table_name = " +
+                             literal(table.name)));
     const auto next = std::strtoll(status.at(0)[0].c_str(), nullptr, 10);
     const bool has_counter = table.find(name_) && table.find(name_)->is_auto_increment && next > 0;
     const bool is_behind = hash == 0 && has_counter && next <= position_.last;
-    if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval) return core::ok();
+    if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval)
+      return core::ok();
     checked_at_ = Clock::now();
     FLEXI_TRY(const auto id, innodb_id());
-    const auto columns = runtime::murmur64(table.schema().str()), storage = runtime::murmur64(status.at(0)[1] + " " + id);
-    const bool is_altered = std::exchange(position_.columns, columns) != columns, is_rebuilt = std::exchange(position_.storage, storage) != storage;
+    const auto columns = runtime::murmur64(table.schema().str()),
+               storage = runtime::murmur64(status.at(0)[1] + " " + id);
+    const bool is_altered = std::exchange(position_.columns, columns) != columns,
+               is_rebuilt = std::exchange(position_.storage, storage) != storage;
     if (!position_.has_rows()) return core::ok();
     FLEXI_TRY(const bool is_emptied, hash == 0 && is_rebuilt ? has_no_earlier_row() : false);
     if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
       warnings_.forget();
-      intake_.report_notice("warning: " + scanner_.name() + ": the table was truncated, replaced or restored, so all its rows are read");
+      intake_.report_notice("warning: " + scanner_.name() +
+                            ": the table was truncated, replaced or restored, so all its rows are read");
     } else if (hash != 0 && has_changed) {
       warnings_.row_changed(position_.last, hash);
     } else if (hash != 0 && is_rebuilt) {
@@ -186,14 +206,16 @@ class IntegerCursorReader {
 
   /// Then starting again repeats nothing.
   Result<bool> has_no_earlier_row() {
-    FLEXI_TRY(const auto rows, scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ + " <= " + std::to_string(position_.last) + " LIMIT 1"));
+    FLEXI_TRY(const auto rows, scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ +
+                                              " <= " + std::to_string(position_.last) + " LIMIT 1"));
     return rows.empty();
   }
 
   /// Numbers that begin again without their counter look like a delete of the newest rows.
   Result<void> check_highest_number() {
     const auto last = std::to_string(position_.last);
-    FLEXI_TRY(const auto is_lower, scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
+    FLEXI_TRY(const auto is_lower,
+              scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
     if (is_lower.at(0)[0] == "1") warnings_.row_gone(position_.last);
     return core::ok();
   }

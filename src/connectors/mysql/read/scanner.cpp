@@ -19,16 +19,19 @@ namespace {
 /// The servers use no index for a comparison of tuples.
 std::string condition_after(std::span<const std::string> order, std::span<const std::string> last, bool is_complete) {
   if (last.size() == 1) return order[0] + (is_complete ? " > " : " >= ") + last[0];
-  return "(" + order[0] + " > " + last[0] + " OR " + order[0] + " = " + last[0] + " AND " + condition_after(order.subspan(1), last.subspan(1), is_complete) +
-         ")";
+  return "(" + order[0] + " > " + last[0] + " OR " + order[0] + " = " + last[0] + " AND " +
+         condition_after(order.subspan(1), last.subspan(1), is_complete) + ")";
 }
 
-Result<std::unique_ptr<Connection>> open_read_session(const Address& address, const std::function<bool()>& interrupted) {
+Result<std::unique_ptr<Connection>> open_read_session(const Address& address,
+                                                      const std::function<bool()>& interrupted) {
   FLEXI_TRY(auto connection, address.connect(interrupted));
   FLEXI_TRY(connection->execute("SET SESSION TRANSACTION READ ONLY"));
   // MySQL sorts whole JSON values, and allocates the buffer as needed.
   const std::string limits =
-      connection->is_mariadb() ? "max_statement_time = 0" : "max_execution_time = 0, information_schema_stats_expiry = 0, sort_buffer_size = 134217728";
+      connection->is_mariadb()
+          ? "max_statement_time = 0"
+          : "max_execution_time = 0, information_schema_stats_expiry = 0, sort_buffer_size = 134217728";
   FLEXI_TRY(connection->execute("SET max_sort_length = 12288, group_concat_max_len = 1073741824, " + limits));
   return connection;
 }
@@ -46,16 +49,19 @@ Result<void> Scanner::connect(std::function<bool()> interrupted) {
   const auto& login = options_.address.login;
   pool_ = std::make_unique<Pool>(Pool::Options{
       .name = name(),
-      .login = quoted_names(std::vector{login.host, std::to_string(login.port), login.user, login.password, login.database, login.sslmode, login.sslrootcert,
-                                        login.sslcert, login.sslkey}),
+      .login = quoted_names(std::vector{login.host, std::to_string(login.port), login.user, login.password,
+                                        login.database, login.sslmode, login.sslrootcert, login.sslcert, login.sslkey}),
       .interrupted = interrupted_,
-      .connect = [this](const auto& is_interrupted) { return run(open_read_session(options_.address, is_interrupted)); },
+      .connect =
+          [this](const auto& is_interrupted) { return run(open_read_session(options_.address, is_interrupted)); },
       .identify = [this](Connection& connection) { return run(server_instance(connection)); }});
   FLEXI_TRY(borrow_connection());
   // Without a LIMIT, a derived table loses its order. A second one is a syntax error.
   const auto limited = options_.query + "\nLIMIT 18446744073709551614";
-  const bool adds_limit = !options_.query.empty() && (options_.cursor.empty() || options_.cursor == "none") && connection_->columns_of(limited);
-  from_ = options_.query.empty() ? quoted_name(options_.address.table) : "(" + (adds_limit ? limited : options_.query) + "\n) AS t";
+  const bool adds_limit = !options_.query.empty() && (options_.cursor.empty() || options_.cursor == "none") &&
+                          connection_->columns_of(limited);
+  from_ = options_.query.empty() ? quoted_name(options_.address.table)
+                                 : "(" + (adds_limit ? limited : options_.query) + "\n) AS t";
   if (!options_.query.empty()) {
     FLEXI_TRY(query_lossy_column_, run(select_lossy_column(*connection_, from_)));
   }
@@ -65,17 +71,20 @@ Result<void> Scanner::connect(std::function<bool()> interrupted) {
 Result<Table> Scanner::describe() {
   if (options_.query.empty()) {
     auto found = connection_->execute("SELECT 1 FROM " + from_ + " LIMIT 0");
-    if (!found && found.error().kind == core::ErrorKind::not_found) found.error().message += suggest_table(*connection_, options_.address.table);
+    if (!found && found.error().kind == core::ErrorKind::not_found)
+      found.error().message += suggest_table(*connection_, options_.address.table);
     FLEXI_TRY(found);
     return describe_table(*connection_, options_.address.table);
   }
   auto columns = connection_->columns_of(options_.query);
   if (!columns && connection_->is_broken()) return columns.error();
   if (!columns || columns.value().empty())
-    return core::invalid_argument((columns ? "it has no columns" : columns.error().message) + " (query must be one SELECT; write & as %26, and % as %25)");
+    return core::invalid_argument((columns ? "it has no columns" : columns.error().message) +
+                                  " (query must be one SELECT; write & as %26, and % as %25)");
   Table table;
   for (auto& [name, type, collation_id] : columns.value()) {
-    if (table.find(name)) return core::invalid_argument("the query has two columns named " + quoted_name(name) + ": rename one with AS");
+    if (table.find(name))
+      return core::invalid_argument("the query has two columns named " + quoted_name(name) + ": rename one with AS");
     table.columns.push_back(Column::of(name, type));
   }
   return table;
@@ -89,11 +98,14 @@ Result<void> Scanner::begin() {
   schema_.clear();
   if (options_.payload.empty()) return core::ok();
   payload_ = table_.find(options_.payload);
-  if (!payload_) return core::invalid_argument(name() + ": the option payload names the column " + quoted_name(options_.payload) + ", which is missing");
+  if (!payload_)
+    return core::invalid_argument(name() + ": the option payload names the column " + quoted_name(options_.payload) +
+                                  ", which is missing");
   return core::ok();
 }
 
-Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) {
+Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit,
+                           const std::function<void()>& on_row) {
   std::string ordered;
   for (const auto& each : order) ordered += ", " + each;
   const auto lossy = options_.query.empty() ? select_lossy_column(table_.columns) : query_lossy_column_;
@@ -101,7 +113,8 @@ Result<void> Scanner::scan(const std::string& condition, const Order& order, std
   if (!order.empty()) sql += " ORDER BY" + ordered.substr(1);
   if (limit > 0) sql += " LIMIT " + std::to_string(limit);
   const auto is_plain = [](const Column& column) { return select_expression(column) == quoted_name(column.name); };
-  if (!options_.query.empty() && order.empty() && lossy.empty() && std::ranges::all_of(table_.columns, is_plain)) sql = options_.query;
+  if (!options_.query.empty() && order.empty() && lossy.empty() && std::ranges::all_of(table_.columns, is_plain))
+    sql = options_.query;
   const auto handle = [&](std::span<const Cell> row) {
     const auto size = table_.columns.size() + order.size();
     if (row.size() != size + (lossy.empty() ? 0 : 1) || interrupted_()) return false;
@@ -115,7 +128,8 @@ Result<void> Scanner::scan(const std::string& condition, const Order& order, std
   return core::ok();
 }
 
-Result<void> Scanner::resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) {
+Result<void> Scanner::resume(tables::ScanPosition& position, std::string condition, const Order& order,
+                             const std::function<void()>& on_row) {
   if (!position.last.empty()) condition += " AND " + condition_after(order, position.last, position.is_complete);
   std::vector<Column> types(order.size());
   for (std::size_t i = 0; i < order.size(); ++i)
@@ -124,7 +138,8 @@ Result<void> Scanner::resume(tables::ScanPosition& position, std::string conditi
   std::vector<std::string> current(order.size());
   std::uint64_t equal_rows = 0;
   return scan(condition, order, 0, [&] {
-    for (std::size_t i = 0; i < order.size(); ++i) current[i] = cell_literal(types[i], row_[table_.columns.size() + i].value_or(""));
+    for (std::size_t i = 0; i < order.size(); ++i)
+      current[i] = cell_literal(types[i], row_[table_.columns.size() + i].value_or(""));
     if (position.advance(equal_rows, current)) on_row();
   });
 }
@@ -145,18 +160,21 @@ void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
 bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence) {
   const auto dedup_key = intake.needs_dedup_keys() ? std::string(partition) + " " + std::to_string(sequence) : "";
   core::Origin origin{.partition = partition, .sequence = sequence, .dedup_key = dedup_key};
-  if (lossy_column_ && invalid_columns_.emplace(*lossy_column_).second) intake.report_notice("warning: " + lossy_text_warning(name(), *lossy_column_));
+  if (lossy_column_ && invalid_columns_.emplace(*lossy_column_).second)
+    intake.report_notice("warning: " + lossy_text_warning(name(), *lossy_column_));
   if (payload_) return add_payload(intake, origin);
   json_.clear();
   for (const auto* column : format_.append(json_, row_))
-    if (invalid_columns_.insert(column->name).second) intake.report_notice("warning: " + invalid_text_warning(name(), *column));
+    if (invalid_columns_.insert(column->name).second)
+      intake.report_notice("warning: " + invalid_text_warning(name(), *column));
   origin.schema = schema_of_row();
   return intake.add({.value = json_}, origin);
 }
 
 bool Scanner::add_payload(core::Intake& intake, const core::Origin& origin) {
   const auto cell = row_[static_cast<std::size_t>(payload_ - table_.columns.data())];
-  if (!cell || payload_->family == Family::bytes || cell->find("$message") == cell->npos) return intake.add({.value = cell}, origin);
+  if (!cell || payload_->family == Family::bytes || cell->find("$message") == cell->npos)
+    return intake.add({.value = cell}, origin);
   const auto content = drivers::wire::content_of(core::Json{std::string(*cell)});
   std::string headers;
   return intake.add(content ? drivers::wire::view_of(content.value(), headers) : core::Record{.value = cell}, origin);
@@ -178,7 +196,9 @@ Scanner::Order Scanner::key_order() const {
   if (!table_.is_unique(table_.key)) return order;
   for (const auto& name : table_.key) {
     const auto& column = *table_.find(name);
-    if (column.data_type == "enum" || column.data_type == "set" || select_expression(column) != quoted_name(column.name)) return {};
+    if (column.data_type == "enum" || column.data_type == "set" ||
+        select_expression(column) != quoted_name(column.name))
+      return {};
     order.push_back(quoted_name(column.name));
   }
   return order;

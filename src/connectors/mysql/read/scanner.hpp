@@ -32,8 +32,10 @@ class Scanner final : public tables::RowScan {
   core::Result<void> end() { return run(connection_->execute("COMMIT")); }
   core::Result<drivers::mysql::Rows> query(const std::string& sql) { return run(connection_->query(sql, kSilence)); }
 
-  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) override;
-  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) override;
+  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit,
+                          const std::function<void()>& on_row) override;
+  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order,
+                            const std::function<void()>& on_row) override;
   std::uint64_t row_hash() const override;
   void add_row(core::Intake& intake, tables::ScanPosition& position) override;
   /// During `on_row`: the columns, and then the order's values.
@@ -69,8 +71,8 @@ class Scanner final : public tables::RowScan {
   RowJson format_{{}};
   std::set<std::string> invalid_columns_;  ///< that have been reported
   std::span<const Cell> row_;
-  std::string query_lossy_column_;  ///< select_lossy_column() of the query
-  Cell lossy_column_;  ///< of `row_`
+  std::string query_lossy_column_;                ///< select_lossy_column() of the query
+  Cell lossy_column_;                             ///< of `row_`
   std::vector<tables::NativeObject> json_nulls_;  ///< those in `schema_`
   std::string from_, schema_, json_;
 };

@@ -37,14 +37,17 @@ class TableSource final : public core::Source {
     if (options_.cursor == "none") return none;
     const auto name = options_.cursor.empty() ? "id" : options_.cursor;
     const auto* column = table.find(name);
-    const bool is_integer = column && column->family == Family::integer && options_.query.empty() && !tables::ScanPosition::parse(checkpoint);
+    const bool is_integer = column && column->family == Family::integer && options_.query.empty() &&
+                            !tables::ScanPosition::parse(checkpoint);
     if (is_integer) return column;
     if (!NumberPosition::parse(checkpoint)) {
       if (options_.cursor.empty()) return none;
       if (column && (column->family == Family::datetime || column->family == Family::timestamp)) return column;
     }
-    return core::invalid_argument(options_.address.name + ": the column " + quoted_name(name) + " is " + (column ? column->declared : "missing") +
-                                  ": ?cursor= must name a DATETIME or TIMESTAMP column, or an integer column of a table or view. After a change, restart");
+    return core::invalid_argument(options_.address.name + ": the column " + quoted_name(name) + " is " +
+                                  (column ? column->declared : "missing") +
+                                  ": ?cursor= must name a DATETIME or TIMESTAMP column, or an integer column of a "
+                                  "table or view. After a change, restart");
   }
 
   Result<void> read(core::Intake& intake) {
@@ -54,12 +57,17 @@ class TableSource final : public core::Source {
     FLEXI_TRY(const auto* cursor, choose_cursor(scanner.table(), intake.checkpoint()));
     if (cursor) {
       FLEXI_TRY(scanner.end());
-      return cursor->family == Family::integer ? follow_integer_cursor(scanner, cursor->name, intake) : follow_time_cursor(scanner, cursor->name, intake);
+      return cursor->family == Family::integer ? follow_integer_cursor(scanner, cursor->name, intake)
+                                               : follow_time_cursor(scanner, cursor->name, intake);
     }
     if (options_.cursor.empty() && options_.query.empty())
-      intake.report_notice("warning: " + scanner.name() + " has no integer column id, so it is read once. Add ?cursor=COLUMN to follow it, or ?cursor=none");
+      intake.report_notice(
+          "warning: " + scanner.name() +
+          " has no integer column id, so it is read once. Add ?cursor=COLUMN to follow it, or ?cursor=none");
     return tables::read_all(scanner, intake, scanner.name(), [&scanner] {
-      return tables::SingleRead{.order = scanner.key_order(), .identity = scanner.order_identity(), .estimated_rows = scanner.table().estimated_rows};
+      return tables::SingleRead{.order = scanner.key_order(),
+                                .identity = scanner.order_identity(),
+                                .estimated_rows = scanner.table().estimated_rows};
     });
   }
 

@@ -14,7 +14,8 @@ namespace {
 class TimeCursorReader {
  public:
   TimeCursorReader(Scanner& scanner, const std::string& column, core::Intake& intake)
-      : scanner_(scanner), intake_(intake), column_(quoted_name(column)), has_zone_(scanner.table().find(column)->family == Family::timestamp),
+      : scanner_(scanner), intake_(intake), column_(quoted_name(column)),
+        has_zone_(scanner.table().find(column)->family == Family::timestamp),
         position_(tables::ScanPosition::parse(intake.checkpoint()).value_or(tables::ScanPosition())) {}
 
   Result<void> run() {
@@ -43,24 +44,31 @@ class TimeCursorReader {
 
   void warn(const std::string& text) { intake_.report_notice("warning: " + scanner_.name() + ": " + text); }
 
-  /// innodb_trx is a cache that is refreshed only after 100 ms without a reader, so it counts only if it shows this very statement.
+  /// innodb_trx is a cache that is refreshed only after 100 ms without a reader, so it counts only if it shows this
+  /// very statement.
   Result<void> find_oldest_transaction() {
     if (Clock::now() < next_check_) return core::ok();
     // Varies, so that two sources do not keep asking at the same moment.
-    next_check_ = Clock::now() + kTransactionCheckInterval + Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
+    next_check_ = Clock::now() + kTransactionCheckInterval +
+                  Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
     FLEXI_TRY(const auto now, scanner_.query("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF')"));
     if (now.at(0)[1] == "1" && !std::exchange(has_warned_of_replica_, true))
-      warn("the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time: read the primary, or use ?changes=");
+      warn("the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time: read "
+           "the primary, or use ?changes=");
     FLEXI_TRY(scanner_.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
     FLEXI_TRY(scanner_.query("START TRANSACTION WITH CONSISTENT SNAPSHOT"));
-    const auto age = scanner_.query("SELECT timestampdiff(SECOND, min(trx_started), max(IF(trx_mysql_thread_id = connection_id() AND instr(trx_query, " +
-                                    literal(now.at(0)[0]) +
-                                    "), trx_started, NULL))) FROM information_schema.innodb_trx WHERE trx_mysql_thread_id = "
-                                    "connection_id() OR trx_rows_modified > 0 OR (trx_query IS NOT NULL AND NOT trx_is_read_only)");
+    const auto age =
+        scanner_.query("SELECT timestampdiff(SECOND, min(trx_started), max(IF(trx_mysql_thread_id = connection_id() "
+                       "AND instr(trx_query, " +
+                       literal(now.at(0)[0]) +
+                       "), trx_started, NULL))) FROM information_schema.innodb_trx WHERE trx_mysql_thread_id = "
+                       "connection_id() OR trx_rows_modified > 0 OR (trx_query IS NOT NULL AND NOT trx_is_read_only)");
     if (!age && age.error().kind != core::ErrorKind::permission_denied) return age.error();
-    if (!age && oldest_seconds_ == 0) warn("without the PROCESS privilege, a row is missed if it commits more than `lag` after its time");
+    if (!age && oldest_seconds_ == 0)
+      warn("without the PROCESS privilege, a row is missed if it commits more than `lag` after its time");
     if (const auto seconds = age ? age.value().at(0)[0] : "0"; !seconds.empty())
-      oldest_seconds_ = std::strtoll(now.at(0)[0].c_str(), nullptr, 10) - std::strtoll(seconds.c_str(), nullptr, 10) - 1;
+      oldest_seconds_ =
+          std::strtoll(now.at(0)[0].c_str(), nullptr, 10) - std::strtoll(seconds.c_str(), nullptr, 10) - 1;
     return scanner_.end();
   }
 
@@ -68,11 +76,13 @@ class TimeCursorReader {
     auto order = scanner_.key_order();
     if (order.empty()) {
       std::string cells;
-      for (const auto& column : scanner_.table().columns) cells += ", quote(CAST(" + select_expression(column) + " AS BINARY))";
+      for (const auto& column : scanner_.table().columns)
+        cells += ", quote(CAST(" + select_expression(column) + " AS BINARY))";
       order.push_back("sha2(concat_ws(','" + cells + "), 256)");
     }
     order.insert(order.begin(), column_);
-    if (const auto identity = scanner_.order_identity(); std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
+    if (const auto identity = scanner_.order_identity();
+        std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
       position_.last.resize(1);
       warn("its columns have changed, so the rows of " + position_.last.front() + " are read again");
     }
@@ -82,16 +92,21 @@ class TimeCursorReader {
   /// @return an SQL literal
   Result<std::string> find_horizon() {
     // IS NULL would also match the zero date.
-    FLEXI_TRY(const auto nulls, scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ + " <=> NULL LIMIT 1"));
+    FLEXI_TRY(const auto nulls,
+              scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ + " <=> NULL LIMIT 1"));
     if (!nulls.empty())
-      return core::invalid_argument(scanner_.name() + ": the cursor " + column_ + " is NULL in some rows, which would never be read. Set it there, or use a " +
+      return core::invalid_argument(scanner_.name() + ": the cursor " + column_ +
+                                    " is NULL in some rows, which would never be read. Set it there, or use a " +
                                     "?query= that selects coalesce(" + column_ + ", …) as its cursor");
     auto sql = "from_unixtime(" + std::to_string(oldest_seconds_) + ")";
     if (!has_zone_) sql = "convert_tz(" + sql + ", '+00:00', @@global.time_zone)";
-    // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a current clock.
+    // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a
+    // current clock.
     if (!scanner_.table().storage_engine.empty() && position_.ahead.size() <= kMaxIdleRowsAhead)
       sql = "least(" + sql + ", (SELECT max(" + column_ + ") FROM " + scanner_.from() + "))";
-    FLEXI_TRY(const auto found, scanner_.query("SELECT " + sql + " - INTERVAL " + std::to_string(scanner_.options().lag.count() * 1'000) + " MICROSECOND"));
+    FLEXI_TRY(const auto found,
+              scanner_.query("SELECT " + sql + " - INTERVAL " + std::to_string(scanner_.options().lag.count() * 1'000) +
+                             " MICROSECOND"));
     const auto horizon = literal(std::max<std::string>(found.at(0)[0], "1970-01-01 00:00:01"));
     return position_.last.empty() ? horizon : std::max(horizon, position_.last.front());
   }
@@ -103,8 +118,8 @@ class TimeCursorReader {
     }
     const bool is_late = Clock::now() - caught_up_at_ > scanner_.options().lag + kWaitWorthReporting;
     if (!std::exchange(was_late_, is_late) && is_late)
-      warn("more than 2,000 rows are too recent to be final, and wait until their time has passed and older transactions have ended (see "
-           "information_schema.innodb_trx)");
+      warn("more than 2,000 rows are too recent to be final, and wait until their time has passed and older "
+           "transactions have ended (see information_schema.innodb_trx)");
   }
 
   Scanner& scanner_;
@@ -119,6 +134,8 @@ class TimeCursorReader {
 
 }  // namespace
 
-Result<void> follow_time_cursor(Scanner& scanner, const std::string& column, core::Intake& intake) { return TimeCursorReader(scanner, column, intake).run(); }
+Result<void> follow_time_cursor(Scanner& scanner, const std::string& column, core::Intake& intake) {
+  return TimeCursorReader(scanner, column, intake).run();
+}
 
 }  // namespace flexi::connectors::mysql

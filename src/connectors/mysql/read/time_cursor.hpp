@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Polls rows by a time column. The horizon of tables::read_by_time() is the start of the oldest transaction that writes, less the lag.
+// Polls rows by a time column. The horizon of tables::read_by_time() is the start of the oldest transaction that
+// writes, less the lag.
 
 #include <string>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Format: for a table without a key or control events, the row "snapshot:WRITER:HASH" of `flexiconnect_cursors` records that it was empty when that
-// snapshot began.
+// Format: for a table without a key or control events, the row "snapshot:WRITER:HASH" of `flexiconnect_cursors` records
+// that it was empty when that snapshot began.
 
 #include <algorithm>
 #include <map>
@@ -30,9 +30,11 @@ namespace {
 
 class ChangeApplier final : public Applier {
  public:
-  ChangeApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery, drivers::changes::ChangeWarnings& warnings)
+  ChangeApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery,
+                drivers::changes::ChangeWarnings& warnings)
       : session_(session), options_(options), delivery_(delivery), warnings_(warnings),
-        converter_{.may_round = options.round, .has_binary_json = !session.connection().is_mariadb()}, parser_(options.events) {}
+        converter_{.may_round = options.round, .has_binary_json = !session.connection().is_mariadb()},
+        parser_(options.events) {}
 
   Result<void> open() override {
     if (options_.create || options_.address.table.empty()) return core::ok();
@@ -50,7 +52,8 @@ class ChangeApplier final : public Applier {
     if (outgoing.is_control && !is_first) return Outcome::postponed;
     table_name_.clear();
     auto outcome = outgoing.is_control ? apply_control(outgoing) : apply_change(outgoing, is_first);
-    if (!outcome && !table_name_.empty() && !session_.has_refused_row()) outcome.error().message.insert(0, "table " + table_name_ + ": ");
+    if (!outcome && !table_name_.empty() && !session_.has_refused_row())
+      outcome.error().message.insert(0, "table " + table_name_ + ": ");
     return outcome;
   }
 
@@ -62,7 +65,9 @@ class ChangeApplier final : public Applier {
     return take_samples();
   }
 
-  bool rejects(const core::Error& error) const override { return error.kind == core::ErrorKind::invalid_argument && (!options_.create || table_name_.empty()); }
+  bool rejects(const core::Error& error) const override {
+    return error.kind == core::ErrorKind::invalid_argument && (!options_.create || table_name_.empty());
+  }
 
  private:
   struct Mirror {
@@ -94,13 +99,16 @@ class ChangeApplier final : public Applier {
   Result<Table> describe(const std::string& name) {
     FLEXI_TRY(auto table, session_.describe(name));
     if (table.columns.empty())
-      return core::not_found("it is missing. Create it with the source's columns and key, or restart from the source database with ?create=yes");
+      return core::not_found("it is missing. Create it with the source's columns and key, or restart from the source "
+                             "database with ?create=yes");
     if (options_.triggers == "all") return table;
-    FLEXI_TRY(const auto triggers, session_.query("SELECT trigger_name FROM information_schema.triggers WHERE event_object_schema = DATABASE() AND "
-                                                  "event_object_table = " +
+    FLEXI_TRY(const auto triggers, session_.query("SELECT trigger_name FROM information_schema.triggers WHERE "
+                                                  "event_object_schema = DATABASE() AND event_object_table = " +
                                                   literal(name)));
     if (triggers.empty()) return table;
-    return core::conflict("a trigger could repeat effects that arrive as changes. Add ?triggers=all, or run: DROP TRIGGER " + quoted_name(triggers[0][0]));
+    return core::conflict(
+        "a trigger could repeat effects that arrive as changes. Add ?triggers=all, or run: DROP TRIGGER " +
+        quoted_name(triggers[0][0]));
   }
 
   Result<Mirror*> mirror_of(const ChangeEvent& event) {
@@ -123,7 +131,9 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(convert(event, *mirror));
     FLEXI_TRY(check_samples(*mirror, event, outgoing));
     auto& writer = mirror->writer;
-    FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_) : event.unchanged.empty() ? writer.write(row_) : writer.write_partial(row_));
+    FLEXI_TRY(event.kind == ChangeEvent::Kind::remove ? writer.remove(row_)
+              : event.unchanged.empty()               ? writer.write(row_)
+                                                      : writer.write_partial(row_));
     return Outcome::queued;
   }
 
@@ -138,14 +148,17 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
       FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event()));
       FLEXI_TRY(parsed.keyless ? core::ok() : convert(*parsed.event, *mirror));
-      auto query = parsed.keyless ? drivers::changes::RowSamples::count_query(quoted_name(table_name_)) : mirror->writer.sample_query(row_);
+      auto query = parsed.keyless ? drivers::changes::RowSamples::count_query(quoted_name(table_name_))
+                                  : mirror->writer.sample_query(row_);
       FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->table), std::move(query)));
     }
     return core::ok();
   }
 
   Result<void> check_source(Mirror& mirror, SourceMark mark) {
-    if (options_.create || delivery_.writer.empty() || !mirror.checked_sources.insert(mark).second || options_.clear.never_clears()) return core::ok();
+    if (options_.create || delivery_.writer.empty() || !mirror.checked_sources.insert(mark).second ||
+        options_.clear.never_clears())
+      return core::ok();
     const auto name = drivers::changes::mark_name(table_name_);
     FLEXI_TRY(session_.finish_write());  // load_cursor() would take its error for its own
     FLEXI_TRY(const auto row, load_cursor(session_, name));
@@ -155,7 +168,8 @@ class ChangeApplier final : public Applier {
       return session_.has_rows(table_name_);
     };
     FLEXI_TRY(const auto next, warnings_.check_source(table_name_, stored, mark, has_rows));
-    return next ? save_cursor(session_, name, {.last_offset = next->source, .accepted_until = next->snapshot}) : core::ok();
+    return next ? save_cursor(session_, name, {.last_offset = next->source, .accepted_until = next->snapshot})
+                : core::ok();
   }
 
   Result<Outcome> truncate(Mirror& mirror) {
@@ -163,7 +177,8 @@ class ChangeApplier final : public Applier {
     warnings_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, session_.has_rows(table_name_));
-      FLEXI_TRY(tables::claim_table("it", tables::owner_name(delivery_.action, mirror.entry.definition), !is_filled, options_.clear, mirror.entry.ownership));
+      FLEXI_TRY(tables::claim_table("it", tables::owner_name(delivery_.action, mirror.entry.definition), !is_filled,
+                                    options_.clear, mirror.entry.ownership));
       FLEXI_TRY(mirror.entry.save(session_, table_name_));
     }
     FLEXI_TRY(session_.run_ddl("TRUNCATE " + quoted_name(table_name_)));
@@ -173,8 +188,10 @@ class ChangeApplier final : public Applier {
   Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     FLEXI_TRY(auto* mirror, mirror_of(change.any_event()));
     FLEXI_TRY(check_samples(*mirror, change, outgoing));
-    if (delivery_.writer.empty()) return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
-    if (!change.snapshot_lsn.empty() && mirror->entry.definition.columns.empty() && mirror->checked_snapshot != change.snapshot_lsn) {
+    if (delivery_.writer.empty())
+      return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
+    if (!change.snapshot_lsn.empty() && mirror->entry.definition.columns.empty() &&
+        mirror->checked_snapshot != change.snapshot_lsn) {
       FLEXI_TRY(mirror->writer.flush());
       FLEXI_TRY(check_first_snapshot(mirror->checked_snapshot = change.snapshot_lsn));
     }
@@ -182,7 +199,8 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(convert(change.before, *mirror));
       FLEXI_TRY(const bool was_there, mirror->writer.remove_one(row_));
       if (!was_there)
-        return core::invalid_argument(drivers::changes::with_restart_advice("it has no key, and no row equals the one that was changed: restore the row, or"));
+        return core::invalid_argument(drivers::changes::with_restart_advice(
+            "it has no key, and no row equals the one that was changed: restore the row, or"));
     }
     if (!change.has_after()) return Outcome::queued;
     FLEXI_TRY(convert(change.after, *mirror));
@@ -191,10 +209,13 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> check_first_snapshot(const std::string& lsn) {
-    const auto marker = "snapshot:" + std::string(delivery_.writer) + ":" + std::to_string(runtime::murmur64(lsn + ":" + table_name_));
+    const auto marker =
+        "snapshot:" + std::string(delivery_.writer) + ":" + std::to_string(runtime::murmur64(lsn + ":" + table_name_));
     FLEXI_TRY(const bool has_begun, session_.has_rows("flexiconnect_cursors", "writer = " + literal(marker)));
     FLEXI_TRY(const bool would_repeat, has_begun ? false : session_.has_rows(table_name_));
-    if (would_repeat) return core::unavailable("it has no key, so a snapshot would repeat its rows. To fix it: TRUNCATE " + quoted_name(table_name_));
+    if (would_repeat)
+      return core::unavailable("it has no key, so a snapshot would repeat its rows. To fix it: TRUNCATE " +
+                               quoted_name(table_name_));
     return save_cursor(session_, marker, {});
   }
 
@@ -221,7 +242,8 @@ class ChangeApplier final : public Applier {
         FLEXI_TRY(add_field(event, field, *column));
       }
     }
-    FLEXI_TRY(mirror.writer.set_key(row_.columns, event.key.empty() ? TableWriter::OnKey::fail : TableWriter::OnKey::update));
+    FLEXI_TRY(mirror.writer.set_key(row_.columns,
+                                    event.key.empty() ? TableWriter::OnKey::fail : TableWriter::OnKey::update));
     if (event.kind == ChangeEvent::Kind::remove) return core::ok();
     return convert_after(event, options_.document.empty() ? source.document : options_.document, table);
   }
@@ -231,8 +253,13 @@ class ChangeApplier final : public Applier {
       const auto* column = table.find(document);
       if (!column) return missing_column(document);
       if (!event.unchanged.empty())
-        return core::invalid_argument("the change lacks the unchanged column " + event.unchanged.front() + ": give the source table REPLICA IDENTITY FULL");
-      FLEXI_TRY(converter_.add(row_, {.name = {}, .kind = JsonMember::Kind::object, .text = drivers::changes::object_of(event.after)}, *column));
+        return core::invalid_argument("the change lacks the unchanged column " + event.unchanged.front() +
+                                      ": give the source table REPLICA IDENTITY FULL");
+      FLEXI_TRY(converter_.add(row_,
+                               {.name = {},
+                                .kind = JsonMember::Kind::object,
+                                .text = drivers::changes::object_of(event.after)},
+                               *column));
     }
     for (const auto& field : event.after) {
       if (std::ranges::count(event.key, field.name, &JsonMember::name) > 0) continue;
@@ -242,7 +269,8 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(add_field(event, field, *column));
     }
     for (const auto& column : table.columns)
-      if (event.is_document && !column.is_generated && !column.is_auto_increment && row_.value_of(&column).empty()) row_.add(column, "DEFAULT");
+      if (event.is_document && !column.is_generated && !column.is_auto_increment && row_.value_of(&column).empty())
+        row_.add(column, "DEFAULT");
     return core::ok();
   }
 
@@ -273,7 +301,8 @@ class ChangeApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery,
+std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options,
+                                             const core::Delivery& delivery,
                                              drivers::changes::ChangeWarnings& warnings) {
   return std::make_unique<ChangeApplier>(session, options, delivery, warnings);
 }

@@ -20,16 +20,18 @@ using runtime::JsonMember;
 namespace {
 
 Result<void> append_bytes_literal(std::string& sql, std::string_view text, const Column& column, bool may_be_hex) {
-  const bool is_hex = may_be_hex && text.starts_with("\\x") && text.size() % 2 == 0 && text.find_first_not_of("0123456789abcdefABCDEF", 2) == text.npos;
+  const bool is_hex = may_be_hex && text.starts_with("\\x") && text.size() % 2 == 0 &&
+                      text.find_first_not_of("0123456789abcdefABCDEF", 2) == text.npos;
   const auto hex = is_hex ? std::string(text.substr(2)) : runtime::to_hex(text);
-  if (column.data_type == "binary" && hex.size() / 2 < column.length) return core::conflict("would be padded in " + column.declared + ": make it VARBINARY");
+  if (column.data_type == "binary" && hex.size() / 2 < column.length)
+    return core::conflict("would be padded in " + column.declared + ": make it VARBINARY");
   sql.append("x'").append(hex).push_back('\'');
   return core::ok();
 }
 
 bool lacks_empty_label(std::string_view type) {
-  return type.starts_with("enum(") &&
-         std::ranges::all_of(std::array{"('')", "('',", ",'',", ",'')"}, [type](auto label) { return type.find(label) == type.npos; });
+  return type.starts_with("enum(") && std::ranges::all_of(std::array{"('')", "('',", ",'',", ",'')"},
+                                                          [type](auto label) { return type.find(label) == type.npos; });
 }
 
 }  // namespace
@@ -63,7 +65,9 @@ Result<void> Converter::add(LiteralRow& row, const JsonMember& field, const Colu
 
 bool Converter::is_missing(const JsonMember& field, const Column& column) const {
   if (field.kind == JsonMember::Kind::null)
-    return !schema || std::ranges::none_of(schema->objects, [&field](auto& each) { return each.kind == tables::kJsonNullKind && each.name == field.name; });
+    return !schema || std::ranges::none_of(schema->objects, [&field](auto& each) {
+      return each.kind == tables::kJsonNullKind && each.name == field.name;
+    });
   if (field.kind != JsonMember::Kind::string) return false;
   if (!is_csv_row || !field.text.empty()) return cells.is_null(field.text);
   if (const auto inferred = inferred_type_of(column)) return inferred->type != tables::Type::text;
@@ -71,7 +75,9 @@ bool Converter::is_missing(const JsonMember& field, const Column& column) const 
 }
 
 bool Converter::is_invalid_enum(const JsonMember& field, const Column& column) const {
-  if (!field.text.empty() || !schema || schema->engine != kEngine || !lacks_empty_label(column.declared) || is_missing(field, column)) return false;
+  if (!field.text.empty() || !schema || schema->engine != kEngine || !lacks_empty_label(column.declared) ||
+      is_missing(field, column))
+    return false;
   const auto* source = schema->find(field.name);
   return source && lacks_empty_label(source->native_type);
 }
@@ -84,7 +90,8 @@ tables::Type Converter::source_type(std::string_view field, const Column& column
 Result<void> Converter::append(std::string& sql, const JsonMember& field, const Column& column) const {
   if (is_missing(field, column)) {
     // The server may store the current time instead.
-    if (column.is_required && column.family == Family::timestamp) return core::invalid_argument("is missing, but the column is NOT NULL");
+    if (column.is_required && column.family == Family::timestamp)
+      return core::invalid_argument("is missing, but the column is NOT NULL");
     sql += "NULL";
     return core::ok();
   }
@@ -92,16 +99,20 @@ Result<void> Converter::append(std::string& sql, const JsonMember& field, const 
   switch (column.family) {
     case Family::text:
     case Family::json: {
-      const bool is_json = column.family == Family::json || (schema && source_type(field.name, column) == tables::Type::json);
-      if (!is_json || field.kind != JsonMember::Kind::string || (is_csv_row && runtime::is_json(text))) return append_text(sql, text, column);
+      const bool is_json =
+          column.family == Family::json || (schema && source_type(field.name, column) == tables::Type::json);
+      if (!is_json || field.kind != JsonMember::Kind::string || (is_csv_row && runtime::is_json(text)))
+        return append_text(sql, text, column);
       return append_text(sql, runtime::JsonWriter().value(text).take(), column);
     }
-    case Family::bytes: return append_bytes_literal(sql, text, column, source_type(field.name, column) != tables::Type::text);
+    case Family::bytes:
+      return append_bytes_literal(sql, text, column, source_type(field.name, column) != tables::Type::text);
     case Family::time: return append_time(sql, runtime::trimmed(text), column, may_round);
     case Family::date:
     case Family::datetime:
     case Family::timestamp: {
-      if (text.size() >= 10 && text[4] == '-' && text[7] == '-') return append_time(sql, runtime::trimmed(text), column, may_round);
+      if (text.size() >= 10 && text[4] == '-' && text[7] == '-')
+        return append_time(sql, runtime::trimmed(text), column, may_round);
       FLEXI_TRY(const auto date, runtime::read_date(text, cells));
       return append_time(sql, date.value_or(""), column, may_round);
     }
@@ -112,14 +123,18 @@ Result<void> Converter::append(std::string& sql, const JsonMember& field, const 
 Result<void> Converter::append_numeric(std::string& sql, const JsonMember& field, const Column& column) const {
   const auto text = field.text;
   const bool is_string = field.kind == JsonMember::Kind::string;
-  if (column.family == Family::bit && is_string && !is_csv_row && !text.empty() && text.find_first_not_of("01") == text.npos) {
+  if (column.family == Family::bit && is_string && !is_csv_row && !text.empty() &&
+      text.find_first_not_of("01") == text.npos) {
     sql += "b" + literal(text);
     return core::ok();
   }
-  if ((!is_string || cells.decimal.empty()) && runtime::is_json_number(text)) return append_number(sql, text, column, may_round);
+  if ((!is_string || cells.decimal.empty()) && runtime::is_json_number(text))
+    return append_number(sql, text, column, may_round);
   if (text == "true" || text == "false") return append_number(sql, text == "true" ? "1" : "0", column, may_round);
-  if (const auto flag = column.length == 1 ? runtime::parse_switch(text) : std::nullopt) return append_number(sql, *flag ? "1" : "0", column, may_round);
-  if (!is_csv_row && (text == "NaN" || text.ends_with("Infinity"))) return core::invalid_argument("is not a number in MySQL: change the column to text");
+  if (const auto flag = column.length == 1 ? runtime::parse_switch(text) : std::nullopt)
+    return append_number(sql, *flag ? "1" : "0", column, may_round);
+  if (!is_csv_row && (text == "NaN" || text.ends_with("Infinity")))
+    return core::invalid_argument("is not a number in MySQL: change the column to text");
   FLEXI_TRY(const auto number, runtime::read_number(text, cells));
   return append_number(sql, number, column, may_round);
 }
@@ -128,7 +143,8 @@ Result<void> Converter::append_text(std::string& sql, std::string_view text, con
   if (column.family == Family::json && has_binary_json && !may_round) {
     if (!fits_binary_json(text)) return would_be_rounded(column);
     if (runtime::has_repeated_name(text))
-      return core::conflict("repeats a member's name, and a column of type json keeps only the last: change the type to longtext, or add ?round=yes");
+      return core::conflict("repeats a member's name, and a column of type json keeps only the last: change the type "
+                            "to longtext, or add ?round=yes");
   }
   if (text.ends_with(' ') && column.data_type == "char") {
     if (!may_round) return would_be_rounded(column);
@@ -136,7 +152,8 @@ Result<void> Converter::append_text(std::string& sql, std::string_view text, con
   }
   // The server would take a number that is no member for a member's index.
   const bool has_members = column.length == 0 && (column.data_type == "enum" || column.data_type == "set");
-  if (has_members && !text.empty() && text.find_first_not_of("+- \t0123456789") == text.npos && column.declared.find(literal(text)) == std::string::npos)
+  if (has_members && !text.empty() && text.find_first_not_of("+- \t0123456789") == text.npos &&
+      column.declared.find(literal(text)) == std::string::npos)
     return core::invalid_argument("is not in " + column.declared);
   drivers::mysql::append_literal(sql, text);
   return core::ok();

@@ -16,7 +16,7 @@ struct LiteralRow {
   std::vector<const Column*> columns{};
   std::string values{};             ///< each is followed by a comma
   std::vector<std::size_t> ends{};  ///< where those commas are
-  std::size_t invalid_enums = 0;    ///< the empty values (index 0) that a non-strict source has stored for invalid labels
+  std::size_t invalid_enums = 0;  ///< the empty values (index 0) that a non-strict source has stored for invalid labels
 
   void clear();
   /// Ends the value that was appended to `values`.

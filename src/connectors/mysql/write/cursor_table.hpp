@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Invariant: a delivery holds the named lock of its writer, and has checked its token under it. It ends a session that has the lock, because a
+// Invariant: a delivery holds the named lock of its writer, and has checked its token under it. It ends a session that
+// has the lock, because a
 //   frozen process or a half-closed connection would keep it, and the locks of its rows, for ever.
-// Format: `flexiconnect_cursors` has writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds. The row "WRITER/fence" has a
+// Format: `flexiconnect_cursors` has writer (Delivery::writer), last_offset, and accepted_until in Unix microseconds.
+// The row "WRITER/fence" has a
 //   cluster's token as its offset.
 
 #include <cstdint>

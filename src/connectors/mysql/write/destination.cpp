@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Invariant: the writer's cursor row is updated in the transaction of its records, and never passes a rejected record whose outcome is not committed.
+// Invariant: the writer's cursor row is updated in the transaction of its records, and never passes a rejected record
+// whose outcome is not committed.
 
 #include <algorithm>
 #include <atomic>
@@ -19,13 +20,15 @@ using core::Result;
 namespace {
 
 std::string pool_key_of(const drivers::mysql::Login& login) {
-  return quoted_names(std::vector{login.user, login.password, login.database, login.sslmode, login.sslrootcert, login.sslcert, login.sslkey});
+  return quoted_names(std::vector{login.user, login.password, login.database, login.sslmode, login.sslrootcert,
+                                  login.sslcert, login.sslkey});
 }
 
 class TableDestination final : public core::Destination, public drivers::DestinationWarnings {
  public:
   explicit TableDestination(WriteOptions options)
-      : options_(std::move(options)), pool_(address().login.host + ":" + std::to_string(address().login.port), pool_key_of(address().login)) {}
+      : options_(std::move(options)),
+        pool_(address().login.host + ":" + std::to_string(address().login.port), pool_key_of(address().login)) {}
 
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::size_t max_batch_records() const override { return 65'536; }  // each delivery begins with about ten queries
@@ -63,14 +66,15 @@ class TableDestination final : public core::Destination, public drivers::Destina
   bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
 
   std::unique_ptr<Applier> make_applier(WriteSession& session, const core::Delivery& delivery) {
-    return options_.is_mirror() ? make_change_applier(session, options_, delivery, change_warnings_) : make_row_applier(session, options_, delivery);
+    return options_.is_mirror() ? make_change_applier(session, options_, delivery, change_warnings_)
+                                : make_row_applier(session, options_, delivery);
   }
 
   Result<void> check_durability(WriteSession& session) {
     FLEXI_TRY(const auto setting, session.query("SELECT @@innodb_flush_log_at_trx_commit IN (0, 2)"));
     if (setting.at(0)[0] == "1")
-      warn_once(address().login.host +
-                ": a crash of this MySQL server can lose delivered rows. To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+      warn_once(address().login.host + ": a crash of this MySQL server can lose delivered rows. To prevent that: SET "
+                                       "GLOBAL innodb_flush_log_at_trx_commit = 1");
     return core::ok();
   }
 
@@ -78,9 +82,12 @@ class TableDestination final : public core::Destination, public drivers::Destina
   Result<void> check_trigger_privilege(WriteSession& session) {
     if (!options_.is_mirror() || options_.triggers == "all" || session.connection().is_mariadb()) return core::ok();
     FLEXI_TRY(const auto grants, session.query("SHOW GRANTS"));
-    const auto shows_triggers = [](auto& row) { return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON "); };
+    const auto shows_triggers = [](auto& row) {
+      return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON ");
+    };
     if (std::ranges::none_of(grants, shows_triggers))
-      warn_once(address().name + ": the user cannot see triggers, which could repeat effects that arrive as changes. Grant it TRIGGER, or add ?triggers=all");
+      warn_once(address().name + ": the user cannot see triggers, which could repeat effects that arrive as changes. "
+                                 "Grant it TRIGGER, or add ?triggers=all");
     return core::ok();
   }
 
@@ -102,17 +109,20 @@ class TableDestination final : public core::Destination, public drivers::Destina
     FLEXI_TRY(applier->open());
     FLEXI_TRY(cursor_, writer_.empty() ? tables::WriterCursor() : load_cursor(session, writer_));
     if (!writer_.empty() && applied_.writer == writer_ && cursor_.last_offset < applied_.offset)
-      return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its database was restored or replaced", applied_.replace_statement()));
+      return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its database was restored or replaced",
+                                                                              applied_.replace_statement()));
     auto records = delivery.records;
     if (!records.empty() && cursor_.covers(records.front())) change_warnings_.samples().clear();
-    for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1)) records.front().stored = true;
+    for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1))
+      records.front().stored = true;
     FLEXI_TRY(store(session, *applier, records));
     FLEXI_TRY(session.execute("DO release_all_locks()"));
     pool_.give_back(std::move(connection));
     return core::ok();
   }
 
-  /// The server does not say which row of a statement it refuses, so the transaction is halved until that record is its first.
+  /// The server does not say which row of a statement it refuses, so the transaction is halved until that record is its
+  /// first.
   Result<void> store(WriteSession& session, Applier& applier, Records records) {
     deadline_ = Clock::now() + kTimeSlice;
     for (bool has_failed = false; !records.empty();) {
@@ -181,7 +191,9 @@ class TableDestination final : public core::Destination, public drivers::Destina
 
   const WriteOptions options_;
   drivers::ConnectionPool<Connection> pool_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(address().name + ": " + warning); }};
+  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
+    warn_once(address().name + ": " + warning);
+  }};
   bool is_server_checked_ = false;
   std::optional<std::int64_t> fence_;
   std::string writer_;

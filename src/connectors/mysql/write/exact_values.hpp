@@ -2,7 +2,8 @@
 #pragma once
 
 // Literals of numbers and times. Even in strict mode, the server rounds most of these without a warning.
-// Errors follow the quoted value: `conflict` if the column would round it, and invalid_argument if it is not of that type.
+// Errors follow the quoted value: `conflict` if the column would round it, and invalid_argument if it is not of that
+// type.
 
 #include <string>
 #include <string_view>

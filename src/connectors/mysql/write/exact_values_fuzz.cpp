@@ -18,7 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!flexi::runtime::is_json_number(text)) return 0;
   for (const auto* type : {"int", "decimal(9,3)", "float(7,2)", "double"}) {
     std::string sql;
-    if (append_number(sql, text, Column::of("", type), false) && sql.find_first_not_of("+-.e0123456789") != sql.npos) std::abort();
+    if (append_number(sql, text, Column::of("", type), false) && sql.find_first_not_of("+-.e0123456789") != sql.npos)
+      std::abort();
   }
   return 0;
 }

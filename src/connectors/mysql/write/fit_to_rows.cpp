@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // `create=yes` for rows.
 //
-// Invariant: ALTER TABLE alone must give a column that becomes text its original values. Booleans, timestamps and numbers of differing scales would
-// not get them, so they count as rewritten.
+// Invariant: ALTER TABLE alone must give a column that becomes text its original values. Booleans, timestamps and
+// numbers of differing scales would not get them, so they count as rewritten.
 
 #include <algorithm>
 #include <deque>
@@ -38,7 +38,8 @@ struct InferredColumn {
     type = tables::widened(type, value);
     if (type.type != Type::decimal) return;
     const auto plain = without_exponent(text);
-    const auto point = std::min(plain.find('.'), plain.size()), own_scale = plain.size() - std::min(point + 1, plain.size());
+    const auto point = std::min(plain.find('.'), plain.size()),
+               own_scale = plain.size() - std::min(point + 1, plain.size());
     type.is_rewritten |= plain != text || (had_numbers && own_scale != scale);
     whole_digits = std::max(whole_digits, point);
     scale = std::max(scale, own_scale);
@@ -54,7 +55,8 @@ bool is_valid_column_name(std::string_view name) {
 
 class RowsPlan {
  public:
-  RowsPlan(const WriteOptions& options, const std::string& id, const Table& table) : options_(options), id_(id), table_(table) {}
+  RowsPlan(const WriteOptions& options, const std::string& id, const Table& table)
+      : options_(options), id_(id), table_(table) {}
 
   /// @return how many of the first records it covers
   Result<std::size_t> cover(std::span<const core::Outgoing> records) {
@@ -73,12 +75,15 @@ class RowsPlan {
       if (!column.has_changed()) continue;
       const auto& [type, whole_digits, scale] = column.wanted;
       auto like = column.copied.value_or(tables::Column{
-          .name = {}, .type = type.type, .native_type = "decimal(" + std::to_string(whole_digits + scale) + "," + std::to_string(scale) + ")"});
+          .name = {},
+          .type = type.type,
+          .native_type = "decimal(" + std::to_string(whole_digits + scale) + "," + std::to_string(scale) + ")"});
       like.name = future_.columns[i].name;
       list.push_back((column.stored ? "MODIFY " : "ADD ") + types.definition(like, column.engine, future_.key));
       if (!column.copied) list.back() += " COMMENT " + literal(std::string(kInferredPrefix) + type.str());
     }
-    if (table_.columns.empty() && !future_.key.empty()) list.push_back("ADD PRIMARY KEY (" + quoted_names(future_.key) + ")");
+    if (table_.columns.empty() && !future_.key.empty())
+      list.push_back("ADD PRIMARY KEY (" + quoted_names(future_.key) + ")");
     if (table_.columns.empty() && !id_.empty()) list.push_back("ADD UNIQUE (" + quoted_name(id_) + ")");
     return list;
   }
@@ -104,12 +109,17 @@ class RowsPlan {
       const auto inferred = inferred_type_of(column);
       InferredColumn stored{.type = inferred.value_or(tables::InferredType()), .scale = column.scale};
       if (column.family == Family::decimal) stored.whole_digits = column.length - column.scale;
-      columns_.push_back({.stored = stored, .wanted = stored, .is_fixed = !inferred, .is_key = std::ranges::count(table_.key, column.name) > 0});
+      columns_.push_back({.stored = stored,
+                          .wanted = stored,
+                          .is_fixed = !inferred,
+                          .is_key = std::ranges::count(table_.key, column.name) > 0});
     }
     for (const auto& [name, type] : {std::pair{id_, "varchar(255)"}, std::pair{options_.payload, "longtext"}}) {
       if (name.empty() || !table_.columns.empty()) continue;
       future_.columns.push_back({.name = name});
-      columns_.push_back({.copied = tables::Column{.name = name, .native_type = type}, .engine = kEngine, .is_fixed = true});
+      columns_.push_back({.copied = tables::Column{.name = name, .native_type = type},
+                          .engine = kEngine,
+                          .is_fixed = true});
     }
   }
 
@@ -118,9 +128,12 @@ class RowsPlan {
     if (const auto* column = future_.find_similar(field))
       return by_field_[std::string(field)] = &columns_[static_cast<std::size_t>(column - future_.columns.data())];
     if (!is_valid_column_name(field))
+      return core::invalid_argument(
+          "the field " + quoted_name(field) +
+          " must be renamed: a column's name has 1 to 64 characters, no emoji and no trailing space");
+    if (columns_.size() >= kMaxColumns)
       return core::invalid_argument("the field " + quoted_name(field) +
-                                    " must be renamed: a column's name has 1 to 64 characters, no emoji and no trailing space");
-    if (columns_.size() >= kMaxColumns) return core::invalid_argument("the field " + quoted_name(field) + " needs a column, but a table has at most 1,017");
+                                    " needs a column, but a table has at most 1,017");
     future_.columns.push_back({.name = std::string(field)});
     return by_field_[std::string(field)] = &columns_.emplace_back();
   }
@@ -141,21 +154,25 @@ class RowsPlan {
   Result<void> add(const core::Outgoing& outgoing) {
     using tables::Type;
     if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
-      return core::invalid_argument("a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
+      return core::invalid_argument(
+          "a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
     FLEXI_TRY(table_.columns.empty() && by_field_.empty() ? choose_key() : core::ok());
     const auto cells = runtime::with_cell_format(options_.cells, outgoing.cell_format);
     FLEXI_TRY(const auto* schema, schemas_.get(outgoing.schema));
     for (const auto& field : parser_.members()) {
       FLEXI_TRY(auto* column, planned_for(field.name));
       if (column->is_fixed || column->wanted.type.type == Type::text) continue;
-      if (const auto* declared = schema && column->wanted.type.type == Type::other ? schema->find(field.name) : nullptr) {
+      if (const auto* declared =
+              schema && column->wanted.type.type == Type::other ? schema->find(field.name) : nullptr) {
         *column = {.stored = column->stored, .copied = *declared, .engine = schema->engine, .is_fixed = true};
         continue;
       }
       auto value = tables::infer_value(field, outgoing.is_csv_row, cells);
       if (value.type.type == Type::other) continue;
       // As numbers, the cells 1.1 and 1.10 would be the same key, and JSON has no index.
-      if (column->is_key && (value.type.type == Type::json || (outgoing.is_csv_row && value.type.type == Type::decimal))) value.type = {.type = Type::text};
+      if (column->is_key &&
+          (value.type.type == Type::json || (outgoing.is_csv_row && value.type.type == Type::decimal)))
+        value.type = {.type = Type::text};
       column->wanted.widen(value.type, value.type.is_rewritten ? value.rewritten : field.text);
       if (column->stored && !tables::can_widen(column->stored->type, column->wanted.type))
         return core::invalid_argument(runtime::cell_problem(field.name, field.text, tables::kCannotWiden));
@@ -175,8 +192,8 @@ class RowsPlan {
 
 }  // namespace
 
-Result<std::size_t> fit_table_to_rows(WriteSession& session, const WriteOptions& options, const std::string& id, Table& table,
-                                      std::span<const core::Outgoing> records) {
+Result<std::size_t> fit_table_to_rows(WriteSession& session, const WriteOptions& options, const std::string& id,
+                                      Table& table, std::span<const core::Outgoing> records) {
   RowsPlan plan(options, id, table);
   FLEXI_TRY(auto count, plan.cover(records));
   if (!plan.has_changes()) return count;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Format: `flexiconnect_tables` has a row for each table of a mirror: name, owner, other_writer, definition (Schema::str()) and renaming_from.
+// Format: `flexiconnect_tables` has a row for each table of a mirror: name, owner, other_writer, definition
+// (Schema::str()) and renaming_from.
 
 #include <string>
 #include <string_view>
@@ -14,7 +15,8 @@ namespace flexi::connectors::mysql {
 struct RegistryEntry {
   tables::Ownership ownership{};
   tables::Schema definition{};  ///< the source's, as last applied
-  /// During an ALTER TABLE that renames columns, their names before it. DDL commits by itself, so after a crash this tells whether it has run.
+  /// During an ALTER TABLE that renames columns, their names before it. DDL commits by itself, so after a crash this
+  /// tells whether it has run.
   std::string renaming_from{};
 
   static core::Result<RegistryEntry> load(WriteSession& session, const std::string& table);

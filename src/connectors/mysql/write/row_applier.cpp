@@ -19,7 +19,9 @@ class RowApplier final : public Applier {
  public:
   RowApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery)
       : session_(session), options_(options), delivery_(delivery),
-        converter_{.may_round = options.round, .has_binary_json = !session.connection().is_mariadb(), .cells = options.cells} {}
+        converter_{.may_round = options.round,
+                   .has_binary_json = !session.connection().is_mariadb(),
+                   .cells = options.cells} {}
 
   Result<void> open() override {
     FLEXI_TRY(table_, session_.describe(options_.address.table));
@@ -30,12 +32,17 @@ class RowApplier final : public Applier {
   }
 
   Result<std::size_t> prepare(std::span<const core::Outgoing> records) override {
-    const bool needs_id = options_.upsert.empty() && options_.id != "none" && (delivery_.writer.empty() || options_.id != WriteOptions::kDefaultId);
-    FLEXI_TRY(const auto count, options_.create ? fit_table_to_rows(session_, options_, needs_id ? options_.id : "", table_, records) : records.size());
+    const bool needs_id = options_.upsert.empty() && options_.id != "none" &&
+                          (delivery_.writer.empty() || options_.id != WriteOptions::kDefaultId);
+    FLEXI_TRY(const auto count,
+              options_.create ? fit_table_to_rows(session_, options_, needs_id ? options_.id : "", table_, records)
+                              : records.size());
     FLEXI_TRY(bind());
     if (delivery_.writer.empty() && options_.upsert.empty() && !id_)
-      return core::unavailable("without a journal, the table needs ?upsert= or a column message_id varbinary(255) UNIQUE");
-    FLEXI_TRY(std::exchange(is_registered_, true) ? core::ok() : register_other_writer(session_, table_.name, delivery_.label));
+      return core::unavailable(
+          "without a journal, the table needs ?upsert= or a column message_id varbinary(255) UNIQUE");
+    FLEXI_TRY(std::exchange(is_registered_, true) ? core::ok()
+                                                  : register_other_writer(session_, table_.name, delivery_.label));
     return count;
   }
 
@@ -48,12 +55,15 @@ class RowApplier final : public Applier {
   }
 
   Result<void> flush() override { return writer_->flush(); }
-  bool rejects(const core::Error& error) const override { return error.kind == core::ErrorKind::invalid_argument || error.kind == core::ErrorKind::conflict; }
+  bool rejects(const core::Error& error) const override {
+    return error.kind == core::ErrorKind::invalid_argument || error.kind == core::ErrorKind::conflict;
+  }
 
  private:
   Result<const Column*> column_of_option(const std::string& option, const std::string& name) const {
     if (const auto* column = table_.find_similar(name)) return column;
-    return core::not_found("the option " + option + " names the column " + quoted_name(name) + ", which the table does not have");
+    return core::not_found("the option " + option + " names the column " + quoted_name(name) +
+                           ", which the table does not have");
   }
 
   Result<void> bind() {
@@ -70,8 +80,11 @@ class RowApplier final : public Applier {
       FLEXI_TRY(payload_, column_of_option("payload", options_.payload));
     }
     const auto* id = table_.find(options_.id);
-    const bool holds_ids = id && (id->family == Family::text || id->family == Family::bytes) && (id->length == 0 || id->length >= kIdLength);
-    if (options_.id == "none" || (options_.id == WriteOptions::kDefaultId && !(holds_ids && table_.is_unique({id->name})))) return core::ok();
+    const bool holds_ids = id && (id->family == Family::text || id->family == Family::bytes) &&
+                           (id->length == 0 || id->length >= kIdLength);
+    if (options_.id == "none" ||
+        (options_.id == WriteOptions::kDefaultId && !(holds_ids && table_.is_unique({id->name}))))
+      return core::ok();
     if (!holds_ids) return core::not_found("the option id must name a text column of at least 32 characters");
     id_ = id;
     return writer_->set_key({id_}, TableWriter::OnKey::skip);
@@ -79,25 +92,33 @@ class RowApplier final : public Applier {
 
   Result<void> convert_payload(const core::Record& record) {
     if (payload_->family != Family::bytes)
-      return converter_.add(row_, {.name = {}, .kind = runtime::JsonMember::Kind::object, .text = drivers::wire::payload_of(record).text}, *payload_);
+      return converter_
+          .add(row_,
+               {.name = {}, .kind = runtime::JsonMember::Kind::object, .text = drivers::wire::payload_of(record).text},
+               *payload_);
     row_.add(*payload_, record.value ? cell_literal(*payload_, *record.value) : "NULL");
     return core::ok();
   }
 
   Result<void> convert_fields(const core::Outgoing& outgoing) {
     if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty())
-      return core::invalid_argument("a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
+      return core::invalid_argument(
+          "a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
     FLEXI_TRY(converter_.schema, schemas_.get(outgoing.schema));
-    if (std::exchange(cell_format_, outgoing.cell_format) != outgoing.cell_format) converter_.cells = runtime::with_cell_format(options_.cells, cell_format_);
+    if (std::exchange(cell_format_, outgoing.cell_format) != outgoing.cell_format)
+      converter_.cells = runtime::with_cell_format(options_.cells, cell_format_);
     converter_.is_csv_row = outgoing.is_csv_row;
     recent_fields_.resize(parser_.members().size());
     auto recent = recent_fields_.begin();
     for (const auto& field : parser_.members()) {
       auto& [name, column] = *recent++;
       if (!column || name != field.name) column = table_.find_similar(name = field.name);
-      if (!column) return core::invalid_argument("the table has no column " + quoted_name(field.name) + " (?create=yes adds new columns)");
+      if (!column)
+        return core::invalid_argument("the table has no column " + quoted_name(field.name) +
+                                      " (?create=yes adds new columns)");
       if (column->is_generated)
-        return core::invalid_argument(runtime::cell_problem(column->name, field.text, "is for a generated column: remove the field in a step"));
+        return core::invalid_argument(runtime::cell_problem(column->name, field.text,
+                                                            "is for a generated column: remove the field in a step"));
       if (column == id_ && (field.kind == runtime::JsonMember::Kind::null || field.text.empty())) continue;
       FLEXI_TRY(converter_.add(row_, field, *column));
     }
@@ -121,7 +142,8 @@ class RowApplier final : public Applier {
 
 }  // namespace
 
-std::unique_ptr<Applier> make_row_applier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery) {
+std::unique_ptr<Applier> make_row_applier(WriteSession& session, const WriteOptions& options,
+                                          const core::Delivery& delivery) {
   return std::make_unique<RowApplier>(session, options, delivery);
 }
 

@@ -8,7 +8,8 @@ namespace flexi::connectors::mysql {
 drivers::changes::RowSamples::Reader sample_reader(WriteSession& session, const Table& table) {
   using Digest = std::optional<std::uint64_t>;
   std::uint64_t definition = 0;
-  for (const auto& column : table.columns) definition = runtime::murmur64(column.name + " " + column.declared + " " + column.collation, definition);
+  for (const auto& column : table.columns)
+    definition = runtime::murmur64(column.name + " " + column.declared + " " + column.collation, definition);
   const auto read = [&session](const std::string& query) -> core::Result<Digest> {
     const auto rows = session.query(query);
     if (!rows && rows.error().kind == core::ErrorKind::permission_denied) return Digest();

@@ -14,28 +14,31 @@ namespace {
 
 bool is_error_of_row(unsigned number, std::string_view state) {
   constexpr unsigned kWithoutOwnState[] = {
-      1265,  // truncated, or not a value of the ENUM
-      1300,  // invalid characters
-      1364,  // no default
-      1366,  // incorrect value
-      1118,  // row too large
-      1526,  // no partition
-      1644,  // SIGNAL in a trigger
-      3643,  // another SRID
-      3819,  // CHECK
+      1265,        // truncated, or not a value of the ENUM
+      1300,        // invalid characters
+      1364,        // no default
+      1366,        // incorrect value
+      1118,        // row too large
+      1526,        // no partition
+      1644,        // SIGNAL in a trigger
+      3643,        // another SRID
+      3819,        // CHECK
       3854, 3988,  // not in the character set
   };
   return state.starts_with("22") || state.starts_with("23") || std::ranges::count(kWithoutOwnState, number) > 0;
 }
 
 /// Deprecated syntax, no data for a trigger's SELECT, unsafe for a statement log, and a trigger's own warning.
-bool is_harmless_warning(std::string_view code) { return code == "1287" || code == "1329" || code == "1592" || code == "1642"; }
+bool is_harmless_warning(std::string_view code) {
+  return code == "1287" || code == "1329" || code == "1592" || code == "1642";
+}
 
 }  // namespace
 
 Result<void> WriteSession::configure(bool checks_foreign_keys) {
-  FLEXI_TRY(execute(std::string("SET innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, unique_checks = 1, foreign_key_checks = ") +
-                    (checks_foreign_keys ? "1" : "0")));
+  FLEXI_TRY(execute(
+      std::string("SET innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, unique_checks = 1, foreign_key_checks = ") +
+      (checks_foreign_keys ? "1" : "0")));
   FLEXI_TRY(const auto limit, query("SELECT @@max_allowed_packet - 16"));
   max_statement_bytes_ = std::strtoull(limit.at(0)[0].c_str(), nullptr, 10);
   return core::ok();
@@ -43,20 +46,23 @@ Result<void> WriteSession::configure(bool checks_foreign_keys) {
 
 core::Error WriteSession::refusal(const std::string& reason) {
   has_refused_row_ = true;
-  return core::invalid_argument("the table " + table_ + " refuses the row: " + reason.substr(0, reason.rfind(" at row ")));
+  return core::invalid_argument("the table " + table_ +
+                                " refuses the row: " + reason.substr(0, reason.rfind(" at row ")));
 }
 
 Result<void> WriteSession::write(const std::string& table, const std::string& sql, std::uint64_t expected_rows) {
   FLEXI_TRY(finish_write());
   table_ = table;
-  if (sql.size() > max_statement_bytes_) return refusal("its statement has " + std::to_string(sql.size()) + " bytes: raise the server's max_allowed_packet");
+  if (sql.size() > max_statement_bytes_)
+    return refusal("its statement has " + std::to_string(sql.size()) + " bytes: raise the server's max_allowed_packet");
   FLEXI_TRY(connection_.send(sql));
   is_writing_ = true;
   expected_rows_ = expected_rows;
   return core::ok();
 }
 
-Result<void> WriteSession::write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows, std::size_t invalid_enums) {
+Result<void> WriteSession::write_invalid_enums(const std::string& table, const std::string& sql,
+                                               std::uint64_t expected_rows, std::size_t invalid_enums) {
   FLEXI_TRY(execute("SET @strict_mode = @@sql_mode, sql_mode = 'NO_AUTO_VALUE_ON_ZERO'"));
   expected_truncations_ = invalid_enums;
   auto written = write(table, sql, expected_rows);
@@ -72,9 +78,11 @@ Result<void> WriteSession::finish_write() {
     const auto& message = written.error().message;
     if (connection_.is_broken()) return written;
     if (!is_error_of_row(connection_.error_number(), connection_.sql_state())) return core::unavailable(message);
-    if (message.find("18446744073709551615 + ") == message.npos) return refusal(message);  // see TableWriter::conflict_clause()
-    return refusal("it collides with a row that has another key, either in another unique index or because the key's collation ignores case, accents or "
-                   "trailing spaces. Drop that index, or give the key a binary NO PAD collation");
+    // See TableWriter::conflict_clause().
+    if (message.find("18446744073709551615 + ") == message.npos) return refusal(message);
+    return refusal(
+        "it collides with a row that has another key, either in another unique index or because the key's collation "
+        "ignores case, accents or trailing spaces. Drop that index, or give the key a binary NO PAD collation");
   }
   skipped_rows_ += expected_rows_ - std::min(expected_rows_, connection_.affected_rows());
   if (connection_.warning_count() == expected_truncations_) return core::ok();
@@ -105,7 +113,8 @@ Result<void> WriteSession::execute(const std::string& sql) {
 
 Result<void> WriteSession::run_ddl(const std::string& sql) {
   FLEXI_TRY(finish_write());
-  if (const auto done = connection_.execute(sql, std::chrono::hours(1)); !done) return core::unavailable(done.error().message + ", in: " + sql);
+  if (const auto done = connection_.execute(sql, std::chrono::hours(1)); !done)
+    return core::unavailable(done.error().message + ", in: " + sql);
   return core::ok();
 }
 
@@ -124,7 +133,8 @@ Result<Table> WriteSession::describe(const std::string& name) {
   if (!table && table.error().kind == core::ErrorKind::not_found) return Table{.name = name};
   if (!table || table.value().storage_engine == "InnoDB") return table;
   if (table.value().storage_engine.empty()) return core::not_found(name + " is a view: name its table");
-  return core::not_found("storing rows once needs InnoDB's transactions. To fix it: ALTER TABLE " + quoted_name(name) + " ENGINE = InnoDB");
+  return core::not_found("storing rows once needs InnoDB's transactions. To fix it: ALTER TABLE " + quoted_name(name) +
+                         " ENGINE = InnoDB");
 }
 
 Result<bool> WriteSession::has_rows(const std::string& table, const std::string& condition) {

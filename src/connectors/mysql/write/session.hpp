@@ -8,8 +8,9 @@
 
 namespace flexi::connectors::mysql {
 
-/// A destination's connection during one delivery. The server runs each write while the next is being prepared, so any call can return the
-/// error of the previous write. That is invalid_argument if the server refused a row, or warned that it has changed one.
+/// A destination's connection during one delivery. The server runs each write while the next is being prepared, so any
+/// call can return the error of the previous write. That is invalid_argument if the server refused a row, or warned
+/// that it has changed one.
 class WriteSession {
  public:
   explicit WriteSession(Connection& connection) : connection_(connection) {}
@@ -18,8 +19,10 @@ class WriteSession {
   core::Result<void> configure(bool checks_foreign_keys);
   /// @param expected_rows if not 0, the rows that it does not affect count as skipped
   core::Result<void> write(const std::string& table, const std::string& sql, std::uint64_t expected_rows = 0);
-  /// As write(), but without the strict mode, which refuses LiteralRow::invalid_enums. Each causes one warning, and any further one is a refusal.
-  core::Result<void> write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows, std::size_t invalid_enums);
+  /// As write(), but without the strict mode, which refuses LiteralRow::invalid_enums. Each causes one warning, and any
+  /// further one is a refusal.
+  core::Result<void> write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows,
+                                         std::size_t invalid_enums);
   core::Result<void> finish_write();
   core::Result<drivers::mysql::Rows> query(const std::string& sql);
   core::Result<void> execute(const std::string& sql);

@@ -22,7 +22,8 @@ std::string as_utf8_bytes(const std::string& sql) { return "CAST(CONVERT(" + sql
 Result<void> TableWriter::set_key(const Columns& key, OnKey on_key) {
   if (key == key_ && on_key == on_key_) return core::ok();
   if (const auto names = names_of_columns(key); !key.empty() && !table_.is_unique(names) && names != table_.key)
-    return core::not_found("the key is not unique. To fix it: ALTER TABLE " + quoted_name(table_.name) + " ADD UNIQUE (" + quoted_names(names) + ")");
+    return core::not_found("the key is not unique. To fix it: ALTER TABLE " + quoted_name(table_.name) +
+                           " ADD UNIQUE (" + quoted_names(names) + ")");
   FLEXI_TRY(flush());
   key_ = key;
   on_key_ = on_key;
@@ -42,27 +43,33 @@ std::string TableWriter::condition_of(const LiteralRow& row, const Columns& colu
     if (!sql.empty()) sql += " AND ";
     if (value == "NULL") sql.append(name).append(" <=> NULL");
     else if (column->family != Family::json) sql.append(name).append(" = ").append(value);
-    else if (session_.connection().is_mariadb()) sql.append("json_equals(").append(name).append(", ").append(value).append(")");
+    else if (session_.connection().is_mariadb())
+      sql.append("json_equals(").append(name).append(", ").append(value).append(")");
     else sql.append(name).append(" = CAST(").append(value).append(" AS JSON)");
-    if (column->family == Family::text && needs_exact_match(*column)) sql.append(" AND ").append(as_utf8_bytes(name)).append(" <=> ").append(value);
+    if (column->family == Family::text && needs_exact_match(*column))
+      sql.append(" AND ").append(as_utf8_bytes(name)).append(" <=> ").append(value);
   }
   return sql;
 }
 
-/// ON DUPLICATE KEY UPDATE acts on any unique index, and by the column's collation. An overflow fails the statement if it has found another key.
+/// ON DUPLICATE KEY UPDATE acts on any unique index, and by the column's collation. An overflow fails the statement if
+/// it has found another key.
 std::string TableWriter::conflict_clause() const {
   if (on_key_ == OnKey::fail) return {};
   const bool has_alias = !session_.connection().is_mariadb();
-  const auto stored = [this](const Column* column) { return quoted_name(table_.name) + "." + quoted_name(column->name); };
+  const auto stored = [this](const Column* column) {
+    return quoted_name(table_.name) + "." + quoted_name(column->name);
+  };
   const auto given = [has_alias](const Column* column) {
     return has_alias ? "flexiconnect_row." + quoted_name(column->name) : "VALUES(" + quoted_name(column->name) + ")";
   };
   std::string same = "true";
   for (const auto* each : key_)
-    same += " AND " + (needs_exact_match(*each) ? as_utf8_bytes(stored(each)) + " <=> " + as_utf8_bytes(given(each)) : stored(each) + " <=> " + given(each));
+    same += " AND " + (needs_exact_match(*each) ? as_utf8_bytes(stored(each)) + " <=> " + as_utf8_bytes(given(each))
+                                                : stored(each) + " <=> " + given(each));
   const auto* first = key_.front();
-  auto sql = std::string(has_alias ? " AS flexiconnect_row" : "") + " ON DUPLICATE KEY UPDATE " + stored(first) + " = IF(18446744073709551615 + IF(" + same +
-             ", 0, 1), " + given(first) + ", " + stored(first) + ")";
+  auto sql = std::string(has_alias ? " AS flexiconnect_row" : "") + " ON DUPLICATE KEY UPDATE " + stored(first) +
+             " = IF(18446744073709551615 + IF(" + same + ", 0, 1), " + given(first) + ", " + stored(first) + ")";
   for (const auto* column : columns_)
     if (on_key_ == OnKey::update && column != first) sql += ", " + stored(column) + " = " + given(column);
   return sql;
@@ -72,7 +79,8 @@ Result<std::size_t> TableWriter::key_hash(const LiteralRow& row) const {
   std::size_t hash = 0;
   for (const auto* column : key_) {
     const auto value = row.value_of(column);
-    if (value.empty() || value == "NULL") return core::invalid_argument("the row has no value for the key " + quoted_name(column->name));
+    if (value.empty() || value == "NULL")
+      return core::invalid_argument("the row has no value for the key " + quoted_name(column->name));
     hash = 31 * hash + std::hash<std::string_view>()(value);
   }
   return hash;
@@ -82,7 +90,8 @@ Result<void> TableWriter::start_insert(const Columns& columns) {
   auto sorted = columns;
   std::ranges::sort(sorted);
   if (const auto twice = std::ranges::adjacent_find(sorted); twice != sorted.end())
-    return core::invalid_argument("two fields are for the column " + quoted_name((*twice)->name) + ", because names ignore case: rename one");
+    return core::invalid_argument("two fields are for the column " + quoted_name((*twice)->name) +
+                                  ", because names ignore case: rename one");
   FLEXI_TRY(insert_.empty() ? core::ok() : flush());
   columns_ = columns;
   insert_ += "INSERT INTO " + quoted_name(table_.name) + " (" + quoted_names(names_of_columns(columns)) + ") VALUES ";
@@ -104,26 +113,32 @@ Result<void> TableWriter::write_partial(const LiteralRow& row) {
   FLEXI_TRY(const bool exists, session_.has_rows(table_.name, condition));
   if (!exists) return write(row);
   std::string list;
-  for (const auto* column : row.columns) list.append(list.empty() ? "" : ", ").append(quoted_name(column->name)).append(" = ").append(row.value_of(column));
+  for (const auto* column : row.columns)
+    list.append(list.empty() ? "" : ", ").append(quoted_name(column->name)).append(" = ").append(row.value_of(column));
   return session_.write(table_.name, "UPDATE " + quoted_name(table_.name) + " SET " + list + " WHERE " + condition);
 }
 
 Result<void> TableWriter::remove(const LiteralRow& row) {
   FLEXI_TRY(const auto hash, key_hash(row));
   FLEXI_TRY(inserted_keys_.contains(hash) ? flush() : core::ok());
-  delete_ += (delete_.empty() ? "DELETE FROM " + quoted_name(table_.name) + " WHERE " : " OR ") + condition_of(row, key_);
+  delete_ +=
+      (delete_.empty() ? "DELETE FROM " + quoted_name(table_.name) + " WHERE " : " OR ") + condition_of(row, key_);
   return flush_if_full();
 }
 
 Result<bool> TableWriter::remove_one(const LiteralRow& row) {
   FLEXI_TRY(flush());
-  FLEXI_TRY(session_.write(table_.name, "DELETE FROM " + quoted_name(table_.name) + " WHERE " + condition_of(row, row.columns) + " LIMIT 1", 1));
+  FLEXI_TRY(session_.write(table_.name,
+                           "DELETE FROM " + quoted_name(table_.name) + " WHERE " + condition_of(row, row.columns) +
+                               " LIMIT 1",
+                           1));
   FLEXI_TRY(session_.finish_write());
   return session_.take_skipped_rows() == 0;
 }
 
 std::string TableWriter::sample_query(const LiteralRow& row) const {
-  return "SELECT " + quoted_names(names_of_columns(row.columns)) + " FROM " + quoted_name(table_.name) + " WHERE " + condition_of(row, key_);
+  return "SELECT " + quoted_names(names_of_columns(row.columns)) + " FROM " + quoted_name(table_.name) + " WHERE " +
+         condition_of(row, key_);
 }
 
 Result<void> TableWriter::flush_if_full() {
@@ -137,7 +152,8 @@ Result<void> TableWriter::flush() {
   if (!insert_.empty()) {
     insert_ += conflict_clause();
     const auto rows = on_key_ == OnKey::skip ? inserted_rows_ : 0;
-    FLEXI_TRY(invalid_enums_ == 0 ? session_.write(table_.name, insert_, rows) : session_.write_invalid_enums(table_.name, insert_, rows, invalid_enums_));
+    FLEXI_TRY(invalid_enums_ == 0 ? session_.write(table_.name, insert_, rows)
+                                  : session_.write_invalid_enums(table_.name, insert_, rows, invalid_enums_));
   }
   delete_.clear();
   insert_.clear();

@@ -18,8 +18,10 @@ class TableWriter {
   /// What happens to a row whose key exists.
   enum class OnKey { fail, skip, update };
 
-  /// @param source the definition of the rows, or null. Text keys are compared byte by byte, unless they have the same collation there
-  TableWriter(WriteSession& session, const Table& table, const tables::Schema* source = nullptr) : session_(session), table_(table), source_(source) {}
+  /// @param source the definition of the rows, or null. Text keys are compared byte by byte, unless they have the same
+  /// collation there
+  TableWriter(WriteSession& session, const Table& table, const tables::Schema* source = nullptr)
+      : session_(session), table_(table), source_(source) {}
 
   /// @return not_found unless it is empty, or a unique key
   core::Result<void> set_key(const Columns& key, OnKey on_key);

@@ -13,13 +13,15 @@ Result<void> check_not_renamed(Capture& capture, const std::string& written) {
   address.set_table(written);
   for (const auto& [name, oid] : capture.position.tables) {
     if (name != address.table && !name.ends_with("." + address.table)) continue;
-    FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT oid::regclass::text FROM pg_class WHERE oid = $1::oid AND to_regclass($2::text) IS NULL",
-                                                   {pg::number(oid), pg::text(name)}));
+    FLEXI_TRY(const auto rows,
+              capture.catalog
+                  .ask("SELECT oid::regclass::text FROM pg_class WHERE oid = $1::oid AND to_regclass($2::text) IS NULL",
+                       {pg::number(oid), pg::text(name)}));
     if (rows.size() == 0) continue;
-    return core::not_found(
-        "the table " + name + " was renamed to " + std::string(rows.text(0, 0)) +
-        ". Rename it back, or write its new name in changes. A copy or a source without a name then starts again, so empty any mirror and drop the slot " +
-        capture.position.slot);
+    return core::not_found("the table " + name + " was renamed to " + std::string(rows.text(0, 0)) +
+                           ". Rename it back, or write its new name in changes. A copy or a source without a name then "
+                           "starts again, so empty any mirror and drop the slot " +
+                           capture.position.slot);
   }
   return core::ok();
 }
@@ -27,7 +29,8 @@ Result<void> check_not_renamed(Capture& capture, const std::string& written) {
 /// A mirror has not seen the definitions of a run without control events.
 void forget_outdated_tables(Capture& capture) {
   auto& position = capture.position;
-  if (!std::exchange(position.has_control_events, capture.intake.needs_control_events()) && position.has_control_events) {
+  if (!std::exchange(position.has_control_events, capture.intake.needs_control_events()) &&
+      position.has_control_events) {
     position.partial_snapshot.clear();
     for (auto& [name, oid] : position.tables) oid = 0;
   }
@@ -43,7 +46,8 @@ Result<void> choose_tables(Capture& capture) {
   FLEXI_TRY(capture.left_out, TableChoice::of(capture.catalog, capture.table_query()));
   capture.tables = std::exchange(capture.left_out.tables, {});
   const auto problem = capture.left_out.problem();
-  if (!problem.empty() && (capture.position.lsn == 0 || capture.tables.empty() || capture.intake.is_draining())) return core::invalid_argument(problem);
+  if (!problem.empty() && (capture.position.lsn == 0 || capture.tables.empty() || capture.intake.is_draining()))
+    return core::invalid_argument(problem);
   capture.intake.report_partial_failure(problem);
   return core::ok();
 }
@@ -51,7 +55,8 @@ Result<void> choose_tables(Capture& capture) {
 void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published) {
   auto& position = capture.position;
   auto& tables = capture.tables;
-  const auto partial = std::ranges::find_if(tables, [&position](auto& table) { return position.is_copying(table.oid); });
+  const auto partial =
+      std::ranges::find_if(tables, [&position](auto& table) { return position.is_copying(table.oid); });
   if (partial == tables.end() || !published.contains(partial->oid)) position.partial_snapshot.clear();
   if (partial != tables.end()) {
     position.tables.try_emplace(partial->quoted(), 0);
@@ -60,23 +65,32 @@ void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& publi
   for (const auto& table : tables) {
     position.keys.try_emplace(table.quoted(), key_digest(table.key));
     // A renamed table's mirror may have been renamed too.
-    if (std::ranges::any_of(position.tables, [&table](auto& entry) { return entry.second == table.oid; })) position.tables.try_emplace(table.quoted(), 0);
+    if (std::ranges::any_of(position.tables, [&table](auto& entry) { return entry.second == table.oid; }))
+      position.tables.try_emplace(table.quoted(), 0);
   }
   for (auto& [name, oid] : position.tables) {
     const auto table = std::ranges::find(tables, name, &CapturedTable::quoted);
     if (oid == 0 || (table != tables.end() && table->oid == oid && published.contains(oid))) continue;
     oid = 0;
-    if (table == tables.end()) capture.intake.report_notice("warning: " + name + " is no longer read; destinations keep the rows that they have");
+    if (table == tables.end())
+      capture.intake.report_notice("warning: " + name +
+                                   " is no longer read; destinations keep the rows that they have");
     else if (capture.intake.needs_control_events() && capture.takes_snapshots)
       capture.intake.report_notice(name + " was replaced, or had left the publication");
-    else capture.intake.report_lost(0, name + " was replaced, or had left the publication" + (capture.takes_snapshots ? "; a new snapshot follows" : ""));
+    else
+      capture.intake.report_lost(0, name + " was replaced, or had left the publication" +
+                                        (capture.takes_snapshots ? "; a new snapshot follows" : ""));
   }
   forget_outdated_tables(capture);
 }
 
 void Capture::add_control_event(const tables::ControlEvent& event) {
   const auto partition = position.slot + " " + std::to_string(position.first_lsn);
-  intake.add({.value = event.value()}, {.partition = partition, .sequence = ++position.count, .schema = event.definition.str(), .is_control = true});
+  intake.add({.value = event.value()},
+             {.partition = partition,
+              .sequence = ++position.count,
+              .schema = event.definition.str(),
+              .is_control = true});
 }
 
 void Capture::report_tables() {
@@ -86,7 +100,9 @@ void Capture::report_tables() {
     auto& row = report.emplace_back(progress[table.oid]);
     row.name = table.display_name();
     row.estimated_rows = table.estimated_rows;
-    row.state = has_snapshot_of(table) ? State::following : position.is_copying(table.oid) ? State::copying : State::waiting;
+    row.state = has_snapshot_of(table)           ? State::following
+                : position.is_copying(table.oid) ? State::copying
+                                                 : State::waiting;
   }
   for (const auto& refusal : left_out.refusals) report.push_back({.name = refusal.table, .state = State::failing});
   intake.report_tables(report);

@@ -3,12 +3,15 @@
 
 // Reads the changes of some tables: a snapshot of each, then the slot's stream.
 //
-// Invariant: a snapshot is that of a new slot, which waits for all open transactions. The stream begins no later, so there is no gap.
-// Invariant: a table is read only if its definition and storage are the same as before the snapshot, because TRUNCATE and rewrites ignore MVCC.
-//   Otherwise a newer snapshot is taken. The stream skips a table's changes from before the snapshot in which its first row was read.
-// Recovery: an interrupted snapshot continues after its last key, in a newer snapshot. The stream then repeats changes that those rows already
-//   show, and ends in the same state. An interrupted transaction is sent again from its start, and its first records are skipped by their ordinals.
-//   A snapshot that cannot continue starts again with a truncate event.
+// Invariant: a snapshot is that of a new slot, which waits for all open transactions. The stream begins no later, so
+// there is no gap. Invariant: a table is read only if its definition and storage are the same as before the snapshot,
+// because TRUNCATE and rewrites ignore MVCC.
+//   Otherwise a newer snapshot is taken. The stream skips a table's changes from before the snapshot in which its first
+//   row was read.
+// Recovery: an interrupted snapshot continues after its last key, in a newer snapshot. The stream then repeats changes
+// that those rows already
+//   show, and ends in the same state. An interrupted transaction is sent again from its start, and its first records
+//   are skipped by their ordinals. A snapshot that cannot continue starts again with a truncate event.
 
 #include <algorithm>
 
@@ -34,7 +37,9 @@ struct Capture {
 
   /// Before the first start, a table of another owner makes the source ask for a publication instead.
   TableChoice::Query table_query() const {
-    return {.selection = selection, .publication = owns_publication ? "" : publication, .needs_ownership = owns_publication && position.lsn != 0};
+    return {.selection = selection,
+            .publication = owns_publication ? "" : publication,
+            .needs_ownership = owns_publication && position.lsn != 0};
   }
   /// The caller pushes it.
   void add_control_event(const tables::ControlEvent& event);
@@ -52,7 +57,8 @@ struct Capture {
 /// Once the source has started, a table that a pattern selects but that cannot be read does not stop the others.
 core::Result<void> choose_tables(Capture& capture);
 
-/// Marks the tables whose rows at the destinations the stream cannot bring up to date, so that a new snapshot replaces them.
+/// Marks the tables whose rows at the destinations the stream cannot bring up to date, so that a new snapshot replaces
+/// them.
 void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published);
 
 /// Of the tables that have none. It returns early if the intake is stopping, or a table needs a newer snapshot.

@@ -57,8 +57,8 @@ WHERE root.oid = $1::oid AND leaf.oid <> root.oid AND (leaf.relkind <> 'r' OR le
   ELSE root.identity <> '{}' AND (leaf.relreplident = 'f' OR leaf.identity @> root.identity) END) LIMIT 1)";
 
 constexpr const char* kSelectPublishedColumns =
-    "SELECT attname::text, atttypid::bigint, atttypmod FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND NOT "
-    "attisdropped AND attgenerated = '' ORDER BY attnum";
+    "SELECT attname::text, atttypid::bigint, atttypmod FROM pg_attribute WHERE attrelid = $1::oid AND attnum > 0 AND "
+    "NOT attisdropped AND attgenerated = '' ORDER BY attnum";
 
 constexpr const char* kSelectKey = R"(
 SELECT attname::text FROM pg_class c JOIN pg_index ON indrelid = c.oid, unnest(indkey) WITH ORDINALITY AS k(number, place), pg_attribute
@@ -74,8 +74,8 @@ constexpr const char* kSelectPublishedTables = R"(
 SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate, to_regclass(format('%I.%I', coalesce(schemaname, '?'), coalesce(tablename, '?')))::oid::bigint
 FROM pg_publication LEFT JOIN pg_publication_tables USING (pubname) WHERE pubname = $1::text)";
 
-// pg_publication_tables would wait for every published table while the caller has one locked, and so deadlock with a migration.
-// The server ignores the restrictions of a table whose whole schema is published.
+// pg_publication_tables would wait for every published table while the caller has one locked, and so deadlock with a
+// migration. The server ignores the restrictions of a table whose whole schema is published.
 constexpr const char* kSelectRestrictions = R"(
 SELECT pg_get_expr(prqual, prrelid), attname::text
 FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c ON c.oid = prrelid
@@ -85,19 +85,23 @@ WHERE pubname = $1::text AND prrelid = $2::oid AND NOT EXISTS (SELECT FROM pg_pu
 std::string identity_problem(const std::string& table, std::string_view virtual_column, std::string_view statements) {
   const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
   if (virtual_column.empty())
-    return table + " has no replica identity" + effect + "Add a primary key that is not deferrable, or run: " + std::string(statements);
-  return table + " has the virtual generated column " + pg::quoted_name(virtual_column) + " and no key as its replica identity" + effect +
-         "Make sure that it has a primary key, and run: ALTER TABLE " + table + " REPLICA IDENTITY DEFAULT";
+    return table + " has no replica identity" + effect +
+           "Add a primary key that is not deferrable, or run: " + std::string(statements);
+  return table + " has the virtual generated column " + pg::quoted_name(virtual_column) +
+         " and no key as its replica identity" + effect + "Make sure that it has a primary key, and run: ALTER TABLE " +
+         table + " REPLICA IDENTITY DEFAULT";
 }
 
 Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
   FLEXI_TRY(const auto rows, catalog.ask(kSelectUnsuitablePartition, {pg::number(table.oid)}));
   if (rows.size() == 0) return core::ok();
   const auto partition = "the partition " + std::string(rows.text(0, 0)) + " of " + table.quoted();
-  if (rows.integer(0, 1) == 0) return core::invalid_argument(partition + " is unlogged or foreign, so its changes are not in the WAL");
-  return core::invalid_argument(
-      partition + " has another replica identity than its table. Give the table a primary key and all of them REPLICA IDENTITY DEFAULT, or run: " +
-      std::string(rows.text(0, 2)));
+  if (rows.integer(0, 1) == 0)
+    return core::invalid_argument(partition + " is unlogged or foreign, so its changes are not in the WAL");
+  return core::invalid_argument(partition +
+                                " has another replica identity than its table. Give the table a primary key and all of "
+                                "them REPLICA IDENTITY DEFAULT, or run: " +
+                                std::string(rows.text(0, 2)));
 }
 
 }  // namespace
@@ -109,15 +113,19 @@ pg::Value oid_array(std::span<const CapturedTable> tables) {
 }
 
 Result<void> set_output_styles(pg::BlockingConnection& connection) {
-  FLEXI_TRY(connection.run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits = 3; SET bytea_output = hex;"
-                           "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
-                           "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('idle_session_timeout', 'transaction_timeout')",
-                           kCatalogTimeout));
+  FLEXI_TRY(connection
+                .run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits "
+                     "= 3; SET bytea_output = hex;"
+                     "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
+                     "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('idle_session_timeout', "
+                     "'transaction_timeout')",
+                     kCatalogTimeout));
   return core::ok();
 }
 
 core::Error with_server_words(core::Error error) {
-  if (error.detail.starts_with("PostgreSQL ") && !error.detail.starts_with("PostgreSQL 08")) error = core::unavailable(error.detail);
+  if (error.detail.starts_with("PostgreSQL ") && !error.detail.starts_with("PostgreSQL 08"))
+    error = core::unavailable(error.detail);
   return error;
 }
 
@@ -126,7 +134,8 @@ Result<Catalog> Catalog::open(const TableAddress& address, const std::function<b
   FLEXI_TRY(catalog.connection_, connect(address, interrupted));
   FLEXI_TRY(set_output_styles(*catalog.connection_));
   // The planner overestimates recursive catalog queries, and would spend far longer compiling than running them.
-  FLEXI_TRY(const auto version, catalog.ask("SELECT current_setting('server_version_num')::int / 10000, set_config('jit', 'off', false)"));
+  FLEXI_TRY(const auto version,
+            catalog.ask("SELECT current_setting('server_version_num')::int / 10000, set_config('jit', 'off', false)"));
   catalog.major_version_ = static_cast<int>(version.integer(0, 0));
   return catalog;
 }
@@ -152,20 +161,26 @@ Result<void> Catalog::check_wal_level() {
 
 Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_identity) {
   FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(quoted)}));
-  if (rows.size() == 0) return core::not_found("there is no table " + quoted + " (names are case-sensitive; write schema.table for another schema)");
-  CapturedTable table{static_cast<std::uint32_t>(rows.integer(0, 0)), std::string(rows.text(0, 1)), std::string(rows.text(0, 2)), rows.text(0, 3) == "p",
-                      rows.integer(0, 5) != 0};
+  if (rows.size() == 0)
+    return core::not_found("there is no table " + quoted +
+                           " (names are case-sensitive; write schema.table for another schema)");
+  CapturedTable table{static_cast<std::uint32_t>(rows.integer(0, 0)), std::string(rows.text(0, 1)),
+                      std::string(rows.text(0, 2)), rows.text(0, 3) == "p", rows.integer(0, 5) != 0};
   table.estimated_rows = static_cast<std::uint64_t>(rows.integer(0, 9));
   const auto name = table.quoted();
-  if (rows.text(0, 3) != "r" && !table.is_partitioned) return core::invalid_argument(name + " is not a table: name the tables that it reads");
-  if (rows.text(0, 4) != "p") return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
+  if (rows.text(0, 3) != "r" && !table.is_partitioned)
+    return core::invalid_argument(name + " is not a table: name the tables that it reads");
+  if (rows.text(0, 4) != "p")
+    return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
   if (rows.integer(0, 6) == 0)
-    return core::invalid_argument("the role may not read " + name + ". To fix it: GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7)));
+    return core::invalid_argument("the role may not read " + name + ". To fix it: GRANT SELECT ON " + name + " TO " +
+                                  pg::quoted_name(rows.text(0, 7)));
   FLEXI_TRY(table.fingerprint, fingerprint(table.oid));
   FLEXI_TRY(const auto problems, unpublishable({table.oid}));
   if (needs_identity && !problems.empty()) return core::invalid_argument(problems.begin()->second);
   if (rows.integer(0, 8) != 0)
-    return core::invalid_argument("row-level security would hide rows of " + name + ". To fix it: ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS");
+    return core::invalid_argument("row-level security would hide rows of " + name + ". To fix it: ALTER ROLE " +
+                                  pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS");
   FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
   for (int row = 0; row < columns.size(); ++row)
@@ -175,7 +190,8 @@ Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_ident
   FLEXI_TRY(table.key, key_of(table.oid));
   for (const auto& column : table.key)
     if (std::ranges::count(table.columns, column, &RelationColumn::name) == 0)
-      return core::invalid_argument("the key of " + name + " has the generated column \"" + column + "\", which change events leave out");
+      return core::invalid_argument("the key of " + name + " has the generated column \"" + column +
+                                    "\", which change events leave out");
   return table;
 }
 
@@ -187,7 +203,9 @@ Result<std::vector<std::string>> Catalog::key_of(std::uint32_t table) {
 }
 
 Result<std::set<std::string>> Catalog::generated_columns(std::uint32_t table) {
-  FLEXI_TRY(const auto rows, ask("SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attgenerated <> ''", {pg::number(table)}));
+  FLEXI_TRY(const auto rows,
+            ask("SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attgenerated <> ''",
+                {pg::number(table)}));
   std::set<std::string> names;
   for (int row = 0; row < rows.size(); ++row) names.emplace(rows.text(row, 0));
   return names;
@@ -201,7 +219,8 @@ Result<std::string> Catalog::fingerprint(std::uint32_t table) {
 Result<bool> Catalog::have_same_names(std::span<const CapturedTable> tables) {
   std::vector<std::string> names(tables.size());
   std::ranges::transform(tables, names.begin(), &CapturedTable::quoted);
-  constexpr const char* kSelect = "SELECT FROM unnest($1::text[], $2::text[]) t(name, id) WHERE to_regclass(name)::oid IS DISTINCT FROM id::oid";
+  constexpr const char* kSelect =
+      "SELECT FROM unnest($1::text[], $2::text[]) t(name, id) WHERE to_regclass(name)::oid IS DISTINCT FROM id::oid";
   FLEXI_TRY(const auto renamed, ask(kSelect, {pg::text_array(names), oid_array(tables)}));
   return renamed.size() == 0;
 }
@@ -212,14 +231,15 @@ Result<std::map<std::uint32_t, std::string>> Catalog::unpublishable(const std::v
   FLEXI_TRY(const auto rows, ask(kSelectUnpublishable, {pg::text_array(oids)}));
   std::map<std::uint32_t, std::string> problems;
   for (int row = 0; row < rows.size(); ++row)
-    problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)), identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2), rows.text(row, 3)));
+    problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)),
+                     identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2), rows.text(row, 3)));
   return problems;
 }
 
 Result<ValueType> Catalog::type(std::uint32_t oid) {
   if (const auto known = types_.find(oid); known != types_.end()) return known->second;
-  FLEXI_TRY(const auto rows, ask("SELECT typbasetype::bigint, CASE WHEN typoutput = 'array_out'::regproc AND typdelim = ',' THEN typelem::bigint END "
-                                 "FROM pg_type WHERE oid = $1::oid",
+  FLEXI_TRY(const auto rows, ask("SELECT typbasetype::bigint, CASE WHEN typoutput = 'array_out'::regproc AND typdelim "
+                                 "= ',' THEN typelem::bigint END FROM pg_type WHERE oid = $1::oid",
                                  {pg::number(oid)}));
   ValueType found{ValueType::kind_of(oid)};
   if (const auto base = rows.size() > 0 ? rows.integer(0, 0) : 0; base != 0) {
@@ -243,10 +263,11 @@ Result<std::optional<SlotState>> Catalog::slot(const std::string& name) {
 }
 
 Result<void> Catalog::check_free_slots(int count) {
-  FLEXI_TRY(const auto rows, ask("SELECT current_setting('max_replication_slots')::int, count(*) FROM pg_replication_slots"));
+  FLEXI_TRY(const auto rows,
+            ask("SELECT current_setting('max_replication_slots')::int, count(*) FROM pg_replication_slots"));
   if (rows.integer(0, 1) + count <= rows.integer(0, 0)) return core::ok();
-  return core::unavailable("all replication slots are in use. Drop one with `flexiconnect slots`, or restart the server after: ALTER SYSTEM SET "
-                           "max_replication_slots = " +
+  return core::unavailable("all replication slots are in use. Drop one with `flexiconnect slots`, or restart the "
+                           "server after: ALTER SYSTEM SET max_replication_slots = " +
                            std::to_string(rows.integer(0, 1) + 10));
 }
 
@@ -255,8 +276,8 @@ Result<std::optional<std::set<std::uint32_t>>> Catalog::published_tables(const s
   std::optional<std::set<std::uint32_t>> tables;
   if (rows.size() == 0) return tables;
   if (rows.integer(0, 0) == 0)
-    return core::invalid_argument("the publication omits some kinds of changes. To fix it: ALTER PUBLICATION " + pg::quoted_name(publication) +
-                                  " SET (publish = 'insert, update, delete, truncate')");
+    return core::invalid_argument("the publication omits some kinds of changes. To fix it: ALTER PUBLICATION " +
+                                  pg::quoted_name(publication) + " SET (publish = 'insert, update, delete, truncate')");
   tables.emplace();
   for (int row = 0; row < rows.size(); ++row)
     if (!rows.is_null(row, 1)) tables->insert(static_cast<std::uint32_t>(rows.integer(row, 1)));

@@ -19,8 +19,8 @@ struct CapturedTable {
   std::vector<RelationColumn> columns{};  ///< without generated ones
   std::vector<std::string> key{};         ///< in the order of its index; empty: it has none
   std::string row_filter{};               ///< of its publication
-  std::string fingerprint{};  ///< Catalog::fingerprint(), from before the columns and the key were read
-  TableVersion version{};  ///< from before its snapshot, if it needs one
+  std::string fingerprint{};              ///< Catalog::fingerprint(), from before the columns and the key were read
+  TableVersion version{};                 ///< from before its snapshot, if it needs one
   std::uint64_t estimated_rows = 0;
 
   std::string quoted() const { return pg::quoted_name(schema) + "." + pg::quoted_name(name); }
@@ -41,8 +41,8 @@ struct SlotState {
   bool lacks_failover = false;  ///< the server could synchronise it to standbys, but it is not marked for that
 };
 
-/// What a change source asks its database over an ordinary connection. Errors name what is missing, and the SQL that adds it.
-/// Lifetime/threads: one thread
+/// What a change source asks its database over an ordinary connection. Errors name what is missing, and the SQL that
+/// adds it. Lifetime/threads: one thread
 class Catalog {
  public:
   static core::Result<Catalog> open(const TableAddress& address, const std::function<bool()>& interrupted);
@@ -55,7 +55,8 @@ class Catalog {
   core::Result<void> run(const std::string& sql);
 
   core::Result<void> check_wal_level();
-  /// @param quoted as in SQL @return invalid_argument if it cannot be published, or publishing it would break its UPDATEs
+  /// @param quoted as in SQL @return invalid_argument if it cannot be published, or publishing it would break its
+  /// UPDATEs
   core::Result<CapturedTable> table(const std::string& quoted, bool needs_identity);
   core::Result<std::vector<std::string>> key_of(std::uint32_t table);
   core::Result<std::set<std::string>> generated_columns(std::uint32_t table);
@@ -63,7 +64,8 @@ class Catalog {
   core::Result<std::string> fingerprint(std::uint32_t table);
   /// Whether each name still refers to the same table.
   core::Result<bool> have_same_names(std::span<const CapturedTable> tables);
-  /// Those of the tables whose UPDATEs and DELETEs fail while they are published, each with the cause and the remedy. It takes no lock on them.
+  /// Those of the tables whose UPDATEs and DELETEs fail while they are published, each with the cause and the remedy.
+  /// It takes no lock on them.
   core::Result<std::map<std::uint32_t, std::string>> unpublishable(const std::vector<std::uint32_t>& tables);
   core::Result<ValueType> type(std::uint32_t oid);
   core::Result<std::optional<SlotState>> slot(const std::string& name);

@@ -35,7 +35,8 @@ std::string default_slot(const std::string& reader, const std::string& database,
 }
 
 core::Error changes_missed(const std::string& cause) {
-  constexpr const char* kAdvice = "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset`, or `copy --restart`";
+  constexpr const char* kAdvice =
+      "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset`, or `copy --restart`";
   return core::invalid_argument(cause + ", so changes are missing. " + kAdvice);
 }
 
@@ -44,16 +45,20 @@ Result<void> check_not_restored(Capture& capture) {
   auto& position = capture.position;
   FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT pg_current_wal_lsn()::text"));
   const auto end = parse_lsn(rows.text(0, 0));
-  position.has_diverged |= end < position.lsn || std::ranges::any_of(position.snapshot_lsns, [end](auto& entry) { return end < entry.second; });
+  position.has_diverged |=
+      end < position.lsn ||
+      std::ranges::any_of(position.snapshot_lsns, [end](auto& entry) { return end < entry.second; });
   if (!position.has_diverged) return core::ok();
   capture.intake.push(position.str());
-  return changes_missed("the server has been restored to an earlier state, or has failed over to a standby that was behind");
+  return changes_missed(
+      "the server has been restored to an earlier state, or has failed over to a standby that was behind");
 }
 
 class ChangeSource final : public core::Source {
  public:
   ChangeSource(TableAddress address, ChangeOptions options, std::string database, std::string default_slot, bool peek)
-      : address_(std::move(address)), options_(std::move(options)), database_(std::move(database)), default_slot_(std::move(default_slot)), peek_(peek) {}
+      : address_(std::move(address)), options_(std::move(options)), database_(std::move(database)),
+        default_slot_(std::move(default_slot)), peek_(peek) {}
 
   Result<void> run(core::Intake& intake) override {
     for (;;) {
@@ -74,9 +79,12 @@ class ChangeSource final : public core::Source {
 
   Result<core::SourcePlan> plan() override {
     FLEXI_TRY(auto catalog, Catalog::open(address_, {}));
-    FLEXI_TRY(const auto choice, TableChoice::of(catalog, {.selection = selection_, .publication = options_.publication, .needs_identity = false}));
+    FLEXI_TRY(const auto choice,
+              TableChoice::of(catalog,
+                              {.selection = selection_, .publication = options_.publication, .needs_identity = false}));
     core::SourcePlan plan;
-    for (const auto& table : choice.tables) plan.tables.push_back({.name = table.display_name(), .estimated_rows = table.estimated_rows});
+    for (const auto& table : choice.tables)
+      plan.tables.push_back({.name = table.display_name(), .estimated_rows = table.estimated_rows});
     FLEXI_TRY(plan.not_copied, list_not_copied(catalog));
     if (const auto inspected = inspect({}); !inspected) plan.problems.push_back(inspected.error().message);
     return plan;
@@ -86,13 +94,19 @@ class ChangeSource final : public core::Source {
   using Interrupted = std::function<bool()>;
   using Published = std::optional<std::set<std::uint32_t>>;
 
-  core::Error named(core::Error error) const { return error.message.starts_with(address_.name) ? error : about(address_, std::move(error)); }
+  core::Error named(core::Error error) const {
+    return error.message.starts_with(address_.name) ? error : about(address_, std::move(error));
+  }
   const std::string& configured_slot() const { return options_.slot.empty() ? default_slot_ : options_.slot; }
-  const std::string& publication_of(const std::string& slot) const { return options_.publication.empty() ? slot : options_.publication; }
+  const std::string& publication_of(const std::string& slot) const {
+    return options_.publication.empty() ? slot : options_.publication;
+  }
 
   /// For a start: all of them must be readable.
   Result<std::vector<CapturedTable>> find_tables(Catalog& catalog) const {
-    FLEXI_TRY(auto choice, TableChoice::of(catalog, {.selection = selection_, .publication = options_.publication, .needs_identity = !peek_}));
+    FLEXI_TRY(auto choice, TableChoice::of(catalog, {.selection = selection_,
+                                                     .publication = options_.publication,
+                                                     .needs_identity = !peek_}));
     if (!choice.refusals.empty()) return core::invalid_argument(choice.problem());
     return std::move(choice.tables);
   }
@@ -122,14 +136,19 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(connect_replication(interrupted));
     const auto& publication = publication_of(configured_slot());
     FLEXI_TRY(const auto published, catalog.published_tables(publication));
-    FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication, published));
+    FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication,
+                                    published));
     FLEXI_TRY(const auto warning, publication_warning(catalog, publication, tables));
     return warning.empty() ? warning : "but " + warning;
   }
 
-  static Result<std::string> publication_warning(Catalog& catalog, const std::string& publication, const std::vector<CapturedTable>& tables) {
+  static Result<std::string> publication_warning(Catalog& catalog, const std::string& publication,
+                                                 const std::vector<CapturedTable>& tables) {
     FLEXI_TRY(const auto sql, generated_columns_statement(catalog, publication, tables));
-    return sql.empty() ? sql : "the publication omits generated columns of a replica identity, so the application's UPDATEs and DELETEs fail. To fix it: " + sql;
+    return sql.empty() ? sql
+                       : "the publication omits generated columns of a replica identity, so the application's UPDATEs "
+                         "and DELETEs fail. To fix it: " +
+                             sql;
   }
 
   Result<void> peek(core::Intake& intake) {
@@ -139,7 +158,8 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(restrict_tables(capture));
     intake.report_connected();
     FLEXI_TRY(read_tables(capture, {}, 0));
-    if (!capture.has_all_snapshots()) return core::invalid_argument("a table was altered during the preview: run it again");
+    if (!capture.has_all_snapshots())
+      return core::invalid_argument("a table was altered during the preview: run it again");
     return core::ok();
   }
 
@@ -162,8 +182,10 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
     FLEXI_TRY(catalog.check_wal_level());
     auto capture = new_capture(intake, catalog);
-    auto& position = capture.position = ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
-    if (!options_.slot.empty() && options_.slot != position.slot) return changes_missed("its position belongs to the slot " + position.slot);
+    auto& position = capture.position =
+        ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
+    if (!options_.slot.empty() && options_.slot != position.slot)
+      return changes_missed("its position belongs to the slot " + position.slot);
     capture.publication = publication_of(position.slot);
     FLEXI_TRY(capture.owns_publication ? repair_publication(catalog, capture.publication) : core::ok());
     FLEXI_TRY(const bool has_slot, check_slot(capture));
@@ -191,15 +213,20 @@ class ChangeSource final : public core::Source {
     const auto slot = "the replication slot " + position.slot;
     FLEXI_TRY(auto state, capture.catalog.slot(position.slot));
     // In a cluster, a frozen former owner would keep the slot until wal_sender_timeout.
-    if (state && state->is_ours && state->reader_pid != 0 && position.lsn != 0 && capture.intake.member() != core::Intake::Member::only)
+    if (state && state->is_ours && state->reader_pid != 0 && position.lsn != 0 &&
+        capture.intake.member() != core::Intake::Member::only)
       (void)capture.catalog.ask("SELECT pg_terminate_backend($1::int)", {pg::number(state->reader_pid)});
     // The server takes a moment to notice that our previous connection has ended.
-    for (int attempt = 0; attempt < 20 && state && state->reader_pid != 0 && capture.intake.sleep(std::chrono::milliseconds(50)); ++attempt) {
+    for (int attempt = 0;
+         attempt < 20 && state && state->reader_pid != 0 && capture.intake.sleep(std::chrono::milliseconds(50));
+         ++attempt) {
       FLEXI_TRY(state, capture.catalog.slot(position.slot));
     }
     if (state) capture.intake.report_retained(state->retained_bytes);
-    if (state && !state->is_ours) return core::invalid_argument(slot + " belongs to another database or plug-in: name another with ?slot=");
-    if (state && state->reader_pid != 0) return core::unavailable(slot + " is in use by the server process " + std::to_string(state->reader_pid));
+    if (state && !state->is_ours)
+      return core::invalid_argument(slot + " belongs to another database or plug-in: name another with ?slot=");
+    if (state && state->reader_pid != 0)
+      return core::unavailable(slot + " is in use by the server process " + std::to_string(state->reader_pid));
     if (position.lsn == 0 && state && state->is_lost) {
       FLEXI_TRY(capture.catalog.ask("SELECT pg_drop_replication_slot($1::name)", {pg::text(position.slot)}));
       return false;
@@ -207,39 +234,50 @@ class ChangeSource final : public core::Source {
     if (position.lsn == 0) return state.has_value();
     if (!state) return changes_missed(slot + " no longer exists (it was dropped, or lost in a failover or restore)");
     if (state->is_lost) return changes_missed(slot + " fell behind max_slot_wal_keep_size and was invalidated");
-    if (state->confirmed > position.lsn) return changes_missed(slot + " has been advanced by another reader, or this data folder was restored");
+    if (state->confirmed > position.lsn)
+      return changes_missed(slot + " has been advanced by another reader, or this data folder was restored");
     return true;
   }
 
   /// @return what makes the publication match the tables; empty: nothing is needed
-  Result<std::string> publication_statement(Catalog& catalog, const std::vector<CapturedTable>& tables, const std::string& name,
-                                            const Published& published) const {
+  Result<std::string> publication_statement(Catalog& catalog, const std::vector<CapturedTable>& tables,
+                                            const std::string& name, const Published& published) const {
     const bool is_own = options_.publication.empty();
     std::string all, missing;
     for (const auto& table : tables) {
       all.append(all.empty() ? "" : ", ").append(table.only());
-      if (!published || !published->contains(table.oid)) missing.append(missing.empty() ? "" : ", ").append(table.only());
+      if (!published || !published->contains(table.oid))
+        missing.append(missing.empty() ? "" : ", ").append(table.only());
     }
     // SET TABLE locks every table, which could deadlock with a migration, so it is used only to remove some.
     const auto is_published = [&published](const CapturedTable& table) { return published->contains(table.oid); };
-    const bool has_surplus = is_own && published && std::ranges::count_if(tables, is_published) != std::ssize(*published);
+    const bool has_surplus =
+        is_own && published && std::ranges::count_if(tables, is_published) != std::ssize(*published);
     if (missing.empty() && !has_surplus) return std::string();
     const std::string generated = catalog.major_version() >= 18 ? ", publish_generated_columns = stored" : "";
-    auto sql = !published ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all + " WITH (publish_via_partition_root = true" + generated + ")"
-                          : "ALTER PUBLICATION " + quoted_name(name) + (has_surplus ? " SET TABLE " + all : " ADD TABLE " + missing);
+    auto sql =
+        !published
+            ? "CREATE PUBLICATION " + quoted_name(name) + " FOR TABLE " + all +
+                  " WITH (publish_via_partition_root = true" + generated + ")"
+            : "ALTER PUBLICATION " + quoted_name(name) + (has_surplus ? " SET TABLE " + all : " ADD TABLE " + missing);
     FLEXI_TRY(const auto prerequisite, generated_columns_statement(catalog, name, tables));
     if (!is_own && !prerequisite.empty()) sql = prerequisite + "; " + sql;
     if (!is_own)
-      return core::invalid_argument("the publication does not have all tables (a partitioned one needs publish_via_partition_root). To fix it: " + sql);
+      return core::invalid_argument(
+          "the publication does not have all tables (a partitioned one needs publish_via_partition_root). To fix it: " +
+          sql);
     FLEXI_TRY(const auto may_create, catalog.ask("SELECT has_database_privilege(current_database(), 'CREATE')"));
-    if (std::ranges::all_of(tables, &CapturedTable::is_owned) && (published || may_create.integer(0, 0) != 0)) return sql;
-    return core::invalid_argument("the role may not publish these tables. Add ?publication=" + name + " after their owner has run: " + sql);
+    if (std::ranges::all_of(tables, &CapturedTable::is_owned) && (published || may_create.integer(0, 0) != 0))
+      return sql;
+    return core::invalid_argument("the role may not publish these tables. Add ?publication=" + name +
+                                  " after their owner has run: " + sql);
   }
 
   Result<void> publish(Capture& capture) const {
     auto& position = capture.position;
     FLEXI_TRY(const auto published, capture.catalog.published_tables(capture.publication));
-    if (!published && position.lsn != 0) return changes_missed("the publication " + capture.publication + " no longer exists");
+    if (!published && position.lsn != 0)
+      return changes_missed("the publication " + capture.publication + " no longer exists");
     FLEXI_TRY(const auto sql, publication_statement(capture.catalog, capture.tables, capture.publication, published));
     FLEXI_TRY(const auto warning, publication_warning(capture.catalog, capture.publication, capture.tables));
     if (!warning.empty()) capture.intake.report_notice("warning: " + warning);
@@ -257,15 +295,20 @@ class ChangeSource final : public core::Source {
   Result<void> take_snapshot(Capture& capture, pg::BlockingConnection& replication, bool has_slot) const {
     auto& position = capture.position;
     FLEXI_TRY(capture.catalog.check_free_slots(1));
-    const auto name = has_slot ? "flexiconnect_snapshot_" + std::to_string(std::random_device()()) + " TEMPORARY" : quoted_name(position.slot);
+    const auto name = has_slot ? "flexiconnect_snapshot_" + std::to_string(std::random_device()()) + " TEMPORARY"
+                               : quoted_name(position.slot);
     if (!has_slot)
       capture.intake.report_notice("creating the replication slot " + position.slot +
-                                   ", once open transactions have ended. It retains WAL whenever this source is not running: see `flexiconnect slots --help`");
+                                   ", once open transactions have ended. It retains WAL whenever this source is not "
+                                   "running: see `flexiconnect slots --help`");
     else if (position.lsn == 0 && options_.slot.empty())
-      capture.intake.report_notice("taking over the existing replication slot " + position.slot +
-                                   ". If another installation reads it, that one will need a reset: give each its own slot with ?slot=");
-    const auto* options = !has_slot && capture.catalog.major_version() >= 17 ? "(SNAPSHOT 'export', FAILOVER true)" : "EXPORT_SNAPSHOT";
-    auto created = replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
+      capture.intake.report_notice(
+          "taking over the existing replication slot " + position.slot +
+          ". If another installation reads it, that one will need a reset: give each its own slot with ?slot=");
+    const auto* options =
+        !has_slot && capture.catalog.major_version() >= 17 ? "(SNAPSHOT 'export', FAILOVER true)" : "EXPORT_SNAPSHOT";
+    auto created =
+        replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
     if (!created) return with_server_words(std::move(created).error());
     const auto lsn = parse_lsn(created.value().text(0, 1));
     if (position.lsn == 0) position.first_lsn = position.lsn = lsn;
@@ -288,25 +331,33 @@ class ChangeSource final : public core::Source {
 
 void ChangeOptions::describe(runtime::OptionVisitor& v) {
   v.field("changes", changes,
-          "Tables or patterns with *, separated by commas, whose inserts, updates, deletes and truncates are read; the address then ends with the database");
+          "Tables or patterns with *, separated by commas, whose inserts, updates, deletes and truncates are read; the "
+          "address then ends with the database");
   v.field("exclude", exclude, "With changes: tables or patterns to leave out");
   v.field("snapshot", snapshot, "With changes: begin with the rows that the tables have");
   v.field("slot", slot, "With changes: the replication slot; by default one that is named after the action");
-  v.field("publication", publication, "With changes: an existing publication, which is never altered; by default one is created under the slot's name");
+  v.field(
+      "publication", publication,
+      "With changes: an existing publication, which is never altered; by default one is created under the slot's name");
   events.describe(v);
 }
 
-Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from, const ChangeOptions& options, const TableAddress::Tls& tls) {
+Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from, const ChangeOptions& options,
+                                                         const TableAddress::Tls& tls) {
   for (const auto& [name, value] : from.options)
-    if (name == "cursor" || name == "payload" || name == "listen" || name == "poll") return from.wrong("option " + name + " has no effect with changes");
+    if (name == "cursor" || name == "payload" || name == "listen" || name == "poll")
+      return from.wrong("option " + name + " has no effect with changes");
   const auto database = from.path.substr(0, from.path.find('/'));
   if (runtime::parse_list(options.changes).empty() || from.path.size() > database.size() + 1)
-    return from.wrong("the tables are named by the option alone: write postgres://user:password@host/database?changes=orders,customers");
+    return from.wrong("the tables are named by the option alone: write "
+                      "postgres://user:password@host/database?changes=orders,customers");
   if (options.slot.size() > kMaxSlotName || options.slot.find_first_not_of(kSlotCharacters) != std::string::npos)
     return from.wrong("option slot must have at most 63 lower-case letters, digits and underscores");
   FLEXI_TRY(auto address, TableAddress::of_database(from, tls));
   return std::unique_ptr<core::Source>(std::make_unique<ChangeSource>(std::move(address), options, database,
-                                                                      default_slot(from.reader, database, options.changes), from.peek));
+                                                                      default_slot(from.reader, database,
+                                                                                   options.changes),
+                                                                      from.peek));
 }
 
 }  // namespace flexi::connectors::postgres

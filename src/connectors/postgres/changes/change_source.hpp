@@ -16,6 +16,8 @@ struct ChangeOptions {
 };
 
 /// For "postgres://host/database?changes=orders,customers".
-core::Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from, const ChangeOptions& options, const TableAddress::Tls& tls);
+core::Result<std::unique_ptr<core::Source>> make_change_source(const drivers::Endpoint& from,
+                                                               const ChangeOptions& options,
+                                                               const TableAddress::Tls& tls);
 
 }  // namespace flexi::connectors::postgres

@@ -6,12 +6,16 @@
 
 namespace flexi::connectors::postgres {
 
-core::Result<std::shared_ptr<const DebeziumTable>> DebeziumTable::of(Catalog& catalog, const std::string& database, const CapturedTable& table,
+core::Result<std::shared_ptr<const DebeziumTable>> DebeziumTable::of(Catalog& catalog, const std::string& database,
+                                                                     const CapturedTable& table,
                                                                      const RowLayout& layout) {
   DebeziumTable made(drivers::changes::Envelope("postgresql", database, table.schema, table.name));
   for (const auto& field : layout.fields) {
     FLEXI_TRY(auto type, DebeziumType::of(catalog, field.column.type, field.column.modifier));
-    made.fields_.push_back({.name = field.column.name, .type = std::move(type), .is_key = field.is_key, .is_optional = !field.is_key});
+    made.fields_.push_back({.name = field.column.name,
+                            .type = std::move(type),
+                            .is_key = field.is_key,
+                            .is_optional = !field.is_key});
   }
   made.write_schemas();
   return std::make_shared<const DebeziumTable>(std::move(made));
@@ -27,13 +31,16 @@ void DebeziumTable::write_schemas() {
     key.add(field.name, field.type.key_schema, field.is_optional);
     key_names.value(field.name);
   }
-  for (const auto* name : {"before", "after"}) rows.optional(name, drivers::changes::struct_type(topic() + ".Value", row.list));
-  for (const auto* name : {"txId", "lsn", "xmin", "ordinal"}) source.optional(name, drivers::changes::schema_type("int64"));
+  for (const auto* name : {"before", "after"})
+    rows.optional(name, drivers::changes::struct_type(topic() + ".Value", row.list));
+  for (const auto* name : {"txId", "lsn", "xmin", "ordinal"})
+    source.optional(name, drivers::changes::schema_type("int64"));
   key_start_ = key.list.empty() ? "" : envelope_.key_start(key);
   value_start_ = envelope_.value_start(rows, source, key_names.end_array().take());
 }
 
-void DebeziumTable::append_row(std::string& out, const Tuple& row, bool only_key, std::vector<std::size_t>& misfits) const {
+void DebeziumTable::append_row(std::string& out, const Tuple& row, bool only_key,
+                               std::vector<std::size_t>& misfits) const {
   for (std::size_t i = 0; i < fields_.size(); ++i) {
     const auto& field = fields_[i];
     if (only_key && !field.is_key) continue;
@@ -66,9 +73,14 @@ void DebeziumTable::write(const RowEvent& event, std::string& key, std::string& 
     return widened.write(event, key, value);
   }
   const auto micros = core::to_unix_micros(event.time);
-  const auto unless_snapshot = [&event](std::uint64_t number) { return event.transaction == 0 ? "null" : std::to_string(number); };
+  const auto unless_snapshot = [&event](std::uint64_t number) {
+    return event.transaction == 0 ? "null" : std::to_string(number);
+  };
   envelope_.append_source(value, event.op, micros);
-  value.append(",\"txId\":").append(unless_snapshot(event.transaction)).append(",\"lsn\":").append(std::to_string(event.lsn));
+  value.append(",\"txId\":")
+      .append(unless_snapshot(event.transaction))
+      .append(",\"lsn\":")
+      .append(std::to_string(event.lsn));
   value.append(",\"xmin\":null,\"ordinal\":").append(unless_snapshot(event.ordinal));
   drivers::changes::Envelope::append_end(value, event.op, micros);
 

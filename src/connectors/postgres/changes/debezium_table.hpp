@@ -3,7 +3,8 @@
 
 // Writes the changes of one table as Debezium's PostgreSQL connector does.
 //
-// Invariant: no value is altered. If a column's type cannot hold one, such as NaN, that event has the column as a string.
+// Invariant: no value is altered. If a column's type cannot hold one, such as NaN, that event has the column as a
+// string.
 
 #include <memory>
 #include <vector>
@@ -16,8 +17,8 @@ namespace flexi::connectors::postgres {
 
 class DebeziumTable {
  public:
-  static core::Result<std::shared_ptr<const DebeziumTable>> of(Catalog& catalog, const std::string& database, const CapturedTable& table,
-                                                               const RowLayout& layout);
+  static core::Result<std::shared_ptr<const DebeziumTable>> of(Catalog& catalog, const std::string& database,
+                                                               const CapturedTable& table, const RowLayout& layout);
 
   const std::string& topic() const { return envelope_.topic(); }
   /// @param key empty afterwards if there is none

@@ -21,19 +21,22 @@ using Encoded = std::optional<std::string>;
 
 constexpr std::uint32_t kUuidOid = 2950;
 constexpr const char* kSelectType =
-    "SELECT typbasetype::bigint, typtypmod::bigint, CASE WHEN typoutput = 'array_out'::regproc AND typdelim = ',' THEN typelem::bigint END, "
-    "(SELECT string_agg(enumlabel, ',' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid), "
-    "(SELECT proname::text FROM pg_proc WHERE oid = typoutput) FROM pg_type t WHERE oid = $1::oid";
+    "SELECT typbasetype::bigint, typtypmod::bigint, CASE WHEN typoutput = 'array_out'::regproc AND typdelim = ',' THEN "
+    "typelem::bigint END, (SELECT string_agg(enumlabel, ',' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = "
+    "t.oid), (SELECT proname::text FROM pg_proc WHERE oid = typoutput) FROM pg_type t WHERE oid = $1::oid";
 
 Encoded encode_boolean(std::string_view text) { return text == "t" || text == "1" ? "true" : "false"; }
 
 /// JsonConverter would read "NaN" and the infinities as 0.
-Encoded encode_number(std::string_view text) { return text.find_first_of("NI") != text.npos ? std::nullopt : Encoded(text == "-0" ? "-0.0" : text); }
+Encoded encode_number(std::string_view text) {
+  return text.find_first_of("NI") != text.npos ? std::nullopt : Encoded(text == "-0" ? "-0.0" : text);
+}
 
 Encoded encode_bytes(std::string_view text) {
   const auto digit = [](char c) { return c <= '9' ? c - '0' : c - 'a' + 10; };
   std::string bytes;
-  for (std::size_t i = 2; i + 1 < text.size(); i += 2) bytes += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
+  for (std::size_t i = 2; i + 1 < text.size(); i += 2)
+    bytes += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
   return json_quoted(runtime::base64_encode(bytes));
 }
 
@@ -51,7 +54,9 @@ Encoded encode_decimal(std::string_view text, int scale) {
 
 Encoded encode_variable_decimal(std::string_view text) {
   const auto decimal = ConnectDecimal::parse(text);
-  return decimal ? Encoded("{\"scale\":" + std::to_string(decimal->scale) + ",\"value\":" + json_quoted(decimal->unscaled) + "}") : std::nullopt;
+  return decimal ? Encoded("{\"scale\":" + std::to_string(decimal->scale) +
+                           ",\"value\":" + json_quoted(decimal->unscaled) + "}")
+                 : std::nullopt;
 }
 
 /// In any locale whose currency has two decimals.
@@ -72,7 +77,8 @@ Encoded encode_date(std::string_view text) {
 
 Encoded encode_timestamp(std::string_view text, std::int64_t per_second) {
   if (text == "infinity") return std::to_string(per_second == kMillisPerSecond ? kInfiniteTimestamp : INT64_MAX);
-  if (text == "-infinity") return std::to_string(per_second == kMillisPerSecond ? kNegativeInfiniteTimestamp : INT64_MIN);
+  if (text == "-infinity")
+    return std::to_string(per_second == kMillisPerSecond ? kNegativeInfiniteTimestamp : INT64_MIN);
   const auto instant = Instant::parse(text);
   const auto count = instant ? instant->count(per_second) : std::nullopt;
   return count ? Encoded(std::to_string(*count)) : std::nullopt;
@@ -90,7 +96,8 @@ Encoded encode_interval(std::string_view text) {
 
 Encoded encode_point(std::string_view text) {
   const auto comma = text.find(',');
-  const auto x = encode_number(text.substr(1, comma - 1)), y = encode_number(text.substr(comma + 1, text.size() - comma - 2));
+  const auto x = encode_number(text.substr(1, comma - 1)),
+             y = encode_number(text.substr(comma + 1, text.size() - comma - 2));
   if (!x || !y) return std::nullopt;
   std::string wkb("\1\1\0\0\0", 5);  // little-endian, a point
   for (const auto& digits : {*x, *y}) {
@@ -120,15 +127,18 @@ DebeziumType numeric_type(std::int32_t modifier) {
   const int precision = (modifier - 4) >> 16, scale = (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400;
   if (modifier < 0 || scale < 0) {
     const auto fields = SchemaFields().required("scale", schema_type("int32")).required("value", schema_type("bytes"));
-    return {.schema = struct_type("io.debezium.data.VariableScaleDecimal", fields.list) + ",\"version\":1", .encode = encode_variable_decimal};
+    return {.schema = struct_type("io.debezium.data.VariableScaleDecimal", fields.list) + ",\"version\":1",
+            .encode = encode_variable_decimal};
   }
-  const auto parameters = R"({"scale":")" + std::to_string(scale) + R"(","connect.decimal.precision":")" + std::to_string(precision) + "\"}";
+  const auto parameters = R"({"scale":")" + std::to_string(scale) + R"(","connect.decimal.precision":")" +
+                          std::to_string(precision) + "\"}";
   return {.schema = schema_type("bytes", "org.apache.kafka.connect.data.Decimal", parameters),
           .encode = [scale](std::string_view text) { return encode_decimal(text, scale); }};
 }
 
 DebeziumType time_type(bool in_millis) {
-  return {.schema = in_millis ? schema_type("int32", "io.debezium.time.Time") : schema_type("int64", "io.debezium.time.MicroTime"),
+  return {.schema = in_millis ? schema_type("int32", "io.debezium.time.Time")
+                              : schema_type("int64", "io.debezium.time.MicroTime"),
           .encode = [in_millis](std::string_view text) {
             return encode_timestamp("1970-01-01 " + std::string(text), in_millis ? kMillisPerSecond : kMicrosPerSecond);
           }};
@@ -136,7 +146,9 @@ DebeziumType time_type(bool in_millis) {
 
 DebeziumType timestamp_type(bool in_millis) {
   return {.schema = schema_type("int64", in_millis ? "io.debezium.time.Timestamp" : "io.debezium.time.MicroTimestamp"),
-          .encode = [in_millis](std::string_view text) { return encode_timestamp(text, in_millis ? kMillisPerSecond : kMicrosPerSecond); }};
+          .encode = [in_millis](std::string_view text) {
+            return encode_timestamp(text, in_millis ? kMillisPerSecond : kMicrosPerSecond);
+          }};
 }
 
 DebeziumType zoned_timestamp_type(std::size_t digits) {
@@ -150,21 +162,31 @@ DebeziumType zoned_timestamp_type(std::size_t digits) {
 DebeziumType bit_type(std::int32_t length) {
   if (length < 1 || length > kMaxPaddedBits) return DebeziumType::text();
   if (length == 1) return {.schema = schema_type("boolean"), .encode = encode_boolean};
-  return {.schema = schema_type("bytes", "io.debezium.data.Bits", R"({"length":")" + std::to_string(length) + "\"}"), .encode = encode_bits};
+  return {.schema = schema_type("bytes", "io.debezium.data.Bits", R"({"length":")" + std::to_string(length) + "\"}"),
+          .encode = encode_bits};
 }
 
 DebeziumType point_type() {
   SchemaFields fields;
-  fields.required("x", schema_type("double")).required("y", schema_type("double")).optional("wkb", schema_type("bytes")).optional("srid", schema_type("int32"));
-  return {.schema = struct_type("io.debezium.data.geometry.Point", fields.list) + ",\"version\":1", .encode = encode_point};
+  fields.required("x", schema_type("double"))
+      .required("y", schema_type("double"))
+      .optional("wkb", schema_type("bytes"))
+      .optional("srid", schema_type("int32"));
+  return {.schema = struct_type("io.debezium.data.geometry.Point", fields.list) + ",\"version\":1",
+          .encode = encode_point};
 }
 
 std::optional<DebeziumType> builtin_type(std::uint32_t oid, std::int32_t modifier) {
-  const auto type = [](std::string schema, Encoded (*encode)(std::string_view)) { return DebeziumType{.schema = std::move(schema), .encode = encode}; };
+  const auto type = [](std::string schema, Encoded (*encode)(std::string_view)) {
+    return DebeziumType{.schema = std::move(schema), .encode = encode};
+  };
   const auto digits = static_cast<std::size_t>(modifier < 0 ? 6 : modifier);
   switch (oid) {
     case 16: return type(schema_type("boolean"), encode_boolean);
-    case 17: return DebeziumType{.schema = schema_type("bytes"), .encode = encode_bytes, .unavailable = json_quoted(kUnavailableBytes)};
+    case 17:
+      return DebeziumType{.schema = schema_type("bytes"),
+                          .encode = encode_bytes,
+                          .unavailable = json_quoted(kUnavailableBytes)};
     case 20:
     case 26: return type(schema_type("int64"), encode_number);
     case 21: return type(schema_type("int16"), encode_number);
@@ -178,7 +200,8 @@ std::optional<DebeziumType> builtin_type(std::uint32_t oid, std::int32_t modifie
     case 600: return point_type();
     case 700: return type(schema_type("float"), encode_number);
     case 701: return type(schema_type("double"), encode_number);
-    case 790: return type(schema_type("bytes", "org.apache.kafka.connect.data.Decimal", R"({"scale":"2"})"), encode_money);
+    case 790:
+      return type(schema_type("bytes", "org.apache.kafka.connect.data.Decimal", R"({"scale":"2"})"), encode_money);
     case 1082: return type(schema_type("int32", "io.debezium.time.Date"), encode_date);
     case 1083: return time_type(digits <= 3);
     case 1114: return timestamp_type(digits <= 3);
@@ -194,22 +217,27 @@ std::optional<DebeziumType> builtin_type(std::uint32_t oid, std::int32_t modifie
 }
 
 DebeziumType array_of(const DebeziumType& element, std::uint32_t element_oid) {
-  if (element.unavailable == json_quoted(kUnavailableMap) || element.schema.starts_with(schema_type("array"))) return DebeziumType::text();
+  if (element.unavailable == json_quoted(kUnavailableMap) || element.schema.starts_with(schema_type("array")))
+    return DebeziumType::text();
   const auto encode = [encode_element = element.encode](std::string_view text) -> Encoded {
     std::string strings, list;
     append_json_value(strings, text, {.is_array = true});
     const auto array = JsonNode::parse(strings);
     if (!array || array->kind != JsonNode::Kind::array) return std::nullopt;  // it has bounds
     for (const auto& child : array->children) {
-      const auto encoded = child.is_null() ? "null" : child.kind == JsonNode::Kind::string ? encode_element(child.text) : std::nullopt;
+      const auto encoded = child.is_null()                        ? "null"
+                           : child.kind == JsonNode::Kind::string ? encode_element(child.text)
+                                                                  : std::nullopt;
       if (!encoded) return std::nullopt;
       list.append(list.empty() ? "" : ",").append(*encoded);
     }
     return "[" + list + "]";
   };
   DebeziumType type{.schema = array_type(element.schema), .encode = encode};
-  if (element.schema == schema_type("int32") || element.schema == schema_type("int64")) type.unavailable = kUnavailableIntegers;
-  else if (!element.unavailable.empty()) type.unavailable = "[" + (element_oid == kUuidOid ? json_quoted(kUnavailableUuid) : element.unavailable) + "]";
+  if (element.schema == schema_type("int32") || element.schema == schema_type("int64"))
+    type.unavailable = kUnavailableIntegers;
+  else if (!element.unavailable.empty())
+    type.unavailable = "[" + (element_oid == kUuidOid ? json_quoted(kUnavailableUuid) : element.unavailable) + "]";
   return type;
 }
 
@@ -228,8 +256,11 @@ core::Result<DebeziumType> catalog_type(Catalog& catalog, std::uint32_t oid, std
     type.key_schema = schema_type("string");
     return type;
   }
-  if (rows.text(0, 4) != "hstore_out") return DebeziumType::text(rows.text(0, 4) == "ltree_out" ? "io.debezium.data.Ltree" : "");
-  return DebeziumType{.schema = schema_type("string", "io.debezium.data.Json"), .encode = encode_hstore, .unavailable = json_quoted(kUnavailableMap)};
+  if (rows.text(0, 4) != "hstore_out")
+    return DebeziumType::text(rows.text(0, 4) == "ltree_out" ? "io.debezium.data.Ltree" : "");
+  return DebeziumType{.schema = schema_type("string", "io.debezium.data.Json"),
+                      .encode = encode_hstore,
+                      .unavailable = json_quoted(kUnavailableMap)};
 }
 
 }  // namespace debezium
@@ -242,7 +273,9 @@ core::Result<DebeziumType> DebeziumType::of(Catalog& catalog, std::uint32_t oid,
 
 DebeziumType DebeziumType::text(std::string_view logical_name, std::string_view parameters) {
   using namespace drivers::changes;
-  return {.schema = schema_type("string", logical_name, parameters), .encode = json_quoted, .unavailable = json_quoted(kUnavailableText)};
+  return {.schema = schema_type("string", logical_name, parameters),
+          .encode = json_quoted,
+          .unavailable = json_quoted(kUnavailableText)};
 }
 
 }  // namespace flexi::connectors::postgres

@@ -15,7 +15,8 @@ struct DebeziumType {
   /// From PostgreSQL's text to JSON. None: the schema cannot hold that value exactly.
   std::function<std::optional<std::string>(std::string_view)> encode;
   std::string unavailable{};  ///< the JSON for a large value that is unchanged; empty: the type has none
-  std::string key_schema = schema;  ///< without the labels of an enum, since a new label would move rows to other Kafka partitions
+  /// Without the labels of an enum, since a new label would move rows to other Kafka partitions.
+  std::string key_schema = schema;
 
   static core::Result<DebeziumType> of(Catalog& catalog, std::uint32_t oid, std::int32_t modifier);
   /// PostgreSQL's text, which holds any value.

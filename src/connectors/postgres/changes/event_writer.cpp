@@ -20,17 +20,27 @@ void append_number(std::string& out, std::string_view before, std::uint64_t numb
 
 }  // namespace
 
-core::Result<RowLayout> RowLayout::of(Catalog& catalog, const std::string& database, const CapturedTable& table, const std::vector<RelationColumn>& columns,
-                                      const std::vector<std::string>& key, const drivers::changes::WrittenFormat& format) {
+core::Result<RowLayout> RowLayout::of(Catalog& catalog, const std::string& database, const CapturedTable& table,
+                                      const std::vector<RelationColumn>& columns, const std::vector<std::string>& key,
+                                      const drivers::changes::WrittenFormat& format) {
   RowLayout layout;
-  layout.has_key = !key.empty() && std::ranges::all_of(key, [&](auto& name) { return std::ranges::count(columns, name, &RelationColumn::name) > 0; });
+  layout.has_key = !key.empty() && std::ranges::all_of(key, [&](auto& name) {
+    return std::ranges::count(columns, name, &RelationColumn::name) > 0;
+  });
   for (const auto& column : columns) {
     FLEXI_TRY(const auto type, catalog.type(column.type));
     layout.has_json |= type.kind == ValueType::Kind::json;
-    layout.fields.push_back({column, runtime::JsonWriter().value(column.name).take(), type, layout.has_key && std::ranges::count(key, column.name) > 0});
+    layout.fields.push_back({column, runtime::JsonWriter().value(column.name).take(), type,
+                             layout.has_key && std::ranges::count(key, column.name) > 0});
   }
   runtime::JsonWriter source;
-  layout.source = source.begin_object().field("connector", "postgresql").field("db", database).field("schema", table.schema).field("table", table.name).take();
+  layout.source =
+      source.begin_object()
+          .field("connector", "postgresql")
+          .field("db", database)
+          .field("schema", table.schema)
+          .field("table", table.name)
+          .take();
   if (format.is_debezium()) {
     FLEXI_TRY(layout.debezium, DebeziumTable::of(catalog, database, table, layout));
   }
@@ -56,7 +66,8 @@ void EventWriter::append_row(std::string& out, const RowLayout& layout, const Tu
 void EventWriter::append_names(std::string_view member, const RowLayout& layout, const Tuple& row, auto is_wanted) {
   bool has_begun = false;
   for (std::size_t i = 0; i < layout.fields.size(); ++i)
-    if (is_wanted(layout.fields[i], row[i])) value_.append(std::exchange(has_begun, true) ? "," : member).append(layout.fields[i].quoted_name);
+    if (is_wanted(layout.fields[i], row[i]))
+      value_.append(std::exchange(has_begun, true) ? "," : member).append(layout.fields[i].quoted_name);
   if (has_begun) value_ += ']';
 }
 
@@ -66,9 +77,12 @@ bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
   key_.clear();
   append_row(key_, layout, keyed, [](auto& field) { return field.is_key; });
   value_.assign("{\"op\":\"").append(1, event.op).append("\",\"key\":").append(key_).append(",\"before\":");
-  append_row(value_, layout, event.before, [&event](auto& field) { return event.is_before_whole || field.column.is_identity; });
+  append_row(value_, layout, event.before,
+             [&event](auto& field) { return event.is_before_whole || field.column.is_identity; });
   append_row(value_.append(",\"after\":"), layout, event.after, [](auto&) { return true; });
-  const auto is_json_null = [](auto& field, auto& cell) { return field.type.kind == ValueType::Kind::json && runtime::trimmed(cell.text) == "null"; };
+  const auto is_json_null = [](auto& field, auto& cell) {
+    return field.type.kind == ValueType::Kind::json && runtime::trimmed(cell.text) == "null";
+  };
   if (event.before && !layout.has_key) append_names(",\"before_json_nulls\":[", layout, *event.before, is_json_null);
   const auto is_unchanged = [](auto&, auto& cell) { return cell.kind == TupleCell::Kind::unchanged; };
   if (event.after && event.op != 'r') append_names(",\"unchanged\":[", layout, *event.after, is_unchanged);
@@ -80,14 +94,17 @@ bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
 
 void EventWriter::check_json_spacing(const RowLayout& layout, const Tuple& row) {
   for (std::size_t i = 0; i < layout.fields.size() && !has_warned_of_spacing_; ++i) {
-    has_warned_of_spacing_ = layout.fields[i].type.kind == ValueType::Kind::json && runtime::trimmed(row[i].text).size() != row[i].text.size();
+    has_warned_of_spacing_ = layout.fields[i].type.kind == ValueType::Kind::json &&
+                             runtime::trimmed(row[i].text).size() != row[i].text.size();
     if (has_warned_of_spacing_)
-      intake_.report_notice("warning: the column " + layout.fields[i].quoted_name + " has white space around a JSON value, which the mirror does not keep");
+      intake_.report_notice("warning: the column " + layout.fields[i].quoted_name +
+                            " has white space around a JSON value, which the mirror does not keep");
   }
 }
 
 void EventWriter::append_source(const RowLayout& layout, const RowEvent& event) {
-  if (stamp_.empty() || event.lsn != stamped_.lsn || event.time != stamped_.time || event.transaction != stamped_.transaction) {
+  if (stamp_.empty() || event.lsn != stamped_.lsn || event.time != stamped_.time ||
+      event.transaction != stamped_.transaction) {
     stamped_ = {.lsn = event.lsn, .transaction = event.transaction, .time = event.time};
     stamp_ = event.transaction == 0 ? ",\"snapshot\":true" : ",\"snapshot\":false";
     append_number(stamp_, ",\"ts_ms\":", static_cast<std::uint64_t>(core::to_unix_micros(event.time) / 1000));
@@ -110,7 +127,8 @@ bool EventWriter::add_debezium(const DebeziumTable& table, const RowEvent& event
 
 bool EventWriter::add_record(const core::Record& record, std::string_view topic) {
   core::Origin origin{.partition = partition_, .sequence = ++position_.count, .topic = topic};
-  if (intake_.needs_dedup_keys()) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(position_.count));
+  if (intake_.needs_dedup_keys())
+    origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(position_.count));
   return intake_.add(record, origin);
 }
 

@@ -23,12 +23,13 @@ struct RowLayout {
 
   std::vector<Field> fields;
   bool has_key = false, has_json = false;
-  std::string source;  ///< the start of the member "source"
+  std::string source;                             ///< the start of the member "source"
   std::shared_ptr<const DebeziumTable> debezium;  ///< with events=debezium; immutable, so copies share it
 
   /// @param key if a column of it is missing, the rows have none
-  static core::Result<RowLayout> of(Catalog& catalog, const std::string& database, const CapturedTable& table, const std::vector<RelationColumn>& columns,
-                                    const std::vector<std::string>& key, const drivers::changes::WrittenFormat& format = {});
+  static core::Result<RowLayout> of(Catalog& catalog, const std::string& database, const CapturedTable& table,
+                                    const std::vector<RelationColumn>& columns, const std::vector<std::string>& key,
+                                    const drivers::changes::WrittenFormat& format = {});
 };
 
 struct RowEvent {

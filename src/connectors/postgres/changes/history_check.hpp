@@ -9,9 +9,10 @@
 
 namespace flexi::connectors::postgres {
 
-/// Detects a server that was restored together with its slot, and has since written other transactions at positions that were already read.
-/// Such a slot is behind the checkpoint, as it also is after a crash. The stream therefore starts at the last transaction that was read:
-/// the server must send that one again, and no other before the checkpoint's position.
+/// Detects a server that was restored together with its slot, and has since written other transactions at positions
+/// that were already read. Such a slot is behind the checkpoint, as it also is after a crash. The stream therefore
+/// starts at the last transaction that was read: the server must send that one again, and no other before the
+/// checkpoint's position.
 class HistoryCheck {
  public:
   HistoryCheck() = default;
@@ -29,7 +30,9 @@ class HistoryCheck {
     const bool is_begin = message.kind == StreamMessage::Kind::begin;
     if (has_passed() || (!is_begin && message.kind != StreamMessage::Kind::keepalive)) return true;
     if (is_begin && awaited_micros_ != 0) {
-      if (message.lsn != last_commit_ || std::cmp_not_equal(core::to_unix_micros(message.committed_at), awaited_micros_)) return false;
+      if (message.lsn != last_commit_ ||
+          std::cmp_not_equal(core::to_unix_micros(message.committed_at), awaited_micros_))
+        return false;
       awaited_micros_ = 0;
     } else if (is_begin ? message.lsn < end_ : awaited_micros_ != 0 && message.lsn > last_commit_) {
       return false;

@@ -12,15 +12,21 @@ namespace {
 
 /// "2026-04-03 17:30:00.5+00" → "2026-04-03T17:30:00.5Z". Infinities and years BC stay as they are.
 void append_timestamp(std::string& out, std::string_view text) {
-  if (text.size() < 19 || text[10] != ' ' || text.find_first_not_of("0123456789-:.+ ") != text.npos) return runtime::append_json_string(out, text);
+  if (text.size() < 19 || text[10] != ' ' || text.find_first_not_of("0123456789-:.+ ") != text.npos)
+    return runtime::append_json_string(out, text);
   const bool is_utc = text.ends_with("+00");
-  out.append("\"").append(text.substr(0, 10)).append("T").append(text.substr(11, text.size() - (is_utc ? 14 : 11))).append(is_utc ? "Z\"" : "\"");
+  out.append("\"")
+      .append(text.substr(0, 10))
+      .append("T")
+      .append(text.substr(11, text.size() - (is_utc ? 14 : 11)))
+      .append(is_utc ? "Z\"" : "\"");
 }
 
 /// Most text is plain ASCII.
 void append_text(std::string& out, std::string_view text) {
   unsigned char needs_check = 0;
-  for (const unsigned char c : text) needs_check |= (c < ' ') | (c > '~') | (c == '"') | (c == '\\');  // branch-free, so that it is vectorised
+  // branch-free, so that it is vectorised.
+  for (const unsigned char c : text) needs_check |= (c < ' ') | (c > '~') | (c == '"') | (c == '\\');
   if (needs_check) return runtime::append_json_string(out, text);
   out.push_back('"');
   out.append(text).push_back('"');
@@ -38,7 +44,8 @@ void append_scalar(std::string& out, std::string_view text, ValueType::Kind kind
 
 /// @param at the opening quote @return the position after the closing one
 std::size_t read_quoted_element(std::string_view text, std::size_t at, std::string& element) {
-  for (element.clear(), ++at; at < text.size() && text[at] != '"'; ++at) element += text[at] == '\\' && at + 1 < text.size() ? text[++at] : text[at];
+  for (element.clear(), ++at; at < text.size() && text[at] != '"'; ++at)
+    element += text[at] == '\\' && at + 1 < text.size() ? text[++at] : text[at];
   return at + 1;
 }
 
@@ -93,7 +100,8 @@ void append_json_value(std::string& out, std::string_view text, ValueType type) 
 
 std::vector<std::string> array_elements(std::string_view text) {
   std::vector<std::string> elements;
-  for (auto at = text.find_first_not_of("{},", text.find('{')); at < text.size(); at = text.find_first_not_of("{},", at)) {
+  for (auto at = text.find_first_not_of("{},", text.find('{')); at < text.size();
+       at = text.find_first_not_of("{},", at)) {
     if (text[at] == '"') {
       at = read_quoted_element(text, at, elements.emplace_back());
       continue;
@@ -117,7 +125,8 @@ void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer) {
     const bool is_null = text == "\\N";
     if (has_escapes && !is_null && text.find('\\') != text.npos) {
       const auto start = buffer.size();
-      for (std::size_t i = 0; i < text.size(); ++i) buffer += text[i] == '\\' && i + 1 < text.size() ? unescaped(text[++i]) : text[i];
+      for (std::size_t i = 0; i < text.size(); ++i)
+        buffer += text[i] == '\\' && i + 1 < text.size() ? unescaped(text[++i]) : text[i];
       text = std::string_view(buffer).substr(start);
     }
     cells.push_back(is_null ? TupleCell() : TupleCell{TupleCell::Kind::text, text});

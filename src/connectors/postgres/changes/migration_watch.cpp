@@ -13,27 +13,31 @@ using tables::ControlEvent;
 
 namespace {
 
-/// @param awaits_commits an asynchronous commit is visible before it is flushed, which takes at most three times wal_writer_delay
+/// @param awaits_commits an asynchronous commit is visible before it is flushed, which takes at most three times
+/// wal_writer_delay
 Result<Lsn> read_wal_end(Capture& capture, bool awaits_commits) {
   constexpr std::chrono::milliseconds kPollInterval{20};
-  FLEXI_TRY(const auto start,
-            capture.catalog.ask("SELECT pg_current_wal_insert_lsn()::text, 3 * setting::int FROM pg_settings WHERE name = 'wal_writer_delay'"));
+  FLEXI_TRY(const auto start, capture.catalog.ask("SELECT pg_current_wal_insert_lsn()::text, 3 * setting::int FROM "
+                                                  "pg_settings WHERE name = 'wal_writer_delay'"));
   for (auto left = std::chrono::milliseconds(awaits_commits ? start.integer(0, 1) : 0);; left -= kPollInterval) {
     FLEXI_TRY(const auto rows, capture.catalog.ask("SELECT pg_current_wal_flush_lsn()::text"));
     const auto flushed = parse_lsn(rows.text(0, 0));
-    if (flushed >= parse_lsn(start.text(0, 0)) || left.count() <= 0 || !capture.intake.sleep(kPollInterval)) return flushed;
+    if (flushed >= parse_lsn(start.text(0, 0)) || left.count() <= 0 || !capture.intake.sleep(kPollInterval))
+      return flushed;
   }
 }
 
 }  // namespace
 
-bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels) {
+bool has_known_labels(const RowLayout& layout, const Tuple& row,
+                      const std::map<std::uint32_t, TableState::Labels>& labels) {
   for (std::size_t i = 0; i < row.size(); ++i) {
     const auto known = labels.find(layout.fields[i].column.type);
     if (known == labels.end() || row[i].kind != TupleCell::Kind::text) continue;
     const auto is_known = [&known](std::string_view label) { return known->second.contains(label); };
     // An array of arrays is a string, like a label.
-    if (layout.fields[i].type.is_array ? !std::ranges::all_of(array_elements(row[i].text), is_known) : !is_known(row[i].text) && !row[i].text.starts_with('{'))
+    if (layout.fields[i].type.is_array ? !std::ranges::all_of(array_elements(row[i].text), is_known)
+                                       : !is_known(row[i].text) && !row[i].text.starts_with('{'))
       return false;
   }
   return true;
@@ -57,15 +61,20 @@ Result<tables::Schema> read_published_definition(Capture& capture, const Capture
   const auto count = published.columns.size();
   FLEXI_TRY(catalog.restrict(published, capture.publication));
   if (published.columns.size() < count)
-    std::erase_if(definition.columns, [&](auto& column) { return std::ranges::count(published.columns, column.name, &RelationColumn::name) == 0; });
+    std::erase_if(definition.columns, [&](auto& column) {
+      return std::ranges::count(published.columns, column.name, &RelationColumn::name) == 0;
+    });
   return read;
 }
 
 void MigrationWatch::report_silent_change(const CapturedTable& table, std::string_view cause) {
   const auto subject = table.display_name() + ": " + std::string(cause);
   if (!capture_.intake.needs_control_events() || !capture_.takes_snapshots)
-    return capture_.intake.report_notice("warning: " + subject + ". That sends no events for existing rows, so compare any mirror with `flexiconnect verify`");
-  if (std::exchange(capture_.position.tables[table.quoted()], 0) != 0) capture_.intake.report_notice(subject + ", so a new snapshot follows");
+    return capture_.intake
+        .report_notice("warning: " + subject +
+                       ". That sends no events for existing rows, so compare any mirror with `flexiconnect verify`");
+  if (std::exchange(capture_.position.tables[table.quoted()], 0) != 0)
+    capture_.intake.report_notice(subject + ", so a new snapshot follows");
   must_restart_ = true;
 }
 
@@ -73,7 +82,8 @@ bool MigrationWatch::compare(const CapturedTable& table, const TableState& state
   auto& known = capture_.position.versions[table.quoted()];
   const auto now = state.version();
   if (now == known) return false;
-  if (const auto cause = known == TableVersion() ? "" : state.silent_change_since(known); !cause.empty()) report_silent_change(table, cause);
+  if (const auto cause = known == TableVersion() ? "" : state.silent_change_since(known); !cause.empty())
+    report_silent_change(table, cause);
   if (capture_.intake.needs_control_events()) return !must_restart_;
   known = now;
   return false;
@@ -85,7 +95,9 @@ Result<MigrationWatch::Alteration> MigrationWatch::read_alteration(const Capture
   FLEXI_TRY(auto definition, read_published_definition(capture_, table));
   FLEXI_TRY(capture_.catalog.run("ROLLBACK"));
   if (capture_.takes_snapshots) compare(table, states[table.oid]);  // it may have been altered again
-  return Alteration{.table = table.quoted(), .state = std::move(states[table.oid]), .definition = std::move(definition)};
+  return Alteration{.table = table.quoted(),
+                    .state = std::move(states[table.oid]),
+                    .definition = std::move(definition)};
 }
 
 Result<void> MigrationWatch::restart_if_missing(core::Error error) {
@@ -130,18 +142,21 @@ Result<void> MigrationWatch::advance() {
   auto reading = *std::exchange(reading_, std::nullopt);
   for (auto& alteration : reading.alterations) announce(std::move(alteration));
 
-  ControlEvent event{.kind = ControlEvent::Kind::settled, .definition = {.engine = "postgresql", .origin = capture_.origin}};
+  ControlEvent event{.kind = ControlEvent::Kind::settled,
+                     .definition = {.engine = "postgresql", .origin = capture_.origin}};
   const auto earlier = std::exchange(sent_sequences_, {});
   for (auto& object : reading.sequences) {
     const auto [text, is_first] = sent_sequences_.insert(object.name + " " + object.definition);
-    if (is_first && (needs_settling_ || !earlier.contains(*text))) event.definition.objects.push_back(std::move(object));
+    if (is_first && (needs_settling_ || !earlier.contains(*text)))
+      event.definition.objects.push_back(std::move(object));
   }
   if (std::exchange(needs_settling_, false) || !event.definition.objects.empty()) capture_.add_control_event(event);
   has_settled_ = true;
   return core::ok();
 }
 
-Result<std::map<std::uint32_t, TableState::Labels>> MigrationWatch::prepare(const CapturedTable& table, std::uint32_t partition) {
+Result<std::map<std::uint32_t, TableState::Labels>> MigrationWatch::prepare(const CapturedTable& table,
+                                                                            std::uint32_t partition) {
   FLEXI_TRY(auto states, TableState::read(capture_.catalog, {&table, 1}, capture_.publication));
   auto& state = states[table.oid];
   const auto columns = columns_digest(table.columns);

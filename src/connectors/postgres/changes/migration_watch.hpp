@@ -3,9 +3,10 @@
 
 // Notices migrations while the stream is read, and writes the control events.
 //
-// The catalog shows the present and the stream the past. A new definition is therefore announced just before the first change that has its
-// columns, or else once the stream has passed the position at which it was read.
-// Invariant: every change fits the last definition announced. If it fits neither that nor the present one, the table gets a new snapshot.
+// The catalog shows the present and the stream the past. A new definition is therefore announced just before the first
+// change that has its columns, or else once the stream has passed the position at which it was read. Invariant: every
+// change fits the last definition announced. If it fits neither that nor the present one, the table gets a new
+// snapshot.
 
 #include <optional>
 
@@ -16,7 +17,8 @@
 namespace flexi::connectors::postgres {
 
 /// @param labels from TableState::labels()
-bool has_known_labels(const RowLayout& layout, const Tuple& row, const std::map<std::uint32_t, TableState::Labels>& labels);
+bool has_known_labels(const RowLayout& layout, const Tuple& row,
+                      const std::map<std::uint32_t, TableState::Labels>& labels);
 
 /// Within a transaction that has a lock on the table.
 core::Result<tables::Schema> read_published_definition(Capture& capture, const CapturedTable& table);
@@ -33,9 +35,11 @@ class MigrationWatch {
   /// Whether a mirror has been told all that the catalog had when the stream started.
   bool has_settled() const { return has_settled_ || !capture_.intake.needs_control_events(); }
 
-  /// Before the first change that has these columns, or a label that the last result lacked. @param partition of that change; 0: none or known
+  /// Before the first change that has these columns, or a label that the last result lacked. @param partition of that
+  /// change; 0: none or known
   /// @return the labels that a mirror knows
-  core::Result<std::map<std::uint32_t, TableState::Labels>> prepare(const CapturedTable& table, std::uint32_t partition);
+  core::Result<std::map<std::uint32_t, TableState::Labels>> prepare(const CapturedTable& table,
+                                                                    std::uint32_t partition);
   /// Schedules a new snapshot, or warns if no destination would use it.
   void report_silent_change(const CapturedTable& table, std::string_view cause);
   bool must_restart() const { return must_restart_; }

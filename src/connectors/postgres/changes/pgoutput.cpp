@@ -56,7 +56,8 @@ void read_tuple(StreamReader& in, Tuple& tuple) {
   for (auto count = in.number<std::uint16_t>(); count > 0 && !in.failed(); --count) {
     const auto kind = in.number<char>();
     if (kind != 'n' && kind != 'u' && kind != 't') return in.fail();
-    tuple.push_back({static_cast<TupleCell::Kind>(kind), kind == 't' ? in.bytes(in.number<std::uint32_t>()) : std::string_view()});
+    tuple.push_back({static_cast<TupleCell::Kind>(kind),
+                     kind == 't' ? in.bytes(in.number<std::uint32_t>()) : std::string_view()});
   }
 }
 
@@ -94,7 +95,9 @@ void read_output(StreamReader& in, StreamMessage& message) {
   switch (message.kind = static_cast<Kind>(in.number<char>())) {
     case Kind::begin:
       message.lsn = in.number<Lsn>();
-      message.committed_at = core::from_unix_micros(kMicrosUntil2000 + std::clamp<std::int64_t>(in.number<std::int64_t>(), 0, kLatestMicros));
+      message.committed_at =
+          core::from_unix_micros(kMicrosUntil2000 +
+                                 std::clamp<std::int64_t>(in.number<std::int64_t>(), 0, kLatestMicros));
       message.transaction = in.number<std::uint32_t>();
       break;
     case Kind::commit:
@@ -108,7 +111,8 @@ void read_output(StreamReader& in, StreamMessage& message) {
     case Kind::truncate: {
       const auto count = in.number<std::uint32_t>();
       in.bytes(1);  // options
-      for (message.truncated.clear(); message.truncated.size() < count && !in.failed();) message.truncated.push_back(in.number<std::uint32_t>());
+      for (message.truncated.clear(); message.truncated.size() < count && !in.failed();)
+        message.truncated.push_back(in.number<std::uint32_t>());
       break;
     }
     default: message.kind = Kind::other;
@@ -145,7 +149,8 @@ bool StreamMessage::parse(std::string_view bytes) {
 }
 
 std::string status_update(Lsn confirmed, bool wants_reply) {
-  const auto now = static_cast<std::uint64_t>(core::to_unix_micros(std::chrono::system_clock::now()) - kMicrosUntil2000);
+  const auto now =
+      static_cast<std::uint64_t>(core::to_unix_micros(std::chrono::system_clock::now()) - kMicrosUntil2000);
   std::string message = "r";
   for (const auto number : {confirmed, confirmed, confirmed, now})
     for (int shift = 56; shift >= 0; shift -= 8) message += static_cast<char>(number >> shift);

@@ -39,7 +39,17 @@ struct RelationColumn {
 
 /// Only the members that its kind has are set. The cells view the input.
 struct StreamMessage {
-  enum class Kind : char { other = 0, keepalive = 'k', begin = 'B', commit = 'C', relation = 'R', insert = 'I', update = 'U', remove = 'D', truncate = 'T' };
+  enum class Kind : char {
+    other = 0,
+    keepalive = 'k',
+    begin = 'B',
+    commit = 'C',
+    relation = 'R',
+    insert = 'I',
+    update = 'U',
+    remove = 'D',
+    truncate = 'T'
+  };
 
   Kind kind = Kind::other;
   Lsn lsn = 0;  ///< keepalive: how far the server has read; begin: of the commit record; commit: its end

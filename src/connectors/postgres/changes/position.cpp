@@ -12,10 +12,13 @@ namespace flexi::connectors::postgres {
 
 namespace {
 
-constexpr std::array kVersionMembers{&TableVersion::last_column, &TableVersion::dropped_columns, &TableVersion::last_oid, &TableVersion::file,
-                                     &TableVersion::attributes,  &TableVersion::columns,         &TableVersion::rows,     &TableVersion::objects};
+constexpr std::array kVersionMembers{
+    &TableVersion::last_column, &TableVersion::dropped_columns, &TableVersion::last_oid, &TableVersion::file,
+    &TableVersion::attributes,  &TableVersion::columns,         &TableVersion::rows,     &TableVersion::objects};
 
-void read_numbers(std::string_view text, std::integral auto& number) { std::from_chars(text.data(), text.data() + text.size(), number); }
+void read_numbers(std::string_view text, std::integral auto& number) {
+  std::from_chars(text.data(), text.data() + text.size(), number);
+}
 
 void read_numbers(std::string_view text, TableVersion& version) {
   for (const auto member : kVersionMembers) {
@@ -28,14 +31,16 @@ std::string numbers_text(std::uint64_t number) { return std::to_string(number); 
 
 std::string numbers_text(const TableVersion& version) {
   std::string text;
-  for (const auto member : kVersionMembers) text.append(text.empty() ? "" : ",").append(std::to_string(version.*member));
+  for (const auto member : kVersionMembers)
+    text.append(text.empty() ? "" : ",").append(std::to_string(version.*member));
   return text;
 }
 
 /// Each entry is "NUMBER NAME".
 core::Result<void> read_table_numbers(const runtime::JsonObject& json, std::string_view member, auto& numbers) {
   FLEXI_TRY(const auto entries, json.strings(member));
-  for (const auto& entry : entries.value_or(std::vector<std::string>())) read_numbers(entry, numbers[entry.substr(entry.find(' ') + 1)]);
+  for (const auto& entry : entries.value_or(std::vector<std::string>()))
+    read_numbers(entry, numbers[entry.substr(entry.find(' ') + 1)]);
   return core::ok();
 }
 
@@ -91,7 +96,10 @@ std::string ChangePosition::str() const {
   write_table_numbers(json, "tables", tables);
   if (!snapshot_lsns.empty()) write_table_numbers(json, "snapshot_lsns", snapshot_lsns);
   if (!keys.empty()) write_table_numbers(json, "keys", keys);
-  if (!publication.empty()) json.field("publication", publication).field("last_commit", last_commit).field("last_commit_micros", last_commit_micros);
+  if (!publication.empty())
+    json.field("publication", publication)
+        .field("last_commit", last_commit)
+        .field("last_commit_micros", last_commit_micros);
   if (has_diverged) json.field("has_diverged", true);
   if (!versions.empty()) write_table_numbers(json, "versions", versions);
   if (has_control_events) json.field("has_control_events", true);
@@ -113,7 +121,8 @@ core::Result<std::string> reset_table(const std::string& checkpoint, const std::
     if (std::exchange(found->second, 0) == 0) position.last_key.clear();
     return position.str();
   }
-  return core::not_found("the source has not read a table " + table + " (names are case-sensitive; write schema.table for another schema)");
+  return core::not_found("the source has not read a table " + table +
+                         " (names are case-sensitive; write schema.table for another schema)");
 }
 
 std::uint64_t key_digest(const std::vector<std::string>& columns) {

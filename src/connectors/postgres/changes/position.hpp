@@ -3,7 +3,8 @@
 
 // The checkpoint of a change source. Format: a JSON object with the members below.
 //
-// Invariant: the slot is never confirmed beyond the `lsn` of a committed checkpoint. A slot that is further has had another reader.
+// Invariant: the slot is never confirmed beyond the `lsn` of a committed checkpoint. A slot that is further has had
+// another reader.
 
 #include <map>
 #include <optional>
@@ -13,10 +14,11 @@
 
 namespace flexi::connectors::postgres {
 
-/// A table as destinations know it; table_state.cpp computes it. Format: the members in this order, separated by commas.
+/// A table as destinations know it; table_state.cpp computes it. Format: the members in this order, separated by
+/// commas.
 struct TableVersion {
   std::uint64_t last_column = 0, dropped_columns = 0;
-  std::uint64_t last_oid = 0;  ///< of its partitions and enum labels
+  std::uint64_t last_oid = 0;                                                  ///< of its partitions and enum labels
   std::uint64_t file = 0, attributes = 0, columns = 0, rows = 0, objects = 0;  ///< digests
   friend bool operator==(const TableVersion&, const TableVersion&) = default;
 };
@@ -30,18 +32,20 @@ struct ChangePosition {
   Lsn commit_lsn = 0;         ///< of the transaction that has been read in part; 0: there is none
   std::uint64_t ordinal = 0;  ///< of its last record
 
-  /// The tables whose snapshot is complete, by name, with their oids. 0: destinations have rows of it, but these are incomplete or outdated.
+  /// The tables whose snapshot is complete, by name, with their oids. 0: destinations have rows of it, but these are
+  /// incomplete or outdated.
   std::map<std::string, std::uint32_t> tables{};
-  std::string partial_snapshot{};  ///< the oid, the key columns and (since 0.3.0) the fingerprint of the table whose snapshot is under way
+  /// The oid, the key columns and (since 0.3.0) the fingerprint of the table whose snapshot is under way.
+  std::string partial_snapshot{};
   std::vector<std::string> last_key{};  ///< of that snapshot
 
   // The following members are absent from the checkpoints of 0.2.0.
-  std::map<std::string, Lsn> snapshot_lsns{};  ///< by table: its snapshot includes the transactions before this
+  std::map<std::string, Lsn> snapshot_lsns{};   ///< by table: its snapshot includes the transactions before this
   std::map<std::string, std::uint64_t> keys{};  ///< by table: key_digest() of its last event
-  std::string publication{};  ///< that `last_commit` was read from
-  Lsn last_commit = 0;  ///< the publication has no transaction between this one and `lsn`
-  std::uint64_t last_commit_micros = 0;  ///< its Unix time; 0: `last_commit` is only where reading began
-  bool has_diverged = false;  ///< the server was restored, so only a reset helps
+  std::string publication{};                    ///< that `last_commit` was read from
+  Lsn last_commit = 0;                          ///< the publication has no transaction between this one and `lsn`
+  std::uint64_t last_commit_micros = 0;         ///< its Unix time; 0: `last_commit` is only where reading began
+  bool has_diverged = false;                    ///< the server was restored, so only a reset helps
   std::map<std::string, TableVersion> versions{};
   bool has_control_events = false;  ///< the last run sent them
 

@@ -28,7 +28,8 @@ std::string publish_generated(const std::string& publication) {
 Result<void> unpublish(Catalog& catalog, const std::string& publication, std::uint32_t oid, std::string_view table) {
   FLEXI_TRY(catalog.ask("BEGIN ISOLATION LEVEL READ COMMITTED"));
   FLEXI_TRY(catalog.ask("SET LOCAL lock_timeout = '5s'"));
-  FLEXI_TRY(catalog.ask("ALTER PUBLICATION " + pg::quoted_name(publication) + " DROP TABLE ONLY " + std::string(table)));
+  FLEXI_TRY(catalog.ask("ALTER PUBLICATION " + pg::quoted_name(publication) + " DROP TABLE ONLY " +
+                        std::string(table)));
   // The statement may have waited for the migration's next step, which added a key.
   FLEXI_TRY(const auto problems, catalog.unpublishable({oid}));
   FLEXI_TRY(catalog.ask(problems.empty() ? "ROLLBACK" : "COMMIT"));
@@ -60,17 +61,20 @@ Result<void> repair_publication(Catalog& catalog, const std::string& publication
   return core::ok();
 }
 
-Result<std::string> generated_columns_statement(Catalog& catalog, const std::string& publication, std::span<const CapturedTable> tables) {
+Result<std::string> generated_columns_statement(Catalog& catalog, const std::string& publication,
+                                                std::span<const CapturedTable> tables) {
   if (catalog.major_version() < 18) return std::string();
   for (const auto& table : tables) {
-    FLEXI_TRY(const auto columns, catalog.ask(kSelectUnpublishedGenerated, {pg::text(publication), pg::number(table.oid)}));
+    FLEXI_TRY(const auto columns,
+              catalog.ask(kSelectUnpublishedGenerated, {pg::text(publication), pg::number(table.oid)}));
     if (columns.size() > 0) return publish_generated(publication);
   }
   return std::string();
 }
 
 std::jthread guard_publication(TableAddress address, std::string publication) {
-  return std::jthread([address = std::move(address), publication = std::move(publication)](const std::stop_token& stop) {
+  return std::jthread([address = std::move(address),
+                       publication = std::move(publication)](const std::stop_token& stop) {
     // After a failure it connects again. The source reports an outage or an unpublishable table through its own checks.
     while (wait_for_next_check(stop)) {
       auto catalog = Catalog::open(address, [&stop] { return stop.stop_requested(); });

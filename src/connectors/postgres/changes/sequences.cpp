@@ -28,7 +28,9 @@ core::Result<std::vector<tables::NativeObject>> read_sequences(Capture& capture)
   std::vector<std::string> queries;
   std::size_t readable = 0;
   for (int row = 0; row < rows.size(); ++row) {
-    if (rows.integer(row, 6) == 0 && (rows.integer(row, 5) == 0 || !capture.selection.contains(rows.text(row, 0), rows.text(row, 1)))) continue;
+    if (rows.integer(row, 6) == 0 &&
+        (rows.integer(row, 5) == 0 || !capture.selection.contains(rows.text(row, 0), rows.text(row, 1))))
+      continue;
     const std::string name(rows.text(row, 2)), schema = pg::quoted_name(rows.text(row, 0));
     const bool is_identity = !rows.is_null(row, 4);
     if (!is_identity) {
@@ -36,16 +38,21 @@ core::Result<std::vector<tables::NativeObject>> read_sequences(Capture& capture)
       objects.push_back({.kind = "sequence", .name = name, .definition = std::string(rows.text(row, 3))});
     }
     if (rows.integer(row, 7) == 0) {
-      objects.push_back({.kind = "unreadable", .name = name, .definition = "GRANT SELECT ON " + name + " TO " + std::string(rows.text(row, 8))});
+      objects.push_back({.kind = "unreadable",
+                         .name = name,
+                         .definition = "GRANT SELECT ON " + name + " TO " + std::string(rows.text(row, 8))});
       continue;
     }
     auto& query = readable++ % kSequencesPerQuery == 0 ? queries.emplace_back() : queries.back().append(" UNION ALL ");
-    query += "SELECT " + quoted_literal(is_identity ? std::string(rows.text(row, 4)) : quoted_literal(name)) + ", last_value || ', ' || is_called FROM " + name;
+    query += "SELECT " + quoted_literal(is_identity ? std::string(rows.text(row, 4)) : quoted_literal(name)) +
+             ", last_value || ', ' || is_called FROM " + name;
   }
   for (const auto& query : queries) {
     FLEXI_TRY(const auto values, capture.catalog.ask(query));
     for (int row = 0; row < values.size(); ++row)
-      objects.push_back({.kind = "value", .name = std::string(values.text(row, 0)), .definition = std::string(values.text(row, 1))});
+      objects.push_back({.kind = "value",
+                         .name = std::string(values.text(row, 0)),
+                         .definition = std::string(values.text(row, 1))});
   }
   return objects;
 }

@@ -6,8 +6,10 @@
 
 namespace flexi::connectors::postgres {
 
-/// The sequences that the tables use, and unowned ones that a pattern includes. Within a transaction whose search_path is empty.
-/// @return objects of the kinds `schema`, `sequence` (its options), `value` (named by an SQL expression; the arguments of setval) and `unreadable`
+/// The sequences that the tables use, and unowned ones that a pattern includes. Within a transaction whose search_path
+/// is empty.
+/// @return objects of the kinds `schema`, `sequence` (its options), `value` (named by an SQL expression; the arguments
+/// of setval) and `unreadable`
 core::Result<std::vector<tables::NativeObject>> read_sequences(Capture& capture);
 
 }  // namespace flexi::connectors::postgres

@@ -23,12 +23,19 @@ Result<Catalog> open_for_slots(drivers::Endpoint endpoint) {
 
 Result<std::vector<SlotRow>> list_slots(drivers::Endpoint endpoint) {
   FLEXI_TRY(auto catalog, open_for_slots(std::move(endpoint)));
-  FLEXI_TRY(const auto names, catalog.ask("SELECT slot_name::text FROM pg_replication_slots WHERE database = current_database() ORDER BY 1"));
+  FLEXI_TRY(
+      const auto names,
+      catalog.ask("SELECT slot_name::text FROM pg_replication_slots WHERE database = current_database() ORDER BY 1"));
   std::vector<SlotRow> slots;
   for (int row = 0; row < names.size(); ++row) {
     const std::string name(names.text(row, 0));
     FLEXI_TRY(const auto slot, catalog.slot(name));
-    if (slot) slots.push_back({name, slot->is_lost ? "lost" : slot->reader_pid != 0 ? "active" : "inactive", static_cast<std::int64_t>(slot->retained_bytes)});
+    if (slot)
+      slots.push_back({name,
+                       slot->is_lost           ? "lost"
+                       : slot->reader_pid != 0 ? "active"
+                                               : "inactive",
+                       static_cast<std::int64_t>(slot->retained_bytes)});
   }
   return slots;
 }
@@ -37,9 +44,13 @@ Result<void> drop_slot(drivers::Endpoint endpoint, const std::string& name) {
   FLEXI_TRY(auto catalog, open_for_slots(std::move(endpoint)));
   FLEXI_TRY(const auto slot, catalog.slot(name));
   // A publication outlives a slot that was lost or never completed, and still restricts its tables.
-  if (!slot && name.starts_with("flexiconnect_") && catalog.ask("DROP PUBLICATION " + pg::quoted_name(name))) return core::ok();
-  if (!slot || !slot->is_ours) return core::not_found("this database has no pgoutput slot " + name + ": `flexiconnect slots list` shows its slots");
-  if (slot->reader_pid != 0) return core::unavailable("the slot " + name + " is being read: stop or remove its source first");
+  if (!slot && name.starts_with("flexiconnect_") && catalog.ask("DROP PUBLICATION " + pg::quoted_name(name)))
+    return core::ok();
+  if (!slot || !slot->is_ours)
+    return core::not_found("this database has no pgoutput slot " + name +
+                           ": `flexiconnect slots list` shows its slots");
+  if (slot->reader_pid != 0)
+    return core::unavailable("the slot " + name + " is being read: stop or remove its source first");
   FLEXI_TRY(catalog.ask("SELECT pg_drop_replication_slot($1::name)", {pg::text(name)}));
   auto dropped = catalog.ask("DROP PUBLICATION IF EXISTS " + pg::quoted_name(name));
   if (!dropped) return core::unavailable("the slot is dropped, but not its publication: " + dropped.error().message);

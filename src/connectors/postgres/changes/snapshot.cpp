@@ -22,14 +22,16 @@ std::string joined(const auto& items, auto text_of) {
 class TableSnapshot {
  public:
   TableSnapshot(Capture& capture, Catalog& current, const CapturedTable& table, Lsn lsn)
-      : capture_(capture), current_(current), position_(capture.position), table_(table), writer_(capture.intake, position_),
-        event_{.lsn = lsn, .time = std::chrono::system_clock::now()}, key_list_(joined(table.key, pg::quoted_name)) {}
+      : capture_(capture), current_(current), position_(capture.position), table_(table),
+        writer_(capture.intake, position_), event_{.lsn = lsn, .time = std::chrono::system_clock::now()},
+        key_list_(joined(table.key, pg::quoted_name)) {}
 
   /// @return false: the table has been altered, and the snapshot may not show its rows
   Result<bool> read() {
     FLEXI_TRY(const bool is_unaltered, lock_unaltered());
     if (!is_unaltered) return false;
-    FLEXI_TRY(layout_, RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key, capture_.events));
+    FLEXI_TRY(layout_,
+              RowLayout::of(capture_.catalog, capture_.database, table_, table_.columns, table_.key, capture_.events));
     const auto without_fingerprint = std::to_string(table_.oid) + " " + key_list_;  // as 0.2.0 stored it
     const auto previous = std::exchange(position_.partial_snapshot, without_fingerprint + " " + fingerprint());
     if (previous != position_.partial_snapshot && previous != without_fingerprint) position_.last_key.clear();
@@ -37,10 +39,14 @@ class TableSnapshot {
     if (capture_.intake.needs_control_events()) {
       FLEXI_TRY(control.definition, read_published_definition(capture_, table_));
       // Rows from two snapshots may violate a unique index that each of them satisfies.
-      if (std::ranges::count_if(control.definition.objects, [](auto& each) { return each.kind == "primary_key" || each.kind.starts_with("unique"); }) > 1)
+      if (std::ranges::count_if(control.definition.objects, [](auto& each) {
+            return each.kind == "primary_key" || each.kind.starts_with("unique");
+          }) > 1)
         position_.last_key.clear();
     }
-    capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of " : "resuming the snapshot of ") + table_.quoted());
+    capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of "
+                                                              : "resuming the snapshot of ") +
+                                  table_.quoted());
     if (position_.last_key.empty()) start(control);
     else event_.lsn = first_start_lsn();
     event_.after = &row_;
@@ -85,7 +91,9 @@ class TableSnapshot {
 
   std::string fingerprint() const {
     const auto& version = table_.version;
-    return table_.fingerprint + (capture_.intake.needs_control_events() ? std::to_string(version.attributes + version.rows + version.objects) : "");
+    return table_.fingerprint +
+           (capture_.intake.needs_control_events() ? std::to_string(version.attributes + version.rows + version.objects)
+                                                   : "");
   }
 
   /// Destinations take another LSN for a new snapshot.
@@ -104,16 +112,19 @@ class TableSnapshot {
     if (is_first) return;
     // Destinations still have earlier rows under this name.
     if (!capture_.intake.needs_control_events())
-      capture_.intake.report_notice("warning: the snapshot of " + name +
-                                    " replaces an earlier one; mirrors first empty that table, including rows from other sources");
+      capture_.intake
+          .report_notice("warning: the snapshot of " + name +
+                         " replaces an earlier one; mirrors first empty that table, including rows from other sources");
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
     capture_.intake.push(position_.str());
   }
 
   std::string query() const {
-    auto sql = "COPY (SELECT " + joined(table_.columns, [](auto& column) { return pg::quoted_name(column.name); }) + " FROM " + table_.only();
+    auto sql = "COPY (SELECT " + joined(table_.columns, [](auto& column) { return pg::quoted_name(column.name); }) +
+               " FROM " + table_.only();
     sql += " WHERE " + (table_.row_filter.empty() ? "true" : "(" + table_.row_filter + ")");
-    if (!position_.last_key.empty()) sql += " AND (" + key_list_ + ") > (" + joined(position_.last_key, quoted_literal) + ")";
+    if (!position_.last_key.empty())
+      sql += " AND (" + key_list_ + ") > (" + joined(position_.last_key, quoted_literal) + ")";
     return sql + (layout_.has_key ? " ORDER BY " + key_list_ : "") + ") TO STDOUT";
   }
 
@@ -128,7 +139,9 @@ class TableSnapshot {
     position_.last_key.clear();
     for (const auto& name : layout_.has_key ? table_.key : std::vector<std::string>())
       position_.last_key
-          .emplace_back(row_[static_cast<std::size_t>(std::ranges::find(table_.columns, name, &RelationColumn::name) - table_.columns.begin())].text);
+          .emplace_back(row_[static_cast<std::size_t>(std::ranges::find(table_.columns, name, &RelationColumn::name) -
+                                                      table_.columns.begin())]
+                            .text);
     capture_.intake.push(position_.str());
   }
 

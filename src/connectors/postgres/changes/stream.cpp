@@ -15,8 +15,8 @@ namespace {
 class ChangeStream {
  public:
   ChangeStream(Capture& capture, pg::BlockingConnection& connection)
-      : capture_(capture), intake_(capture.intake), position_(capture.position), connection_(connection), migrations_(capture),
-        reader_(capture, migrations_, [this] { return push(); }) {}
+      : capture_(capture), intake_(capture.intake), position_(capture.position), connection_(connection),
+        migrations_(capture), reader_(capture, migrations_, [this] { return push(); }) {}
 
   Result<void> run() {
     FLEXI_TRY(start());
@@ -49,14 +49,16 @@ class ChangeStream {
     FLEXI_TRY(const auto slot, capture_.catalog.slot(position_.slot));
     history_ = HistoryCheck(position_, slot ? slot->confirmed : 0);
     if (slot && slot->lacks_failover) {
-      auto altered = connection_.run("ALTER_REPLICATION_SLOT " + pg::quoted_name(position_.slot) + " (FAILOVER true)", kCommandTimeout);
+      auto altered = connection_.run("ALTER_REPLICATION_SLOT " + pg::quoted_name(position_.slot) + " (FAILOVER true)",
+                                     kCommandTimeout);
       if (!altered) return with_server_words(std::move(altered).error());
     }
     std::string names;  // the replication protocol has no escape strings
     for (const char c : pg::quoted_name(capture_.publication)) names.append(c == '\'' ? 2 : 1, c);
-    auto started = connection_.run("START_REPLICATION SLOT " + pg::quoted_name(position_.slot) + " LOGICAL " + lsn_text(history_.start()) +
-                                       " (proto_version '1', publication_names '" + names + "')",
-                                   kCommandTimeout);
+    auto started =
+        connection_.run("START_REPLICATION SLOT " + pg::quoted_name(position_.slot) + " LOGICAL " +
+                            lsn_text(history_.start()) + " (proto_version '1', publication_names '" + names + "')",
+                        kCommandTimeout);
     if (!started) return with_server_words(std::move(started).error());
     return confirm(true);
   }
@@ -73,7 +75,8 @@ class ChangeStream {
     if (!is_idle) heard_at_ = now;
     const bool is_between_transactions = history_.has_passed() && !reader_.in_transaction();
     FLEXI_TRY(is_between_transactions ? migrations_.advance() : core::ok());
-    const bool is_caught_up = is_between_transactions && migrations_.has_settled() && position_.lsn >= end_at_start_ && (is_idle || intake_.is_draining());
+    const bool is_caught_up = is_between_transactions && migrations_.has_settled() && position_.lsn >= end_at_start_ &&
+                              (is_idle || intake_.is_draining());
     if ((has_unpushed() && (is_idle || now > pushed_at_ + kLongestLinger)) || (is_caught_up && intake_.is_draining())) {
       FLEXI_TRY(push());
     }
@@ -119,7 +122,8 @@ class ChangeStream {
     confirmed_at_ = Clock::now();
     capture_.report_tables();
     const auto committed = ChangePosition::parse(intake_.checkpoint());
-    return connection_.write_stream(status_update(committed && history_.has_passed() ? committed->lsn : 0, wants_reply), kCommandTimeout);
+    return connection_.write_stream(status_update(committed && history_.has_passed() ? committed->lsn : 0, wants_reply),
+                                    kCommandTimeout);
   }
 
   Result<void> measure_slot() {
@@ -139,8 +143,8 @@ class ChangeStream {
     std::vector<std::uint32_t> oids(capture_.tables.size());
     std::ranges::transform(capture_.tables, oids.begin(), &CapturedTable::oid);
     FLEXI_TRY(const auto problems, capture_.catalog.unpublishable(oids));
-    has_same_tables_ =
-        have_same_names && problems.empty() && published && std::ranges::all_of(oids, [&published](auto oid) { return published->contains(oid); });
+    has_same_tables_ = have_same_names && problems.empty() && published &&
+                       std::ranges::all_of(oids, [&published](auto oid) { return published->contains(oid); });
     FLEXI_TRY(const auto others, TableChoice::of(capture_.catalog, capture_.table_query(), capture_.tables));
     has_same_tables_ &= others.tables.empty() && others.problem() == capture_.left_out.problem();
     return has_same_tables_ ? migrations_.check() : core::ok();
@@ -162,6 +166,8 @@ class ChangeStream {
 
 }  // namespace
 
-Result<void> read_changes(Capture& capture, pg::BlockingConnection& replication) { return ChangeStream(capture, replication).run(); }
+Result<void> read_changes(Capture& capture, pg::BlockingConnection& replication) {
+  return ChangeStream(capture, replication).run();
+}
 
 }  // namespace flexi::connectors::postgres

@@ -40,20 +40,25 @@ SELECT kind || ': ' || array_to_string((array_agg(DISTINCT name))[:20], ', ') ||
 WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND objsubid = 0 AND deptype IN ('e', 'i')) GROUP BY kind ORDER BY kind)";
 
 /// A query of the table shows their rows, so they would be missed unnoticed.
-Result<void> check_children(Catalog& catalog, const CapturedTable& parent, const TableChoice& choice, const tables::Selection& selection) {
-  FLEXI_TRY(const auto children, catalog.ask("SELECT inhrelid::bigint, inhrelid::regclass::text, nspname::text, relname::text FROM pg_inherits "
-                                             "JOIN pg_class c ON c.oid = inhrelid JOIN pg_namespace n ON n.oid = relnamespace WHERE inhparent = $1::oid",
-                                             {pg::number(parent.oid)}));
+Result<void> check_children(Catalog& catalog, const CapturedTable& parent, const TableChoice& choice,
+                            const tables::Selection& selection) {
+  FLEXI_TRY(const auto children,
+            catalog.ask(
+                "SELECT inhrelid::bigint, inhrelid::regclass::text, nspname::text, relname::text FROM pg_inherits JOIN "
+                "pg_class c ON c.oid = inhrelid JOIN pg_namespace n ON n.oid = relnamespace WHERE inhparent = $1::oid",
+                {pg::number(parent.oid)}));
   for (int row = 0; row < children.size(); ++row) {
     const auto schema = children.text(row, 2), name = children.text(row, 3);
     if (selection.contains(schema, name) || selection.excludes(schema, name)) continue;
     if (std::ranges::count(choice.tables, children.integer(row, 0), &CapturedTable::oid) == 0)
-      return core::invalid_argument(std::string(children.text(row, 1)) + " inherits from " + parent.quoted() + ", and has changes of its own: add it to changes");
+      return core::invalid_argument(std::string(children.text(row, 1)) + " inherits from " + parent.quoted() +
+                                    ", and has changes of its own: add it to changes");
   }
   return core::ok();
 }
 
-Result<void> add_matching_tables(Catalog& catalog, const TableChoice::Query& query, std::span<const CapturedTable> known, TableChoice& choice) {
+Result<void> add_matching_tables(Catalog& catalog, const TableChoice::Query& query,
+                                 std::span<const CapturedTable> known, TableChoice& choice) {
   std::set<std::int64_t> taken;
   for (const auto& table : known.empty() ? choice.tables : known) taken.insert(table.oid);
   FLEXI_TRY(const auto rows, catalog.ask(kSelectCandidates, {pg::text(query.publication)}));
@@ -62,7 +67,8 @@ Result<void> add_matching_tables(Catalog& catalog, const TableChoice::Query& que
     if (taken.contains(rows.integer(row, 0)) || !query.selection.contains(schema, name)) continue;
     auto table = catalog.table(pg::quoted_name(schema) + "." + pg::quoted_name(name), query.needs_identity);
     if (table && query.needs_ownership && !table.value().is_owned)
-      table = core::invalid_argument("the role must own " + table.value().quoted() + ", or be a member of its owner, to publish it");
+      table = core::invalid_argument("the role must own " + table.value().quoted() +
+                                     ", or be a member of its owner, to publish it");
     if (table) choice.tables.push_back(std::move(table).value());
     else if (table.error().kind == core::ErrorKind::invalid_argument)
       choice.refusals.push_back({.table = tables::display_name(schema, name), .reason = table.error().message});
@@ -80,16 +86,19 @@ Result<TableChoice> TableChoice::of(Catalog& catalog, const Query& query, std::s
     TableAddress address;
     address.set_table(name);
     auto found = catalog.table(address.table, query.needs_identity);
-    if (!found && found.error().kind == core::ErrorKind::not_found) found.error().message += suggest_table(catalog.connection(), address);
+    if (!found && found.error().kind == core::ErrorKind::not_found)
+      found.error().message += suggest_table(catalog.connection(), address);
     FLEXI_TRY(auto table, std::move(found));
-    if (std::ranges::count(choice.tables, table.oid, &CapturedTable::oid) == 0 && !query.selection.excludes(table.schema, table.name))
+    if (std::ranges::count(choice.tables, table.oid, &CapturedTable::oid) == 0 &&
+        !query.selection.excludes(table.schema, table.name))
       choice.tables.push_back(std::move(table));
   }
   FLEXI_TRY(query.selection.has_patterns() ? add_matching_tables(catalog, query, known, choice) : core::ok());
   for (const auto& table : choice.tables) {
     FLEXI_TRY(table.is_partitioned ? core::ok() : check_children(catalog, table, choice, query.selection));
   }
-  if (known.empty() && choice.tables.empty() && choice.refusals.empty()) return core::not_found("no table matches (names are case-sensitive)");
+  if (known.empty() && choice.tables.empty() && choice.refusals.empty())
+    return core::not_found("no table matches (names are case-sensitive)");
   return choice;
 }
 
@@ -99,9 +108,12 @@ std::string TableChoice::problem() const {
     const bool is_first = names.empty();
     names.append(is_first ? "" : ",").append(table);
     for (const std::string_view lead : {"run: ", "To fix it: "})
-      if (const auto at = reason.find(lead); at != reason.npos && !is_first) statements.append("; ").append(reason, at + lead.size());
+      if (const auto at = reason.find(lead); at != reason.npos && !is_first)
+        statements.append("; ").append(reason, at + lead.size());
   }
-  return refusals.empty() ? "" : "not all tables can be read (to leave them out, add ?exclude=" + names + "). " + refusals.front().reason + statements;
+  return refusals.empty() ? ""
+                          : "not all tables can be read (to leave them out, add ?exclude=" + names + "). " +
+                                refusals.front().reason + statements;
 }
 
 Result<std::vector<std::string>> list_not_copied(Catalog& catalog) {

@@ -14,10 +14,10 @@ namespace {
 // a  the version of a column's definition; flag: existing rows got a value when it was added
 // d  a dropped column
 // c  a column as the stream describes it
-// r  anything else on which rows depend: the key, a generation expression, the name and fields of a type, the entry in the publication
-// p  a partition; flag: it was attached or truncated. ATTACH updates all user columns, but no system column
-// e  an enum label; flag: within a composite or range type
-// o  indexes, constraints, defaults and parents, and the names and sequences to which they refer
+// r  anything else on which rows depend: the key, a generation expression, the name and fields of a type, the entry in
+// the publication p  a partition; flag: it was attached or truncated. ATTACH updates all user columns, but no system
+// column e  an enum label; flag: within a composite or range type o  indexes, constraints, defaults and parents, and
+// the names and sequences to which they refer
 const std::string kSelectFacts = R"(
 WITH RECURSIVE roots AS (SELECT oid AS root, relfilenode, relreplident FROM pg_class WHERE oid = ANY($1::text[]::oid[])),
 tree(root, member, attached_by) AS (
@@ -63,7 +63,9 @@ SELECT root::bigint, kind, number, id::bigint, text, flag FROM facts ORDER BY 1,
 
 }  // namespace
 
-core::Result<std::map<std::uint32_t, TableState>> TableState::read(Catalog& catalog, std::span<const CapturedTable> tables, const std::string& publication) {
+core::Result<std::map<std::uint32_t, TableState>> TableState::read(Catalog& catalog,
+                                                                   std::span<const CapturedTable> tables,
+                                                                   const std::string& publication) {
   std::map<std::uint32_t, TableState> states;
   for (const auto& table : tables) states[table.oid];
   FLEXI_TRY(const auto rows, catalog.ask(kSelectFacts, {oid_array(tables), pg::text(publication)}));
@@ -80,13 +82,16 @@ core::Result<std::map<std::uint32_t, TableState>> TableState::read(Catalog& cata
 std::uint64_t TableState::digest(std::string_view kinds, const TableVersion& limits) const {
   std::string text;
   for (const auto& fact : facts_)
-    if (kinds.find(fact.kind) != kinds.npos && fact.column <= limits.last_column && fact.oid <= limits.last_oid) text.append(fact.text).push_back('\0');
+    if (kinds.find(fact.kind) != kinds.npos && fact.column <= limits.last_column && fact.oid <= limits.last_oid)
+      text.append(fact.text).push_back('\0');
   return runtime::murmur64(text);
 }
 
 std::uint64_t columns_digest(const std::vector<RelationColumn>& columns) {
   std::string text;
-  for (const auto& column : columns) text.append(std::to_string(column.type) + " " + std::to_string(column.modifier) + " " + column.name).push_back('\0');
+  for (const auto& column : columns)
+    text.append(std::to_string(column.type) + " " + std::to_string(column.modifier) + " " + column.name)
+        .push_back('\0');
   return runtime::murmur64(text);
 }
 
@@ -109,10 +114,12 @@ std::string_view TableState::silent_change_since(const TableVersion& earlier) co
   const auto now = version();
   if (now.file != earlier.file && now.attributes != earlier.attributes) return "ALTER TABLE may have rewritten it";
   // The stream names columns but does not number them, so it cannot tell a column from an earlier one of that name.
-  if (now.last_column != earlier.last_column && now.dropped_columns != earlier.dropped_columns) return "columns were both added and dropped";
+  if (now.last_column != earlier.last_column && now.dropped_columns != earlier.dropped_columns)
+    return "columns were both added and dropped";
   if (digest("rpe", earlier) != earlier.rows) return "its key, a partition, a type or its publication has changed";
   for (const auto& fact : facts_) {
-    if (fact.kind == 'a' && fact.flag && fact.column > earlier.last_column) return "a new column has a value in existing rows";
+    if (fact.kind == 'a' && fact.flag && fact.column > earlier.last_column)
+      return "a new column has a value in existing rows";
     if (fact.kind == 'p' && fact.flag && fact.oid > earlier.last_oid) return "a partition was attached or truncated";
   }
   return {};

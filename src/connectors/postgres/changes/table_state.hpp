@@ -17,7 +17,8 @@ namespace flexi::connectors::postgres {
 class TableState {
  public:
   /// It takes no lock on the tables. One that has been dropped has an empty state.
-  static core::Result<std::map<std::uint32_t, TableState>> read(Catalog& catalog, std::span<const CapturedTable> tables, const std::string& publication);
+  static core::Result<std::map<std::uint32_t, TableState>> read(Catalog& catalog, std::span<const CapturedTable> tables,
+                                                                const std::string& publication);
 
   TableVersion version() const;
   /// @return how rows may have changed without events; empty: they have not

@@ -110,12 +110,14 @@ Result<void> TransactionReader::resolve(Relation& relation) {
   if (may_have_generated) {
     FLEXI_TRY(const auto generated, capture_.catalog.generated_columns(table.oid));
     for (auto i = std::ssize(columns); i-- > 0;)
-      if (generated.contains(columns.begin()[i].name)) columns.erase(columns.begin() + relation.generated.emplace_back(i));
+      if (generated.contains(columns.begin()[i].name))
+        columns.erase(columns.begin() + relation.generated.emplace_back(i));
   }
   FLEXI_TRY(const auto key, resolve_key(relation));
   FLEXI_TRY(relation.layout, RowLayout::of(capture_.catalog, capture_.database, table, columns, key, capture_.events));
   if (!feeds_mirror && !has_known_columns(columns))
-    capture_.intake.report_notice("warning: the columns of " + table.quoted() + " have changed; ALTER TABLE sends no events for the rows that it has");
+    capture_.intake.report_notice("warning: the columns of " + table.quoted() +
+                                  " have changed; ALTER TABLE sends no events for the rows that it has");
   table.columns = std::move(columns);
   relation.is_resolved = true;
   if (!feeds_mirror || must_restart()) return core::ok();
@@ -125,15 +127,18 @@ Result<void> TransactionReader::resolve(Relation& relation) {
 
 Result<void> TransactionReader::check_labels(Relation& relation, const StreamMessage& message) {
   const auto are_known = [&] {
-    return has_known_labels(relation.layout, message.before, relation.labels) && has_known_labels(relation.layout, message.after, relation.labels);
+    return has_known_labels(relation.layout, message.before, relation.labels) &&
+           has_known_labels(relation.layout, message.after, relation.labels);
   };
   if (relation.labels.empty() || are_known()) return core::ok();
   FLEXI_TRY(relation.labels, migrations_.prepare(*relation.table, 0));
-  if (!are_known()) migrations_.report_silent_change(*relation.table, "an enum was altered before its changes were read");
+  if (!are_known())
+    migrations_.report_silent_change(*relation.table, "an enum was altered before its changes were read");
   return core::ok();
 }
 
-/// With REPLICA IDENTITY FULL the stream does not name the key, and the catalog's may not have been unique at the time of the change.
+/// With REPLICA IDENTITY FULL the stream does not name the key, and the catalog's may not have been unique at the time
+/// of the change.
 Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& relation) {
   const auto name = relation.table->quoted();
   std::vector<std::string> key;
@@ -144,7 +149,8 @@ Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& 
   }
   const auto digest = key_digest(key);
   if (capture_.intake.needs_control_events()) {
-    if (std::exchange(capture_.position.keys[name], digest) != digest) migrations_.report_silent_change(*relation.table, "its key has changed");
+    if (std::exchange(capture_.position.keys[name], digest) != digest)
+      migrations_.report_silent_change(*relation.table, "its key has changed");
     return key;
   }
   if (std::exchange(capture_.position.keys[name], digest) == digest || !relation.has_full_identity) return key;
@@ -153,7 +159,9 @@ Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& 
     capture_.position.tables[name] = 0;
     must_restart_ = true;
   } else {
-    capture_.intake.report_notice("warning: the key of " + name + " has changed; its unread changes get the new key, even those from before it was unique");
+    capture_.intake
+        .report_notice("warning: the key of " + name +
+                       " has changed; its unread changes get the new key, even those from before it was unique");
   }
   return key;
 }
@@ -165,17 +173,21 @@ Result<void> TransactionReader::read_row(StreamMessage& message) {
   auto &before = message.before, &after = message.after;
   for (auto* row : {&before, &after}) {
     if (row->empty()) continue;
-    if (row->size() != relation->columns.size()) return core::unavailable("the server has sent a row that does not match its table's columns");
+    if (row->size() != relation->columns.size())
+      return core::unavailable("the server has sent a row that does not match its table's columns");
     for (const auto index : relation->generated) row->erase(row->begin() + index);
   }
   for (std::size_t i = 0; !before.empty() && i < after.size(); ++i)
     if (is_unchanged(after[i]) && before[i].kind == TupleCell::Kind::text) after[i] = before[i];
   FLEXI_TRY(check_labels(*relation, message));
   if (!after.empty() && has_other_key(layout, before, after)) return read_key_change(*relation, message);
-  const char op = message.kind == StreamMessage::Kind::insert ? 'c' : message.kind == StreamMessage::Kind::update ? 'u' : 'd';
+  const char op = message.kind == StreamMessage::Kind::insert   ? 'c'
+                  : message.kind == StreamMessage::Kind::update ? 'u'
+                                                                : 'd';
   // A row filter turns an update into an insert, which may lack its large values.
   FLEXI_TRY(const auto fetched, op == 'c' ? fetch_unchanged(*relation, after) : pg::Rows());
-  return add(&layout, {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
+  return add(&layout,
+             {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
 }
 
 /// A delete and an insert, so that each key's events are complete in themselves.
@@ -185,12 +197,17 @@ Result<void> TransactionReader::read_key_change(const Relation& relation, Stream
   return add(&relation.layout, {.op = 'c', .after = &message.after, .ordinal = transaction_.ordinal + 1});
 }
 
-/// A transaction is decoded once its commit is in the WAL, which is before other sessions see it. It holds its own lock until they do.
+/// A transaction is decoded once its commit is in the WAL, which is before other sessions see it. It holds its own lock
+/// until they do.
 Result<void> TransactionReader::wait_until_visible(std::chrono::steady_clock::time_point deadline) {
   for (;;) {
-    FLEXI_TRY(const auto locks, capture_.catalog.ask("SELECT FROM pg_locks WHERE transactionid = $1::xid AND granted AND mode = 'ExclusiveLock'",
-                                                     {pg::number(transaction_.transaction)}));
-    if (locks.size() == 0 || std::chrono::steady_clock::now() > deadline || !capture_.intake.sleep(std::chrono::milliseconds(5))) return core::ok();
+    FLEXI_TRY(const auto locks,
+              capture_.catalog
+                  .ask("SELECT FROM pg_locks WHERE transactionid = $1::xid AND granted AND mode = 'ExclusiveLock'",
+                       {pg::number(transaction_.transaction)}));
+    if (locks.size() == 0 || std::chrono::steady_clock::now() > deadline ||
+        !capture_.intake.sleep(std::chrono::milliseconds(5)))
+      return core::ok();
   }
 }
 
@@ -201,15 +218,20 @@ Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tu
   for (std::size_t i = 0; i < row.size(); ++i) {
     const auto& field = relation.layout.fields[i];
     if (is_unchanged(row[i])) columns.append(columns.empty() ? "" : ", ").append(pg::quoted_name(field.column.name));
-    else if (field.is_key) condition += " AND " + pg::quoted_name(field.column.name) + " = " + quoted_literal(row[i].text);
+    else if (field.is_key)
+      condition += " AND " + pg::quoted_name(field.column.name) + " = " + quoted_literal(row[i].text);
   }
   auto& connection = capture_.catalog.connection();
-  auto rows = connection.run("SELECT " + columns + " FROM " + relation.table->only() + " WHERE " + condition + " LIMIT 1", kFetchTimeout);
+  auto rows =
+      connection.run("SELECT " + columns + " FROM " + relation.table->only() + " WHERE " + condition + " LIMIT 1",
+                     kFetchTimeout);
   if (!rows && connection.state() == "42703") {
-    if (capture_.intake.needs_control_events()) migrations_.report_silent_change(*relation.table, "a row got a new key before a change of columns");
+    if (capture_.intake.needs_control_events())
+      migrations_.report_silent_change(*relation.table, "a row got a new key before a change of columns");
     else
-      capture_.intake.report_lost(1,
-                                  "a row of " + relation.table->quoted() + " got a new key, and its large values could not be read after a change of columns");
+      capture_.intake
+          .report_lost(1, "a row of " + relation.table->quoted() +
+                              " got a new key, and its large values could not be read after a change of columns");
     return pg::Rows();
   }
   if (!rows) return with_server_words(std::move(rows).error());
@@ -222,11 +244,13 @@ Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tu
   return rows;
 }
 
-/// Ordinals advance by two, which leaves room for the second event of a key change. They do not depend on which tables are captured.
+/// Ordinals advance by two, which leaves room for the second event of a key change. They do not depend on which tables
+/// are captured.
 Result<void> TransactionReader::add(const RowLayout* layout, RowEvent event) {
   auto& position = capture_.position;
   if (event.ordinal == 0) event.ordinal = transaction_.ordinal += 2;
-  if (!layout || must_restart() || capture_.intake.stopping() || (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal))
+  if (!layout || must_restart() || capture_.intake.stopping() ||
+      (transaction_.lsn == position.commit_lsn && event.ordinal <= position.ordinal))
     return core::ok();
   event.lsn = transaction_.lsn;
   event.transaction = transaction_.transaction;

@@ -26,7 +26,7 @@ class TransactionReader {
     bool has_full_identity, has_other_name;
     Lsn snapshot_lsn;
     std::uint32_t partition = 0;  ///< that the server has described with it, in this transaction
-    bool is_resolved = false;  ///< the following members are set
+    bool is_resolved = false;     ///< the following members are set
     RowLayout layout{};
     std::vector<std::ptrdiff_t> generated{};  ///< indexes into `columns`, descending
     std::map<std::uint32_t, TableState::Labels> labels{};
@@ -41,7 +41,8 @@ class TransactionReader {
   core::Result<void> check_labels(Relation& relation, const StreamMessage& message);
   core::Result<void> read_row(StreamMessage& message);
   core::Result<void> read_key_change(const Relation& relation, StreamMessage& message);
-  core::Result<void> wait_until_visible(std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max());
+  core::Result<void> wait_until_visible(std::chrono::steady_clock::time_point deadline =
+                                            std::chrono::steady_clock::time_point::max());
   /// Fills the unchanged cells from the table, if it still has the row. They view the result.
   core::Result<pg::Rows> fetch_unchanged(const Relation& relation, Tuple& row);
   /// @param layout null: the table is not captured, and only the ordinal advances
@@ -52,7 +53,7 @@ class TransactionReader {
   EventWriter writer_;
   const std::function<core::Result<void>()> push_;
   std::map<std::uint32_t, Relation> relations_;
-  RowEvent transaction_;  ///< what its events have in common, and the last ordinal
+  RowEvent transaction_;           ///< what its events have in common, and the last ordinal
   Relation* described_ = nullptr;  ///< since the last change
   bool must_restart_ = false;
 };

@@ -35,7 +35,8 @@ Result<std::string> DdlSession::attempt(const std::string& sql) {
   if (result) return std::string();
   constexpr std::array kTransient{"08", "40", "53", "55P03", "57", "58"};
   const auto& state = connection_.state();
-  if (state.empty() || std::ranges::any_of(kTransient, [&state](auto* start) { return state.starts_with(start); })) return result.error();
+  if (state.empty() || std::ranges::any_of(kTransient, [&state](auto* start) { return state.starts_with(start); }))
+    return result.error();
   FLEXI_TRY(connection_.run("ROLLBACK TO attempt; RELEASE attempt", kDdlTimeout));
   return result.error().detail;
 }

@@ -10,9 +10,11 @@ namespace flexi::connectors::postgres {
 /// Runs the statements of one migration, within its transaction.
 class DdlSession {
  public:
-  /// Building an index takes as long as it takes. A lock is awaited only briefly, so that readers do not queue behind it.
+  /// Building an index takes as long as it takes. A lock is awaited only briefly, so that readers do not queue behind
+  /// it.
   static constexpr const char* kSettings =
-      "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '3s'; SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = iso_8601";
+      "SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '3s'; SET LOCAL "
+      "DateStyle = ISO; SET LOCAL IntervalStyle = iso_8601";
 
   explicit DdlSession(pg::BlockingConnection& connection) : connection_(connection) {}
 

@@ -15,13 +15,15 @@ FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid JOIN pg_namespace n ON n.oi
 bool is_inherited(const tables::NativeObject& object, const tables::Schema& root) {
   const bool is_index = object.kind == "primary_key" || object.kind == "unique" || object.kind.ends_with("index");
   return object.kind != "id" && std::ranges::any_of(root.objects, [&](auto& each) {
-           return each.kind == object.kind && each.definition == object.definition && (is_index || each.name == object.name);
+           return each.kind == object.kind && each.definition == object.definition &&
+                  (is_index || each.name == object.name);
          });
 }
 
 }  // namespace
 
-core::Result<void> detach_partition(DdlSession& session, TableRegistry& registry, const MirroredTable& root, const std::string& name, std::string_view action) {
+core::Result<void> detach_partition(DdlSession& session, TableRegistry& registry, const MirroredTable& root,
+                                    const std::string& name, std::string_view action) {
   FLEXI_TRY(const auto names, session.ask(kSelectPartitionNames, {pg::text(name)}));
   FLEXI_TRY(session.run("ALTER TABLE " + std::string(names.text(0, 0)) + " DETACH PARTITION " + name));
   FLEXI_TRY(auto actual, session.describe(name));

@@ -6,15 +6,16 @@
 
 namespace flexi::connectors::postgres {
 
-/// What a mirror with `create=yes` does besides writing rows. Each method runs within a transaction of its own, and may take long.
-/// Lifetime/threads: one transaction
+/// What a mirror with `create=yes` does besides writing rows. Each method runs within a transaction of its own, and may
+/// take long. Lifetime/threads: one transaction
 class Migrator {
  public:
   struct Context {
     std::string action;
-    std::string schema, table;  ///< of the destination's address; an empty table: each event goes to the table of its own name
+    /// Of the destination's address; an empty table: each event goes to the table of its own name.
+    std::string schema, table;
     tables::ClearOptions clear;
-    bool ignores_foreign_keys = false;  ///< otherwise they would refuse changes, and are not created
+    bool ignores_foreign_keys = false;           ///< otherwise they would refuse changes, and are not created
     std::set<std::string> refused_statements{};  ///< not tried again until a definition changes
 
     /// The schema and name of the table that mirrors it.
@@ -22,12 +23,14 @@ class Migrator {
     std::string quoted_name_of(const tables::Schema& source) const;
   };
 
-  Migrator(DdlSession& session, TableRegistry registry, Context& context) : session_(session), registry_(std::move(registry)), context_(context) {}
+  Migrator(DdlSession& session, TableRegistry registry, Context& context)
+      : session_(session), registry_(std::move(registry)), context_(context) {}
 
   core::Result<void> apply(const tables::ControlEvent& event);
   /// @param name here and below: MirroredTable::name
   core::Result<void> truncate(const std::string& name);
-  /// After the table has refused a change: creates its key, or drops constraints that the source did not have at that time.
+  /// After the table has refused a change: creates its key, or drops constraints that the source did not have at that
+  /// time.
   /// @return `refusal` with a remedy, if neither applies
   core::Result<void> repair(const std::string& name, const std::string& sqlstate, core::Error refusal);
 
@@ -35,7 +38,8 @@ class Migrator {
   core::Result<void> define(const tables::ControlEvent& event);
   /// If the source has renamed a table that this flow owns, renames its mirror to `table`.
   core::Result<void> follow_rename(MirroredTable& table, const tables::Schema& wanted);
-  /// If the table is still a partition of one that this flow owns, the source has detached it. Its root gets a new snapshot too.
+  /// If the table is still a partition of one that this flow owns, the source has detached it. Its root gets a new
+  /// snapshot too.
   core::Result<void> follow_detach(const std::string& name, const tables::Schema& wanted);
   /// @return whether the table may be cleared
   core::Result<bool> claim(MirroredTable& table, const std::string& scope);

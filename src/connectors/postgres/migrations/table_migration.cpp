@@ -18,7 +18,9 @@ constexpr const char* kHasKeyIndex = R"(EXISTS (
 SELECT FROM pg_index, LATERAL (SELECT array_agg(attname::text) FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY(indkey[0:indnkeyatts - 1])) k(names)
 WHERE indrelid = $1::text::regclass AND indisunique AND indisvalid AND indimmediate AND indpred IS NULL AND indexprs IS NULL AND names @> $2::text[] AND names <@ $2::text[]))";
 
-bool has_object(const Schema& table, const NativeObject& object) { return std::ranges::count(table.objects, object) > 0; }
+bool has_object(const Schema& table, const NativeObject& object) {
+  return std::ranges::count(table.objects, object) > 0;
+}
 
 std::string column_clause(const tables::Column& column) {
   return quoted_name(column.name) + " " + column.native_type + (column.generated.empty() ? "" : " " + column.generated);
@@ -74,9 +76,12 @@ Result<void> TableMigration::alter(const std::string& action) {
 Result<void> TableMigration::create(const Schema& wanted) {
   std::string columns;
   for (const auto& column : wanted.columns)
-    columns.append(columns.empty() ? "" : ", ").append(column_clause(column)).append(find_object(wanted, "not_null", quoted_name(column.name)) ? " NOT NULL" : "");
+    columns.append(columns.empty() ? "" : ", ")
+        .append(column_clause(column))
+        .append(find_object(wanted, "not_null", quoted_name(column.name)) ? " NOT NULL" : "");
   const auto* partition_key = find_object(wanted, "partition_key");
-  FLEXI_TRY(session_.run("CREATE TABLE " + table_.name + " (" + columns + ")" + (partition_key ? " PARTITION BY " + partition_key->definition : "")));
+  FLEXI_TRY(session_.run("CREATE TABLE " + table_.name + " (" + columns + ")" +
+                         (partition_key ? " PARTITION BY " + partition_key->definition : "")));
   table_.definition = table_.omitted = {};
   FLEXI_TRY(refresh());
   FLEXI_TRY(create_partitions(wanted));
@@ -87,12 +92,14 @@ Result<void> TableMigration::create(const Schema& wanted) {
 Result<void> TableMigration::adopt(const Schema& wanted) {
   table_.definition = wanted;
   for (const auto& object : wanted.objects)
-    if (!find_object(actual_, object.kind, object.name)) table_.omitted.objects.push_back({.kind = object.kind, .name = object.name, .definition = {}});
+    if (!find_object(actual_, object.kind, object.name))
+      table_.omitted.objects.push_back({.kind = object.kind, .name = object.name, .definition = {}});
   Table matched;
   FLEXI_TRY(matched.describe({.table = table_.name}, session_.connection()));
   // Documents go into the columns that the table has, and a column may be spelt differently.
   for (const auto& column : wanted.columns)
-    if (!actual_.find(column.name) && (!wanted.document.empty() || matched.find_similar(column.name))) table_.omitted.columns.push_back({.name = column.name});
+    if (!actual_.find(column.name) && (!wanted.document.empty() || matched.find_similar(column.name)))
+      table_.omitted.columns.push_back({.name = column.name});
   return core::ok();
 }
 
@@ -101,14 +108,16 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
   const auto* partition_key = find_object(actual_, "partition_key");
   const auto* id = find_object(wanted, "id");
   const bool is_replaced = id && !has_object(earlier, *id);
-  if (is_replaced && rows == Rows::cleared && partition_key && has_object(earlier, *partition_key) && !has_object(wanted, *partition_key)) {
+  if (is_replaced && rows == Rows::cleared && partition_key && has_object(earlier, *partition_key) &&
+      !has_object(wanted, *partition_key)) {
     FLEXI_TRY(drop_objects([](auto&, auto&) { return true; }));
     FLEXI_TRY(rename_table_aside(table_.name));
     return create(wanted);
   }
   FLEXI_TRY(check_composites(wanted));
   FLEXI_TRY(is_replaced ? core::ok() : rename_columns(wanted));
-  // The first comparison covers an object that the two servers print differently, the second one whose column was renamed.
+  // The first comparison covers an object that the two servers print differently, the second one whose column was
+  // renamed.
   FLEXI_TRY(drop_objects([&](auto&, auto& object) {
     return !has_object(wanted, *find_object(earlier, object.kind, object.name)) && !has_object(wanted, object);
   }));
@@ -118,8 +127,11 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
   }
   for (const auto& column : earlier.columns) {
     if (wanted.find(column.name) || !actual_.find(column.name)) continue;
-    session_.warnings.push_back("the source no longer has the column " + quoted_name(column.name) + "; " + table_.name + " keeps it until you drop it");
-    FLEXI_TRY(column.generated.ends_with("STORED") ? alter("ALTER " + quoted_name(column.name) + " DROP EXPRESSION IF EXISTS") : core::ok());
+    session_.warnings.push_back("the source no longer has the column " + quoted_name(column.name) + "; " + table_.name +
+                                " keeps it until you drop it");
+    FLEXI_TRY(column.generated.ends_with("STORED")
+                  ? alter("ALTER " + quoted_name(column.name) + " DROP EXPRESSION IF EXISTS")
+                  : core::ok());
   }
   for (const auto& column : wanted.columns) {
     FLEXI_TRY(table_.omitted.find(column.name) ? core::ok() : migrate_column(column, rows));
@@ -132,8 +144,10 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
 Result<void> TableMigration::check_composites(const Schema& wanted) const {
   for (const auto& object : wanted.objects)
     if (object.kind == "composite" && find_object(actual_, object.kind, object.name) && !has_object(actual_, object))
-      return core::unavailable("the type " + object.name + " of " + table_.name +
-                               " has other fields than on the source. Changes wait until you repeat its ALTER TYPE, so that it is: " + object.definition);
+      return core::unavailable(
+          "the type " + object.name + " of " + table_.name +
+          " has other fields than on the source. Changes wait until you repeat its ALTER TYPE, so that it is: " +
+          object.definition);
   return core::ok();
 }
 
@@ -143,12 +157,15 @@ Result<void> clear_table(DdlSession& session, const std::string& scope) {
   return refusal.empty() ? core::ok() : session.run("DELETE FROM " + scope);
 }
 
-Result<bool> TableMigration::drop_objects(const std::function<bool(const ObjectKind&, const NativeObject&)>& is_dropped) {
+Result<bool>
+TableMigration::drop_objects(const std::function<bool(const ObjectKind&, const NativeObject&)>& is_dropped) {
   bool has_dropped = false;
   const auto kinds = object_kinds();
   for (auto kind = kinds.rbegin(); kind != kinds.rend(); ++kind)
     for (const auto& object : actual_.objects) {
-      if (object.kind != kind->name || !find_object(table_.definition, object.kind, object.name) || !is_dropped(*kind, object)) continue;
+      if (object.kind != kind->name || !find_object(table_.definition, object.kind, object.name) ||
+          !is_dropped(*kind, object))
+        continue;
       FLEXI_TRY(unlink());
       FLEXI_TRY(const auto refusal, session_.attempt(object_statement(kind->drop, table_.name, object)));
       has_dropped |= refusal.empty();
@@ -161,13 +178,17 @@ Result<bool> TableMigration::drop_objects(const std::function<bool(const ObjectK
 }
 
 Result<void> TableMigration::rename_column_aside(const std::string& name) {
-  FLEXI_TRY(drop_objects([&name](auto& kind, auto& object) { return kind.names_column && object.name == quoted_name(name); }));
+  FLEXI_TRY(drop_objects([&name](auto& kind, auto& object) {
+    return kind.names_column && object.name == quoted_name(name);
+  }));
   int number = 1;
   while (actual_.find(former_name(name, number))) ++number;
   const auto aside = quoted_name(former_name(name, number));
-  FLEXI_TRY(actual_.find(name)->generated.ends_with("STORED") ? alter("ALTER " + quoted_name(name) + " DROP EXPRESSION") : core::ok());
+  FLEXI_TRY(actual_.find(name)->generated.ends_with("STORED") ? alter("ALTER " + quoted_name(name) + " DROP EXPRESSION")
+                                                              : core::ok());
   FLEXI_TRY(alter("RENAME " + quoted_name(name) + " TO " + aside));
-  session_.warnings.push_back("the source has another column " + quoted_name(name) + "; " + table_.name + " keeps the former one as " + aside);
+  session_.warnings.push_back("the source has another column " + quoted_name(name) + "; " + table_.name +
+                              " keeps the former one as " + aside);
   return refresh();
 }
 
@@ -191,14 +212,17 @@ Result<void> TableMigration::rename_columns(const Schema& wanted) {
       column.name = now->name;
       continue;
     }
-    FLEXI_TRY(rename(column, "flexiconnect_" + std::to_string(column.number)));  // two columns may have swapped their names
+    // Two columns may have swapped their names.
+    FLEXI_TRY(rename(column, "flexiconnect_" + std::to_string(column.number)));
     renamed.emplace_back(&column, now->name);
   }
   for (const auto& [column, name] : renamed) {
     FLEXI_TRY(actual_.find(name) ? rename_column_aside(name) : core::ok());
     FLEXI_TRY(rename(*column, name));
   }
-  std::erase_if(earlier.columns, [&wanted](auto& column) { return wanted.find(column.name) && wanted.find(column.name)->number != column.number; });
+  std::erase_if(earlier.columns, [&wanted](auto& column) {
+    return wanted.find(column.name) && wanted.find(column.name)->number != column.number;
+  });
   return core::ok();
 }
 
@@ -207,43 +231,51 @@ Result<void> TableMigration::migrate_column(const tables::Column& column, Rows r
   const auto* actual = actual_.find(column.name);
   const auto name = quoted_name(column.name);
   if (!actual) return alter("ADD " + column_clause(column));
-  bool is_another = actual->generated != column.generated && (!earlier || (rows != Rows::current && earlier->generated != column.generated));
+  bool is_another = actual->generated != column.generated &&
+                    (!earlier || (rows != Rows::current && earlier->generated != column.generated));
   // It is left from a column that the source had dropped, or has been added on both sides.
   if (!earlier && !is_another && rows == Rows::current && table_.is_owner) {
-    FLEXI_TRY(is_another, session_.is_true("EXISTS (SELECT FROM " + scope() + " WHERE " + name + " IS DISTINCT FROM NULL)"));
+    FLEXI_TRY(is_another,
+              session_.is_true("EXISTS (SELECT FROM " + scope() + " WHERE " + name + " IS DISTINCT FROM NULL)"));
     is_another |= actual->native_type != column.native_type;
   }
   if (is_another) {
     FLEXI_TRY(rename_column_aside(column.name));
     return alter("ADD " + column_clause(column));
   }
-  if (actual->native_type == column.native_type || (earlier && earlier->native_type == column.native_type)) return core::ok();
+  if (actual->native_type == column.native_type || (earlier && earlier->native_type == column.native_type))
+    return core::ok();
   return change_type(column, *actual, rows);
 }
 
 Result<void> TableMigration::change_type(const tables::Column& column, const tables::Column& actual, Rows rows) {
   const auto action = "ALTER " + quoted_name(column.name) + " TYPE " + column.native_type;
-  const bool is_exact = column.type == actual.type && (column.type == tables::Type::integer || column.type == tables::Type::text);
+  const bool is_exact =
+      column.type == actual.type && (column.type == tables::Type::integer || column.type == tables::Type::text);
   if (rows == Rows::kept && !is_exact)
-    return core::unavailable("a new type may change the rows that " + table_.name + " keeps. Changes wait until you run: ALTER TABLE " + table_.name + " " +
-                             action);
+    return core::unavailable("a new type may change the rows that " + table_.name +
+                             " keeps. Changes wait until you run: ALTER TABLE " + table_.name + " " + action);
   FLEXI_TRY(unlink());
   const auto conversion = rows == Rows::cleared && column.generated.empty() ? " USING NULL" : "";
   FLEXI_TRY(const auto refusal, session_.attempt("ALTER TABLE " + table_.name + " " + action + conversion));
   if (refusal.empty()) return core::ok();
-  // A default or an index may not suit the new type, and a foreign key of another table does not hold while this one is empty.
-  FLEXI_TRY(drop_objects([](auto& kind, auto&) { return kind.name != "not_null" && !kind.name.starts_with("domain"); }));
+  // A default or an index may not suit the new type, and a foreign key of another table does not hold while this one is
+  // empty.
+  FLEXI_TRY(drop_objects([](auto& kind, auto&) {
+    return kind.name != "not_null" && !kind.name.starts_with("domain");
+  }));
   return alter(action + conversion);
 }
 
 Result<void> TableMigration::rename_table_aside(const std::string& name) {
-  FLEXI_TRY(const auto found,
-            session_.ask("SELECT relname::text, nspname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text)",
-                         {pg::text(name)}));
+  FLEXI_TRY(const auto found, session_.ask("SELECT relname::text, nspname::text FROM pg_class c JOIN pg_namespace n ON "
+                                           "n.oid = relnamespace WHERE c.oid = to_regclass($1::text)",
+                                           {pg::text(name)}));
   if (found.size() == 0) return core::ok();
   const auto schema = quoted_name(found.text(0, 1)) + ".";
-  FLEXI_TRY(const auto indexes,
-            session_.ask("SELECT relname::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1::text::regclass", {pg::text(name)}));
+  FLEXI_TRY(const auto indexes, session_.ask("SELECT relname::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+                                             "WHERE indrelid = $1::text::regclass",
+                                             {pg::text(name)}));
   for (int row = 0; row < indexes.size(); ++row) {
     FLEXI_TRY(rename_relation_aside(session_, schema, indexes.text(row, 0)));
   }
@@ -254,7 +286,8 @@ Result<void> TableMigration::rename_table_aside(const std::string& name) {
 
 Result<void> TableMigration::detach_partitions(const Schema& wanted, std::string_view action) {
   for (const auto& object : table_.definition.objects) {
-    if (object.kind != "partition" || has_object(wanted, object) || !find_object(actual_, object.kind, object.name)) continue;
+    if (object.kind != "partition" || has_object(wanted, object) || !find_object(actual_, object.kind, object.name))
+      continue;
     FLEXI_TRY(detach_partition(session_, registry_, table_, object.name, action));
     FLEXI_TRY(refresh());
   }
@@ -265,7 +298,9 @@ Result<void> TableMigration::create_partitions(const Schema& wanted) {
   const auto* key = find_object(actual_, "partition_key");
   if (!key || (!has_object(wanted, *key) && !table_.definition.columns.empty())) return core::ok();
   for (const auto& object : wanted.objects) {
-    if (object.kind != "partition" || find_object(table_.omitted, object.kind, object.name) || find_object(actual_, object.kind, object.name)) continue;
+    if (object.kind != "partition" || find_object(table_.omitted, object.kind, object.name) ||
+        find_object(actual_, object.kind, object.name))
+      continue;
     FLEXI_TRY(rename_table_aside(object.name));
     FLEXI_TRY(session_.run("CREATE TABLE " + object.name + " PARTITION OF " + object.definition));
   }
@@ -274,7 +309,8 @@ Result<void> TableMigration::create_partitions(const Schema& wanted) {
 
 Result<void> TableMigration::create_key() {
   const auto& key = table_.definition.key;
-  if (key.empty() || std::ranges::any_of(key, [this](auto& name) { return table_.omitted.find(name); })) return core::ok();
+  if (key.empty() || std::ranges::any_of(key, [this](auto& name) { return table_.omitted.find(name); }))
+    return core::ok();
   const auto has_key = [&] { return session_.is_true(kHasKeyIndex, {pg::text(table_.name), pg::text_array(key)}); };
   for (const auto& kind : object_kinds())
     for (const auto& object : table_.definition.objects) {
@@ -285,7 +321,8 @@ Result<void> TableMigration::create_key() {
     }
   FLEXI_TRY(const bool is_done, has_key());
   if (is_done) return core::ok();
-  return core::unavailable("no unique index covers the key of " + table_.name + ". Changes wait until you run: CREATE UNIQUE INDEX ON " + table_.name + " (" +
+  return core::unavailable("no unique index covers the key of " + table_.name +
+                           ". Changes wait until you run: CREATE UNIQUE INDEX ON " + table_.name + " (" +
                            quoted_names(key) + ")");
 }
 

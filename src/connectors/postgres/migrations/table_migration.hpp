@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Applies the difference between two definitions of a source table to its mirror, and leaves the mirror's own differences alone.
+// Applies the difference between two definitions of a source table to its mirror, and leaves the mirror's own
+// differences alone.
 //
 // Invariant: no table or column is dropped. One whose name is needed again is renamed.
 // Objects that are outdated or in the way are dropped, and the next `settled` event creates those that are missing.
@@ -24,11 +25,13 @@ class TableMigration {
   core::Result<void> create(const tables::Schema& wanted);
   /// Somebody else has created it. Call migrate() next.
   core::Result<void> adopt(const tables::Schema& wanted);
-  /// `current`: they stay valid. `cleared`: the table is to be emptied. `kept`: they stay, although the source's have changed.
+  /// `current`: they stay valid. `cleared`: the table is to be emptied. `kept`: they stay, although the source's have
+  /// changed.
   enum class Rows { current, cleared, kept };
   core::Result<void> migrate(const tables::Schema& wanted, Rows rows, std::string_view action);
   /// Of the objects that came from the source. @return whether any was dropped
-  core::Result<bool> drop_objects(const std::function<bool(const ObjectKind&, const tables::NativeObject&)>& is_dropped);
+  core::Result<bool>
+  drop_objects(const std::function<bool(const ObjectKind&, const tables::NativeObject&)>& is_dropped);
   /// Creates a unique index on the key, unless there is one.
   core::Result<void> create_key();
   /// For FROM: without the tables that inherit from it.

@@ -12,7 +12,8 @@ using tables::NativeObject;
 
 namespace {
 
-constexpr std::string_view kAddConstraint = "ALTER TABLE %t ADD CONSTRAINT %n %d", kDropConstraint = "ALTER TABLE %t DROP CONSTRAINT %n CASCADE";
+constexpr std::string_view kAddConstraint = "ALTER TABLE %t ADD CONSTRAINT %n %d",
+                           kDropConstraint = "ALTER TABLE %t DROP CONSTRAINT %n CASCADE";
 
 // In the statements of domains, %T and %N are the two parts of the name. %s is the table's schema.
 constexpr ObjectKind kObjectKinds[] = {
@@ -21,32 +22,50 @@ constexpr ObjectKind kObjectKinds[] = {
      .drop = "ALTER TABLE %t ALTER %n DROP NOT NULL",
      .violations = "23502",
      .names_column = true},
-    {.name = "default", .create = "ALTER TABLE %t ALTER %n SET DEFAULT %d", .drop = "ALTER TABLE %t ALTER %n DROP DEFAULT", .names_column = true},
+    {.name = "default",
+     .create = "ALTER TABLE %t ALTER %n SET DEFAULT %d",
+     .drop = "ALTER TABLE %t ALTER %n DROP DEFAULT",
+     .names_column = true},
     {.name = "identity",
      .create = "ALTER TABLE %t ALTER %n ADD GENERATED %d",
      .drop = "ALTER TABLE %t ALTER %n DROP IDENTITY",
      .violations = "23502",
      .names_column = true},
-    {.name = "serial", .create = "ALTER SEQUENCE %d OWNED BY %t.%n", .drop = "ALTER SEQUENCE %d OWNED BY NONE", .names_column = true},
+    {.name = "serial",
+     .create = "ALTER SEQUENCE %d OWNED BY %t.%n",
+     .drop = "ALTER SEQUENCE %d OWNED BY NONE",
+     .names_column = true},
     {.name = "primary_key", .create = kAddConstraint, .drop = kDropConstraint},
     {.name = "unique", .create = kAddConstraint, .drop = kDropConstraint, .violations = "23505 23P01"},
-    {.name = "unique_index", .create = "CREATE UNIQUE INDEX %n ON %t %d", .drop = "DROP INDEX %s.%n CASCADE", .violations = "23505"},
+    {.name = "unique_index",
+     .create = "CREATE UNIQUE INDEX %n ON %t %d",
+     .drop = "DROP INDEX %s.%n CASCADE",
+     .violations = "23505"},
     {.name = "index", .create = "CREATE INDEX %n ON %t %d", .drop = "DROP INDEX %s.%n", .violations = "54000"},
     {.name = "check", .create = kAddConstraint, .drop = kDropConstraint, .violations = "23514"},
-    {.name = "domain_not_null", .create = "ALTER DOMAIN %n SET NOT NULL", .drop = "ALTER DOMAIN %n DROP NOT NULL", .violations = "23502"},
-    {.name = "domain_check", .create = "ALTER DOMAIN %T ADD%N %d", .drop = "ALTER DOMAIN %T DROP%N", .violations = "23514"},
+    {.name = "domain_not_null",
+     .create = "ALTER DOMAIN %n SET NOT NULL",
+     .drop = "ALTER DOMAIN %n DROP NOT NULL",
+     .violations = "23502"},
+    {.name = "domain_check",
+     .create = "ALTER DOMAIN %T ADD%N %d",
+     .drop = "ALTER DOMAIN %T DROP%N",
+     .violations = "23514"},
     {.name = "foreign_key", .create = kAddConstraint, .drop = kDropConstraint},
     {.name = "parent", .create = "ALTER TABLE %t INHERIT %n", .drop = "ALTER TABLE %t NO INHERIT %n"},
 };
 
 Result<void> create_enum(DdlSession& session, const NativeObject& type) {
   std::string labels;
-  for (const auto& label : array_elements(type.definition)) labels.append(labels.empty() ? "" : ", ").append(quoted_literal(label));
+  for (const auto& label : array_elements(type.definition))
+    labels.append(labels.empty() ? "" : ", ").append(quoted_literal(label));
   return session.run("CREATE TYPE " + type.name + " AS ENUM (" + labels + ")");
 }
 
 Result<void> add_labels(DdlSession& session, const NativeObject& type) {
-  FLEXI_TRY(const auto rows, session.ask("SELECT ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = $1::text::regtype)::text", {pg::text(type.name)}));
+  FLEXI_TRY(const auto rows,
+            session.ask("SELECT ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = $1::text::regtype)::text",
+                        {pg::text(type.name)}));
   const auto present = array_elements(rows.text(0, 0)), labels = array_elements(type.definition);
   for (auto i = labels.size(); i-- > 0;) {
     if (std::ranges::count(present, labels[i]) > 0) continue;
@@ -60,12 +79,17 @@ Result<void> create_prerequisite(DdlSession& session, const NativeObject& object
   const auto& [kind, name, definition] = object;
   if (kind == "extension") {
     FLEXI_TRY(const auto reason, session.attempt(definition));
-    if (!reason.empty()) session.warnings.push_back("the mirror lacks an extension (" + reason + "). To add it, have a superuser run: " + definition);
+    if (!reason.empty())
+      session.warnings.push_back("the mirror lacks an extension (" + reason +
+                                 "). To add it, have a superuser run: " + definition);
   } else if (kind == "sequence") {
     // A sequence's present value may be outside its new bounds until it is set.
-    FLEXI_TRY(session.attempt("CREATE SEQUENCE IF NOT EXISTS " + name + " " + definition + "; ALTER SEQUENCE " + name + " " + definition));
+    FLEXI_TRY(session.attempt("CREATE SEQUENCE IF NOT EXISTS " + name + " " + definition + "; ALTER SEQUENCE " + name +
+                              " " + definition));
   } else if (kind == "schema" || kind == "enum" || kind == "type" || kind == "composite") {
-    FLEXI_TRY(const bool exists, session.is_true(std::string(kind == "schema" ? "to_regnamespace" : "to_regtype") + "($1::text) IS NOT NULL", {pg::text(name)}));
+    FLEXI_TRY(const bool exists, session.is_true(std::string(kind == "schema" ? "to_regnamespace" : "to_regtype") +
+                                                     "($1::text) IS NOT NULL",
+                                                 {pg::text(name)}));
     if (kind == "enum") return exists ? add_labels(session, object) : create_enum(session, object);
     if (!exists) return session.run(definition);
   }
@@ -106,17 +130,25 @@ Result<void> create_prerequisites(DdlSession& session, const tables::Schema& def
   return core::ok();
 }
 
-Result<void> set_sequences(DdlSession& session, const std::string& registry, const tables::Schema& settled, bool never_lowers) {
+Result<void> set_sequences(DdlSession& session, const std::string& registry, const tables::Schema& settled,
+                           bool never_lowers) {
   for (const auto& [kind, name, definition] : settled.objects) {
     if (kind == "unreadable")
-      session.warnings.push_back("the sequence " + name + " is not set, because the source's role may not read it. On the source, run: " + definition);
+      session.warnings.push_back("the sequence " + name +
+                                 " is not set, because the source's role may not read it. On the source, run: " +
+                                 definition);
     if (kind != "value") continue;
     const auto sequence = name + "::regclass", last = "pg_sequence_last_value(" + sequence + ")";
-    const auto was_used = "EXISTS (SELECT FROM " + registry + " WHERE name = " + sequence + "::text AND flow = 'sequence' AND omitted <> " + last + "::text)";
-    const auto is_ahead = "sign(seqincrement::numeric) * (" + last + "::numeric - (" + definition.substr(0, definition.find(',')) + ")) >= 0";
-    const auto sql = "INSERT INTO " + registry + " SELECT seqrelid::regclass::text, 'sequence', false, true, NULL, setval(seqrelid, " + definition + ") || '" +
-                     (definition.ends_with("true") ? "" : " next") + "' FROM pg_sequence WHERE seqrelid = " + sequence + " AND (" + is_ahead + " AND " +
-                     (never_lowers ? "true" : was_used) + ") IS NOT TRUE ON CONFLICT (name, flow) DO UPDATE SET omitted = EXCLUDED.omitted";
+    const auto was_used = "EXISTS (SELECT FROM " + registry + " WHERE name = " + sequence +
+                          "::text AND flow = 'sequence' AND omitted <> " + last + "::text)";
+    const auto is_ahead = "sign(seqincrement::numeric) * (" + last + "::numeric - (" +
+                          definition.substr(0, definition.find(',')) + ")) >= 0";
+    const auto sql =
+        "INSERT INTO " + registry +
+        " SELECT seqrelid::regclass::text, 'sequence', false, true, NULL, setval(seqrelid, " + definition + ") || '" +
+        (definition.ends_with("true") ? "" : " next") + "' FROM pg_sequence WHERE seqrelid = " + sequence + " AND (" +
+        is_ahead + " AND " + (never_lowers ? "true" : was_used) +
+        ") IS NOT TRUE ON CONFLICT (name, flow) DO UPDATE SET omitted = EXCLUDED.omitted";
     FLEXI_TRY(const auto reason, session.attempt(sql));
     if (!reason.empty()) session.warnings.push_back("the sequence " + name + " is not set (" + reason + ")");
   }

@@ -26,16 +26,18 @@ Result<TableRegistry> TableRegistry::open(DdlSession& session, const std::string
   FLEXI_TRY(const auto found, find_registry(session.connection()));
   if (!found.empty()) return TableRegistry(session, found);
   const auto name = pg::quoted_name(schema) + ".flexiconnect_tables";
-  FLEXI_TRY(
-      session.run("CREATE TABLE " + name +
-                  " (name text, flow text, is_owner boolean NOT NULL, is_settled boolean NOT NULL, definition text, omitted text, PRIMARY KEY (name, flow))"));
+  FLEXI_TRY(session.run("CREATE TABLE " + name +
+                        " (name text, flow text, is_owner boolean NOT NULL, is_settled boolean NOT NULL, definition "
+                        "text, omitted text, PRIMARY KEY (name, flow))"));
   return TableRegistry(session, name);
 }
 
-Result<std::vector<MirroredTable>> TableRegistry::select(const std::string& condition, const std::vector<pg::Value>& values) {
-  FLEXI_TRY(const auto rows, session_->ask("SELECT name, flow, is_owner, is_settled, definition, omitted FROM " + table_ +
-                                               " WHERE definition IS NOT NULL AND " + condition + " ORDER BY is_owner DESC, name",
-                                           values));
+Result<std::vector<MirroredTable>> TableRegistry::select(const std::string& condition,
+                                                         const std::vector<pg::Value>& values) {
+  FLEXI_TRY(const auto rows,
+            session_->ask("SELECT name, flow, is_owner, is_settled, definition, omitted FROM " + table_ +
+                              " WHERE definition IS NOT NULL AND " + condition + " ORDER BY is_owner DESC, name",
+                          values));
   std::vector<MirroredTable> found;
   for (int row = 0; row < rows.size(); ++row) {
     found.push_back({.name = std::string(rows.text(row, 0)),
@@ -50,33 +52,41 @@ Result<std::vector<MirroredTable>> TableRegistry::select(const std::string& cond
 
 Result<tables::Ownership> TableRegistry::ownership(const std::string& name, const std::string& flow) {
   FLEXI_TRY(const auto rows,
-            session_->ask("SELECT min(flow) FILTER (WHERE is_owner), min(flow) FILTER (WHERE flow <> $2::text) FROM " + table_ + " WHERE name = $1::text",
+            session_->ask("SELECT min(flow) FILTER (WHERE is_owner), min(flow) FILTER (WHERE flow <> $2::text) FROM " +
+                              table_ + " WHERE name = $1::text",
                           {pg::text(name), pg::text(flow)}));
   return tables::Ownership{.owner = std::string(rows.text(0, 0)), .other_writer = std::string(rows.text(0, 1))};
 }
 
 Result<void> TableRegistry::store(const MirroredTable& table) {
-  FLEXI_TRY(session_->ask("INSERT INTO " + table_ +
-                              " VALUES ($1::text, $2::text, $3::boolean, $4::boolean, $5::text, $6::text) ON CONFLICT (name, flow) "
-                              "DO UPDATE SET is_owner = $3, is_settled = $4, definition = $5, omitted = $6",
-                          {pg::text(table.name), pg::text(table.flow), pg::truth(table.is_owner), pg::truth(table.is_settled), pg::text(table.definition.str()),
-                           pg::text(table.omitted.str())}));
+  FLEXI_TRY(session_
+                ->ask("INSERT INTO " + table_ +
+                          " VALUES ($1::text, $2::text, $3::boolean, $4::boolean, $5::text, $6::text) ON CONFLICT "
+                          "(name, flow) DO UPDATE SET is_owner = $3, is_settled = $4, definition = $5, omitted = $6",
+                      {pg::text(table.name), pg::text(table.flow), pg::truth(table.is_owner),
+                       pg::truth(table.is_settled), pg::text(table.definition.str()), pg::text(table.omitted.str())}));
   return core::ok();
 }
 
-Result<void> TableRegistry::forget(const std::string& name) { return session_->run("DELETE FROM " + table_ + " WHERE name = " + quoted_literal(name)); }
+Result<void> TableRegistry::forget(const std::string& name) {
+  return session_->run("DELETE FROM " + table_ + " WHERE name = " + quoted_literal(name));
+}
 
-Result<void> TableRegistry::unsettle_all() { return session_->run("UPDATE " + table_ + " SET is_settled = false WHERE is_settled"); }
+Result<void> TableRegistry::unsettle_all() {
+  return session_->run("UPDATE " + table_ + " SET is_settled = false WHERE is_settled");
+}
 
 void WriterRegistration::note(pg::BlockingConnection& connection, std::int64_t table, std::string_view label) {
   constexpr std::chrono::seconds kRetryInterval{5};
   const auto now = std::chrono::steady_clock::now();
   if (now < retry_at_ || registered_.contains(table)) return;
   const auto found = find_registry(connection);
-  constexpr const char* kRow = R"( SELECT format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""')), $2::text, false, true
+  constexpr const char* kRow =
+      R"( SELECT format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""')), $2::text, false, true
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = $1::oid ON CONFLICT DO NOTHING)";
   if (found && !found.value().empty() &&
-      connection.ask("INSERT INTO " + found.value() + kRow, {pg::number(table), pg::text(std::string(label))}, kRegistryTimeout))
+      connection.ask("INSERT INTO " + found.value() + kRow, {pg::number(table), pg::text(std::string(label))},
+                     kRegistryTimeout))
     registered_.insert(table);
   else retry_at_ = now + kRetryInterval;
 }

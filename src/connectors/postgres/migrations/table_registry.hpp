@@ -4,8 +4,10 @@
 // The table `flexiconnect_tables` has a row for each mirrored table and each flow that writes it.
 //
 // Invariant: a row changes in the transaction that alters or clears its table.
-// Format: name (quoted, with its schema), flow, is_owner, is_settled, and two tables::Schema: `definition`, which is the source's, and `omitted`.
-//   Both are NULL for a flow that takes no control events. In a row whose flow is "sequence", `omitted` is the value that was last set.
+// Format: name (quoted, with its schema), flow, is_owner, is_settled, and two tables::Schema: `definition`, which is
+// the source's, and `omitted`.
+//   Both are NULL for a flow that takes no control events. In a row whose flow is "sequence", `omitted` is the value
+//   that was last set.
 
 #include <set>
 
@@ -19,7 +21,8 @@ struct MirroredTable {
   bool is_owner = false;
   bool is_settled = false;  ///< it has all objects of its definition
   tables::Schema definition{};
-  tables::Schema omitted{};  ///< its objects are those that a table which somebody else created lacked; they are not added
+  /// Its objects are those that a table which somebody else created lacked; they are not added.
+  tables::Schema omitted{};
 };
 
 /// Its name for SQL. Empty: there is none that the role may write.
@@ -46,10 +49,12 @@ class TableRegistry {
   std::string table_;
 };
 
-/// Registers a flow that takes no control events as a writer, so that a mirror of the same table does not clear its rows.
+/// Registers a flow that takes no control events as a writer, so that a mirror of the same table does not clear its
+/// rows.
 class WriterRegistration {
  public:
-  /// Outside a transaction, after each delivery. Until the database has a registry that the role may write, it looks again every few seconds.
+  /// Outside a transaction, after each delivery. Until the database has a registry that the role may write, it looks
+  /// again every few seconds.
   void note(pg::BlockingConnection& connection, std::int64_t table, std::string_view label);
 
  private:

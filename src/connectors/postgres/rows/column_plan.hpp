@@ -15,7 +15,8 @@
 namespace flexi::connectors::postgres {
 
 /// The columns that a table needs for some records.
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not change meanwhile
+/// Lifetime/threads: one thread; the arguments of the constructor outlive it, and the table's definition does not
+/// change meanwhile
 class ColumnPlan {
  public:
   struct Planned {
@@ -30,7 +31,8 @@ class ColumnPlan {
   /// @param table without an oid if it does not exist @param room for new columns
   ColumnPlan(const Table& table, const WriteOptions& options, std::size_t room, TypeLookup lookup);
 
-  /// @return invalid_argument if the record cannot be stored. After an error, the plan is as before, and takes no further records
+  /// @return invalid_argument if the record cannot be stored. After an error, the plan is as before, and takes no
+  /// further records
   core::Result<void> add(const core::Outgoing& outgoing);
   /// The columns to add or to change, in the order of their fields.
   std::vector<Planned> changes() const;
@@ -41,7 +43,8 @@ class ColumnPlan {
   core::Result<void> add_fields(const core::Outgoing& outgoing);
   core::Result<void> find_key();
   core::Result<Planned*> planned_for(std::string_view field);
-  core::Result<CreatedType> fit_declared(const Planned& column, const tables::Schema& schema, const tables::Column& declared) const;
+  core::Result<CreatedType> fit_declared(const Planned& column, const tables::Schema& schema,
+                                         const tables::Column& declared) const;
   core::Result<CreatedType> fit_value(const Planned& column, const runtime::JsonMember& field, bool is_cell) const;
 
   const Table& table_;

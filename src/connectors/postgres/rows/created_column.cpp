@@ -17,7 +17,8 @@ constexpr std::string_view kInferredMark = "flexiconnect: inferred ", kCopiedMar
 /// "timestamp(3) with time zone" → "timestamp with time zone"
 std::string without_type_modifier(std::string_view type) {
   const auto open = type.find('(');
-  return open == type.npos ? std::string(type) : std::string(type.substr(0, open)).append(type.substr(type.rfind(')') + 1));
+  return open == type.npos ? std::string(type)
+                           : std::string(type.substr(0, open)).append(type.substr(type.rfind(')') + 1));
 }
 
 /// @param layout tables::InferredType::layout
@@ -26,7 +27,8 @@ std::string timestamp_as_written(const std::string& column, const std::string& l
   const auto zone = layout.substr(length);
   const auto offset = zone == "Z" ? "+00:00" : zone.size() == 3 ? zone + ":00" : zone;
   const auto local = zone.empty() ? column : column + " AT TIME ZONE INTERVAL " + quoted_literal(offset);
-  return "left(to_char(" + local + ", 'YYYY-MM-DD\"" + layout[10] + "\"HH24:MI:SS.US'), " + std::to_string(length) + ") || " + quoted_literal(zone);
+  return "left(to_char(" + local + ", 'YYYY-MM-DD\"" + layout[10] + "\"HH24:MI:SS.US'), " + std::to_string(length) +
+         ") || " + quoted_literal(zone);
 }
 
 }  // namespace
@@ -35,13 +37,18 @@ std::optional<CreatedType> CreatedType::of(const Column& column) {
   std::optional<CreatedType> type;
   if (column.comment.starts_with(kCopiedMark)) type = CreatedType{.copied = column.comment.substr(kCopiedMark.size())};
   if (column.comment.starts_with(kInferredMark))
-    if (const auto inferred = tables::InferredType::parse(column.comment.substr(kInferredMark.size()))) type = CreatedType{.inferred = *inferred};
+    if (const auto inferred = tables::InferredType::parse(column.comment.substr(kInferredMark.size())))
+      type = CreatedType{.inferred = *inferred};
   return type && type->sql() == column.declared_type ? type : std::nullopt;
 }
 
-std::string CreatedType::sql() const { return copied.empty() ? postgres_type({.name = "", .type = inferred.type}) : copied; }
+std::string CreatedType::sql() const {
+  return copied.empty() ? postgres_type({.name = "", .type = inferred.type}) : copied;
+}
 
-std::string CreatedType::comment() const { return copied.empty() ? std::string(kInferredMark) + inferred.str() : std::string(kCopiedMark) + copied; }
+std::string CreatedType::comment() const {
+  return copied.empty() ? std::string(kInferredMark) + inferred.str() : std::string(kCopiedMark) + copied;
+}
 
 std::string CreatedType::conversion(const std::string& quoted_column, const CreatedType& wanted) const {
   if (has_only_nulls()) return "NULL";
@@ -49,10 +56,13 @@ std::string CreatedType::conversion(const std::string& quoted_column, const Crea
   if (inferred.layout.empty()) return quoted_column + "::" + wanted.sql();
   // Another writer may have stored more digits than the layout has.
   const auto text = timestamp_as_written(quoted_column, inferred.layout);
-  return "CASE WHEN (" + text + ")::" + sql() + " = " + quoted_column + " THEN " + text + " ELSE to_json(" + quoted_column + ") #>> '{}' END";
+  return "CASE WHEN (" + text + ")::" + sql() + " = " + quoted_column + " THEN " + text + " ELSE to_json(" +
+         quoted_column + ") #>> '{}' END";
 }
 
-bool is_created(const Column& column) { return column.comment.starts_with(kInferredMark) || column.comment.starts_with(kCopiedMark); }
+bool is_created(const Column& column) {
+  return column.comment.starts_with(kInferredMark) || column.comment.starts_with(kCopiedMark);
+}
 
 std::string column_name_for(std::string_view field) {
   constexpr std::size_t kMaxNameBytes = 63, kKeptBytes = 52;
@@ -79,11 +89,21 @@ std::string covering_type(std::string_view current, std::string_view wanted) {
   }
   // Without a modifier, each type holds the values of those before it.
   static const std::vector<std::vector<std::string_view>> kFamilies{
-      {"smallint", "integer", "bigint", "numeric"}, {"real", "double precision"}, {"character varying", "text"}, {"jsonb", "json"},       {"bit varying"},
-      {"date", "timestamp without time zone"},      {"timestamp with time zone"}, {"time without time zone"},    {"time with time zone"}, {"interval"}};
+      {"smallint", "integer", "bigint", "numeric"},
+      {"real", "double precision"},
+      {"character varying", "text"},
+      {"jsonb", "json"},
+      {"bit varying"},
+      {"date", "timestamp without time zone"},
+      {"timestamp with time zone"},
+      {"time without time zone"},
+      {"time with time zone"},
+      {"interval"}};
   const auto one = without_type_modifier(current), other = without_type_modifier(wanted);
   for (const auto& family : kFamilies)
-    if (const auto wider = std::max(std::ranges::find(family, one), std::ranges::find(family, other)); wider != family.end()) return std::string(*wider);
+    if (const auto wider = std::max(std::ranges::find(family, one), std::ranges::find(family, other));
+        wider != family.end())
+      return std::string(*wider);
   return {};
 }
 

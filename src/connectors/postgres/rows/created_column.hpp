@@ -3,8 +3,9 @@
 
 // The columns that create=yes makes for fields. Only these are ever altered.
 //
-// Format: the column's comment is "flexiconnect: inferred " and tables::InferredType::str(), or "flexiconnect: copied " and the type that a
-// source's schema gave it. It changes in the transaction that changes the type. If the two disagree, the user has chosen the type, and it stays.
+// Format: the column's comment is "flexiconnect: inferred " and tables::InferredType::str(), or "flexiconnect: copied "
+// and the type that a source's schema gave it. It changes in the transaction that changes the type. If the two
+// disagree, the user has chosen the type, and it stays.
 
 #include <optional>
 #include <string>
@@ -34,7 +35,8 @@ bool is_created(const Column& column);
 std::string column_name_for(std::string_view field);
 /// @param creates a field that only resembles a created column gets its own @return null if there is none
 const Column* column_of_field(const Table& table, std::string_view field, bool creates);
-/// A type of the same family that holds the values of both. Both are spelled as format_type() does. Empty: there is none.
+/// A type of the same family that holds the values of both. Both are spelled as format_type() does. Empty: there is
+/// none.
 std::string covering_type(std::string_view current, std::string_view wanted);
 
 }  // namespace flexi::connectors::postgres

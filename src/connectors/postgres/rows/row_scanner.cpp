@@ -17,17 +17,20 @@ namespace {
 /// A sort or a query can take this long before its first row.
 constexpr std::chrono::minutes kScanSilence{30};
 
-/// Values keep all their digits, and unsorted rows come in the same order each time. A slow destination can hold the statement up for any time.
+/// Values keep all their digits, and unsorted rows come in the same order each time. A slow destination can hold the
+/// statement up for any time.
 constexpr const char* kBeginScan = R"(
 BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL extra_float_digits = 3; SET LOCAL bytea_output = hex;
 SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0;
 SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL application_name = )";
 
-std::string as_subquery(const std::string& query) { return "(" + query.substr(0, query.find_last_not_of("; \t\r\n") + 1) + "\n)"; }
+std::string as_subquery(const std::string& query) {
+  return "(" + query.substr(0, query.find_last_not_of("; \t\r\n") + 1) + "\n)";
+}
 
 std::string as_utc_text(const std::string& column) {
-  return "CASE WHEN isfinite(" + column + ") AND " + column + " >= '0001-01-01 00:00Z' THEN (" + column + " AT TIME ZONE 'UTC')::text || '+00' ELSE " + column +
-         "::text END";
+  return "CASE WHEN isfinite(" + column + ") AND " + column + " >= '0001-01-01 00:00Z' THEN (" + column +
+         " AT TIME ZONE 'UTC')::text || '+00' ELSE " + column + "::text END";
 }
 
 }  // namespace
@@ -37,10 +40,12 @@ RowScanner::RowScanner(const TableAddress& address, Table table, const std::stri
 
 Result<void> RowScanner::begin() {
   // The results of a view or a query may depend on the session's time zone.
-  const auto* styles = table_.stores_rows() ? "; SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = iso_8601" : "; SET LOCAL IntervalStyle = postgres";
+  const auto* styles = table_.stores_rows() ? "; SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = iso_8601"
+                                            : "; SET LOCAL IntervalStyle = postgres";
   // Not REPEATABLE READ: its snapshot would precede the locks, and see no rows in a table that was being rewritten.
   FLEXI_TRY(run(kBeginScan + quoted_literal(kApplicationName) + styles));
-  if (auto refreshed = schema_.refresh(*table_.connection, from_, address_); !refreshed) return explain(std::move(refreshed).error());
+  if (auto refreshed = schema_.refresh(*table_.connection, from_, address_); !refreshed)
+    return explain(std::move(refreshed).error());
   if (schema().columns.empty()) return core::invalid_argument(address_.name + ": the query has no columns");
   prefixes_.clear();
   for (const auto& column : schema().columns) {
@@ -61,28 +66,36 @@ Result<pg::Rows> RowScanner::run(const std::string& sql) {
   return rows;
 }
 
-Result<void> RowScanner::scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) {
+Result<void> RowScanner::scan(const std::string& condition, const Order& order, std::size_t limit,
+                              const std::function<void()>& on_row) {
   std::vector<std::string> selected;
   for (const auto& column : schema().columns) {
     const auto name = "t." + pg::quoted_name(column.name);
-    selected.push_back(column.type == tables::Type::timestamptz && !column.is_array && !table_.stores_rows() ? as_utc_text(name) : name);
+    selected.push_back(column.type == tables::Type::timestamptz && !column.is_array && !table_.stores_rows()
+                           ? as_utc_text(name)
+                           : name);
   }
   selected.insert(selected.end(), order.begin(), order.end());
-  const auto sql = "COPY (SELECT " + list(selected) + " FROM " + from_ + " AS t WHERE " + condition + (order.empty() ? "" : " ORDER BY " + list(order)) +
+  const auto sql = "COPY (SELECT " + list(selected) + " FROM " + from_ + " AS t WHERE " + condition +
+                   (order.empty() ? "" : " ORDER BY " + list(order)) +
                    (limit == 0 ? "" : " LIMIT " + std::to_string(limit)) + ") TO STDOUT";
   const auto on_line = [&](std::string_view line) {
     line_ = line;
     split_copy_line(line, cells_, unescaped_);
     on_row();
   };
-  if (auto copied = table_.connection->copy_out(sql, on_line, kScanSilence); !copied) return explain(std::move(copied).error());
+  if (auto copied = table_.connection->copy_out(sql, on_line, kScanSilence); !copied)
+    return explain(std::move(copied).error());
   return core::ok();
 }
 
-Result<void> RowScanner::resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) {
+Result<void> RowScanner::resume(tables::ScanPosition& position, std::string condition, const Order& order,
+                                const std::function<void()>& on_row) {
   auto values = position.last;
   for (auto& value : values) value = quoted_literal(value);
-  if (!values.empty()) condition += " AND (" + list(std::span(order).first(values.size())) + (position.is_complete ? ") > (" : ") >= (") + list(values) + ")";
+  if (!values.empty())
+    condition += " AND (" + list(std::span(order).first(values.size())) + (position.is_complete ? ") > (" : ") >= (") +
+                 list(values) + ")";
   std::uint64_t equal_rows = 0;
   return scan(condition, order, 0, [&] {
     if (position.advance(equal_rows, std::span(cells_).last(order.size()), &TupleCell::text)) on_row();
@@ -104,7 +117,10 @@ void RowScanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
   for (const auto i : schema_.json_columns()) json_nulls_ += runtime::trimmed(cells_[i].text) == "null" ? '1' : '0';
   ++position.rows;
   const auto dedup_key = intake.needs_dedup_keys() ? "scan " + std::to_string(position.rows) : "";
-  if (!intake.add({.value = json_}, {.partition = "scan", .sequence = position.rows, .dedup_key = dedup_key, .schema = schema_.text(json_nulls_)}))
+  if (!intake.add({.value = json_}, {.partition = "scan",
+                                     .sequence = position.rows,
+                                     .dedup_key = dedup_key,
+                                     .schema = schema_.text(json_nulls_)}))
     intake.push(position.str());
 }
 
@@ -122,11 +138,13 @@ std::string RowScanner::list(std::span<const std::string> items) {
 
 core::Error RowScanner::explain(core::Error error) const {
   const auto kind = table_.connection->state().substr(0, 2);
-  const bool is_transient =
-      kind.empty() || kind == "08" || kind == "40" || kind == "53" || kind == "57" || kind == "58" || table_.connection->state() == "55P03";
+  const bool is_transient = kind.empty() || kind == "08" || kind == "40" || kind == "53" || kind == "57" ||
+                            kind == "58" || table_.connection->state() == "55P03";
   if (is_transient) return about(address_, std::move(error));
   return core::invalid_argument(address_.name + ": " + error.detail +
-                                (address_.table.empty() ? " (query must be one SELECT that only reads; write & as %26, and % as %25)" : ""));
+                                (address_.table.empty()
+                                     ? " (query must be one SELECT that only reads; write & as %26, and % as %25)"
+                                     : ""));
 }
 
 }  // namespace flexi::connectors::postgres

@@ -29,8 +29,10 @@ class RowScanner final : public tables::RowScan {
   core::Result<void> end();
   /// Text results.
   core::Result<pg::Rows> run(const std::string& sql);
-  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit, const std::function<void()>& on_row) override;
-  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order, const std::function<void()>& on_row) override;
+  core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit,
+                          const std::function<void()>& on_row) override;
+  core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order,
+                            const std::function<void()>& on_row) override;
   std::uint64_t row_hash() const override;
   void add_row(core::Intake& intake, tables::ScanPosition& position) override;
 

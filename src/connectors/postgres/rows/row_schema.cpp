@@ -34,7 +34,8 @@ WHERE c.oid = to_regclass($1::text) ORDER BY 4)";
 
 }  // namespace
 
-Result<void> RowSchema::refresh(pg::BlockingConnection& connection, const std::string& from, const TableAddress& address) {
+Result<void> RowSchema::refresh(pg::BlockingConnection& connection, const std::string& from,
+                                const TableAddress& address) {
   FLEXI_TRY(auto described, connection.columns_of("SELECT * FROM " + from + " AS t LIMIT 0", kRowSchemaTimeout));
   if (described == described_) return core::ok();
   *this = {};
@@ -51,15 +52,21 @@ Result<void> RowSchema::read_types(pg::BlockingConnection& connection, const Tab
     oids.push_back(std::to_string(column.type));
     modifiers.push_back(std::to_string(column.modifier));
   }
-  FLEXI_TRY(const auto types, connection.ask(kSelectResultTypes, {pg::text_array(oids), pg::text_array(modifiers)}, kRowSchemaTimeout));
+  FLEXI_TRY(const auto types,
+            connection.ask(kSelectResultTypes, {pg::text_array(oids), pg::text_array(modifiers)}, kRowSchemaTimeout));
   schema_ = {.engine = "postgresql", .table = address.plain};
   for (int row = 0; row < types.size(); ++row) {
     const auto& name = described_[schema_.columns.size()].name;
-    if (schema_.find(name)) return core::invalid_argument("the query has two columns named " + pg::quoted_name(name) + ": rename one with AS");
+    if (schema_.find(name))
+      return core::invalid_argument("the query has two columns named " + pg::quoted_name(name) +
+                                    ": rename one with AS");
     const auto base = static_cast<std::uint32_t>(types.integer(row, 1));
     const bool is_array = types.integer(row, 2) != 0;
     if (common_type(base) == tables::Type::json && !is_array) json_columns_.push_back(schema_.columns.size());
-    schema_.columns.push_back({.name = name, .type = common_type(base), .is_array = is_array, .native_type = std::string(types.text(row, 0))});
+    schema_.columns.push_back({.name = name,
+                               .type = common_type(base),
+                               .is_array = is_array,
+                               .native_type = std::string(types.text(row, 0))});
     value_types_.push_back({.kind = ValueType::kind_of(base), .is_array = is_array});
   }
   return core::ok();
@@ -82,7 +89,9 @@ std::string_view RowSchema::text(std::string_view json_nulls) {
   auto marked = schema_;
   for (std::size_t i = 0; i < json_nulls.size(); ++i)
     if (json_nulls[i] == '1')
-      marked.objects.push_back({.kind = std::string(tables::kJsonNullKind), .name = schema_.columns[json_columns_[i]].name, .definition = ""});
+      marked.objects.push_back({.kind = std::string(tables::kJsonNullKind),
+                                .name = schema_.columns[json_columns_[i]].name,
+                                .definition = ""});
   last_nulls_ = json_nulls;
   return text_with_nulls_ = marked.str();
 }

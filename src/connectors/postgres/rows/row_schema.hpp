@@ -24,7 +24,8 @@ class RowSchema {
   const std::vector<ValueType>& value_types() const { return value_types_; }
   /// The columns of the types json and jsonb.
   const std::vector<std::size_t>& json_columns() const { return json_columns_; }
-  /// Origin::schema. @param json_nulls for each of json_columns(), '1' if the row has the JSON value null there @return valid until the next call
+  /// Origin::schema. @param json_nulls for each of json_columns(), '1' if the row has the JSON value null there @return
+  /// valid until the next call
   std::string_view text(std::string_view json_nulls);
 
  private:

@@ -17,16 +17,19 @@ constexpr std::size_t kMaxTableColumns = 1'600;
 /// A new type rewrites the table.
 constexpr std::chrono::hours kTableRewriteTimeout{1};
 /// Readers queue behind a waiting lock, so the wait is short.
-constexpr const char* kBeginDefinition = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '59min'; ";
+constexpr const char* kBeginDefinition =
+    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '59min'; ";
 
-void append_clause(std::string& list, const std::string& clause) { list.append(list.empty() ? "" : ", ").append(clause); }
+void append_clause(std::string& list, const std::string& clause) {
+  list.append(list.empty() ? "" : ", ").append(clause);
+}
 
 }  // namespace
 
 Result<void> TableBuilder::describe() {
   const auto query =
-      "SELECT md5(string_agg(ROW(attrelid, attname, atttypid, atttypmod, col_description(attrelid, attnum))::text, '' ORDER BY attnum)), count(*) "
-      "FROM pg_attribute WHERE attnum > 0 AND attrelid = to_regclass(" +
+      "SELECT md5(string_agg(ROW(attrelid, attname, atttypid, atttypmod, col_description(attrelid, attnum))::text, '' "
+      "ORDER BY attnum)), count(*) FROM pg_attribute WHERE attnum > 0 AND attrelid = to_regclass(" +
       quoted_literal(address_.table) + ")";
   // The fingerprint is read first: after a change in between, the guard fails.
   FLEXI_TRY(const auto found, run(query));
@@ -35,13 +38,17 @@ Result<void> TableBuilder::describe() {
   table_.columns.clear();
   if (used_columns_ == 0) return core::ok();
   FLEXI_TRY(table_.describe(address_));
-  guard_ = {.lock = table_.stores_rows() ? "LOCK " + address_.table + " IN ROW EXCLUSIVE MODE" : "", .query = query, .expected = std::string(found.text(0, 0))};
+  guard_ = {.lock = table_.stores_rows() ? "LOCK " + address_.table + " IN ROW EXCLUSIVE MODE" : "",
+            .query = query,
+            .expected = std::string(found.text(0, 0))};
   return core::ok();
 }
 
 Result<TableBuilder::Fit> TableBuilder::create(Records records, Roles roles) {
-  // One lock for all tables, because they share their schema and flexiconnect_cursors. Reading pg_class makes the session notice new ones.
-  FLEXI_TRY(run(std::string(kBeginDefinition) + "SELECT pg_advisory_xact_lock(hashtext('flexiconnect create')); SELECT FROM pg_class LIMIT 0"));
+  // One lock for all tables, because they share their schema and flexiconnect_cursors. Reading pg_class makes the
+  // session notice new ones.
+  FLEXI_TRY(run(std::string(kBeginDefinition) +
+                "SELECT pg_advisory_xact_lock(hashtext('flexiconnect create')); SELECT FROM pg_class LIMIT 0"));
   FLEXI_TRY(describe());
   Plan planned;
   if (table_.oid == 0 && !roles.payload) {
@@ -77,16 +84,19 @@ Result<TableBuilder::Fit> TableBuilder::fit(Records records) {
 }
 
 Result<TableBuilder::Plan> TableBuilder::plan(Records records) {
-  ColumnPlan columns(table_, options_, kMaxTableColumns - used_columns_, [this](auto& schema, auto& column) { return type_for(schema, column); });
+  ColumnPlan columns(table_, options_, kMaxTableColumns - used_columns_,
+                     [this](auto& schema, auto& column) { return type_for(schema, column); });
   Fit fit;
   for (; fit.count < records.size(); ++fit.count) {
     auto added = columns.add(records[fit.count]);
     if (added) continue;
     auto& error = added.error();
-    if (error.kind != core::ErrorKind::invalid_argument && error.kind != core::ErrorKind::conflict) return std::move(error);
+    if (error.kind != core::ErrorKind::invalid_argument && error.kind != core::ErrorKind::conflict)
+      return std::move(error);
     if (fit.count > 0) break;
     if (error.kind == core::ErrorKind::conflict)
-      return core::unavailable(address_.name + ": " + error.message + ". To fix it: ALTER TABLE " + address_.table + " " + error.detail);
+      return core::unavailable(address_.name + ": " + error.message + ". To fix it: ALTER TABLE " + address_.table +
+                               " " + error.detail);
     fit.refusal = std::move(error);
     break;
   }
@@ -98,7 +108,8 @@ Result<std::string> TableBuilder::type_for(const tables::Schema& schema, const t
   if (schema.engine != "postgresql" || native.empty()) return postgres_type(column);
   auto known = has_type_.find(native);
   if (known == has_type_.end()) {
-    FLEXI_TRY(const auto found, run("SELECT FROM pg_type WHERE typtype <> 'p' AND oid = to_regtype(" + quoted_literal(native) + ")"));
+    FLEXI_TRY(const auto found,
+              run("SELECT FROM pg_type WHERE typtype <> 'p' AND oid = to_regtype(" + quoted_literal(native) + ")"));
     known = has_type_.emplace(native, found.size() > 0).first;
   }
   return known->second ? native : postgres_type(column);
@@ -131,14 +142,16 @@ Result<void> TableBuilder::alter_table(Plan& plan) {
   for (auto& column : plan.changes) {
     const auto name = quoted_name(column.name);
     if (column.stored && column.stored->has_only_nulls()) {  // unless someone else has written to it
-      FLEXI_TRY(const auto values,
-                run("SET LOCAL row_security = off; SELECT FROM " + address_.table + " WHERE " + name + " IS NOT NULL LIMIT 1", kTableRewriteTimeout));
+      FLEXI_TRY(const auto values, run("SET LOCAL row_security = off; SELECT FROM " + address_.table + " WHERE " +
+                                           name + " IS NOT NULL LIMIT 1",
+                                       kTableRewriteTimeout));
       if (values.size() > 0) column.wanted = {.inferred = {.type = tables::Type::text}};
     }
     const auto type = column.wanted.sql();
     if (!column.stored) append_clause(clauses, "ADD COLUMN " + name + " " + type);
     else if (column.stored->sql() != type)
-      append_clause(clauses, "ALTER " + name + " TYPE " + type + " USING " + column.stored->conversion(name, column.wanted));
+      append_clause(clauses,
+                    "ALTER " + name + " TYPE " + type + " USING " + column.stored->conversion(name, column.wanted));
   }
   if (!clauses.empty()) {
     FLEXI_TRY(run("ALTER TABLE " + address_.table + " " + clauses, kTableRewriteTimeout));
@@ -150,7 +163,8 @@ Result<void> TableBuilder::write_comments(const Plan& plan) {
   if (plan.changes.empty()) return core::ok();
   std::string sql;
   for (const auto& column : plan.changes)
-    sql += "COMMENT ON COLUMN " + address_.table + "." + quoted_name(column.name) + " IS " + quoted_literal(column.wanted.comment()) + ";";
+    sql += "COMMENT ON COLUMN " + address_.table + "." + quoted_name(column.name) + " IS " +
+           quoted_literal(column.wanted.comment()) + ";";
   FLEXI_TRY(run(sql));
   return core::ok();
 }

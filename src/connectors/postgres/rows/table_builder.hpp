@@ -3,8 +3,9 @@
 
 // Creates and alters a table for create=yes.
 //
-// Invariants: a change is planned and committed under an exclusive lock, before the rows that need it, so repeating it after a crash does nothing.
-// Each transaction that inserts checks guard(), so no flow writes by a definition that another has changed.
+// Invariants: a change is planned and committed under an exclusive lock, before the rows that need it, so repeating it
+// after a crash does nothing. Each transaction that inserts checks guard(), so no flow writes by a definition that
+// another has changed.
 
 #include <functional>
 #include <map>
@@ -18,7 +19,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// Lifetime/threads: one thread; the arguments of the constructor outlive it. After an error, the table's connection must be closed
+/// Lifetime/threads: one thread; the arguments of the constructor outlive it. After an error, the table's connection
+/// must be closed
 class TableBuilder {
  public:
   using Records = std::span<const core::Outgoing>;
@@ -33,7 +35,8 @@ class TableBuilder {
   };
 
   /// @param table connected
-  TableBuilder(const TableAddress& address, const WriteOptions& options, Table& table) : address_(address), options_(options), table_(table) {}
+  TableBuilder(const TableAddress& address, const WriteOptions& options, Table& table)
+      : address_(address), options_(options), table_(table) {}
 
   /// Reads the table's definition. It has no oid if it does not exist.
   core::Result<void> describe();

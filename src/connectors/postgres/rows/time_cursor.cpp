@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t kMaxIdleRowsAhead = 100;
 constexpr std::int64_t kWaitWorthReportingMs = 10'000;
 
-/// Finds the start of the oldest open transaction. A role sees when its own transactions began, but of others only that they exist.
+/// Finds the start of the oldest open transaction. A role sees when its own transactions began, but of others only that
+/// they exist.
 class OpenTransactions {
  public:
   Result<void> refresh(RowScanner& scanner) {
@@ -25,7 +26,8 @@ WHERE virtualxid = virtualtransaction AND datname = current_database() AND usesy
   AND application_name NOT IN ('pg_dump', )" +
                                            quoted_literal(RowScanner::kApplicationName) + R"() UNION ALL
 SELECT 'prepared ' || transaction, NULL, 'the prepared transaction ' || gid FROM pg_prepared_xacts WHERE database = current_database() ORDER BY 1)"));
-    const auto previous_poll = std::exchange(now_ms, std::stoll(std::string(rows.text(0, 1)))), previous_oldest = std::exchange(oldest_ms, now_ms);
+    const auto previous_poll = std::exchange(now_ms, std::stoll(std::string(rows.text(0, 1)))),
+               previous_oldest = std::exchange(oldest_ms, now_ms);
     const auto known = std::exchange(starts_, {});
     oldest.clear();
     for (int row = 1; row < rows.size(); ++row) {
@@ -49,12 +51,15 @@ SELECT 'prepared ' || transaction, NULL, 'the prepared transaction ' || gid FROM
 class TimeCursorReader {
  public:
   TimeCursorReader(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor, core::Intake& intake)
-      : scanner_(scanner), connection_(connection), cursor_(cursor), intake_(intake), column_("t." + pg::quoted_name(cursor.column)),
+      : scanner_(scanner), connection_(connection), cursor_(cursor), intake_(intake),
+        column_("t." + pg::quoted_name(cursor.column)),
         position_(tables::ScanPosition::parse(intake.checkpoint()).value_or(tables::ScanPosition())) {}
 
   Result<void> run() {
     FLEXI_TRY(const auto session, scanner_.run("SELECT current_setting('TimeZone'), pg_is_in_recovery()"));
-    if (session.text(0, 1) == "t") return core::unavailable(name() + ": the server is a standby, where late commits cannot be detected: name the primary");
+    if (session.text(0, 1) == "t")
+      return core::unavailable(name() +
+                               ": the server is a standby, where late commits cannot be detected: name the primary");
     zone_ = session.text(0, 0);
     FLEXI_TRY(connection_.listen(scanner_.table(), cursor_.channel));
     while (!intake_.stopping()) {
@@ -87,12 +92,14 @@ class TimeCursorReader {
     auto order = scanner_.key_order();
     auto identity = RowScanner::list(order);
     for (const auto& column : scanner_.schema().columns)
-      if (order.empty() || std::ranges::count(scanner_.schema().key, column.name) > 0) identity += " " + column.native_type;
+      if (order.empty() || std::ranges::count(scanner_.schema().key, column.name) > 0)
+        identity += " " + column.native_type;
     if (order.empty()) order.emplace_back("md5(ROW(t.*)::text)");
     order.insert(order.begin(), column_);
     if (std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
       position_.last.resize(1);
-      intake_.report_notice("warning: " + name() + ": its columns have changed, so the rows of " + position_.last.front() + " are read again");
+      intake_.report_notice("warning: " + name() + ": its columns have changed, so the rows of " +
+                            position_.last.front() + " are read again");
     }
     return order;
   }
@@ -105,12 +112,14 @@ class TimeCursorReader {
       const auto in_zone = " AT TIME ZONE " + quoted_literal(zone_);
       sql = "least(" + sql + in_zone + ", (" + sql + " + interval '1 hour')" + in_zone + " - interval '1 hour')";
     }
-    // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a current clock.
+    // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a
+    // current clock.
     if (scanner_.table().stores_rows() && position_.ahead.size() <= kMaxIdleRowsAhead)
       sql = "least(" + sql + ", (SELECT max(" + column_ + ") FROM " + scanner_.from() + " AS t))";
     sql += " - " + std::to_string(cursor_.lag.count()) + " * interval '1 millisecond'";
     FLEXI_TRY(const auto found,
-              scanner_.run("SELECT greatest(" + sql + ", " + (position_.last.empty() ? "NULL" : quoted_literal(position_.last.front())) + ")"));
+              scanner_.run("SELECT greatest(" + sql + ", " +
+                           (position_.last.empty() ? "NULL" : quoted_literal(position_.last.front())) + ")"));
     return quoted_literal(found.text(0, 0));
   }
 
@@ -121,7 +130,8 @@ class TimeCursorReader {
     if (!std::exchange(was_late_, is_late) && is_late) {
       const bool is_blocked = transactions_.now_ms - transactions_.oldest_ms > kWaitWorthReportingMs;
       intake_.report_notice("warning: " + name() + ": more than 2,000 rows are too recent to be final, and wait " +
-                            (is_blocked ? "for the end of " + transactions_.oldest : "until their time has passed on the server, in the zone " + zone_));
+                            (is_blocked ? "for the end of " + transactions_.oldest
+                                        : "until their time has passed on the server, in the zone " + zone_));
     }
   }
 
@@ -143,15 +153,20 @@ Result<void> check_time_cursor(RowScanner& scanner, const std::string& column) {
   const auto* found = scanner.schema().find(column);
   const auto name = pg::quoted_name(column), subject = scanner.address().name + ": the column " + name;
   if (!found || found->is_array || (found->type != tables::Type::timestamp && found->type != tables::Type::timestamptz))
-    return core::invalid_argument(subject + " is " + (found ? found->native_type : "missing") +
-                                  ": ?cursor= must name a timestamp column (an integer cursor requires a table or a view)");
-  FLEXI_TRY(const auto nulls, scanner.run("SELECT FROM " + scanner.from() + " AS t WHERE t." + name + " IS NULL LIMIT 1"));
+    return core::invalid_argument(
+        subject + " is " + (found ? found->native_type : "missing") +
+        ": ?cursor= must name a timestamp column (an integer cursor requires a table or a view)");
+  FLEXI_TRY(const auto nulls,
+            scanner.run("SELECT FROM " + scanner.from() + " AS t WHERE t." + name + " IS NULL LIMIT 1"));
   if (nulls.size() == 0) return core::ok();
-  return core::invalid_argument(subject + " is NULL in some rows, which would never be read. Set it to now() there, or use a ?query= that selects coalesce(" +
+  return core::invalid_argument(subject +
+                                " is NULL in some rows, which would never be read. Set it to now() there, or use a "
+                                "?query= that selects coalesce(" +
                                 name + ", …) as its cursor");
 }
 
-Result<void> follow_time_cursor(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor, core::Intake& intake) {
+Result<void> follow_time_cursor(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor,
+                                core::Intake& intake) {
   return TimeCursorReader(scanner, connection, cursor, intake).run();
 }
 

@@ -56,7 +56,9 @@ constexpr NamedType kNamedTypes[] = {
 };
 
 Decoded as_json_string(const Decoded& text) { return text ? Decoded(json_quoted(*text)) : std::nullopt; }
-Decoded decode_bytes(const JsonNode& value) { return value.kind == JsonNode::Kind::string ? runtime::base64_decode(value.text) : std::nullopt; }
+Decoded decode_bytes(const JsonNode& value) {
+  return value.kind == JsonNode::Kind::string ? runtime::base64_decode(value.text) : std::nullopt;
+}
 
 Decoded decode_hex(const std::string& prefix, const JsonNode& value) {
   const auto bytes = decode_bytes(value);
@@ -78,14 +80,18 @@ Decoded decode_bits(const JsonNode& value, std::int64_t length) {
 }
 
 Decoded decode_decimal(const JsonNode& value, std::optional<std::int64_t> scale) {
-  return scale && value.kind == JsonNode::Kind::string ? ConnectDecimal{.unscaled = value.text, .scale = *scale}.str() : std::nullopt;
+  return scale && value.kind == JsonNode::Kind::string
+             ? ConnectDecimal{.unscaled = value.text, .scale = *scale}.str()
+             : std::nullopt;
 }
 
 Decoded decode_time_count(const ConnectType& type, std::int64_t count) {
-  if (type.kind == TypeKind::date) return Instant{.seconds = std::clamp(count, kNegativeInfiniteDate, kInfiniteDate) * kSecondsPerDay}.date();
+  if (type.kind == TypeKind::date)
+    return Instant{.seconds = std::clamp(count, kNegativeInfiniteDate, kInfiniteDate) * kSecondsPerDay}.date();
   if (type.per_second == 0) return std::nullopt;
   if (type.kind == TypeKind::time) return time_text(count, type.per_second);
-  if (type.kind == TypeKind::duration && (count == INT64_MAX || count == INT64_MIN)) return count > 0 ? "infinity" : "-infinity";
+  if (type.kind == TypeKind::duration && (count == INT64_MAX || count == INT64_MIN))
+    return count > 0 ? "infinity" : "-infinity";
   if (type.kind == TypeKind::duration) return duration_text(count, type.per_second);
   if (count >= kInfiniteTimestamp || count <= kNegativeInfiniteTimestamp) return count > 0 ? "infinity" : "-infinity";
   return Instant::of(count, type.per_second).timestamp(false);
@@ -149,7 +155,8 @@ ConnectType ConnectType::of(const JsonNode& schema) {
   type.kind = known->kind;
   type.per_second = known->per_second;
   type.size = parse_int64(schema["parameters"][type.kind == Kind::bits ? "length" : "scale"].text);
-  if (type.kind == Kind::array || type.kind == Kind::map) type.children.push_back(of(schema[type.kind == Kind::array ? "items" : "values"]));
+  if (type.kind == Kind::array || type.kind == Kind::map)
+    type.children.push_back(of(schema[type.kind == Kind::array ? "items" : "values"]));
   for (const auto& child : schema["fields"].children) type.children.push_back(of(child));
   return type;
 }
@@ -167,7 +174,8 @@ Decoded ConnectType::decode(const JsonNode& value) const {
     case Kind::unsupported: break;
     case Kind::bytes: return as_json_string(decode_hex("\\x", value));
     case Kind::bits: return as_json_string(decode_bits(value, size.value_or(-1)));
-    case Kind::decimal: return value.kind == JsonNode::Kind::scalar ? value.text : decode_decimal(value, size);  // a number, with decimal.format=NUMERIC
+    // A number, with decimal.format=NUMERIC.
+    case Kind::decimal: return value.kind == JsonNode::Kind::scalar ? value.text : decode_decimal(value, size);
     case Kind::variable_decimal: return decode_decimal(value["value"], parse_int64(value["scale"].text));
     case Kind::date:
     case Kind::time:

@@ -37,9 +37,9 @@ struct ConnectType {
 
   Kind kind = Kind::plain;
   std::string field{};
-  std::string name{};  ///< the logical type, or else the physical one
-  std::int64_t per_second = 0;  ///< of a time that is a count
-  std::optional<std::int64_t> size{};  ///< a decimal's scale, or the number of bits
+  std::string name{};                   ///< the logical type, or else the physical one
+  std::int64_t per_second = 0;          ///< of a time that is a count
+  std::optional<std::int64_t> size{};   ///< a decimal's scale, or the number of bits
   std::vector<ConnectType> children{};  ///< a structure's fields, or the type of an array's or a map's values
 
   static ConnectType of(const JsonNode& schema);

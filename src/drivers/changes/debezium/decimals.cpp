@@ -34,22 +34,27 @@ std::optional<ConnectDecimal> ConnectDecimal::parse(std::string_view text) {
   const auto point = digits.find('.');
   if (point != digits.npos) digits.erase(point, 1);
   BIGNUM* parsed = nullptr;
-  if (digits.find_first_not_of("0123456789") != digits.npos || BN_dec2bn(&parsed, digits.c_str()) == 0) return std::nullopt;
+  if (digits.find_first_not_of("0123456789") != digits.npos || BN_dec2bn(&parsed, digits.c_str()) == 0)
+    return std::nullopt;
   const BigNumber number(parsed, BN_free);
   std::string bytes(static_cast<std::size_t>(BN_num_bytes(parsed)) + 1, '\0');
   BN_bn2bin(parsed, unsigned_data(bytes) + 1);
   if (text.starts_with('-')) negate_bytes(bytes);
   if (bytes.size() > 1 && has_sign_bit(bytes[0]) == has_sign_bit(bytes[1])) bytes.erase(0, 1);
-  return ConnectDecimal{.unscaled = runtime::base64_encode(bytes), .scale = point == digits.npos ? 0 : static_cast<std::int64_t>(digits.size() - point)};
+  return ConnectDecimal{.unscaled = runtime::base64_encode(bytes),
+                        .scale = point == digits.npos ? 0 : static_cast<std::int64_t>(digits.size() - point)};
 }
 
 std::optional<std::string> ConnectDecimal::str() const {
   auto bytes = runtime::base64_decode(unscaled).value_or("");
-  if (bytes.empty() || std::ssize(bytes) > kMaxDecimalBytes || scale > kMaxDecimalScale || scale < -kMaxDecimalScale) return std::nullopt;
+  if (bytes.empty() || std::ssize(bytes) > kMaxDecimalBytes || scale > kMaxDecimalScale || scale < -kMaxDecimalScale)
+    return std::nullopt;
   const bool is_negative = has_sign_bit(bytes.front());
   if (is_negative) negate_bytes(bytes);
   const BigNumber number(BN_bin2bn(unsigned_data(bytes), static_cast<int>(bytes.size()), nullptr), BN_free);
-  const std::unique_ptr<char, void (*)(char*)> digits(number ? BN_bn2dec(number.get()) : nullptr, [](char* text) { OPENSSL_free(text); });
+  const std::unique_ptr<char, void (*)(char*)> digits(number ? BN_bn2dec(number.get()) : nullptr, [](char* text) {
+    OPENSSL_free(text);
+  });
   if (!digits) return std::nullopt;
   std::string text = digits.get();
   if (scale < 0 && text != "0") text.append(static_cast<std::size_t>(-scale), '0');

@@ -13,7 +13,9 @@ namespace {
 
 constexpr std::int64_t kMillisOfYear10000 = 253'402'300'800'000;
 
-JsonNode string_node(std::string name, std::string text) { return {.name = std::move(name), .kind = JsonNode::Kind::string, .text = std::move(text)}; }
+JsonNode string_node(std::string name, std::string text) {
+  return {.name = std::move(name), .kind = JsonNode::Kind::string, .text = std::move(text)};
+}
 JsonNode number_node(std::string name, std::int64_t number) {
   return {.name = std::move(name), .kind = JsonNode::Kind::scalar, .text = std::to_string(number)};
 }
@@ -23,13 +25,15 @@ JsonNode object_node(std::string name, std::vector<JsonNode> children) {
 
 bool is_string_pair(const JsonNode& value, std::string_view first, std::string_view second) {
   const auto& members = value.children;
-  return members.size() == 2 && members[0].name == first && members[0].kind == JsonNode::Kind::string && value[second].kind == JsonNode::Kind::string;
+  return members.size() == 2 && members[0].name == first && members[0].kind == JsonNode::Kind::string &&
+         value[second].kind == JsonNode::Kind::string;
 }
 
 void to_legacy_json(JsonNode& value) {
   const bool is_single = value.children.size() == 1;
   if (value.kind == JsonNode::Kind::scalar) {
-    if (!std::in_range<std::int32_t>(parse_int64(value.text).value_or(0))) value = object_node(value.name, {string_node("$numberLong", value.text)});
+    if (!std::in_range<std::int32_t>(parse_int64(value.text).value_or(0)))
+      value = object_node(value.name, {string_node("$numberLong", value.text)});
   } else if (const auto& date = value["$date"]; is_single && !date.is_null()) {
     const auto instant = Instant::parse(date.text);
     if (const auto millis = instant ? instant->count(kMillisPerSecond) : parse_int64(date["$numberLong"].text))
@@ -53,8 +57,8 @@ std::string update_description(const JsonNode& update) {
   for (auto& array : truncated.children)
     for (auto& member : array.children)
       if (member.name == "newSize") member.name = "size";
-  return "{\"removedFields\":" + list(update["removedFields"]) + ",\"updatedFields\":" + document_string(update["updatedFields"]) +
-         ",\"truncatedArrays\":" + list(truncated) + "}";
+  return "{\"removedFields\":" + list(update["removedFields"]) + ",\"updatedFields\":" +
+         document_string(update["updatedFields"]) + ",\"truncatedArrays\":" + list(truncated) + "}";
 }
 
 }  // namespace
@@ -63,15 +67,17 @@ void from_legacy_json(JsonNode& value, bool is_ours) {
   const auto number = value.children.size() == 1 ? parse_int64(value.children.front().text) : std::nullopt;
   if (number && value["$date"].kind == JsonNode::Kind::scalar) {
     const auto instant = Instant::of(*number, kMillisPerSecond);
-    if (*number >= 0 && *number < kMillisOfYear10000) value.children = {string_node("$date", instant.iso(instant.nanos == 0 ? 0 : 3))};
+    if (*number >= 0 && *number < kMillisOfYear10000)
+      value.children = {string_node("$date", instant.iso(instant.nanos == 0 ? 0 : 3))};
     else value.children = {object_node("$date", {string_node("$numberLong", std::to_string(*number))})};
   } else if (number && !value["$numberLong"].is_null()) {
     if (!std::in_range<std::int32_t>(*number)) value = number_node(value.name, *number);
   } else if (is_string_pair(value, "$binary", "$type")) {
-    value.children = {
-        object_node("$binary", {string_node("base64", value["$binary"].text), string_node("subType", runtime::in_lower_case(value["$type"].text))})};
+    value.children = {object_node("$binary", {string_node("base64", value["$binary"].text),
+                                              string_node("subType", runtime::in_lower_case(value["$type"].text))})};
   } else if (!is_ours && is_string_pair(value, "$regex", "$options")) {
-    value.children = {object_node("$regularExpression", {string_node("pattern", value["$regex"].text), string_node("options", value["$options"].text)})};
+    value.children = {object_node("$regularExpression", {string_node("pattern", value["$regex"].text),
+                                                         string_node("options", value["$options"].text)})};
   } else if (value["$date"].is_null() || value.children.size() != 1) {
     for (auto& child : value.children) from_legacy_json(child, is_ours);
   }
@@ -80,11 +86,18 @@ void from_legacy_json(JsonNode& value, bool is_ours) {
 void DebeziumDocuments::describe(const JsonNode& source) {
   collection_ = source["collection"].text;
   envelope_.emplace("mongodb", source["db"].text, source["db"].text, collection_);
-  const std::string text = schema_type("string"), json = schema_type("string", "io.debezium.data.Json"), prefix = "io.debezium.connector.mongodb.changestream.";
-  const auto truncated = struct_type(prefix + "truncatedarray", SchemaFields().required("field", text).required("size", schema_type("int32")).list);
+  const std::string text = schema_type("string"), json = schema_type("string", "io.debezium.data.Json"),
+                    prefix = "io.debezium.connector.mongodb.changestream.";
+  const auto truncated =
+      struct_type(prefix + "truncatedarray",
+                  SchemaFields().required("field", text).required("size", schema_type("int32")).list);
   SchemaFields update, fields;
-  update.optional("removedFields", array_type(text)).optional("updatedFields", json).optional("truncatedArrays", array_type(truncated));
-  fields.optional("before", json).optional("after", json).optional("updateDescription", struct_type(prefix + "updatedescription", update.list));
+  update.optional("removedFields", array_type(text))
+      .optional("updatedFields", json)
+      .optional("truncatedArrays", array_type(truncated));
+  fields.optional("before", json)
+      .optional("after", json)
+      .optional("updateDescription", struct_type(prefix + "updatedescription", update.list));
   key_start_ = envelope_->key_start(SchemaFields().required("id", text));
   value_start_ = envelope_->value_start(fields, SchemaFields().required("ord", schema_type("int32")), R"(["_id"])");
 }
@@ -95,10 +108,17 @@ const DebeziumRecord* DebeziumDocuments::translate(std::string_view event) {
   const auto &json = *parsed, &source = json["source"], &id = json["key"]["_id"];
   if (!envelope_ || source["collection"].text != collection_) describe(source);
   auto& [key, value] = record_;
-  key = json["key"].is_null() ? "" : key_start_ + "\"id\":" + json_quoted(id["$numberLong"].is_null() ? id.str() : id["$numberLong"].text) + "}}";
+  key = json["key"].is_null()
+            ? ""
+            : key_start_ + "\"id\":" + json_quoted(id["$numberLong"].is_null() ? id.str() : id["$numberLong"].text) +
+                  "}}";
   const char op = json["op"].text[0];
   const auto micros = parse_int64(source["ts_ms"].text).value_or(0) * 1000;
-  value.assign(value_start_).append("\"before\":").append(document_string(json["before"])).append(",\"after\":").append(document_string(json["after"]));
+  value.assign(value_start_)
+      .append("\"before\":")
+      .append(document_string(json["before"]))
+      .append(",\"after\":")
+      .append(document_string(json["after"]));
   value.append(",\"updateDescription\":").append(update_description(json["updateDescription"]));
   envelope_->append_source(value, op, micros);
   value.append(",\"ord\":").append(source["ord"].str());

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Debezium's MongoDB events hold documents as strings of legacy ("strict") Extended JSON. Ours hold relaxed Extended JSON of version 2.
+// Debezium's MongoDB events hold documents as strings of legacy ("strict") Extended JSON. Ours hold relaxed Extended
+// JSON of version 2.
 
 #include <optional>
 #include <string>

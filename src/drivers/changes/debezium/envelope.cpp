@@ -8,7 +8,9 @@ namespace flexi::drivers::changes {
 
 namespace {
 
-std::string payload_start(const std::string& type) { return R"({"schema":{)" + type + R"(,"optional":false},"payload":{)"; }
+std::string payload_start(const std::string& type) {
+  return R"({"schema":{)" + type + R"(,"optional":false},"payload":{)";
+}
 
 void append_event_times(std::string& out, std::int64_t unix_micros) {
   out.append(",\"ts_ms\":").append(std::to_string(unix_micros / 1000));
@@ -29,7 +31,9 @@ std::string struct_type(std::string_view name, std::string_view fields) {
   return R"("type":"struct","fields":[)" + std::string(fields) + "],\"name\":" + json_quoted(name);
 }
 
-std::string array_type(std::string_view element_type) { return R"("type":"array","items":{)" + std::string(element_type) + R"(,"optional":true})"; }
+std::string array_type(std::string_view element_type) {
+  return R"("type":"array","items":{)" + std::string(element_type) + R"(,"optional":true})";
+}
 
 SchemaFields& SchemaFields::add(std::string_view name, std::string_view type, bool is_optional) {
   list.append(list.empty() ? "{" : ",{").append(type).append(",\"optional\":").append(is_optional ? "true" : "false");
@@ -37,20 +41,30 @@ SchemaFields& SchemaFields::add(std::string_view name, std::string_view type, bo
   return *this;
 }
 
-Envelope::Envelope(std::string_view connector, std::string_view database, std::string_view schema, std::string_view table)
+Envelope::Envelope(std::string_view connector, std::string_view database, std::string_view schema,
+                   std::string_view table)
     : is_document_(connector == "mongodb") {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   const std::string name = std::string(database).append(".").append(schema).append(".").append(table);
   for (const char c : name)
-    if (const bool continues_character = (c & 0xc0) == 0x80; !continues_character) topic_ += kAllowed.find(c) == kAllowed.npos ? '_' : c;
+    if (const bool continues_character = (c & 0xc0) == 0x80; !continues_character)
+      topic_ += kAllowed.find(c) == kAllowed.npos ? '_' : c;
   runtime::JsonWriter json;
-  json.begin_object().field("version", kOwnVersion).field("connector", connector).field("name", database).field("db", database);
-  source_ = (is_document_ ? json.field("collection", table) : json.field("schema", schema).field("table", table)).take();
+  json.begin_object()
+      .field("version", kOwnVersion)
+      .field("connector", connector)
+      .field("name", database)
+      .field("db", database);
+  source_ =
+      (is_document_ ? json.field("collection", table) : json.field("schema", schema).field("table", table)).take();
 }
 
-std::string Envelope::key_start(const SchemaFields& fields) const { return payload_start(struct_type(topic_ + ".Key", fields.list)); }
+std::string Envelope::key_start(const SchemaFields& fields) const {
+  return payload_start(struct_type(topic_ + ".Key", fields.list));
+}
 
-std::string Envelope::value_start(SchemaFields fields, const SchemaFields& source_fields, std::string_view key_names) const {
+std::string Envelope::value_start(SchemaFields fields, const SchemaFields& source_fields,
+                                  std::string_view key_names) const {
   const auto text = schema_type("string"), number = schema_type("int64");
   SchemaFields source, transaction;
   source.required("version", text).required("connector", text).required("name", text).required("ts_ms", number);
@@ -59,7 +73,8 @@ std::string Envelope::value_start(SchemaFields fields, const SchemaFields& sourc
   if (is_document_) source.required("collection", text);
   else source.required("schema", text).required("table", text);
   transaction.required("id", text).required("total_order", number).required("data_collection_order", number);
-  const auto* source_name = is_document_ ? "io.debezium.connector.mongo.Source" : "io.debezium.connector.postgresql.Source";
+  const auto* source_name =
+      is_document_ ? "io.debezium.connector.mongo.Source" : "io.debezium.connector.postgresql.Source";
   fields.required("source", struct_type(source_name, source.list + "," + source_fields.list));
   fields.optional("transaction", struct_type("event.block", transaction.list) + ",\"version\":1");
   fields.required("op", text).optional("ts_ms", number).optional("ts_us", number).optional("ts_ns", number);
@@ -68,7 +83,10 @@ std::string Envelope::value_start(SchemaFields fields, const SchemaFields& sourc
 }
 
 void Envelope::append_source(std::string& out, char op, std::int64_t unix_micros) const {
-  out.append(",\"source\":").append(source_).append(op == 'r' ? R"(,"snapshot":"true")" : R"(,"snapshot":"false")").append(",\"sequence\":null");
+  out.append(",\"source\":")
+      .append(source_)
+      .append(op == 'r' ? R"(,"snapshot":"true")" : R"(,"snapshot":"false")")
+      .append(",\"sequence\":null");
   append_event_times(out, unix_micros);
 }
 

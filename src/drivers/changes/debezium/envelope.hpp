@@ -12,15 +12,19 @@ namespace flexi::drivers::changes {
 
 /// `source.version` of the events that we write.
 inline constexpr std::string_view kOwnVersion = "flexiconnect";
-/// A parameter of our envelopes' schemas: the key's columns as a JSON array. It lets events pass through systems that drop keys.
+/// A parameter of our envelopes' schemas: the key's columns as a JSON array. It lets events pass through systems that
+/// drop keys.
 inline constexpr std::string_view kKeyParameter = "flexiconnect.key";
 
-/// What replaces a large value that an update did not change: as a string, as bytes, as an array of integers, and in an array of UUIDs.
-inline constexpr std::string_view kUnavailableText = "__debezium_unavailable_value", kUnavailableBytes = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ==";
+/// What replaces a large value that an update did not change: as a string, as bytes, as an array of integers, and in an
+/// array of UUIDs.
+inline constexpr std::string_view kUnavailableText = "__debezium_unavailable_value",
+                                  kUnavailableBytes = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ==";
 inline constexpr std::string_view kUnavailableIntegers =
     "[95,95,100,101,98,101,122,105,117,109,95,117,110,97,118,97,105,108,97,98,108,101,95,118,97,108,117,101]";
 inline constexpr std::string_view kUnavailableUuid = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";
-inline constexpr std::string_view kUnavailableMap = R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
+inline constexpr std::string_view kUnavailableMap =
+    R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
 
 /// These return the members of a schema, without braces. @param parameters a JSON object
 std::string schema_type(std::string_view type, std::string_view logical_name = {}, std::string_view parameters = {});
@@ -36,7 +40,8 @@ struct SchemaFields {
   SchemaFields& required(std::string_view name, std::string_view type) { return add(name, type, false); }
 };
 
-/// A value is value_start(), the members before "source", append_source(), further members of "source", and append_end().
+/// A value is value_start(), the members before "source", append_source(), further members of "source", and
+/// append_end().
 class Envelope {
  public:
   /// @param schema of a collection, its database

@@ -19,8 +19,11 @@ namespace {
 constexpr std::size_t kMaxCachedSchemaBytes = 4 << 20, kMaxPlaceholderBytes = 1024;
 
 bool is_unavailable(const JsonMember& field) {
-  const auto is_placeholder = [](std::string_view text) { return text == kUnavailableText || text == kUnavailableBytes || text == kUnavailableMap; };
-  if (field.kind != JsonMember::Kind::array && field.kind != JsonMember::Kind::object) return is_placeholder(field.text);
+  const auto is_placeholder = [](std::string_view text) {
+    return text == kUnavailableText || text == kUnavailableBytes || text == kUnavailableMap;
+  };
+  if (field.kind != JsonMember::Kind::array && field.kind != JsonMember::Kind::object)
+    return is_placeholder(field.text);
   const auto value = field.text.size() <= kMaxPlaceholderBytes ? JsonNode::of(field) : std::nullopt;
   if (!value) return false;
   if (value->kind == JsonNode::Kind::object) return value->str() == kUnavailableMap;
@@ -40,7 +43,8 @@ core::Error undecodable(const JsonMember& field, const ConnectType* type) {
 Result<void> read_legacy_document(std::string_view text, bool is_ours, runtime::JsonMembers& parser, Members& fields) {
   auto document = JsonNode::parse(text);
   if (document) from_legacy_json(*document, is_ours);
-  if (!document || !parser.parse(document->str())) return core::invalid_argument("the change's document or its id is not valid Extended JSON");
+  if (!document || !parser.parse(document->str()))
+    return core::invalid_argument("the change's document or its id is not valid Extended JSON");
   fields = parser.members();
   return core::ok();
 }
@@ -51,8 +55,10 @@ std::string_view find_postgres_loss(const ConnectType& row_type, const Members& 
   constexpr std::int64_t kSecondsPerMonth = 30 * kSecondsPerDay;
   for (const auto& type : row_type.children) {
     if (type.per_second == 0) continue;
-    if (type.name.starts_with("org.apache.kafka.connect.")) return "Debezium truncates times to milliseconds: set its time.precision.mode to adaptive";
-    if (type.kind == ConnectType::Kind::duration && parse_int64(member_text(row, type.field)).value_or(0) / type.per_second / kSecondsPerMonth != 0)
+    if (type.name.starts_with("org.apache.kafka.connect."))
+      return "Debezium truncates times to milliseconds: set its time.precision.mode to adaptive";
+    if (type.kind == ConnectType::Kind::duration &&
+        parse_int64(member_text(row, type.field)).value_or(0) / type.per_second / kSecondsPerMonth != 0)
       return "Debezium sends an interval's months as 730.5 hours each: set its interval.handling.mode to string";
   }
   return {};
@@ -72,9 +78,13 @@ Result<const DebeziumReader::Schema*> DebeziumReader::find_schema(std::string_vi
   if (text.empty()) return nullptr;
   if (const auto known = schemas_.find(text); known != schemas_.end()) return &known->second;
   const auto json = JsonNode::parse(text);
-  if (!json || (*json)["type"].text != "struct") return core::invalid_argument("the change's \"schema\" must be a Kafka Connect schema of the type struct");
+  if (!json || (*json)["type"].text != "struct")
+    return core::invalid_argument("the change's \"schema\" must be a Kafka Connect schema of the type struct");
   schema_bytes_ += text.size();
-  return &schemas_.emplace(text, Schema{.type = ConnectType::of(*json), .key_names = JsonNode::parse((*json)["parameters"][kKeyParameter].text)}).first->second;
+  return &schemas_
+              .emplace(text, Schema{.type = ConnectType::of(*json),
+                                    .key_names = JsonNode::parse((*json)["parameters"][kKeyParameter].text)})
+              .first->second;
 }
 
 Result<void> DebeziumReader::unwrap(EventJson& event) {
@@ -86,14 +96,17 @@ Result<void> DebeziumReader::unwrap(EventJson& event) {
 
 Result<const ConnectType*> DebeziumReader::unwrap_key(Members& key) {
   const auto *schema = find_member(key, "schema"), *payload = find_member(key, "payload");
-  const auto is_part = [](const JsonMember* part) { return part && (part->kind == JsonMember::Kind::object || part->kind == JsonMember::Kind::null); };
+  const auto is_part = [](const JsonMember* part) {
+    return part && (part->kind == JsonMember::Kind::object || part->kind == JsonMember::Kind::null);
+  };
   if (key.size() != 2 || !is_part(schema) || !is_part(payload)) return nullptr;
   FLEXI_TRY(const auto* found, find_schema(member_text(key, "schema")));
   key = key_parser_.parse(payload->text) ? key_parser_.members() : Members();
   return found ? &found->type : nullptr;
 }
 
-Result<void> DebeziumReader::decode(Members& row, const ConnectType* type, runtime::JsonMembers& parser, std::vector<std::string>* nulls) {
+Result<void> DebeziumReader::decode(Members& row, const ConnectType* type, runtime::JsonMembers& parser,
+                                    std::vector<std::string>* nulls) {
   if (!type || row.empty()) return core::ok();
   runtime::JsonWriter json;
   json.begin_object();
@@ -105,7 +118,8 @@ Result<void> DebeziumReader::decode(Members& row, const ConnectType* type, runti
     if (nulls && !value->is_null() && runtime::trimmed(*decoded) == "null") nulls->emplace_back(field.name);
     json.key(field.name).raw(*decoded);
   }
-  if (!parser.parse(json.end_object().take())) return core::invalid_argument("the change has a JSON value that cannot be read");
+  if (!parser.parse(json.end_object().take()))
+    return core::invalid_argument("the change has a JSON value that cannot be read");
   row = parser.members();
   return core::ok();
 }
@@ -133,11 +147,13 @@ Result<void> DebeziumReader::convert_rows(EventJson& event, char op) {
 Result<void> DebeziumReader::convert_documents(EventJson& event, bool is_ours) {
   auto& key = event.key.fields;
   FLEXI_TRY(unwrap_key(key));
-  const auto after = member_text(event.members, "after"), document = after.empty() ? member_text(event.members, "before") : after;
+  const auto after = member_text(event.members, "after"),
+             document = after.empty() ? member_text(event.members, "before") : after;
   if (!document.empty()) {
     auto& fields = after.empty() ? event.before.fields : event.after.fields;
     FLEXI_TRY(read_legacy_document(document, is_ours, after_parser_, fields));
-    // Debezium's deletes have only the record's key, so other events must spell it likewise. But that key does not tell an int64 from an int32.
+    // Debezium's deletes have only the record's key, so other events must spell it likewise. But that key does not tell
+    // an int64 from an int32.
     const auto* id = find_member(fields, "_id");
     if (id && (is_ours || key.empty() || id->text.starts_with(R"({"$numberLong")"))) key = {*id};
   }

@@ -42,7 +42,8 @@ class DebeziumReader {
   core::Result<const Schema*> find_schema(std::string_view text);
   /// @return its type, if it has one
   core::Result<const ConnectType*> unwrap_key(Members& key);
-  core::Result<void> decode(Members& row, const ConnectType* type, runtime::JsonMembers& parser, std::vector<std::string>* nulls);
+  core::Result<void> decode(Members& row, const ConnectType* type, runtime::JsonMembers& parser,
+                            std::vector<std::string>* nulls);
 
   std::map<std::string, Schema, std::less<>> schemas_;
   std::size_t schema_bytes_ = 0;

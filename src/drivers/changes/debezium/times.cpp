@@ -44,7 +44,8 @@ std::string with_era(const Instant& instant, const std::string& clock) {
 }
 
 Instant magnitude_of(std::int64_t count, std::int64_t per_second) {
-  return {.seconds = std::abs(count / per_second), .nanos = std::abs(count % per_second) * (kNanosPerSecond / per_second)};
+  return {.seconds = std::abs(count / per_second),
+          .nanos = std::abs(count % per_second) * (kNanosPerSecond / per_second)};
 }
 
 struct TimeScanner {
@@ -79,7 +80,8 @@ struct TimeScanner {
 
 Instant Instant::of(std::int64_t count, std::int64_t per_second) {
   const auto rest = count % per_second;
-  return {.seconds = count / per_second - (rest < 0 ? 1 : 0), .nanos = (rest + per_second) % per_second * (kNanosPerSecond / per_second)};
+  return {.seconds = count / per_second - (rest < 0 ? 1 : 0),
+          .nanos = (rest + per_second) % per_second * (kNanosPerSecond / per_second)};
 }
 
 std::optional<Instant> Instant::parse(std::string_view text) {
@@ -90,11 +92,13 @@ std::optional<Instant> Instant::parse(std::string_view text) {
   const auto day = scanner.skip("-") ? scanner.number(31) : 0;
   Instant instant;
   if (scanner.rest != " BC" && (scanner.skip("T") || scanner.skip(" "))) instant.seconds = scanner.clock();
-  if (scanner.skip(".")) instant.nanos = parse_int64((std::string(scanner.digits()) + "000000000").substr(0, 9)).value_or(0);
+  if (scanner.skip("."))
+    instant.nanos = parse_int64((std::string(scanner.digits()) + "000000000").substr(0, 9)).value_or(0);
   if (const int sign = scanner.sign(); sign != 0) instant.seconds -= sign * scanner.clock();
   else scanner.skip("Z");
   const cctz::civil_second midnight(scanner.skip(" BC") ? 1 - year : year, month, day);
-  if (!scanner.is_valid || !scanner.rest.empty() || midnight.month() != month || midnight.day() != day) return std::nullopt;
+  if (!scanner.is_valid || !scanner.rest.empty() || midnight.month() != month || midnight.day() != day)
+    return std::nullopt;
   instant.seconds += midnight - kUnixEpoch;
   return instant;
 }
@@ -110,7 +114,8 @@ std::string Instant::date() const { return with_era(*this, ""); }
 std::string Instant::timestamp(bool has_zone) const {
   const auto time = kUnixEpoch + seconds;
   const auto clock = clock_text(time) + fraction_text(nanos);
-  return with_era(*this, time.year() > 0 && time.year() <= 9999 ? "T" + clock + (has_zone ? "Z" : "") : " " + clock + (has_zone ? "+00" : ""));
+  return with_era(*this, time.year() > 0 && time.year() <= 9999 ? "T" + clock + (has_zone ? "Z" : "")
+                                                                : " " + clock + (has_zone ? "+00" : ""));
 }
 
 std::string Instant::iso(std::size_t digits) const {
@@ -127,7 +132,8 @@ std::string time_text(std::int64_t count, std::int64_t per_second) {
 std::string duration_text(std::int64_t count, std::int64_t per_second) {
   const auto [seconds, nanos] = magnitude_of(count, per_second);
   const auto part = [count](std::int64_t number) { return (count < 0 ? "-" : "") + std::to_string(number); };
-  const auto text = "PT" + part(seconds / 3600) + "H" + part(seconds / 60 % 60) + "M" + part(seconds % 60) + fraction_text(nanos) + "S";
+  const auto text = "PT" + part(seconds / 3600) + "H" + part(seconds / 60 % 60) + "M" + part(seconds % 60) +
+                    fraction_text(nanos) + "S";
   return respell_interval(text, ZeroParts::omitted).value_or(text);
 }
 

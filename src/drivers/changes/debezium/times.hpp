@@ -10,10 +10,12 @@
 
 namespace flexi::drivers::changes {
 
-inline constexpr std::int64_t kMillisPerSecond = 1'000, kMicrosPerSecond = 1'000'000, kNanosPerSecond = 1'000'000'000, kSecondsPerDay = 86'400;
+inline constexpr std::int64_t kMillisPerSecond = 1'000, kMicrosPerSecond = 1'000'000, kNanosPerSecond = 1'000'000'000,
+                              kSecondsPerDay = 86'400;
 
 /// From these counts on, in any unit, Debezium means PostgreSQL's infinities.
-inline constexpr std::int64_t kInfiniteTimestamp = 9'223'372'036'825'200'000, kNegativeInfiniteTimestamp = -9'223'372'036'832'400'000;
+inline constexpr std::int64_t kInfiniteTimestamp = 9'223'372'036'825'200'000,
+                              kNegativeInfiniteTimestamp = -9'223'372'036'832'400'000;
 inline constexpr std::int64_t kInfiniteDate = 2'146'033'979, kNegativeInfiniteDate = -2'147'472'691;
 
 struct Instant {

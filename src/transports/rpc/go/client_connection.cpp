@@ -18,7 +18,7 @@ namespace asio = boost::asio;
 namespace actions = core::actions;
 
 namespace {
-constexpr std::chrono::seconds kMeetingTime{2};        // for a peer to say who it is
+constexpr std::chrono::seconds kMeetingTime{2};      // for a peer to say who it is
 constexpr std::chrono::hours kNoGoWriteTimeout{24};  // each call has its deadline
 }  // namespace
 
@@ -36,7 +36,8 @@ struct GoConnection::Pending {
 };
 
 GoConnection::GoConnection(ClientShared& shared, Endpoint endpoint)
-    : PeerConnection(shared.peer, std::move(endpoint)), shared_(shared), reader_(static_cast<std::size_t>(shared.options.max_answer_bytes)) {}
+    : PeerConnection(shared.peer, std::move(endpoint)), shared_(shared),
+      reader_(static_cast<std::size_t>(shared.options.max_answer_bytes)) {}
 
 GoConnection::~GoConnection() = default;
 
@@ -50,8 +51,11 @@ asio::awaitable<void> GoConnection::serve(runtime::net::Stream stream) {
     if (!work()) break;
   const bool met = peer_ != Peer::unknown;
   down(core::unavailable("the service can't be reached",
-                         runtime::net::to_authority(endpoint()) + (met ? "" : ": it does not speak Go's net/rpc, or not in time")));
-  for (auto& [seq, call] : calls_) call->answer(in_doubt(core::unavailable("the connection to the service broke", runtime::net::to_authority(endpoint()))));
+                         runtime::net::to_authority(endpoint()) +
+                             (met ? "" : ": it does not speak Go's net/rpc, or not in time")));
+  for (auto& [seq, call] : calls_)
+    call->answer(in_doubt(core::unavailable("the connection to the service broke",
+                                            runtime::net::to_authority(endpoint()))));
   calls_.clear();
   while (flushing_) co_await asio::post(shared_.peer.scope.executor(), asio::use_awaitable);
   co_await stream_->finish(Stream::Linger::no);
@@ -77,11 +81,13 @@ bool GoConnection::work() {
     if (step == GobReader::Step::malformed) break;
     head_.reset();
   }
-  shared_.peer.log.warning("a Go server's answer was not understood", {{"peer", runtime::net::to_authority(endpoint())}, {"error", reader_.problem()}});
+  shared_.peer.log.warning("a Go server's answer was not understood",
+                           {{"peer", runtime::net::to_authority(endpoint())}, {"error", reader_.problem()}});
   return false;
 }
 
-/// Reads the body that follows head_, and gives it to whom it is for. Who has left is answered all the same: that is dropped.
+/// Reads the body that follows head_, and gives it to whom it is for. Who has left is answered all the same: that is
+/// dropped.
 GobReader::Step GoConnection::read_answer() {
   const auto found = calls_.find(head_->seq);
   if (found == calls_.end()) {
@@ -117,7 +123,8 @@ GobReader::Step GoConnection::read_answer() {
   calls_.erase(found);
   call.going_away = failure.going_away;
   if (failed) call.answer(failure_of(head_->error, failure));
-  else if (step == GobReader::Step::mismatch) call.answer(in_doubt(core::internal("the service's answer was not understood", reader_.problem())));
+  else if (step == GobReader::Step::mismatch)
+    call.answer(in_doubt(core::internal("the service's answer was not understood", reader_.problem())));
   else call.answer(std::move(reply));
   return step;
 }
@@ -164,8 +171,9 @@ void GoConnection::write(std::uint64_t seq, const core::Request& request, const 
     const auto& entry = request.payload.get<core::LogEntry>();
     writer_.write(out, RequestHeader{kLogInfo, seq});
     // Nothing but what the contract has, where there is no more.
-    const bool whole =
-        std::any_of(std::begin(core::kLogTexts), std::end(core::kLogTexts), [&](auto& field) { return field.extra && !(entry.*field.text).empty(); });
+    const bool whole = std::any_of(std::begin(core::kLogTexts), std::end(core::kLogTexts), [&](auto& field) {
+      return field.extra && !(entry.*field.text).empty();
+    });
     whole ? writer_.write_as<WholeLog>(out, entry) : writer_.write_as<ContractsLog>(out, entry);
     return;
   }
@@ -175,7 +183,8 @@ void GoConnection::write(std::uint64_t seq, const core::Request& request, const 
   ActionCall call{.action = request.action, .payload = payload, .id = request.id.str()};
   if (request.ack) call.ack = core::to_string(*request.ack);
   if (needs_admin_token(request, context)) call.token = shown.token;
-  if (context.has_deadline()) call.timeout_ms = std::max<std::int64_t>(context.remaining().count(), 1);  // 0 is the server's default
+  // 0 is the server's default.
+  if (context.has_deadline()) call.timeout_ms = std::max<std::int64_t>(context.remaining().count(), 1);
   const auto caller = caller_for_service(request, context);
   call.caller = caller.name;
   call.caller_email = caller.email;
@@ -189,9 +198,11 @@ void GoConnection::write(std::uint64_t seq, const core::Request& request, const 
   writer_.write(out, call);
 }
 
-core::awaitable<core::Result<core::Reply>> GoConnection::call(const core::Request& request, const core::CallContext& context, bool& going_away) {
+core::awaitable<core::Result<core::Reply>> GoConnection::call(const core::Request& request,
+                                                              const core::CallContext& context, bool& going_away) {
   if (!up_now()) co_return core::unavailable("the connection to the service broke");
-  if (peer_ == Peer::has_log_alone && request.action != actions::kLog) co_return core::unimplemented("the service accepts only log entries over Go's RPC");
+  if (peer_ == Peer::has_log_alone && request.action != actions::kLog)
+    co_return core::unimplemented("the service accepts only log entries over Go's RPC");
   if (request.action.ends_with(".tail")) co_return core::unimplemented("Go's RPC does not support streaming");
   const auto self = shared_from_this();
   const Running running(*this);
@@ -211,7 +222,8 @@ core::awaitable<core::Result<core::Reply>> GoConnection::call(const core::Reques
     write(seq, request, context);
     flush_soon();
   };
-  const auto woken = co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
+  const auto woken =
+      co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::maybe));
   if (watch.expired() && stream_) expired(began, stream_->last_read());
   if (!woken) co_return in_doubt(woken.error());
   going_away = pending.going_away;

@@ -11,15 +11,17 @@
 
 namespace flexi::transports::rpc::go {
 
-/// The kept connection to a server that speaks Go's net/rpc. Many calls run on it at once; answers find theirs by its number.
-/// First it asks whether the peer has an object Actions. One of ours does, which takes any action with its id. Another is called by
-/// RPCServer.LogInfo: that takes log entries alone, and no id, so what may have arrived is not to be repeated.
+/// The kept connection to a server that speaks Go's net/rpc. Many calls run on it at once; answers find theirs by its
+/// number. First it asks whether the peer has an object Actions. One of ours does, which takes any action with its id.
+/// Another is called by RPCServer.LogInfo: that takes log entries alone, and no id, so what may have arrived is not to
+/// be repeated.
 class GoConnection final : public PeerConnection {
  public:
   GoConnection(ClientShared& shared, Endpoint endpoint);
   ~GoConnection() override;
 
-  core::awaitable<core::Result<core::Reply>> call(const core::Request& request, const core::CallContext& context, bool& going_away) override;
+  core::awaitable<core::Result<core::Reply>> call(const core::Request& request, const core::CallContext& context,
+                                                  bool& going_away) override;
   void tick(Clock::time_point now) override;
 
  private:

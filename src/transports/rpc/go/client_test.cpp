@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Our client and a server of Go's net/rpc that does what the test says; tests/system has a real one, tests/conformance ours.
+// Our client and a server of Go's net/rpc that does what the test says; tests/system has a real one, tests/conformance
+// ours.
 #include <thread>
 
 #include "transports/rpc/go/gob_writer.hpp"
@@ -119,7 +120,8 @@ class GoClient : public RpcTest {
     if (client) run(stop_client(client.get()));
     client.reset();
   }
-  static boost::asio::awaitable<void> call_into(core::Handler* target, core::Request request, CallContext context, std::optional<Result<Reply>>* result) {
+  static boost::asio::awaitable<void> call_into(core::Handler* target, core::Request request, CallContext context,
+                                                std::optional<Result<Reply>>* result) {
     result->emplace(co_await target->handle(std::move(request), context));
   }
   Result<Reply> call(core::Request request, std::chrono::milliseconds timeout = 10s) {
@@ -172,7 +174,8 @@ TEST_F(GoClient, WhatMayHaveArrivedIsNotToBeRepeated) {
 }
 
 TEST_F(GoClient, WhoeverIsNoGoServerHasGotNothing) {
-  GoPeer stranger({"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"}, GoPeer::Then::silence), silent({}, GoPeer::Then::silence);
+  GoPeer stranger({"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"}, GoPeer::Then::silence),
+      silent({}, GoPeer::Then::silence);
   for (auto* peer : {&stranger, &silent}) {
     connect(peer->endpoint);
     const auto refused = call(log_of("secret"));
@@ -226,7 +229,8 @@ TEST_F(GoClient, OursTakesEveryActionWithItsId) {
   EXPECT_TRUE(declined.error().declined);
   EXPECT_EQ(declined.error().sent, core::Sent::maybe);
   std::optional<Result<Reply>> waiting;
-  auto work = [](core::Client* c, core::Server* s, Mirror* handler, std::optional<Result<Reply>>* result) -> boost::asio::awaitable<void> {
+  auto work = [](core::Client* c, core::Server* s, Mirror* handler,
+                 std::optional<Result<Reply>>* result) -> boost::asio::awaitable<void> {
     runtime::TaskScope scope(co_await boost::asio::this_coro::executor, "calls", runtime::LogSink::none());
     scope.spawn(call_into(c, request_of("wait", core::Json{}), CallContext::with_timeout(20s), result));
     co_await until([handler] { return handler->waiting == 1; });

@@ -23,7 +23,8 @@ Protocol protocol_of(std::string_view head) {
   if (const auto size = std::min(head.size(), kConnect.size()); head.substr(0, size) == kConnect.substr(0, size))
     return size == kConnect.size() ? Protocol::connect : Protocol::unknown;
   if (head[0] == '{' && std::string_view("\" \t\r\n").find(head[1]) != std::string_view::npos) return Protocol::json;
-  // Gob: a length, the id of a type that it defines, a negative number, so its last bit is set, and that it is a struct. Cap'n Proto has zeros there.
+  // Gob: a length, the id of a type that it defines, a negative number, so its last bit is set, and that it is a
+  // struct. Cap'n Proto has zeros there.
   const auto size = length_of(head[0]);
   if (size > 5) return Protocol::capnp;
   if (head.size() <= size) return Protocol::unknown;

@@ -6,7 +6,8 @@
 namespace flexi::transports::rpc::go {
 
 /// What a client of port 5001 speaks.
-enum class Protocol { unknown, capnp, gob, json, connect };  ///< unknown: not enough has come; connect: HTTP's CONNECT, and gob behind it
+/// Unknown: not enough has come; connect: HTTP's CONNECT, and gob behind it.
+enum class Protocol { unknown, capnp, gob, json, connect };
 
 /// Tells the protocols apart by the bytes that a connection begins with. What is none of them is capnp's to refuse.
 Protocol protocol_of(std::string_view head);

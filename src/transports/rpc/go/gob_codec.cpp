@@ -67,6 +67,8 @@ class GobCodec final : public ServerCodec {
 
 }  // namespace
 
-std::unique_ptr<ServerCodec> make_gob_codec(std::size_t max_bytes, MethodLookup lookup) { return std::make_unique<GobCodec>(max_bytes, std::move(lookup)); }
+std::unique_ptr<ServerCodec> make_gob_codec(std::size_t max_bytes, MethodLookup lookup) {
+  return std::make_unique<GobCodec>(max_bytes, std::move(lookup));
+}
 
 }  // namespace flexi::transports::rpc::go

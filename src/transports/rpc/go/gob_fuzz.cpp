@@ -12,7 +12,9 @@ using namespace flexi::transports::rpc::go;
 
 constexpr std::size_t kMaxBytes = 4096;
 
-Takes lookup(std::string_view method) { return method == kLogInfo ? Takes::log : method == kActionsCall ? Takes::action : Takes::nothing; }
+Takes lookup(std::string_view method) {
+  return method == kLogInfo ? Takes::log : method == kActionsCall ? Takes::action : Takes::nothing;
+}
 
 /// @return what was understood, to be compared
 std::string serve(ServerCodec& codec, std::string_view bytes, std::size_t piece) {
@@ -24,7 +26,12 @@ std::string serve(ServerCodec& codec, std::string_view bytes, std::size_t piece)
       step = codec.next(call);
       if (step == ServerCodec::Step::malformed) return understood;
       if (step != ServerCodec::Step::call) break;
-      understood.append(call.head.method).append(call.log.name).append(call.log.data).append(call.action.action).append(call.action.payload).append(call.problem);
+      understood.append(call.head.method)
+          .append(call.log.name)
+          .append(call.log.data)
+          .append(call.action.action)
+          .append(call.action.payload)
+          .append(call.problem);
       codec.answer(understood, call.head, call.log.data);
       codec.refuse(understood, call.head, "no", {"internal"});
     }
@@ -39,7 +46,9 @@ void answer(std::string_view bytes) {
     ResponseHeader header;
     if (read_message(reader, header) != GobReader::Step::value) return;
     ActionReply reply;
-    if (const auto step = read_message(reader, reply); step == GobReader::Step::need_more || step == GobReader::Step::malformed) return;
+    if (const auto step = read_message(reader, reply);
+        step == GobReader::Step::need_more || step == GobReader::Step::malformed)
+      return;
   }
 }
 

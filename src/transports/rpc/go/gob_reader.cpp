@@ -25,7 +25,9 @@ std::uint64_t decode_uint(std::string_view bytes) {
   return value;
 }
 
-bool is_no_number(std::string_view bytes) { return static_cast<signed char>(bytes.front()) < 0 && 256 - static_cast<unsigned char>(bytes.front()) > 8; }
+bool is_no_number(std::string_view bytes) {
+  return static_cast<signed char>(bytes.front()) < 0 && 256 - static_cast<unsigned char>(bytes.front()) > 8;
+}
 
 /// The type on the wire that a target takes.
 std::int64_t type_of(const GobTarget& target) {
@@ -151,13 +153,15 @@ void GobReader::read_definition(std::int64_t id) {
   const auto before = message_.size();
   auto type = read_wire_type();
   if (!good()) return;
-  if (auto problem = types_.add(id, std::move(type), before - message_.size()); !problem.empty()) fail(std::move(problem));
+  if (auto problem = types_.add(id, std::move(type), before - message_.size()); !problem.empty())
+    fail(std::move(problem));
 }
 
 /// Source: encoding/gob/type.go, wireType
 GobType GobReader::read_wire_type() {
   using Kind = GobType::Kind;
-  constexpr Kind kKinds[] = {Kind::array, Kind::slice, Kind::structure, Kind::map, Kind::opaque, Kind::opaque, Kind::opaque};
+  constexpr Kind kKinds[] = {Kind::array,  Kind::slice,  Kind::structure, Kind::map,
+                             Kind::opaque, Kind::opaque, Kind::opaque};
   GobType type;
   each_field([&](std::int64_t which) {
     if (which > static_cast<std::int64_t>(std::size(kKinds))) return fail("gob: unsupported kind of type");
@@ -166,7 +170,8 @@ GobType GobReader::read_wire_type() {
       if (part == 1) read_common_type(type);
       else if (type.kind == Kind::structure && part == 2) read_fields(type);
       else if (type.kind == Kind::map && part == 2) type.key = read_int();
-      else if (type.kind != Kind::opaque && part <= 3) (type.kind == Kind::array && part == 3 ? type.key : type.element) = read_int();
+      else if (type.kind != Kind::opaque && part <= 3)
+        (type.kind == Kind::array && part == 3 ? type.key : type.element) = read_int();
       else fail("gob: a type definition that is not understood");
     });
   });
@@ -199,8 +204,10 @@ void GobReader::read_value(std::int64_t id, const GobShape& shape) {
   if (!is_struct && read_uint() != 0) return fail("gob: corrupted data: non-zero delta for singleton");
   if (shape.targets.empty()) return skip(id, 0);
   const auto& first = shape.targets.front();
-  if (const bool wants_struct = !first.name.empty(); is_struct != wants_struct || (!wants_struct && type_of(first) != id)) {
-    problem_ = "gob: decoding into local type *" + std::string(shape.name) + ", received remote type " + types_.name_of(id);
+  if (const bool wants_struct = !first.name.empty();
+      is_struct != wants_struct || (!wants_struct && type_of(first) != id)) {
+    problem_ =
+        "gob: decoding into local type *" + std::string(shape.name) + ", received remote type " + types_.name_of(id);
     return skip(id, 0);
   }
   if (!is_struct) return read_into(first);
@@ -220,7 +227,8 @@ GobType::Plan GobReader::plan_for(const GobType& type, const GobShape& shape) {
     plan.targets.push_back(wanted ? static_cast<std::size_t>(target - shape.targets.begin()) : GobType::Plan::kSkip);
     any |= wanted;
     if (wanted && type_of(*target) != field.type && plan.mismatch.empty())
-      plan.mismatch = "gob: wrong type (" + types_.name_of(type_of(*target)) + ") for received field " + type.name + "." + field.name;
+      plan.mismatch = "gob: wrong type (" + types_.name_of(type_of(*target)) + ") for received field " + type.name +
+                      "." + field.name;
   }
   if (!any) plan.mismatch = "gob: type mismatch: no fields matched compiling decoder for " + std::string(shape.name);
   return plan;
@@ -245,7 +253,8 @@ void GobReader::read_into(const GobTarget& target) {
 
 void GobReader::skip(std::int64_t id, int depth) {
   if (!good()) return;
-  if (depth > types_.limits().max_nesting) return fail("gob: values nested more than " + std::to_string(types_.limits().max_nesting) + " deep");
+  if (depth > types_.limits().max_nesting)
+    return fail("gob: values nested more than " + std::to_string(types_.limits().max_nesting) + " deep");
   if (id == gob::kString || id == gob::kBytes) return void(read_text());
   if (id == gob::kInterface) return skip_interface(depth);
   if (id == gob::kComplex) (void)read_uint();
@@ -273,14 +282,16 @@ void GobReader::skip_list(std::int64_t element, std::int64_t key, int depth) {
   }
 }
 
-/// Its name, its type with what is defined for it, a count, the value. Skipped by its type: the count ends where a type within it is defined.
+/// Its name, its type with what is defined for it, a count, the value. Skipped by its type: the count ends where a type
+/// within it is defined.
 void GobReader::skip_interface(int depth) {
   if (read_text().empty()) return;
   const auto type = read_type_id(true);
   (void)read_uint();
   if (!good()) return;
   const auto* structure = types_.find(type);
-  if ((!structure || structure->kind != GobType::Kind::structure) && read_uint() != 0) return fail("gob: corrupted data: non-zero delta for singleton");
+  if ((!structure || structure->kind != GobType::Kind::structure) && read_uint() != 0)
+    return fail("gob: corrupted data: non-zero delta for singleton");
   skip(type, depth + 1);
 }
 

@@ -11,8 +11,8 @@
 
 namespace flexi::transports::rpc::go {
 
-/// Where a field of a struct goes, by its name. A text is a view of the stream's bytes. What the peer leaves out stays as it was: gob
-/// sends no zero values. A name that is empty stands for a value that is no struct.
+/// Where a field of a struct goes, by its name. A text is a view of the stream's bytes. What the peer leaves out stays
+/// as it was: gob sends no zero values. A name that is empty stands for a value that is no struct.
 struct GobTarget {
   std::string_view name;
   std::variant<std::string_view*, std::uint64_t*, std::int64_t*, bool*, std::string*> to;
@@ -21,19 +21,19 @@ struct GobTarget {
 
 /// What one value is read into.
 struct GobShape {
-  std::string_view name;  ///< no other shape has it; errors say it
+  std::string_view name;                 ///< no other shape has it; errors say it
   std::span<const GobTarget> targets{};  ///< none: whatever it is, it is skipped
 };
 
-/// Reads gob values from a stream: any type that a Go program may send where a known one is wanted. What is not wanted is skipped whole.
-/// Source: package encoding/gob, "Encoding Details"
+/// Reads gob values from a stream: any type that a Go program may send where a known one is wanted. What is not wanted
+/// is skipped whole. Source: package encoding/gob, "Encoding Details"
 class GobReader {
  public:
   enum class Step {
-    value,       ///< read
-    mismatch,    ///< a value of another type than can be taken: skipped, and problem() says it in Go's words
-    need_more,   ///< ask again when more has come
-    malformed,   ///< the stream is beyond use; problem() says why
+    value,      ///< read
+    mismatch,   ///< a value of another type than can be taken: skipped, and problem() says it in Go's words
+    need_more,  ///< ask again when more has come
+    malformed,  ///< the stream is beyond use; problem() says why
   };
 
   /// @param max_bytes of one value, with what is defined for it

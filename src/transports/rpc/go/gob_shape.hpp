@@ -11,7 +11,9 @@ namespace flexi::transports::rpc::go {
 template <class Members, class Message, std::size_t... I>
 std::array<GobTarget, sizeof...(I)> targets_of(Message& message, std::index_sequence<I...>) {
   constexpr auto kMembers = Members::members();
-  return {GobTarget{kMembers[I].name, std::visit([&](auto at) -> decltype(GobTarget::to) { return &(message.*at); }, kMembers[I].at), kMembers[I].extra}...};
+  return {GobTarget{kMembers[I].name,
+                    std::visit([&](auto at) -> decltype(GobTarget::to) { return &(message.*at); }, kMembers[I].at),
+                    kMembers[I].extra}...};
 }
 
 /// Reads the next value into one of our messages.

@@ -11,15 +11,21 @@ namespace {
 
 using Step = GobReader::Step;
 
-/// type Strange struct{ Any interface{}; Data string; List []interface{}; When time.Time; Next *Strange; Neg int64; Name string } with all
-/// kinds of values within, some of types that are defined in the midst of them.
-const std::string kStrange = from_hex(
-    "547f03010107537472616e676501ff800001070103416e79011000010444617461010c0001044c69737401ff820001045768656e01ff840001044e65787401ff800001034e65670104000104"
-    "4e616d65010c0000001cff810201010e5b5d696e74657266616365207b7d01ff82000110000010ff830501010454696d6501ff8400000026ff80010149ff8503010105496e6e657201ff8600"
-    "01020101510104000103416e790110000000fe0115ff861d0106010144ff87030101044465657001ff8800010101015a010c00000009ff880501027a7a000001026431010403696e74040200"
-    "0206737472696e670c03000178000149ff863a010801024444ff890301010644656570657201ff8a00010501014d01ff8e0001014101ff9000010146010800010143010e00010142010a0000"
-    "0027ff8d040101166d61705b737472696e675d5b5d6d61696e2e4465657001ff8e00010c01ff8c00000dff8b020102ff8c0001ff88000017ff8f010101075b325d626f6f6c01ff9000010201"
-    "04000021ff8a1d0101016b0201016100000102010001fef83f010040010562797465730000010f010000000edce5e80000000005ffff0107026e6f0001fd0222df01026e3100");
+/// type Strange struct{ Any interface{}; Data string; List []interface{}; When time.Time; Next *Strange; Neg int64;
+/// Name string } with all kinds of values within, some of types that are defined in the midst of them.
+const std::string kStrange =
+    from_hex("547f03010107537472616e676501ff800001070103416e79011000010444617461010c0001044c69737401ff820001045768656e0"
+             "1ff840001044e65787401ff800001034e65670104000104"
+             "4e616d65010c0000001cff810201010e5b5d696e74657266616365207b7d01ff82000110000010ff830501010454696d6501ff840"
+             "0000026ff80010149ff8503010105496e6e657201ff8600"
+             "01020101510104000103416e790110000000fe0115ff861d0106010144ff87030101044465657001ff8800010101015a010c00000"
+             "009ff880501027a7a000001026431010403696e74040200"
+             "0206737472696e670c03000178000149ff863a010801024444ff890301010644656570657201ff8a00010501014d01ff8e0001014"
+             "101ff9000010146010800010143010e00010142010a0000"
+             "0027ff8d040101166d61705b737472696e675d5b5d6d61696e2e4465657001ff8e00010c01ff8c00000dff8b020102ff8c0001ff8"
+             "8000017ff8f010101075b325d626f6f6c01ff9000010201"
+             "04000021ff8a1d0101016b0201016100000102010001fef83f010040010562797465730000010f010000000edce5e80000000005f"
+             "fff0107026e6f0001fd0222df01026e3100");
 const std::string kStrangeAgain = from_hex("1fff80010149ff860e0106010144ff880501027a7a00000102643205026e3200");
 
 struct Read {
@@ -76,15 +82,18 @@ TEST(Gob, ExtraFieldsAreSkippedWholeAndOthersFoundInAnyOrder) {
 
 TEST(Gob, AnyValueCanBeSkipped) {
   GobReader reader(1 << 20);
-  reader.incoming().append(kStrange + kStrangeAgain + from_hex("0304000e") + from_hex("040c000174") + kRequest.substr(0, 3));
+  reader.incoming().append(kStrange + kStrangeAgain + from_hex("0304000e") + from_hex("040c000174") +
+                           kRequest.substr(0, 3));
   for (int i = 0; i < 4; ++i) ASSERT_EQ(reader.next({}), Step::value) << reader.problem();
   EXPECT_EQ(reader.next({}), Step::need_more);
 }
 
 TEST(Gob, AValueOfAnotherTypeIsToldInGosWordsAndSkipped) {
   const std::pair<const char*, const char*> cases[] = {
-      {"16ff91030102ff9200010101054c6576656c010400000005ff92010600", "gob: type mismatch: no fields matched compiling decoder for RPCPayload"},
-      {"1eff93030102ff9400010201044e616d65010400010444617461010c00000008ff94010601017800", "gob: wrong type (string) for received field .Name"},
+      {"16ff91030102ff9200010101054c6576656c010400000005ff92010600",
+       "gob: type mismatch: no fields matched compiling decoder for RPCPayload"},
+      {"1eff93030102ff9400010201044e616d65010400010444617461010c00000008ff94010601017800",
+       "gob: wrong type (string) for received field .Name"},
       {"0304000e", "gob: decoding into local type *RPCPayload, received remote type int"}};
   for (auto& [hex, words] : cases) {
     GobReader reader(1 << 20);
@@ -105,7 +114,8 @@ TEST(Gob, ATextAloneIsRead) {
 }
 
 TEST(Gob, WhatMakesNoSenseEndsTheStream) {
-  for (const char* hex : {"80", "ff80", "0000", "02ff80", "03ff8000", "0402", "047f030102", "050c00ff05", "0201", "010c", "030c0101"}) {
+  for (const char* hex :
+       {"80", "ff80", "0000", "02ff80", "03ff8000", "0402", "047f030102", "050c00ff05", "0201", "010c", "030c0101"}) {
     const auto read = read_payload(from_hex(hex) + std::string(300, '\0'));
     EXPECT_EQ(read.step, Step::malformed) << hex;
     EXPECT_NE(read.problem, "") << hex;
@@ -120,7 +130,8 @@ Step skip_values(GobReader& reader, int& count) {
   return step;
 }
 
-const std::pair<std::string, int> kStreamsAndValues[] = {{kRequestType + kRequest + kPayloadType + kPayload, 2}, {kStrange, 1}};
+const std::pair<std::string, int> kStreamsAndValues[] = {{kRequestType + kRequest + kPayloadType + kPayload, 2},
+                                                         {kStrange, 1}};
 
 TEST(Gob, EveryCutWaitsForTheRest) {
   for (const auto& [whole, values] : kStreamsAndValues)
@@ -176,19 +187,22 @@ TEST(Gob, LimitsHold) {
   std::string types;
   for (int i = 0; i < 10'000; ++i) types += empty_struct(1'000 + i);
   EXPECT_EQ(read_payload(types, {.max_types = 500}).problem, "gob: more than 500 types on one connection");
-  EXPECT_EQ(read_payload(types, {.max_types = 20'000, .max_type_bytes = 1'000}).problem, "gob: type definitions of more than 1000 bytes");
+  EXPECT_EQ(read_payload(types, {.max_types = 20'000, .max_type_bytes = 1'000}).problem,
+            "gob: type definitions of more than 1000 bytes");
 
   // type Strange struct{… Next *Strange …}, 300 deep.
   const auto deep = std::string(300, '\5') + std::string(301, '\0');
   const auto value = from_hex("ff80") + deep;
-  const auto bytes = kStrange.substr(0, 0x55 + 0x1d + 0x11) + from_hex("fe") + static_cast<char>(value.size() >> 8) + static_cast<char>(value.size()) + value;
+  const auto bytes = kStrange.substr(0, 0x55 + 0x1d + 0x11) + from_hex("fe") + static_cast<char>(value.size() >> 8) +
+                     static_cast<char>(value.size()) + value;
   EXPECT_EQ(read_payload(bytes).problem, "gob: values nested more than 200 deep");
   EXPECT_EQ(read_payload(bytes, {.max_nesting = 400}).step, Step::value);
 }
 
 TEST(Gob, AValueThatNeverEndsIsNotKept) {
   GobReader reader(10'000);
-  reader.incoming().append(from_hex("fed8f0") + std::string(9'000, 'x'));  // 10,000 bytes would do, 55,536 are said to come
+  // 10,000 bytes would do, 55,536 are said to come.
+  reader.incoming().append(from_hex("fed8f0") + std::string(9'000, 'x'));
   EXPECT_EQ(read_payload(reader).step, Step::malformed);
   EXPECT_TRUE(reader.too_large());
 }
@@ -258,7 +272,8 @@ TEST(Gob, AnEntryMayHaveMoreThanTheContractsTexts) {
   writer.write(out, Numbered{"three", "d", 3});
   GobReader reader(1 << 20);
   reader.incoming().append(out);
-  for (auto& expected : {core::LogEntry{"one", "d"}, core::LogEntry{"two", "d", "error"}, core::LogEntry{"three", "d"}}) {
+  for (auto& expected :
+       {core::LogEntry{"one", "d"}, core::LogEntry{"two", "d", "error"}, core::LogEntry{"three", "d"}}) {
     core::LogEntry entry;
     ASSERT_EQ(read_as<WholeLog>(reader, entry), Step::value) << reader.problem();
     EXPECT_EQ(entry, expected);

@@ -5,8 +5,10 @@ namespace flexi::transports::rpc::go {
 
 std::string GobTypes::add(std::int64_t id, GobType type, std::size_t bytes) {
   if (id < gob::kFirstUserType || types_.contains(id)) return "gob: duplicate type received";
-  if (order_.size() >= limits_.max_types) return "gob: more than " + std::to_string(limits_.max_types) + " types on one connection";
-  if (bytes_ + bytes > limits_.max_type_bytes) return "gob: type definitions of more than " + std::to_string(limits_.max_type_bytes) + " bytes";
+  if (order_.size() >= limits_.max_types)
+    return "gob: more than " + std::to_string(limits_.max_types) + " types on one connection";
+  if (bytes_ + bytes > limits_.max_type_bytes)
+    return "gob: type definitions of more than " + std::to_string(limits_.max_type_bytes) + " bytes";
   types_.emplace(id, std::move(type));
   order_.push_back({id, bytes});
   bytes_ += bytes;

@@ -11,7 +11,8 @@ namespace flexi::transports::rpc::go {
 
 /// The ids that gob's own types have in every stream. Source: package encoding/gob, "Encoding Details"
 namespace gob {
-inline constexpr std::int64_t kBool = 1, kInt = 2, kUint = 3, kFloat = 4, kBytes = 5, kString = 6, kComplex = 7, kInterface = 8;
+inline constexpr std::int64_t kBool = 1, kInt = 2, kUint = 3, kFloat = 4, kBytes = 5, kString = 6, kComplex = 7,
+                              kInterface = 8;
 inline constexpr std::int64_t kFirstUserType = 64;
 }  // namespace gob
 

@@ -46,7 +46,9 @@ class GobWriter {
     return kTypes[member];
   }
   void put_uint(std::uint64_t value);
-  void put_int(std::int64_t value) { put_uint(value < 0 ? ~static_cast<std::uint64_t>(value) << 1 | 1 : static_cast<std::uint64_t>(value) << 1); }
+  void put_int(std::int64_t value) {
+    put_uint(value < 0 ? ~static_cast<std::uint64_t>(value) << 1 | 1 : static_cast<std::uint64_t>(value) << 1);
+  }
   void put_text(std::string_view text);
   /// @return whether it is sent: a zero value is not
   bool field(std::int64_t delta, std::string_view text);

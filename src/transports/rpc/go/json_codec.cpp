@@ -13,7 +13,9 @@ namespace {
 /// `[{…}]` without the brackets: a method has one argument.
 std::string_view only_element(std::string_view array) {
   const auto begin = array.find('['), end = array.rfind(']');
-  return begin == std::string_view::npos || end == std::string_view::npos ? std::string_view() : array.substr(begin + 1, end - begin - 1);
+  return begin == std::string_view::npos || end == std::string_view::npos
+             ? std::string_view()
+             : array.substr(begin + 1, end - begin - 1);
 }
 
 /// Source: package net/rpc/jsonrpc, server.go
@@ -48,7 +50,8 @@ class JsonCodec final : public ServerCodec {
     runtime::JsonWriter result;
     result.begin_object();
     for (auto& member : ActionReply::members())
-      if (member.name != "Extra" || !reply.extra.empty()) std::visit([&](auto at) { result.field(member.name, reply.*at); }, member.at);
+      if (member.name != "Extra" || !reply.extra.empty())
+        std::visit([&](auto at) { result.field(member.name, reply.*at); }, member.at);
     write(out, head, result.end_object().take(), "null");
   }
   void refuse(std::string& out, const CallHead& head, std::string_view message, const FailureBody&) override {
@@ -89,12 +92,14 @@ class JsonCodec final : public ServerCodec {
       std::visit([&](auto at) { read_member(object, name, message.*at, problem); }, member.at);
     }
   }
-  void read_member(const runtime::JsonObject& object, const std::string& name, std::string_view& to, std::string& problem) {
+  void read_member(const runtime::JsonObject& object, const std::string& name, std::string_view& to,
+                   std::string& problem) {
     auto text = object.string(name);
     if (!text) problem = text.error().message;
     else if (text.value()) to = texts_.emplace_back(std::move(*text.value()));
   }
-  static void read_member(const runtime::JsonObject& object, const std::string& name, std::string& to, std::string& problem) {
+  static void read_member(const runtime::JsonObject& object, const std::string& name, std::string& to,
+                          std::string& problem) {
     auto text = object.string(name);
     if (!text) problem = text.error().message;
     else to = std::move(text.value()).value_or("");
@@ -104,15 +109,23 @@ class JsonCodec final : public ServerCodec {
     if (!flag) problem = flag.error().message;
     else to = flag.value().value_or(false);
   }
-  static void read_member(const runtime::JsonObject& object, const std::string& name, std::int64_t& to, std::string& problem) {
+  static void read_member(const runtime::JsonObject& object, const std::string& name, std::int64_t& to,
+                          std::string& problem) {
     const auto number = object.integer(name);
     if (!number) problem = number.error().message;
     else to = number.value().value_or(0);
   }
-  static void read_member(const runtime::JsonObject&, const std::string&, std::uint64_t&, std::string&) {}  // only headers have such
+  static void read_member(const runtime::JsonObject&, const std::string&, std::uint64_t&, std::string&) {
+  }  // only headers have such
 
   static void write(std::string& out, const CallHead& head, std::string_view result, std::string_view error) {
-    out.append(R"({"id":)").append(head.id).append(R"(,"result":)").append(result).append(R"(,"error":)").append(error).append("}\n");
+    out.append(R"({"id":)")
+        .append(head.id)
+        .append(R"(,"result":)")
+        .append(result)
+        .append(R"(,"error":)")
+        .append(error)
+        .append("}\n");
   }
 
   const std::size_t max_bytes_;
@@ -124,6 +137,8 @@ class JsonCodec final : public ServerCodec {
 
 }  // namespace
 
-std::unique_ptr<ServerCodec> make_json_codec(std::size_t max_bytes, MethodLookup lookup) { return std::make_unique<JsonCodec>(max_bytes, std::move(lookup)); }
+std::unique_ptr<ServerCodec> make_json_codec(std::size_t max_bytes, MethodLookup lookup) {
+  return std::make_unique<JsonCodec>(max_bytes, std::move(lookup));
+}
 
 }  // namespace flexi::transports::rpc::go

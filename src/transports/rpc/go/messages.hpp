@@ -10,16 +10,18 @@
 
 #include "core/request.hpp"
 
-// What goes over a connection of Go's net/rpc. Texts are views of what is read or written. Fields are matched by name, and a side that
-// does not know one skips it: so ours may have more than Go's programs ask for.
-// Source: package net/rpc, server.go and client.go
+// What goes over a connection of Go's net/rpc. Texts are views of what is read or written. Fields are matched by name,
+// and a side that does not know one skips it: so ours may have more than Go's programs ask for. Source: package
+// net/rpc, server.go and client.go
 
 namespace flexi::transports::rpc::go {
 
 template <class Message>
 struct Member {
   std::string_view name;
-  std::variant<std::string_view Message::*, std::uint64_t Message::*, std::int64_t Message::*, bool Message::*, std::string Message::*> at;
+  std::variant<std::string_view Message::*, std::uint64_t Message::*, std::int64_t Message::*, bool Message::*,
+               std::string Message::*>
+      at;
   bool extra = false;  ///< where a peer's struct has something else under this name, it is another field
 };
 
@@ -29,7 +31,9 @@ struct RequestHeader {
 
   static constexpr std::int64_t kId = 64;
   static constexpr std::string_view kName = "Request";
-  static constexpr std::array<Member<RequestHeader>, 2> members() { return {{{"ServiceMethod", &RequestHeader::method}, {"Seq", &RequestHeader::seq}}}; }
+  static constexpr std::array<Member<RequestHeader>, 2> members() {
+    return {{{"ServiceMethod", &RequestHeader::method}, {"Seq", &RequestHeader::seq}}};
+  }
 };
 
 struct ResponseHeader {
@@ -40,7 +44,8 @@ struct ResponseHeader {
   static constexpr std::int64_t kId = 65;
   static constexpr std::string_view kName = "Response";
   static constexpr std::array<Member<ResponseHeader>, 3> members() {
-    return {{{"ServiceMethod", &ResponseHeader::method}, {"Seq", &ResponseHeader::seq}, {"Error", &ResponseHeader::error}}};
+    return {
+        {{"ServiceMethod", &ResponseHeader::method}, {"Seq", &ResponseHeader::seq}, {"Error", &ResponseHeader::error}}};
   }
 };
 
@@ -141,8 +146,11 @@ struct FailureBody {
   static constexpr std::string_view kName = "Failure";
   static constexpr std::array<Member<FailureBody>, 5> members() {
     using F = FailureBody;
-    return {
-        {{"Kind", &F::kind}, {"RetryAfterMs", &F::retry_after_ms}, {"SentMaybe", &F::sent_maybe}, {"GoingAway", &F::going_away}, {"Declined", &F::declined}}};
+    return {{{"Kind", &F::kind},
+             {"RetryAfterMs", &F::retry_after_ms},
+             {"SentMaybe", &F::sent_maybe},
+             {"GoingAway", &F::going_away},
+             {"Declined", &F::declined}}};
   }
 };
 

@@ -63,7 +63,8 @@ Claims claims_of(const ActionCall& call) {
   return claims;
 }
 
-core::Result<Plan> plan_action_call(const Registry& registry, const Exported& actions, const ActionCall& call, const CallRules& rules) {
+core::Result<Plan> plan_action_call(const Registry& registry, const Exported& actions, const ActionCall& call,
+                                    const CallRules& rules) {
   // Who names a way wants the broker to go it.
   const auto* broker = call.via.empty() ? nullptr : registry.find("Broker");
   return plan_action(broker ? *broker : actions, call.action, call.payload, claims_of(call), rules);
@@ -80,7 +81,8 @@ Takes takes_of(const Registry& registry, std::string_view method) {
 core::Result<Plan> plan_of(const Registry& registry, ClientCall& call, const CallRules& rules) {
   if (call.takes == Takes::nothing) return unknown_method(registry, call.head.method);
   if (!call.problem.empty()) return core::invalid_argument(call.problem);
-  if (call.takes == Takes::log) return plan_log(*find_logger(registry), std::move(call.log), Claims{.names = kNames}, rules);
+  if (call.takes == Takes::log)
+    return plan_log(*find_logger(registry), std::move(call.log), Claims{.names = kNames}, rules);
   return plan_action_call(registry, *find_actions(registry, split(call.head.method).service), call.action, rules);
 }
 

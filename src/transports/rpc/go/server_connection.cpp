@@ -21,7 +21,8 @@ constexpr std::size_t kGoEnvelopeBytes = 64 * 1024;  // of a call beside its pay
 std::unique_ptr<ServerCodec> make_codec(Protocol protocol, const RpcServerOptions& options, const Registry& registry) {
   const auto max_bytes = static_cast<std::size_t>(options.max_payload_bytes) + kGoEnvelopeBytes;
   MethodLookup lookup = [&registry](std::string_view method) { return takes_of(registry, method); };
-  return protocol == Protocol::json ? make_json_codec(max_bytes, std::move(lookup)) : make_gob_codec(max_bytes, std::move(lookup));
+  return protocol == Protocol::json ? make_json_codec(max_bytes, std::move(lookup))
+                                    : make_gob_codec(max_bytes, std::move(lookup));
 }
 
 }  // namespace
@@ -37,10 +38,13 @@ struct GoServerConnection::Call {
   std::list<std::shared_ptr<Call>>::iterator where{};
 };
 
-GoServerConnection::GoServerConnection(ServerShard& shard, runtime::net::Stream stream, Protocol protocol, const std::string& head, From from, std::string client)
-    : shard_(shard), options_(shard.shared().options), client_(std::move(client)), rules_{shard.shared().house, from, client_, options_.max_payload_bytes},
+GoServerConnection::GoServerConnection(ServerShard& shard, runtime::net::Stream stream, Protocol protocol,
+                                       const std::string& head, From from, std::string client)
+    : shard_(shard), options_(shard.shared().options), client_(std::move(client)),
+      rules_{shard.shared().house, from, client_, options_.max_payload_bytes},
       codec_(make_codec(protocol, options_, shard.shared().registry)), stream_(shard.scope(), std::move(stream)),
-      changed_(shard.executor(), asio::steady_timer::time_point::max()), heard_at_(Clock::now()), message_since_(heard_at_) {
+      changed_(shard.executor(), asio::steady_timer::time_point::max()), heard_at_(Clock::now()),
+      message_since_(heard_at_) {
   codec_->incoming().append(head);
 }
 
@@ -87,7 +91,8 @@ void GoServerConnection::work() {
       continue;
     }
     if (step == ServerCodec::Step::malformed && !stream_.broken()) {
-      shard_.shared().log.debug("closing a Go client's connection after an error", {{"client", client_}, {"error", call.problem}});
+      shard_.shared().log.debug("closing a Go client's connection after an error",
+                                {{"client", client_}, {"error", call.problem}});
       if (!call.head.method.empty()) refuse(call.head, core::invalid_argument(call.problem));
       codec_->incoming().drop(codec_->incoming().size());
       stream_.end();
@@ -126,7 +131,8 @@ void GoServerConnection::begin(ClientCall& client_call) {
   shard_.calls().run([&](asio::cancellation_signal& signal) { return run_call(shared_from_this(), call, &signal); });
 }
 
-asio::awaitable<void> GoServerConnection::run_call(std::shared_ptr<GoServerConnection> self, std::shared_ptr<Call> call, asio::cancellation_signal* signal) {
+asio::awaitable<void> GoServerConnection::run_call(std::shared_ptr<GoServerConnection> self, std::shared_ptr<Call> call,
+                                                   asio::cancellation_signal* signal) {
   co_await asio::this_coro::throw_if_cancelled(false);
   call->signal = signal;
   std::optional<core::Result<core::Reply>> result;
@@ -137,8 +143,9 @@ asio::awaitable<void> GoServerConnection::run_call(std::shared_ptr<GoServerConne
   }
   call->signal = nullptr;
   if (call->cancelled != Cancelled::no && !*result) {
-    auto error =
-        call->cancelled == Cancelled::stopping ? core::unavailable("the server is stopping") : core::deadline_exceeded("the request was not answered in time");
+    auto error = call->cancelled == Cancelled::stopping
+                     ? core::unavailable("the server is stopping")
+                     : core::deadline_exceeded("the request was not answered in time");
     error.sent = core::Sent::maybe;
     error.way = std::move(result->error().way);
     result.emplace(std::move(error));
@@ -150,16 +157,21 @@ asio::awaitable<void> GoServerConnection::run_call(std::shared_ptr<GoServerConne
 }
 
 void GoServerConnection::finish(const Call& call, core::Result<core::Reply>& result) {
-  if (result && result.value().events) result = core::unimplemented("Go's RPC does not support streaming: use GET /logs/tail or gRPC");
-  if (!result) log_failure(shard_.shared().log, {call.action, call.id, call.plan.context.trace, call.plan.own_call}, result.error());
+  if (result && result.value().events)
+    result = core::unimplemented("Go's RPC does not support streaming: use GET /logs/tail or gRPC");
+  if (!result)
+    log_failure(shard_.shared().log, {call.action, call.id, call.plan.context.trace, call.plan.own_call},
+                result.error());
   if (!result && call.plan.object == ObjectType::broker && result.error().kind == core::ErrorKind::unimplemented)
-    result.error().kind = core::ErrorKind::invalid_argument;  // the contract's: an unknown action is the caller's mistake there
+    result.error().kind =
+        core::ErrorKind::invalid_argument;  // the contract's: an unknown action is the caller's mistake there
   shard_.count(result.has_value());
   if (stream_.broken()) return;
   if (!result) return refuse(call.head, result.error());
   const auto& reply = result.value();
   // The contract's words for an entry that came by RPC; a broker that was told the way says how it went.
-  const bool stored_here = call.action == core::actions::kLog && (call.takes == Takes::log || call.plan.object != ObjectType::broker);
+  const bool stored_here =
+      call.action == core::actions::kLog && (call.takes == Takes::log || call.plan.object != ObjectType::broker);
   const auto words = stored_here ? "Processed payload via RPC:" + call.plan.log_name : reply.message;
   if (call.takes == Takes::log) codec_->answer(stream_.output(), call.head, words);
   else
@@ -179,8 +191,11 @@ void GoServerConnection::finish(const Call& call, core::Result<core::Reply>& res
 void GoServerConnection::refuse(const CallHead& head, const core::Error& error) {
   const auto retry_after = error.retry_after.value_or(std::chrono::milliseconds(0)).count();
   const bool going_away = shard_.draining() && error.kind == core::ErrorKind::unavailable;
-  const auto words = error.message.empty() ? core::to_string(error.kind) : std::string_view(error.message);  // without words it would be no error
-  codec_->refuse(stream_.output(), head, words, {core::to_string(error.kind), retry_after, error.sent == core::Sent::maybe, going_away, error.declined});
+  // Without words it would be no error.
+  const auto words = error.message.empty() ? core::to_string(error.kind) : std::string_view(error.message);
+  codec_->refuse(stream_.output(), head, words,
+                 {core::to_string(error.kind), retry_after, error.sent == core::Sent::maybe, going_away,
+                  error.declined});
   flush_soon();
 }
 
@@ -209,7 +224,8 @@ void GoServerConnection::tick(Clock::time_point now) {
     const auto call = *it++;
     if (!call->signal) continue;
     if (call->cancelled == Cancelled::no && stop) call->cancelled = Cancelled::stopping;
-    else if (call->cancelled == Cancelled::no && now >= call->plan.context.deadline) call->cancelled = Cancelled::deadline;
+    else if (call->cancelled == Cancelled::no && now >= call->plan.context.deadline)
+      call->cancelled = Cancelled::deadline;
     // At every tick again: a handler between two waits does not notice the first.
     if (call->cancelled != Cancelled::no) call->signal->emit(asio::cancellation_type::terminal);
   }

@@ -13,11 +13,13 @@
 
 namespace flexi::transports::rpc::go {
 
-/// One connection of Go's net/rpc or jsonrpc, and the calls that run for it. As Go's own server it answers in the order in which calls end,
-/// and a client that has left does not end what it asked for.
-class GoServerConnection final : public runtime::net::Connection, public std::enable_shared_from_this<GoServerConnection> {
+/// One connection of Go's net/rpc or jsonrpc, and the calls that run for it. As Go's own server it answers in the order
+/// in which calls end, and a client that has left does not end what it asked for.
+class GoServerConnection final : public runtime::net::Connection,
+                                 public std::enable_shared_from_this<GoServerConnection> {
  public:
-  GoServerConnection(ServerShard& shard, runtime::net::Stream stream, Protocol protocol, const std::string& head, From from, std::string client);
+  GoServerConnection(ServerShard& shard, runtime::net::Stream stream, Protocol protocol, const std::string& head,
+                     From from, std::string client);
   ~GoServerConnection() override;
 
   boost::asio::awaitable<void> run() override;
@@ -31,7 +33,8 @@ class GoServerConnection final : public runtime::net::Connection, public std::en
   void work();
   void begin(ClientCall& call);
   std::optional<core::Error> refusal() const;
-  static boost::asio::awaitable<void> run_call(std::shared_ptr<GoServerConnection> self, std::shared_ptr<Call> call, boost::asio::cancellation_signal* signal);
+  static boost::asio::awaitable<void> run_call(std::shared_ptr<GoServerConnection> self, std::shared_ptr<Call> call,
+                                               boost::asio::cancellation_signal* signal);
   void finish(const Call& call, core::Result<core::Reply>& result);
   void refuse(const CallHead& head, const core::Error& error);
   void flush_soon();

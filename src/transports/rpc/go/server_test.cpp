@@ -11,7 +11,8 @@ namespace {
 using testing::EndsWith;
 using testing::HasSubstr;
 
-constexpr std::string_view kJsonCall = R"({"method":"RPCServer.LogInfo","params":[{"Name":"log","Data":"event"}],"id":0})";
+constexpr std::string_view kJsonCall =
+    R"({"method":"RPCServer.LogInfo","params":[{"Name":"log","Data":"event"}],"id":0})";
 constexpr std::string_view kJsonAnswer =
     R"({"id":0,"result":"Processed payload via RPC:log","error":null})"
     "\n";
@@ -66,13 +67,15 @@ TEST(FirstBytes, TellTheProtocolsApart) {
       {from_hex("30ff"), Protocol::unknown},
       {from_hex("30ff81"), Protocol::unknown},
       {std::string(64, '\xff'), Protocol::capnp}};
-  for (auto& [head, protocol] : cases) EXPECT_EQ(static_cast<int>(protocol_of(head)), static_cast<int>(protocol)) << to_hex(head);
+  for (auto& [head, protocol] : cases)
+    EXPECT_EQ(static_cast<int>(protocol_of(head)), static_cast<int>(protocol)) << to_hex(head);
 }
 
 TEST_F(GoServer, AnswersAsGoDoesToTheByte) {
   serve();
   const auto answer = answer_to(kFirstCall, "RPC:log");
-  EXPECT_EQ(to_hex(answer), "3aff8103010108526573706f6e736501ff82000103010d536572766963654d6574686f64010c00010353657101060001054572726f72010c000000"
+  EXPECT_EQ(to_hex(answer), "3aff8103010108526573706f6e736501ff82000103010d536572766963654d6574686f64010c00010353657101"
+                            "060001054572726f72010c000000"
                             "16ff8201115250435365727665722e4c6f67496e666f00"
                             "200c001d" +
                                 to_hex("Processed payload via RPC:log"));
@@ -83,10 +86,11 @@ TEST_F(GoServer, AnswersAsGoDoesToTheByte) {
 
 TEST_F(GoServer, SpeaksEachProtocolAByteAtATime) {
   serve();
-  const std::pair<std::string, std::string> cases[] = {{kFirstCall + kNextCall, "RPC:log2"},
-                                                       {std::string(kJsonCall), std::string(kJsonAnswer)},
-                                                       {"CONNECT /_goRPC_ HTTP/1.0\n\n" + kFirstCall, "RPC:log"},
-                                                       {"CONNECT /_goRPC_ HTTP/1.0\r\nHost: x\r\n\r\n" + kFirstCall, "RPC:log"}};
+  const std::pair<std::string, std::string> cases[] = {
+      {kFirstCall + kNextCall, "RPC:log2"},
+      {std::string(kJsonCall), std::string(kJsonAnswer)},
+      {"CONNECT /_goRPC_ HTTP/1.0\n\n" + kFirstCall, "RPC:log"},
+      {"CONNECT /_goRPC_ HTTP/1.0\r\nHost: x\r\n\r\n" + kFirstCall, "RPC:log"}};
   for (auto& [bytes, wanted] : cases) {
     RawPeer peer(port);
     for (const char byte : bytes) peer.send({&byte, 1});
@@ -108,14 +112,19 @@ TEST_F(GoServer, AnActionAndWhatIsWrongAreToldInJson) {
        R"({"id":"a","result":{"Message":"Processed payload via RPC:n","Data":"\"d\"","Id":"key-1","Way":"mirror","Duplicate":false,"Next":"","LoginToken":"","Remarks":""},"error":null})"},
       {R"({"method":"RPCServer.LogInfo","params":[{"name":"small","data":"letters"}]})",
        R"({"id":null,"result":"Processed payload via RPC:small","error":null})"},
-      {R"({"method":"Nope.X","params":[{}],"id":1})", R"({"id":1,"result":null,"error":"rpc: can't find service Nope.X"})"},
-      {R"({"method":"RPCServer.X","params":[{}],"id":2})", R"({"id":2,"result":null,"error":"rpc: can't find method RPCServer.X"})"},
-      {R"({"method":"nodot","params":[{}],"id":3})", R"({"id":3,"result":null,"error":"rpc: service/method request ill-formed: nodot"})"},
-      {R"({"method":"RPCServer.LogInfo","params":["text"],"id":4})", R"({"id":4,"result":null,"error":"params must be an array of one JSON object"})"},
+      {R"({"method":"Nope.X","params":[{}],"id":1})",
+       R"({"id":1,"result":null,"error":"rpc: can't find service Nope.X"})"},
+      {R"({"method":"RPCServer.X","params":[{}],"id":2})",
+       R"({"id":2,"result":null,"error":"rpc: can't find method RPCServer.X"})"},
+      {R"({"method":"nodot","params":[{}],"id":3})",
+       R"({"id":3,"result":null,"error":"rpc: service/method request ill-formed: nodot"})"},
+      {R"({"method":"RPCServer.LogInfo","params":["text"],"id":4})",
+       R"({"id":4,"result":null,"error":"params must be an array of one JSON object"})"},
       {R"({"method":"Actions.Call","params":[{"Action":"log","Payload":"{\"name\":\"n\",\"data\":\"d\"}","Ack":"perhaps"}],"id":5})",
        "Ack must be accepted or stored"},
       {R"({"method":"Actions.Call","params":[{"Action":"logs.tail"}],"id":6})", "does not support streaming"},
-      {R"({"method":"Actions.Call","params":[{"Action":"unknown","Via":"auto"}],"id":7})", R"({"id":7,"result":null,"error":"unknown action"})"}};
+      {R"({"method":"Actions.Call","params":[{"Action":"unknown","Via":"auto"}],"id":7})",
+       R"({"id":7,"result":null,"error":"unknown action"})"}};
   RawPeer peer(port);  // one connection: it stays usable
   for (auto& [call, answer] : cases) {
     peer.send(call);
@@ -132,7 +141,8 @@ TEST_F(GoServer, WhatNeverEndsHasAnEnd) {
   EXPECT_EQ(answer_to(kFirstCall.substr(0, kFirstCall.size() - 3), ""), "[closed]") << "half a call";
   EXPECT_EQ(answer_to(kRequestType + kRequest, ""), "[closed]") << "no arguments";
   EXPECT_THAT(answer_to(kFirstCall, ""), EndsWith("via RPC:log[closed]")) << "idle";
-  EXPECT_THAT(answer_to(kRequestType + kRequest + from_hex("fc40000000ff81"), ""), HasSubstr("gob: a message of more than 165536 bytes"))
+  EXPECT_THAT(answer_to(kRequestType + kRequest + from_hex("fc40000000ff81"), ""),
+              HasSubstr("gob: a message of more than 165536 bytes"))
       << "a definition of 1 GB";
   EXPECT_EQ(answer_to("CONNECT " + std::string(20'000, 'x'), ""), "[closed]");
   EXPECT_EQ(answer_to("CONNECT /", ""), "[closed]");
@@ -147,7 +157,8 @@ TEST_F(GoServer, SilentConnectionsGiveWayToOthers) {
   wait_until([&] { return connections() == 4; });
   std::string answer;
   const auto give_up = std::chrono::steady_clock::now() + 20s;
-  while (!answer.ends_with("RPC:log") && std::chrono::steady_clock::now() < give_up) answer = answer_to(kFirstCall, "RPC:log");
+  while (!answer.ends_with("RPC:log") && std::chrono::steady_clock::now() < give_up)
+    answer = answer_to(kFirstCall, "RPC:log");
   EXPECT_THAT(answer, EndsWith("RPC:log"));
 }
 
@@ -166,7 +177,8 @@ TEST_F(GoServer, MoreCallsThanMayRunAtOnceWaitForTheirTurn) {
   serve();
   RawPeer peer(port);
   std::string waits;
-  for (int i = 0; i < 5; ++i) waits += R"({"method":"Actions.Call","params":[{"Action":"wait"}],"id":)" + std::to_string(i) + "}";
+  for (int i = 0; i < 5; ++i)
+    waits += R"({"method":"Actions.Call","params":[{"Action":"wait"}],"id":)" + std::to_string(i) + "}";
   peer.send(waits);
   wait_until([&] { return mirror.waiting == 2; });
   expect_well();

@@ -19,7 +19,8 @@ constexpr std::chrono::seconds kStreamFinishTime{1};
 }  // namespace
 
 Stream::Stream(runtime::TaskScope& scope, runtime::net::Stream stream)
-    : scope_(scope), stream_(std::move(stream)), idle_(scope.executor(), asio::steady_timer::time_point::max()), last_read_(Clock::now()) {
+    : scope_(scope), stream_(std::move(stream)), idle_(scope.executor(), asio::steady_timer::time_point::max()),
+      last_read_(Clock::now()) {
   notice_a_vanished_peer(stream_.socket());
 }
 

@@ -13,8 +13,8 @@
 
 namespace flexi::transports::rpc::go {
 
-/// A socket whose owner reads when it likes, and whose output is collected and written at once, without waiting where the peer takes it.
-/// Lifetime/threads: the shard's thread; `scope` runs the writer; ends after finish() has returned
+/// A socket whose owner reads when it likes, and whose output is collected and written at once, without waiting where
+/// the peer takes it. Lifetime/threads: the shard's thread; `scope` runs the writer; ends after finish() has returned
 class Stream {
  public:
   using Clock = std::chrono::steady_clock;

@@ -13,7 +13,8 @@ namespace {
 
 class BinaryJsonPrinter {
  public:
-  BinaryJsonPrinter(std::string& out, std::size_t stored_size) : out_(out), max_size_(out.size() + kMaxGrowth * stored_size) {}
+  BinaryJsonPrinter(std::string& out, std::size_t stored_size)
+      : out_(out), max_size_(out.size() + kMaxGrowth * stored_size) {}
 
   bool print(std::uint64_t type, WireReader in, int depth) {
     if (depth > kMaxDepth || out_.size() > max_size_) return false;
@@ -51,7 +52,22 @@ class BinaryJsonPrinter {
   }
 
  private:
-  enum Type { small_object, large_object, small_array, large_array, literal, int16, uint16, int32, uint32, int64, uint64, real, string, opaque = 15 };
+  enum Type {
+    small_object,
+    large_object,
+    small_array,
+    large_array,
+    literal,
+    int16,
+    uint16,
+    int32,
+    uint32,
+    int64,
+    uint64,
+    real,
+    string,
+    opaque = 15
+  };
   static constexpr int kMaxDepth = 128;
   /// Only damaged offsets, which share a value, can exceed it.
   static constexpr std::size_t kMaxGrowth = 8;
@@ -75,7 +91,8 @@ class BinaryJsonPrinter {
       }
       const auto element = entries.little(1);
       const bool is_inline = element >= literal && element <= (is_large ? uint32 : uint16);
-      if (!print(element, is_inline ? WireReader(entries.bytes(width)) : at(entries.little(width)), depth + 1)) return false;
+      if (!print(element, is_inline ? WireReader(entries.bytes(width)) : at(entries.little(width)), depth + 1))
+        return false;
     }
     out_ += is_object ? '}' : ']';
     return !entries.failed();
@@ -91,7 +108,11 @@ class BinaryJsonPrinter {
     std::string text;
     if (sql_type == timestamp || (sql_type >= date && sql_type <= datetime)) {
       using Logged = LoggedColumn::Type;
-      append_packed_time(text, in.little_signed(8), sql_type == date ? Logged::date : sql_type == time ? Logged::time : Logged::datetime, 6);
+      append_packed_time(text, in.little_signed(8),
+                         sql_type == date   ? Logged::date
+                         : sql_type == time ? Logged::time
+                                            : Logged::datetime,
+                         6);
     } else if (sql_type == var_string) {
       text = in.rest();
     } else {
@@ -127,7 +148,8 @@ bool append_binary_json(std::string& out, std::string_view stored) {
     out += "null";
     return true;
   }
-  return BinaryJsonPrinter(out, stored.size()).print(static_cast<unsigned char>(stored.front()), WireReader(stored.substr(1)), 0);
+  return BinaryJsonPrinter(out, stored.size())
+      .print(static_cast<unsigned char>(stored.front()), WireReader(stored.substr(1)), 0);
 }
 
 }  // namespace flexi::connectors::mysql::binlog

@@ -48,15 +48,22 @@ enum EventType : std::uint8_t {
   compressed_delete_rows = 168,
 };
 
-/// A stop, the variables and files of statements, annotations, lists of GTIDs, group membership, checkpoints and encryption.
-constexpr std::array<std::uint8_t, 16> kEventsWithoutChanges{3, 5, 9, 11, 13, 14, 17, 28, 29, 35, 36, 37, 160, 161, 163, 164};
+/// A stop, the variables and files of statements, annotations, lists of GTIDs, group membership, checkpoints and
+/// encryption.
+constexpr std::array<std::uint8_t, 16> kEventsWithoutChanges{3,  5,  9,  11, 13,  14,  17,  28,
+                                                             29, 35, 36, 37, 160, 161, 163, 164};
 
 struct EventHeader {
   std::uint64_t seconds, type, server, size, end_offset, flags;
 
   static EventHeader of(std::string_view event) {
     WireReader in(event);
-    return {.seconds = in.little(4), .type = in.little(1), .server = in.little(4), .size = in.little(4), .end_offset = in.little(4), .flags = in.little(2)};
+    return {.seconds = in.little(4),
+            .type = in.little(1),
+            .server = in.little(4),
+            .size = in.little(4),
+            .end_offset = in.little(4),
+            .flags = in.little(2)};
   }
 };
 
@@ -81,7 +88,8 @@ Event read_tagged_gtid(WireReader& in) {
   enum Field { uuid = 1, number = 2, tag = 3, immediate_time = 6, original_time = 7 };
   Event event{.is_standalone = true};
   for (int i = 0; i < 3; ++i) read_variable_integer(in);  // version, size, last required field
-  for (auto field = read_variable_integer(in); field <= original_time && !in.failed(); field = read_variable_integer(in)) {
+  for (auto field = read_variable_integer(in); field <= original_time && !in.failed();
+       field = read_variable_integer(in)) {
     if (field == uuid) {
       std::string bytes;
       while (bytes.size() < 16) bytes += static_cast<char>(read_variable_integer(in));
@@ -133,13 +141,18 @@ Result<void> EventDecoder::decode(std::string_view bytes) {
   const auto header = EventHeader::of(bytes);
   if (bytes.size() < kHeaderBytes || header.size != bytes.size()) return damaged("event size");
   if (header.type == format_description) has_checksums_ = bytes[bytes.size() - kChecksumBytes - 1] == 1;
-  if (header.type == format_description || header.type == rotate || header.type == heartbeat || header.type == heartbeat_v2) return core::ok();
+  if (header.type == format_description || header.type == rotate || header.type == heartbeat ||
+      header.type == heartbeat_v2)
+    return core::ok();
   if (has_checksums_) {
     const auto checksum = WireReader(bytes.substr(bytes.size() - kChecksumBytes)).little(kChecksumBytes);
     bytes.remove_suffix(kChecksumBytes);
-    if (bytes.size() < kHeaderBytes || crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()) != checksum) return damaged("checksum");
+    if (bytes.size() < kHeaderBytes ||
+        crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()) != checksum)
+      return damaged("checksum");
   }
-  return header.type == transaction_payload ? decode_compressed_transaction(WireReader(bytes.substr(kHeaderBytes))) : decode_plain(bytes);
+  return header.type == transaction_payload ? decode_compressed_transaction(WireReader(bytes.substr(kHeaderBytes)))
+                                            : decode_plain(bytes);
 }
 
 Result<void> EventDecoder::decode_plain(std::string_view bytes) {
@@ -147,12 +160,16 @@ Result<void> EventDecoder::decode_plain(std::string_view bytes) {
   constexpr unsigned kIsIgnorable = 0x80;
   const auto header = EventHeader::of(bytes);
   WireReader in(bytes.substr(kHeaderBytes));
-  const auto emit = [&](const Event& event) { return in.failed() ? damaged("event of type " + std::to_string(header.type)) : handle_(event); };
+  const auto emit = [&](const Event& event) {
+    return in.failed() ? damaged("event of type " + std::to_string(header.type)) : handle_(event);
+  };
   switch (header.type) {
     case mysql_gtid: return emit(read_mysql_gtid(in));
     case tagged_gtid: return emit(read_tagged_gtid(in));
     case mariadb_gtid: return emit(read_mariadb_gtid(in, header));
-    case anonymous_gtid: return core::invalid_argument("the binary log has a transaction without a GTID: set gtid_mode=ON, and reset the source");
+    case anonymous_gtid:
+      return core::invalid_argument(
+          "the binary log has a transaction without a GTID: set gtid_mode=ON, and reset the source");
     case xid: return emit({.kind = Kind::commit});
     case xa_prepare: return emit({.kind = in.little(1) != 0 ? Kind::commit : Kind::xa_prepare, .body = read_xa_id(in)});
     case incident: return emit({.kind = Kind::incident});
@@ -172,8 +189,10 @@ Result<void> EventDecoder::decode_plain(std::string_view bytes) {
     case compressed_delete_rows: return decode_rows(in, header.type, Kind::remove);
     default: break;
   }
-  if ((header.flags & kIsIgnorable) != 0 || std::ranges::count(kEventsWithoutChanges, header.type) > 0) return core::ok();
-  return core::invalid_argument("the binary log has an event of type " + std::to_string(header.type) + ", which this release cannot read");
+  if ((header.flags & kIsIgnorable) != 0 || std::ranges::count(kEventsWithoutChanges, header.type) > 0)
+    return core::ok();
+  return core::invalid_argument("the binary log has an event of type " + std::to_string(header.type) +
+                                ", which this release cannot read");
 }
 
 Result<void> EventDecoder::decode_statement(WireReader in, std::uint64_t type) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The events of binary log format 4, reduced to what a change source needs. libmariadb's own decoder misreads several types.
+// The events of binary log format 4, reduced to what a change source needs. libmariadb's own decoder misreads several
+// types.
 //
 // Invariant: an unknown event is an error, unless the server marks it as ignorable.
 

@@ -36,7 +36,9 @@ std::string uuid_text(std::string_view bytes) {
   return text;
 }
 
-std::string Gtid::str() const { return source + (is_domain(source) ? "-" + std::to_string(server) + "-" : ":") + std::to_string(number); }
+std::string Gtid::str() const {
+  return source + (is_domain(source) ? "-" + std::to_string(server) + "-" : ":") + std::to_string(number);
+}
 
 std::optional<GtidSet> GtidSet::parse(std::string_view text) {
   GtidSet set;
@@ -44,7 +46,8 @@ std::optional<GtidSet> GtidSet::parse(std::string_view text) {
     auto entry = take_until(text, ',');
     if (entry.starts_with('\n')) entry.remove_prefix(1);
     if (entry.find(':') != kUuidLength) {
-      const auto domain = whole_number(take_until(entry, '-')), server = whole_number(take_until(entry, '-')), number = whole_number(entry);
+      const auto domain = whole_number(take_until(entry, '-')), server = whole_number(take_until(entry, '-')),
+                 number = whole_number(entry);
       if (!domain || !server || !number) return std::nullopt;
       set.add({.source = std::to_string(*domain), .number = *number, .server = *server});
       continue;
@@ -66,7 +69,8 @@ std::string GtidSet::str() const {
   for (const auto& [name, source] : sources_) {
     text.append(text.empty() ? "" : ",").append(name);
     for (const auto [first, last] : source.intervals)
-      text += (is_domain(name) ? "-" + std::to_string(source.server) : ":" + std::to_string(first)) + "-" + std::to_string(last);
+      text += (is_domain(name) ? "-" + std::to_string(source.server) : ":" + std::to_string(first)) + "-" +
+              std::to_string(last);
   }
   return text;
 }
@@ -79,7 +83,8 @@ std::string GtidSet::encode() const {
   for (const auto& [name, source] : sources_) {
     auto hex = name.substr(0, kUuidLength);
     std::erase(hex, '-');
-    for (std::size_t at = 0; at < hex.size(); at += 2) append_little(out, whole_number(hex.substr(at, 2), 16).value_or(0), 1);
+    for (std::size_t at = 0; at < hex.size(); at += 2)
+      append_little(out, whole_number(hex.substr(at, 2), 16).value_or(0), 1);
     const auto tag = name.substr(std::min(name.size(), kUuidLength + 1));
     if (has_tags) out.append(1, static_cast<char>(tag.size() << 1)).append(tag);
     append_little(out, source.intervals.size(), 8);
@@ -93,11 +98,14 @@ std::string GtidSet::encode() const {
 
 bool GtidSet::contains(const std::string& source, Interval interval) const {
   const auto found = sources_.find(source);
-  return found != sources_.end() &&
-         std::ranges::any_of(found->second.intervals, [interval](auto own) { return own.first <= interval.first && interval.last <= own.last; });
+  return found != sources_.end() && std::ranges::any_of(found->second.intervals, [interval](auto own) {
+           return own.first <= interval.first && interval.last <= own.last;
+         });
 }
 
-bool GtidSet::contains(const Gtid& gtid) const { return contains(gtid.source, {.first = gtid.number, .last = gtid.number}); }
+bool GtidSet::contains(const Gtid& gtid) const {
+  return contains(gtid.source, {.first = gtid.number, .last = gtid.number});
+}
 
 bool GtidSet::contains(const GtidSet& other) const {
   for (const auto& [name, source] : other.sources_)
@@ -106,12 +114,15 @@ bool GtidSet::contains(const GtidSet& other) const {
   return true;
 }
 
-void GtidSet::add(const Gtid& gtid) { add(gtid.source, {.first = is_domain(gtid.source) ? 1 : gtid.number, .last = gtid.number}, gtid.server); }
+void GtidSet::add(const Gtid& gtid) {
+  add(gtid.source, {.first = is_domain(gtid.source) ? 1 : gtid.number, .last = gtid.number}, gtid.server);
+}
 
 void GtidSet::add(const std::string& source, Interval interval, std::uint64_t server) {
   auto& own = sources_[source];
   own.server = server;
-  const auto begin = std::ranges::find_if(own.intervals, [interval](auto each) { return each.last + 1 >= interval.first; });
+  const auto begin =
+      std::ranges::find_if(own.intervals, [interval](auto each) { return each.last + 1 >= interval.first; });
   auto end = begin;
   for (; end != own.intervals.end() && end->first <= interval.last + 1; ++end)
     interval = {.first = std::min(interval.first, end->first), .last = std::max(interval.last, end->last)};
@@ -128,7 +139,8 @@ void GtidSet::rewind(const Gtid& gtid) {
 std::vector<Gtid> GtidSet::latest() const {
   std::vector<Gtid> found;
   found.reserve(sources_.size());
-  for (const auto& [name, source] : sources_) found.push_back({.source = name, .number = source.intervals.back().last, .server = source.server});
+  for (const auto& [name, source] : sources_)
+    found.push_back({.source = name, .number = source.intervals.back().last, .server = source.server});
   return found;
 }
 

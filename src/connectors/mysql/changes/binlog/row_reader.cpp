@@ -4,7 +4,8 @@
 namespace flexi::connectors::mysql::binlog {
 
 RowReader::RowReader(const TableMap& map, const Event& event)
-    : map_(map), kind_(event.kind), in_(event.body), column_count_(in_.packed()), before_columns_(in_.bytes((column_count_ + 7) / 8)),
+    : map_(map), kind_(event.kind), in_(event.body), column_count_(in_.packed()),
+      before_columns_(in_.bytes((column_count_ + 7) / 8)),
       after_columns_(kind_ == Event::Kind::update ? in_.bytes(before_columns_.size()) : before_columns_) {}
 
 bool RowReader::has_column(std::size_t index) const {

@@ -31,7 +31,9 @@ std::size_t ignored_length(std::string_view sql) {
   if (sql.starts_with("/*!") || sql.starts_with("/*M!")) return sql.find_first_not_of("0123456789", sql.find('!') + 1);
   if (sql.starts_with("/*")) return sql.find("*/", 2);
   if (sql.starts_with("*/")) return 2;
-  const auto is_space = [sql](std::size_t at) { return at >= sql.size() || static_cast<unsigned char>(sql[at]) <= ' '; };
+  const auto is_space = [sql](std::size_t at) {
+    return at >= sql.size() || static_cast<unsigned char>(sql[at]) <= ' ';
+  };
   if (sql.starts_with('#') || (sql.starts_with("--") && is_space(2))) return sql.find('\n');
   return is_space(0) ? 1 : 0;
 }
@@ -95,7 +97,8 @@ std::vector<SqlCursor> SqlCursor::take_list() {
   std::vector<SqlCursor> items;
   for (bool has_more = !empty(); has_more; has_more = accept(",")) {
     const auto start = tokens_;
-    for (int depth = 0; !empty() && (depth > 0 || !is(", )")); tokens_ = tokens_.subspan(1)) depth += is("(") ? 1 : is(")") ? -1 : 0;
+    for (int depth = 0; !empty() && (depth > 0 || !is(", )")); tokens_ = tokens_.subspan(1))
+      depth += is("(") ? 1 : is(")") ? -1 : 0;
     items.emplace_back(start.first(start.size() - tokens_.size()));
   }
   accept(")");

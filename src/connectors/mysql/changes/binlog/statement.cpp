@@ -17,7 +17,8 @@ bool has_pair(SqlCursor sql, std::string_view first, std::string_view second) {
 
 class StatementParser {
  public:
-  StatementParser(Statement& result, SqlCursor sql, std::string_view database) : result_(result), sql_(sql), database_(database) {}
+  StatementParser(Statement& result, SqlCursor sql, std::string_view database)
+      : result_(result), sql_(sql), database_(database) {}
 
   Statement::Kind parse() {
     if (sql_.accept("set") && !(sql_.accept("statement") && sql_.seek("for"))) return Kind::none;
@@ -26,7 +27,10 @@ class StatementParser {
     if (sql_.accept("savepoint")) return named(Kind::savepoint);
     if (sql_.accept("rollback")) return sql_.accept("to") ? named(Kind::rollback_to) : Kind::rollback;
     if (sql_.accept("xa"))
-      return sql_.is("start") ? Kind::xa_begin : sql_.is("commit") ? Kind::xa_commit : sql_.is("rollback") ? Kind::xa_rollback : Kind::none;
+      return sql_.is("start")      ? Kind::xa_begin
+             : sql_.is("commit")   ? Kind::xa_commit
+             : sql_.is("rollback") ? Kind::xa_rollback
+                                   : Kind::none;
     if (sql_.accept("create")) return parse_create();
     if (sql_.accept("alter")) return parse_alter();
     if (sql_.accept("drop")) return parse_drop();
@@ -106,7 +110,8 @@ class StatementParser {
       if (clause.is("index key unique fulltext spatial constraint foreign check partition")) return true;
       if (clause.is("primary") || has_pair(clause, "system period", "versioning for")) return false;
       const auto edit = start_edit(clause);
-      for (const auto& column : clause.accept("(") ? clause.take_list() : std::vector{clause}) parse_column(column, edit);
+      for (const auto& column : clause.accept("(") ? clause.take_list() : std::vector{clause})
+        parse_column(column, edit);
       return true;
     }
     if (clause.accept("drop")) return parse_drop_clause(clause);
@@ -119,7 +124,8 @@ class StatementParser {
     }
     if (clause.has("versioning")) return false;
     if (auto engine = clause; engine.seek("engine")) return engine.has("innodb");
-    return clause.is("alter algorithm lock comment auto_increment force enable disable row_format default character charset collate analyze optimize");
+    return clause.is("alter algorithm lock comment auto_increment force enable disable row_format default character "
+                     "charset collate analyze optimize");
   }
 
   bool parse_drop_clause(SqlCursor clause) {
@@ -171,7 +177,11 @@ class StatementParser {
 }  // namespace
 
 DeclaredType DeclaredType::take(SqlCursor& sql) {
-  const std::string alias = sql.is("integer") ? "int" : sql.is("bool boolean") ? "tinyint" : sql.is("numeric") ? "decimal" : "";
+  const std::string alias =
+      sql.is("integer")        ? "int"
+      : sql.is("bool boolean") ? "tinyint"
+      : sql.is("numeric")      ? "decimal"
+                               : "";
   DeclaredType type{.name = runtime::in_lower_case(sql.take())};
   if (!alias.empty()) type.name = alias;
   if (sql.accept("("))
@@ -191,7 +201,8 @@ Statement Statement::parse(std::string_view text, std::string_view default_datab
   const auto tokens = tokenize(text, sql_mode);
   Statement statement;
   statement.kind = StatementParser(statement, SqlCursor(tokens), default_database).parse();
-  if (const auto id = text.find("X'"); id != text.npos && (statement.kind == Kind::xa_commit || statement.kind == Kind::xa_rollback))
+  if (const auto id = text.find("X'");
+      id != text.npos && (statement.kind == Kind::xa_commit || statement.kind == Kind::xa_rollback))
     statement.name = text.substr(id);
   return statement;
 }

@@ -34,7 +34,22 @@ struct ColumnEdit {
 };
 
 struct Statement {
-  enum class Kind { none, begin, xa_begin, commit, rollback, savepoint, rollback_to, xa_commit, xa_rollback, write, grant, truncate, define, drop_database };
+  enum class Kind {
+    none,
+    begin,
+    xa_begin,
+    commit,
+    rollback,
+    savepoint,
+    rollback_to,
+    xa_commit,
+    xa_rollback,
+    write,
+    grant,
+    truncate,
+    define,
+    drop_database
+  };
 
   Kind kind = Kind::none;
   std::string name{};  ///< of the savepoint, XA transaction or database

@@ -25,7 +25,8 @@ TableName read_table_name(WireReader& in) {
 LoggedColumn read_fixed_string(WireReader& metadata) {
   constexpr unsigned kEnum = 247, kSet = 248;
   const auto code = metadata.little(1), size = metadata.little(1) | (~code & 0x30) << 4;
-  if (code == kEnum || code == kSet) return {.type = code == kEnum ? LoggedType::enumeration : LoggedType::set, .size = size};
+  if (code == kEnum || code == kSet)
+    return {.type = code == kEnum ? LoggedType::enumeration : LoggedType::set, .size = size};
   return {.type = LoggedType::string, .size = size > 255 ? 2U : 1U, .padded_size = size};
 }
 
@@ -83,7 +84,8 @@ bool is_described_by(std::uint64_t field, LoggedType type, Flavor flavor) {
   switch (field) {
     case signedness: return type <= LoggedType::year;
     case default_charset:
-    case column_charset: return type == LoggedType::string || (type == LoggedType::geometry && flavor == Flavor::mariadb);
+    case column_charset:
+      return type == LoggedType::string || (type == LoggedType::geometry && flavor == Flavor::mariadb);
     case column_name: return true;
     case set_labels: return type == LoggedType::set;
     case enum_labels: return type == LoggedType::enumeration;
@@ -104,7 +106,8 @@ bool read_metadata(std::uint64_t field, WireReader in, const std::vector<LoggedC
     } else if (field == column_name) {
       column.name = in.bytes(in.packed());
     } else if (field == set_labels || field == enum_labels) {
-      for (auto count = in.packed(); count > 0 && !in.failed(); --count) column.labels.emplace_back(in.bytes(in.packed()));
+      for (auto count = in.packed(); count > 0 && !in.failed(); --count)
+        column.labels.emplace_back(in.bytes(in.packed()));
     } else {
       column.collation = has_default ? shared : in.packed();
     }
@@ -136,7 +139,8 @@ core::Result<TableMap> TableMap::parse(std::string_view body, Flavor flavor) {
   for (const char code : types)
     if (map.columns.emplace_back(read_column(static_cast<unsigned char>(code), metadata)).size == 0)
       return core::invalid_argument("column " + std::to_string(map.columns.size()) + " of " + name.table +
-                                    " has a type that cannot be read from the binary log. If it is a time in the format of MySQL 5.5, run ALTER TABLE " +
+                                    " has a type that cannot be read from the binary log. If it is a time in the "
+                                    "format of MySQL 5.5, run ALTER TABLE " +
                                     name.table + " FORCE, and reset that table; otherwise exclude it");
   while (in.remaining() > 0) {
     const auto field = in.little(1);

@@ -15,7 +15,22 @@ inline constexpr std::uint64_t kBinaryCollation = 63;
 
 /// How a column's values are stored in row events.
 struct LoggedColumn {
-  enum class Type { integer, real, decimal, year, bit, date, time, datetime, timestamp, enumeration, set, string, geometry, json };
+  enum class Type {
+    integer,
+    real,
+    decimal,
+    year,
+    bit,
+    date,
+    time,
+    datetime,
+    timestamp,
+    enumeration,
+    set,
+    string,
+    geometry,
+    json
+  };
 
   Type type = Type::integer;
   std::size_t size = 0;  ///< in bytes; from `string` on, of the value's length

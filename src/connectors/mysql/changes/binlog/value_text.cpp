@@ -25,11 +25,14 @@ void append_digits(std::string& out, auto number, std::size_t width = 0, char be
   out.append(digits, size);
 }
 
-std::uint64_t packed_date(std::uint64_t year, std::uint64_t month, std::uint64_t day) { return ((year * 13 + month) << 5 | day) << 17; }
+std::uint64_t packed_date(std::uint64_t year, std::uint64_t month, std::uint64_t day) {
+  return ((year * 13 + month) << 5 | day) << 17;
+}
 
 std::uint64_t packed_unix_time(std::uint64_t seconds) {
   const std::chrono::year_month_day day{std::chrono::sys_days(std::chrono::days(seconds / 86400))};
-  return packed_date(static_cast<unsigned>(static_cast<int>(day.year())), static_cast<unsigned>(day.month()), static_cast<unsigned>(day.day())) |
+  return packed_date(static_cast<unsigned>(static_cast<int>(day.year())), static_cast<unsigned>(day.month()),
+                     static_cast<unsigned>(day.day())) |
          seconds / 3600 % 24 << 12 | seconds / 60 % 60 << 6 | seconds % 60;
 }
 
@@ -57,11 +60,14 @@ bool append_set(std::string& out, const LoggedColumn& column, std::uint64_t memb
 }  // namespace
 
 std::size_t decimal_size(std::size_t precision, std::size_t scale) {
-  const auto size_of = [](std::size_t digits) { return digits / kGroupDigits * 4 + kBytesOfDigits.at(digits % kGroupDigits); };
+  const auto size_of = [](std::size_t digits) {
+    return digits / kGroupDigits * 4 + kBytesOfDigits.at(digits % kGroupDigits);
+  };
   return scale > precision ? 0 : size_of(precision - scale) + size_of(scale);
 }
 
-// Groups of nine digits extend both ways from the point. The first bit is flipped, and so are all bits of a negative number.
+// Groups of nine digits extend both ways from the point. The first bit is flipped, and so are all bits of a negative
+// number.
 bool append_decimal(std::string& out, std::string_view stored, std::size_t precision, std::size_t scale) {
   if (stored.empty() || stored.size() != decimal_size(precision, scale)) return false;
   const bool is_negative = (stored.front() & 0x80) == 0;
@@ -93,7 +99,9 @@ bool append_double(std::string& out, double number) {
   const auto magnitude = std::abs(number);
   const bool is_fixed = number == 0 || (magnitude >= 1e-15 && (magnitude < 1e15 || number != std::trunc(number)));
   char digits[48];
-  const auto* end = std::to_chars(digits, digits + sizeof digits, number, is_fixed ? std::chars_format::fixed : std::chars_format::scientific).ptr;
+  const auto* end = std::to_chars(digits, digits + sizeof digits, number,
+                                  is_fixed ? std::chars_format::fixed : std::chars_format::scientific)
+                        .ptr;
   for (const char c : std::string_view(digits, end))
     if (c != '+') out += c;
   return true;
@@ -101,7 +109,8 @@ bool append_double(std::string& out, double number) {
 
 void append_packed_time(std::string& out, std::int64_t packed, LoggedColumn::Type type, std::size_t scale) {
   if (packed < 0) out += '-';
-  const auto magnitude = packed < 0 ? 0 - static_cast<std::uint64_t>(packed) : static_cast<std::uint64_t>(packed), fields = magnitude >> 24;
+  const auto magnitude = packed < 0 ? 0 - static_cast<std::uint64_t>(packed) : static_cast<std::uint64_t>(packed),
+             fields = magnitude >> 24;
   if (type == LoggedColumn::Type::time) {
     append_digits(out, fields >> 12 & 1023, 2);
   } else {
@@ -123,13 +132,19 @@ bool append_value_text(std::string& out, const LoggedColumn& column, std::string
   WireReader in(stored);
   const auto number = WireReader(stored).little(column.size);
   switch (column.type) {
-    case integer: column.is_unsigned ? append_digits(out, number) : append_digits(out, in.little_signed(column.size)); break;
+    case integer:
+      column.is_unsigned ? append_digits(out, number) : append_digits(out, in.little_signed(column.size));
+      break;
     case real:
-      return append_double(out,
-                           column.size == 4 ? static_cast<double>(std::bit_cast<float>(static_cast<std::uint32_t>(number))) : std::bit_cast<double>(number));
+      return append_double(out, column.size == 4
+                                    ? static_cast<double>(std::bit_cast<float>(static_cast<std::uint32_t>(number)))
+                                    : std::bit_cast<double>(number));
     case decimal: return append_decimal(out, stored, column.precision, column.scale);
     case year: append_digits(out, number == 0 ? 0 : 1900 + number); break;
-    case date: append_packed_time(out, static_cast<std::int64_t>(packed_date(number >> 9, number >> 5 & 15, number & 31) << 24), date, 0); break;
+    case date:
+      append_packed_time(out, static_cast<std::int64_t>(packed_date(number >> 9, number >> 5 & 15, number & 31) << 24),
+                         date, 0);
+      break;
     case time:
     case datetime:
     case timestamp: append_temporal(out, column, in.big(column.size)); break;
@@ -144,7 +159,8 @@ bool append_value_text(std::string& out, const LoggedColumn& column, std::string
     case string:
       if (column.is_compressed) return append_inflated(out, stored);
       out += stored;
-      if (column.collation == kBinaryCollation && stored.size() < column.padded_size) out.append(column.padded_size - stored.size(), '\0');
+      if (column.collation == kBinaryCollation && stored.size() < column.padded_size)
+        out.append(column.padded_size - stored.size(), '\0');
   }
   return true;
 }

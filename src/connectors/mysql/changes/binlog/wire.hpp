@@ -32,7 +32,9 @@ class WireReader : public core::ByteReader {
     return number;
   }
   /// @param size 1 to 8
-  std::int64_t little_signed(std::size_t size) { return static_cast<std::int64_t>(little(size) << (64 - 8 * size)) >> (64 - 8 * size); }
+  std::int64_t little_signed(std::size_t size) {
+    return static_cast<std::int64_t>(little(size) << (64 - 8 * size)) >> (64 - 8 * size);
+  }
   /// A length-encoded integer.
   std::uint64_t packed() {
     const auto first = little(1);
@@ -45,8 +47,12 @@ inline void append_little(std::string& out, std::uint64_t number, std::size_t si
   for (; size > 0; --size, number >>= 8) out += static_cast<char>(number);
 }
 
-inline bool has_bit(std::string_view bitmap, std::size_t index) { return index / 8 < bitmap.size() && (bitmap[index / 8] >> (index % 8) & 1) != 0; }
+inline bool has_bit(std::string_view bitmap, std::size_t index) {
+  return index / 8 < bitmap.size() && (bitmap[index / 8] >> (index % 8) & 1) != 0;
+}
 
-inline core::Error damaged(const std::string& what) { return core::invalid_argument("the binary log is damaged: it has an invalid " + what); }
+inline core::Error damaged(const std::string& what) {
+  return core::invalid_argument("the binary log is damaged: it has an invalid " + what);
+}
 
 }  // namespace flexi::connectors::mysql::binlog
