@@ -56,6 +56,8 @@ struct Error {
   std::string way{};  ///< the last way that was tried, as Reply::way; empty: none was. Set by the broker
   std::string answer{};  ///< the body of a custom service's error response, as JSON; empty: it said no more than `message`
   std::string id{};      ///< as Reply::id
+  /// A constant that names the condition, for callers that must tell it from others of its kind. No transport carries it.
+  std::string_view code{};
 };
 
 // One maker per kind keeps the places that fail short: `return core::not_found("no such mail");`
