@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -54,6 +55,9 @@ struct TableProgress {
   std::uint64_t copied_rows = 0, estimated_rows = 0, changes = 0;
 };
 
+/// Whether a new run would continue at a checkpoint, even if the data has changed by then.
+enum class Resumable { no, yes };
+
 /// Receives a source's records in batches, and commits them in order.
 /// Lifetime/threads: the source's thread only, during Source::run()
 class Intake {
@@ -61,6 +65,7 @@ class Intake {
   /// A source that redelivers keeps at most this many records added but unacknowledged; that many redeliveries are
   /// recognised.
   static constexpr std::size_t kMaxUnacknowledged = 65'536;
+  static constexpr std::chrono::minutes kDefaultStallTimeout{2};
 
   virtual ~Intake() = default;
 
@@ -74,6 +79,12 @@ class Intake {
   /// are merged.
   /// @return false: the source is stopping, and the batch was dropped
   virtual bool push(std::string_view checkpoint = {}) = 0;
+  /// As push(), while the source holds a snapshot or a lock in its database. It blocks only for a limited time. The
+  /// intake then puts the batches aside, stops the source at the first resumable one, and runs it again once there is
+  /// room.
+  virtual bool push_in_snapshot(std::string_view checkpoint, Resumable /*resumable*/) { return push(checkpoint); }
+  /// After how long a silence the server should end the source's transaction, because this process may be frozen.
+  virtual std::chrono::milliseconds stall_timeout() const { return kDefaultStallTimeout; }
   /// How many records the next batch should have at most. 0: push() would block, because commits lag or the action's
   /// quota is used up.
   virtual std::size_t capacity() const = 0;
@@ -115,8 +126,6 @@ class Intake {
   virtual void report_progress(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
   /// How many records the server has that are not read yet, if it can tell without being asked.
   virtual void report_lag(std::uint64_t /*records*/) {}
-  /// How much the server must keep on its disk because of this reader.
-  virtual void report_retained(std::uint64_t /*bytes*/) {}
   /// Replaces the last report, so it has all tables.
   virtual void report_tables(std::span<const TableProgress> /*tables*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
@@ -156,6 +165,13 @@ class Source {
   virtual Result<std::string> probe() { return unimplemented("is not tested"); }
   /// Has no side effects.
   virtual Result<SourcePlan> plan() { return unimplemented("cannot be mirrored"); }
+  /// Asks how much the server keeps on its disk for this reader, which need not be running.
+  /// @param checkpoint any since its last reset @param interrupted true ends a wait
+  /// @return none if the server does not know the reader
+  virtual Result<std::optional<std::uint64_t>> retained_bytes(const std::string& /*checkpoint*/,
+                                                              const std::function<bool()>& /*interrupted*/) {
+    return unimplemented("retains nothing");
+  }
 };
 
 }  // namespace flexi::core

@@ -124,6 +124,7 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   specs = std::move(wanted);
   configure_writers(plan, locked);
   start_tasks(plan);
+  configure_meter(plan);
   for (const auto& note : plan.notes) environment.log.warning("the flows have changed", {{"note", note}});
   return std::move(plan.notes);
 }
@@ -193,6 +194,20 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
     if (reading) reader->start();
 }
 
+void Pipeline::Impl::configure_meter(const Reconciliation& plan) {
+  std::vector<RetainedMeter::Target> targets;
+  for (std::size_t i = 0; i < specs.size(); ++i)
+    for (std::size_t j = 0; j < specs[i].sources.size(); ++j) {
+      const auto& source = specs[i].sources[j];
+      if (!source.may_retain) continue;
+      const auto& [row, waiting, paused] = plan.actions[i].sources[j];
+      auto reader = waiting.empty() ? row.reader : source.reader(specs[i].action);
+      targets.push_back({.spec = source, .reader = std::move(reader), .checkpoint = row.checkpoint});
+    }
+  retained.configure(std::move(targets));
+  if (reading) retained.start();
+}
+
 void Pipeline::Impl::remove_sender(core::RowId cursor) {
   std::unique_lock lock(mutex);
   const auto removed = senders.extract(cursor);
@@ -242,6 +257,7 @@ Result<void> Pipeline::resume_source(const std::string& label, const std::string
 void Pipeline::start_sources() {
   std::lock_guard lock(impl_->administration);
   impl_->reading = true;
+  impl_->retained.start();
   for (const auto& [id, reader] : impl_->readers) reader->start();
   if (impl_->supervisor) impl_->supervisor->wake();
 }
@@ -261,6 +277,7 @@ void Pipeline::stop(std::chrono::milliseconds grace) {
   if (impl_->supervisor) impl_->supervisor->stop();
   std::lock_guard lock(impl_->administration);
   impl_->specs.clear();
+  impl_->retained.configure({});
   std::unique_lock changing(impl_->mutex);
   impl_->destinations.clear();
   changing.unlock();
@@ -325,6 +342,7 @@ Status Pipeline::Impl::local_status() const {
   for (const auto& [id, reader] : readers) status.sources.push_back(reader->status());
   status.sources.insert(status.sources.end(), waiting_sources.begin(), waiting_sources.end());
   status.sources.insert(status.sources.end(), paused_sources.begin(), paused_sources.end());
+  retained.describe(status.sources);
   for (const auto& [id, running] : flows) {
     const auto action = running->flow.row().action;
     for (const auto& cursor : running->flow.cursors()) {

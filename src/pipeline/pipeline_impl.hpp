@@ -12,6 +12,7 @@
 #include "pipeline/pipeline.hpp"
 #include "pipeline/receipts.hpp"
 #include "pipeline/reconcile.hpp"
+#include "pipeline/retained_meter.hpp"
 #include "pipeline/sender.hpp"
 #include "pipeline/source_reader.hpp"
 #include "pipeline/supervisor.hpp"
@@ -62,6 +63,7 @@ struct Pipeline::Impl {
   /// @param locked the flows whose write locks are held
   void configure_writers(const Reconciliation& plan, const std::vector<RunningFlow*>& locked);
   void start_tasks(const Reconciliation& plan);
+  void configure_meter(const Reconciliation& plan);
   void remove_sender(core::RowId cursor);
   void retry_locally(core::RowId endpoint);
   /// Its own row, and those of the same source on other hosts.
@@ -82,6 +84,7 @@ struct Pipeline::Impl {
 
   const Environment environment;
   FlowMetrics metrics;
+  RetainedMeter retained{environment.scheduler};
 
   std::mutex administration;  ///< serialises configuration and operators' commands; taken before any write lock
   std::vector<FlowSpec> specs;

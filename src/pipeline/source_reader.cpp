@@ -80,6 +80,7 @@ void SourceReader::retry_now() {
 }
 
 void SourceReader::report_caught_up() {
+  if (is_suspended_) return;
   complete_ |= spec_.drain;
   lag_ = 0;
 }
@@ -95,9 +96,12 @@ Timestamp SourceReader::step() {
   }
   if (!retry_now_.exchange(false) && environment_.scheduler.now() < retry_at_) return retry_at_;
 
-  const auto result = run();
-  ended_ = result.has_value();
-  if (ended_ || stopping_) return Scheduler::kAgain;
+  if (is_suspended_) wait_for_room();
+  if (stopping_) return Scheduler::kWhenWoken;
+  is_suspended_ = false;
+  const auto result = finish_run(run());
+  ended_ = result && !is_suspended_;
+  if (result || stopping_) return Scheduler::kAgain;
   const auto delay = kSourceBackoff.delay(++failures_);
   const auto& error = result.error();
   if (spec_.on_failure) spec_.on_failure(error);
@@ -191,9 +195,10 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
 }
 
 bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
-  if (batch_limit_ == 0)
-    batch_limit_ =
-        std::clamp<std::int64_t>(environment_.limits.max_messages - flow_.quota().messages, 1, kMaxBatchRecords);
+  if (batch_limit_ == 0) {
+    const auto used = deferred_.empty() ? flow_.quota().messages : 0;
+    batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - used, 1, kMaxBatchRecords);
+  }
   const bool has_position = !origin.partition.empty();
   if (has_position && origin.partition != partition_)
     partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
@@ -223,13 +228,21 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
          commit_cost(*batch_, open_.has_text_ids) < max_batch_bytes_;
 }
 
-void SourceReader::wait_for_room() {
-  for (bool reported = false; !flow_.wait(kPauseWorthReporting, [this] { return stopping_ || capacity() > 0; });)
+bool SourceReader::wait_for_room(milliseconds timeout) {
+  const auto has_room = [this] { return stopping_ || room() > 0; };
+  for (bool reported = false; !flow_.wait(std::min(timeout, kPauseWorthReporting), has_room);) {
+    if (timeout <= kPauseWorthReporting) return false;
+    timeout -= kPauseWorthReporting;
     if (flow_.quota().full && !std::exchange(reported, true))
       environment_.log.warning("a source waits for the queue",
                                {{"source", spec_.identity.display},
                                 {"because", "waiting messages and dead letters of " + flow_row_.action +
                                                 " have reached queue.max_messages or queue.max_bytes"}});
+  }
+  return true;
+}
+
+void SourceReader::yield_to_destinations() {
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
   // memory, and the journal stays short.
   if (batch_->bytes().size() < max_batch_bytes_ / 2) return;
@@ -242,27 +255,41 @@ void SourceReader::wait_for_room() {
 }
 
 bool SourceReader::push(std::string_view checkpoint) {
+  if (is_suspended_) return false;
+  const bool is_next = submit_all_deferred();
+  if (!is_next) return false;
+  snapshot_waited_ = {};
   if (batch_->empty() && open_.redeliveries == 0 && (checkpoint.empty() || checkpoint == row_.checkpoint))
     return !stopping_;
   if (records_until_limit() == 0) return false;
   if (auto caught_up = std::uint64_t{0}; !batch_->empty()) lag_.compare_exchange_strong(caught_up, kUnknownLag);
   wait_for_room();
+  yield_to_destinations();
   // The first batch after a stop request is still taken, because a pipe cannot be read again.
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
-
-  if (!checkpoint.empty()) row_.checkpoint = checkpoint;
-  row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*batch_), 0);
-  pushed_ += batch_->size();
-  open_.source = row_;
-  open_.lease = lease_;
-  open_.group = group_filter_;
-  if (filter_) open_.seen = filter_->take_changes();
-  open_.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
-  uncommitted_batches_ += 1;
-  uncommitted_bytes_ += commit_cost(*batch_, open_.has_text_ids);
-  writer_.push(std::exchange(open_, {}));
-  begin_batch();
+  submit(close_batch(checkpoint));
   return true;
+}
+
+DeferredBatches::Item SourceReader::close_batch(std::string_view checkpoint) {
+  pushed_ += batch_->size();
+  if (filter_) open_.seen = filter_->take_changes();
+  DeferredBatches::Item item{.content = std::exchange(open_, {}), .checkpoint = std::string(checkpoint)};
+  begin_batch();
+  return item;
+}
+
+void SourceReader::submit(DeferredBatches::Item item) {
+  auto& content = item.content;
+  if (!item.checkpoint.empty()) row_.checkpoint = std::move(item.checkpoint);
+  row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*content.batch), 0);
+  content.source = row_;
+  content.lease = lease_;
+  content.group = group_filter_;
+  content.committed = [this](const SourceBatch& batch, std::uint64_t duplicates) { on_committed(batch, duplicates); };
+  uncommitted_batches_ += 1;
+  uncommitted_bytes_ += commit_cost(*content.batch, content.has_text_ids);
+  writer_.push(std::move(content));
 }
 
 void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicates) {
@@ -280,14 +307,15 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
   if (--uncommitted_batches_ == 0) task_->wake();
 }
 
-std::size_t SourceReader::capacity() const {
+std::size_t SourceReader::capacity() const { return std::min(room(), records_until_limit()); }
+
+std::size_t SourceReader::room() const {
   if (uncommitted_bytes_ >= kMaxUncommittedFullBatches * max_batch_bytes_ ||
       uncommitted_batches_ >= kMaxUncommittedBatches)
     return 0;
   const auto quota = flow_.quota();
-  return quota.full ? 0
-                    : std::min({static_cast<std::size_t>(environment_.limits.max_messages - quota.messages),
-                                kMaxBatchRecords, records_until_limit()});
+  if (quota.full) return 0;
+  return std::min(static_cast<std::size_t>(environment_.limits.max_messages - quota.messages), kMaxBatchRecords);
 }
 
 bool SourceReader::wait_for_commits(milliseconds timeout, const std::function<bool()>& ready) {
@@ -329,14 +357,10 @@ void SourceReader::report_connected() {
 }
 
 void SourceReader::report_progress(std::uint64_t done, std::uint64_t total) {
+  if (!deferred_.empty()) return;  // a stop would drop them, so they do not count as read
   std::lock_guard lock(mutex_);
   status_.done = done;
   status_.total = total;
-}
-
-void SourceReader::report_retained(std::uint64_t bytes) {
-  std::lock_guard lock(mutex_);
-  status_.retained_bytes = bytes;
 }
 
 void SourceReader::report_tables(std::span<const core::TableProgress> tables) {

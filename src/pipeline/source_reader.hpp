@@ -7,6 +7,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "pipeline/deferred_batches.hpp"
 #include "pipeline/redelivery_filter.hpp"
 #include "pipeline/writer.hpp"
 
@@ -33,6 +34,8 @@ class SourceReader final : private core::Intake {
  private:
   bool add(const core::Record& record, const core::Origin& origin) override;
   bool push(std::string_view checkpoint) override;
+  bool push_in_snapshot(std::string_view checkpoint, core::Resumable resumable) override;
+  std::chrono::milliseconds stall_timeout() const override { return 2 * environment_.limits.snapshot_wait; }
   std::size_t capacity() const override;
   std::uint64_t committed_count() const override { return committed_; }
   bool wait_committed(std::uint64_t count, std::chrono::milliseconds timeout) override;
@@ -42,7 +45,7 @@ class SourceReader final : private core::Intake {
   bool needs_control_events() const override { return spec_.needs_control_events; }
   Member member() const override;
   bool sleep(std::chrono::milliseconds time) override;
-  bool stopping() const override { return stopping_ || complete_; }
+  bool stopping() const override { return stopping_ || complete_ || is_suspended_; }
   void report_connected() override;
   void report_lost(std::uint64_t count, std::string_view reason) override;
   void report_caught_up() override;
@@ -52,7 +55,6 @@ class SourceReader final : private core::Intake {
   }
   bool is_draining() const override { return spec_.drain; }
   void report_progress(std::uint64_t done, std::uint64_t total) override;
-  void report_retained(std::uint64_t bytes) override;
   void report_tables(std::span<const core::TableProgress> tables) override;
   void report_notice(std::string_view text) override;
   void report_partial_failure(std::string_view reason) override;
@@ -62,7 +64,24 @@ class SourceReader final : private core::Intake {
   core::Result<void> run();
   void begin_batch();
   std::size_t records_until_limit() const;
-  void wait_for_room();
+  /// capacity() without SourceSpec::limit, which deferred batches may have used up.
+  std::size_t room() const;
+  /// @return false: the time has passed
+  bool wait_for_room(std::chrono::milliseconds timeout = std::chrono::milliseconds::max());
+  void yield_to_destinations();
+  /// Begins the next batch too.
+  DeferredBatches::Item close_batch(std::string_view checkpoint);
+  void submit(DeferredBatches::Item item);
+
+  // In snapshot_waits.cpp.
+  /// @return false: the snapshot has waited too long
+  bool wait_in_snapshot();
+  /// These wait for room. @return false: the source is stopping
+  bool submit_oldest_deferred();
+  bool submit_all_deferred();
+  /// After each run. @return its result, unless it was suspended
+  core::Result<void> finish_run(core::Result<void> result);
+
   /// Sets the fields that only an extended entry has.
   void extend(core::Entry& entry, const core::Origin& origin);
   /// Empty: the record keeps its position id.
@@ -98,6 +117,13 @@ class SourceReader final : private core::Intake {
   std::uint64_t pushed_ = 0;  ///< records towards SourceSpec::limit
   bool complete_ = false;     ///< it has been drained, or has reached its limit
   bool ended_ = false, pushed_while_stopping_ = false;
+  DeferredBatches deferred_;
+  std::optional<core::Error> deferral_failure_;
+  /// Since the snapshot last made progress.
+  std::chrono::steady_clock::duration snapshot_waited_{};
+  std::size_t snapshot_bytes_ = 0;
+  bool is_suspended_ = false;  ///< this run is being stopped to end its snapshot, and another follows
+  bool has_reported_deferral_ = false;
 
   static constexpr std::uint64_t kUnknownLag = ~std::uint64_t{0};
   std::atomic<bool> stopping_ = false, retry_now_ = false;

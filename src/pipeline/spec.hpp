@@ -108,6 +108,8 @@ struct SourceSpec {
   /// The checkpoint from which it takes a new snapshot of one table. Null: it reads no tables.
   std::function<core::Result<std::string>(const std::string& checkpoint, const std::string& table)> reset_table{};
   std::function<void(const core::Error&)> on_failure{};  ///< null: the log receives them
+  bool may_retain = false;                               ///< Source::retained_bytes() is worth asking
+  bool resumes = true;                                   ///< false: a preview, which may ignore its checkpoint
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.
@@ -141,6 +143,7 @@ struct Limits {
   std::int64_t delivery_limit = 10;  ///< crashes during a record's delivery after which it is a dead letter
   std::chrono::milliseconds keep_ids{86'400'000};
   std::int64_t max_kept_ids = 1'000'000;
+  std::chrono::milliseconds snapshot_wait{60'000};  ///< see Intake::push_in_snapshot()
 };
 
 }  // namespace flexi::pipeline

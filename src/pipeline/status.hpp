@@ -25,7 +25,7 @@ struct SourceStatus {
   std::optional<std::uint64_t> lag{};  ///< unread records, if known
   std::string position{};
   std::string owner{};                            ///< in a cluster, the processes that read it
-  std::optional<std::uint64_t> retained_bytes{};  ///< Intake::report_retained()
+  std::optional<std::uint64_t> retained_bytes{};  ///< Source::retained_bytes()
   std::vector<core::TableProgress> tables{};
   std::uint64_t control_events = 0;  ///< of `committed`, in this process
 };

@@ -180,6 +180,7 @@ Result<void> Supervisor::load() {
   pipeline_.paused_sources.clear();
   for (const auto& source : pipeline_.sources) {
     const auto* row = stored_source(source.id);
+    if (row) pipeline_.retained.set_checkpoint(source.spec.identity.label, row->checkpoint);
     const auto pause = std::ranges::find(stored_.pauses, source.id, &core::PauseRow::endpoint);
     if (row && pause != stored_.pauses.end())
       pipeline_.paused_sources.push_back(paused_status(source.action, source.spec, *row, pause->reason));
@@ -311,6 +312,7 @@ Status Supervisor::status() const {
     if (const auto& identity = source.spec.identity;
         std::ranges::count(status.sources, identity.label, &SourceStatus::label) == 0)
       status.sources.push_back({source.action, identity.display, identity.label});
+  pipeline_.retained.describe(status.sources);
   for (auto& row : status.sources) {
     if (error && row.state == SourceStatus::State::reading) {
       row.state = SourceStatus::State::failing;

@@ -6,6 +6,7 @@
 // Connector::open_database takes the address of either side of a mirror, ignores the options that do not concern
 // reading, and creates nothing. It returns not_found for a database that a mirror would create, such as a missing file.
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <span>
@@ -17,6 +18,9 @@
 #include "tables/schema.hpp"
 
 namespace flexi::tables {
+
+/// A server ends a read whose rows are not fetched for this long, so that a frozen process keeps no snapshot.
+inline constexpr std::chrono::minutes kComparisonStallTimeout{5};
 
 /// Calls block. One thread uses it at a time, but not always the same one.
 class Database {

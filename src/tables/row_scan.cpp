@@ -57,6 +57,7 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
   FLEXI_TRY(plan.order.empty() ? read_unordered(scanner, name, position, add_row)
                                : scanner.resume(position, "true", plan.order, add_row));
   if (intake.stopping()) return core::ok();
+  (void)scanner.end();  // all rows are read, even if the server has closed the connection since
   position.is_complete = true;
   if (intake.push(position.str())) intake.report_progress(1, 1);
   return core::ok();

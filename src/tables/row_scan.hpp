@@ -25,11 +25,19 @@ class RowScan {
   /// Continues an ordered scan after the position, which has advanced to the row when `on_row` is called.
   virtual core::Result<void> resume(ScanPosition& position, std::string condition, const Order& order,
                                     const std::function<void()>& on_row) = 0;
+  /// Ends the scans' transaction.
+  virtual core::Result<void> end() = 0;
 
   // During `on_row`.
   virtual std::uint64_t row_hash() const = 0;
   /// Counts the row in the position, and pushes a full batch.
   virtual void add_row(core::Intake& intake, ScanPosition& position) = 0;
+
+ protected:
+  /// For add_row().
+  static void push(core::Intake& intake, const ScanPosition& position) {
+    intake.push_in_snapshot(position.str(), position.last.empty() ? core::Resumable::no : core::Resumable::yes);
+  }
 };
 
 struct SingleRead {

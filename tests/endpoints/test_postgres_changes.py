@@ -327,7 +327,7 @@ def test_back_pressure_keeps_the_connection_and_raises_an_alert(shop, serve, mak
         action(sources=[shop.url("?changes=orders")], to=["file:out"]), FLEXI_ALERTS_RETAINED_BYTES="100kB", **settings
     )
     server.cli("flows", "pause", "orders")
-    eventually(lambda: "retained_bytes" in server.get("/sources")[0], "it streams")
+    eventually(lambda: server.get("/sources")[0].get("lag") == 0, "it streams")
     before = shop.sql(reader)
     shop.sql("INSERT INTO orders SELECT n FROM generate_series(1, 2000) n")
     eventually(lambda: any("of WAL" in body for body in received(webhook)), "there is an alert")

@@ -22,11 +22,16 @@ def why_not():
     return None if os.access(PROGRAM, os.X_OK) else "not run: no PgBouncer here (apt-get install pgbouncer)"
 
 
+def version():
+    number = subprocess.check_output([PROGRAM, "--version"], text=True).split()[1]
+    return tuple(int(part) for part in number.split(".")[:2])
+
+
 class Pooler:
     """`with Pooler(server) as pooler: pooler.dsn_of("users")`. It ends with the process that started it."""
 
-    def __init__(self, server, connections=2):
-        self.server, self.connections = server, connections
+    def __init__(self, server, connections=2, settings=""):
+        self.server, self.connections, self.settings = server, connections, settings
 
     def __enter__(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-pgbouncer-"))
@@ -43,6 +48,7 @@ auth_type = scram-sha-256
 auth_file = {self.folder}/users
 pool_mode = transaction
 default_pool_size = {self.connections}
+{self.settings}
 """)
         if os.geteuid() == 0:  # it refuses to run as root
             for path in (self.folder, *self.folder.iterdir()):

@@ -228,6 +228,8 @@ class CopyRun {
     source.notice = observer_.notice;
     source.on_failure = observer_.failure;
     if (!request_.peek) return;
+    source.may_retain = false;
+    source.resumes = false;
     source.open = [url = addresses_.from()](const std::string&) -> Result<std::unique_ptr<core::Source>> {
       FLEXI_TRY(auto opened, open_source(url, "flexiconnect-peek", true));
       return std::move(opened.source);

@@ -108,6 +108,8 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
                             .reader = [reader](const std::string& action) { return reader + "-" + action; },
                             .open = open};
   describe_position(spec, endpoint);
+  const auto reads_changes = connector_of(endpoint)->reads_changes;
+  spec.may_retain = reads_changes && reads_changes(endpoint);
   FLEXI_TRY(spec.settings, runtime::expand_address(entry.url));  // a changed secret restarts it too
   if (spec.identity.kind == "http") {
     FLEXI_TRY(auto login, DestinationOptions::of(entry, {}));
@@ -134,7 +136,8 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
           .max_wait = queue.max_wait,
           .delivery_limit = queue.delivery_limit,
           .keep_ids = queue.keep_ids,
-          .max_kept_ids = queue.max_kept_ids};
+          .max_kept_ids = queue.max_kept_ids,
+          .snapshot_wait = queue.snapshot_wait};
 }
 
 Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,

@@ -39,6 +39,10 @@ class MailedSource final : public core::Source, public core::CheckpointLineage {
   bool redelivers() const override { return source_->redelivers(); }
   Result<std::string> probe() override { return source_->probe(); }
   Result<core::SourcePlan> plan() override { return source_->plan(); }
+  Result<std::optional<std::uint64_t>> retained_bytes(const std::string& checkpoint,
+                                                      const std::function<bool()>& interrupted) override {
+    return source_->retained_bytes(checkpoint, interrupted);
+  }
 
   std::optional<bool> is_same_data(const std::string& one, const std::string& other) const override {
     const auto* lineage = dynamic_cast<const core::CheckpointLineage*>(source_.get());

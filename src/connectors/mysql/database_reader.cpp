@@ -80,9 +80,11 @@ class DatabaseReader final : public tables::Database {
     };
     const auto sql = "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) +
                      " WHERE " + condition_of_keys(table, keys);
+    FLEXI_TRY(address_.named(connection_->set_stall_timeout(tables::kComparisonStallTimeout)));
     FLEXI_TRY(address_.named(connection_->execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")));
     FLEXI_TRY(address_.named(connection_->stream(sql, on_row, std::chrono::minutes(30))));
-    return reconnect();
+    FLEXI_TRY(reconnect());
+    return address_.named(connection_->set_stall_timeout(Connection::kNoStallTimeout));
   }
 
   /// It covers the whole server. Handler_write would also count temporary tables.

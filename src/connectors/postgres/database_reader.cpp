@@ -161,6 +161,7 @@ class DatabaseReader final : public tables::Database {
     const auto done = [&]() -> Result<void> {
       if (!connection_ || !connection_->is_alive()) {
         FLEXI_TRY(connection_, connect(address_, [this] { return is_abandoned_; }));
+        FLEXI_TRY(connection_->configure(pg::stall_limits(tables::kComparisonStallTimeout), kReaderQueryTimeout));
       }
       FLEXI_TRY(connection_->run(kBeginReading, kReaderQueryTimeout));
       FLEXI_TRY(work());

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "connectors/postgres/row_converter.hpp"
-#include "connectors/postgres/source_connection.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 
 namespace flexi::connectors::postgres {
@@ -93,7 +92,6 @@ Result<Outbox> Outbox::open(const TableAddress& address, Table table, const Sour
     outbox.warnings_.push_back(std::move(warning));
   for (auto& warning : json_array_warnings(outbox.table_, columns)) outbox.warnings_.push_back(std::move(warning));
   FLEXI_TRY(outbox.check_dependencies());
-  FLEXI_TRY(outbox.query(kExactOutput));
   // Also finds a missing privilege.
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select() + " IS NULL LIMIT 1"));
   if (unnumbered.size() > 0) return outbox.unsuitable_cursor("is NULL in some rows");

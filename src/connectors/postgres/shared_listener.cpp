@@ -43,7 +43,7 @@ core::Result<void> SharedListener::listen() {
   FLEXI_TRY(const auto connection, connect(address_, [this] { return is_stopping_.load(); }));
   while (!is_stopping_) {
     for (const auto& name : take_new_channels()) {
-      FLEXI_TRY(connection->run("LISTEN " + pg::quoted_name(name), kListenTimeout));
+      FLEXI_TRY(connection->listen(name, kListenTimeout));
       notify(name);
     }
     FLEXI_TRY(const auto notified, connection->wait_for_notice(kSubscribeInterval));

@@ -258,9 +258,11 @@ class TableReader {
     ++page_rows_;
     page_bytes_ += message.value_or("").size();
     unpushed_bytes_ += message.value_or("").size();
-    // push() can block, and the open query holds a snapshot and a lock. So it is called here only if the page is much
+    // Pushing can block, and the open query holds a snapshot and a lock. So it happens here only if the page is much
     // larger than expected.
-    if (unpushed_bytes_ > 4 * kPageBytes) push();
+    if (unpushed_bytes_ <= 4 * kPageBytes) return;
+    intake_.push_in_snapshot(progress_.str(), core::Resumable::yes);
+    begin_batch();
   }
 
   void add_text(std::string_view text, const core::Origin& origin) {
@@ -283,8 +285,13 @@ class TableReader {
   }
 
   void push() {
-    if (!std::exchange(changed_, false)) return;
+    if (!changed_) return;
     intake_.push(progress_.str());
+    begin_batch();
+  }
+
+  void begin_batch() {
+    changed_ = false;
     needs_dedup_keys_ = intake_.needs_dedup_keys();
     unpushed_bytes_ = 0;
   }

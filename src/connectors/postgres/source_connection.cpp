@@ -16,11 +16,34 @@ namespace {
 
 constexpr std::chrono::seconds kSourceSetupTimeout{30};
 
-Result<std::string> prepare_for_sharing(const TableAddress& address, pg::BlockingConnection& connection) {
+/// The session's settings with which values lose digits, or are read differently by another server.
+constexpr const char* kSelectInexactSettings = R"(
+SELECT name, wanted FROM (VALUES
+  ('datestyle', 'ISO', current_setting('datestyle') NOT LIKE 'ISO%'),
+  ('intervalstyle', 'postgres', current_setting('intervalstyle') = 'sql_standard'),
+  ('bytea_output', 'hex', current_setting('bytea_output') <> 'hex'),
+  ('extra_float_digits', '3', current_setting('extra_float_digits')::int < 1)) AS setting(name, wanted, differs)
+WHERE differs)";
+
+Result<std::unique_ptr<pg::BlockingConnection>> connect_for_reading(const TableAddress& address,
+                                                                    const std::function<bool()>& interrupted,
+                                                                    std::chrono::milliseconds stall_timeout) {
+  FLEXI_TRY(auto connection, connect(address, interrupted));
+  const auto inexact = connection->run(kSelectInexactSettings, kSourceSetupTimeout);
+  if (!inexact) return about(address, inexact.error());
+  auto settings = pg::stall_limits(stall_timeout);
+  for (int row = 0; row < inexact.value().size(); ++row)
+    settings.emplace(inexact.value().text(row, 0), inexact.value().text(row, 1));
+  const auto configured = connection->configure(settings, kSourceSetupTimeout);
+  if (!configured) return about(address, configured.error());
+  return connection;
+}
+
+Result<std::string> identify_server(const TableAddress& address, pg::BlockingConnection& connection) {
   constexpr const char* kSelectInstance =
       "SELECT extract(epoch FROM pg_postmaster_start_time()) || ' ' || oid FROM "
       "pg_database WHERE datname = current_database()";
-  auto found = connection.run(std::string(kExactOutput) + "; " + kSelectInstance, kSourceSetupTimeout);
+  auto found = connection.run(kSelectInstance, kSourceSetupTimeout);
   if (!found) return about(address, std::move(found).error());
   return std::string(found.value().text(0, 0));
 }
@@ -32,8 +55,11 @@ SourceConnection::SourceConnection(const TableAddress& address, core::Intake& in
       pool_({.name = address.name,
              .login = login_key(address),
              .interrupted = [&intake] { return intake.stopping(); },
-             .connect = [&address](const auto& interrupted) { return connect(address, interrupted); },
-             .identify = [&address](auto& connection) { return prepare_for_sharing(address, connection); }}) {}
+             .connect =
+                 [&address, &intake](const auto& interrupted) {
+                   return connect_for_reading(address, interrupted, intake.stall_timeout());
+                 },
+             .identify = [&address](auto& connection) { return identify_server(address, connection); }}) {}
 
 Result<void> SourceConnection::borrow(Table& table) {
   FLEXI_TRY(pool_.borrow(table.connection));
@@ -51,10 +77,16 @@ Result<void> SourceConnection::borrow(Table& table) {
 Result<void> SourceConnection::listen(Table& table, const std::string& channel) try {
   channel_ = channel;
   if (channel.empty()) return core::ok();
-  if (pool_.is_shared()) listener_ = drivers::shared_by_key<SharedListener>(login_key(address_), address_);
-  else if (auto listening = table.connection->run("LISTEN " + pg::quoted_name(channel), kSourceSetupTimeout);
-           !listening)
-    return about(address_, std::move(listening).error());
+  FLEXI_TRY(const bool is_pooled, table.connection->is_pooled(kSourceSetupTimeout));
+  if (is_pooled) {
+    intake_.report_notice(address_.name +
+                          ": NOTIFY is not used through a connection pooler, so new rows are found by polling");
+  } else if (pool_.is_shared()) {
+    listener_ = drivers::shared_by_key<SharedListener>(login_key(address_), address_);
+  } else {
+    const auto listening = table.connection->listen(channel, kSourceSetupTimeout);
+    if (!listening) return about(address_, listening.error());
+  }
   return core::ok();
 } catch (const std::system_error& error) {
   return core::unavailable(address_.name + ": the system allows no more threads, and LISTEN needs one: raise the limit",

@@ -13,14 +13,6 @@
 
 namespace flexi::connectors::postgres {
 
-/// Overrides the session's settings with which values lose digits, or are read differently by another server.
-inline constexpr const char* kExactOutput = R"(
-SELECT set_config(name, wanted, false) FROM (VALUES
-  ('datestyle', 'ISO', current_setting('datestyle') NOT LIKE 'ISO%'),
-  ('intervalstyle', 'postgres', current_setting('intervalstyle') = 'sql_standard'),
-  ('bytea_output', 'hex', current_setting('bytea_output') <> 'hex'),
-  ('extra_float_digits', '3', current_setting('extra_float_digits')::int < 1)) AS setting(name, wanted, differs) WHERE differs)";
-
 /// Gives a source's table a connection for each poll, and waits for notifications in between.
 /// Lifetime/threads: as PollingPool; the arguments outlive it
 class SourceConnection {

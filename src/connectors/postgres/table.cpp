@@ -173,12 +173,6 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
   return address;
 }
 
-std::string quoted_literal(std::string_view text) {
-  std::string literal = text.find('\\') == text.npos ? "'" : "E'";
-  for (const char c : text) literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
-  return literal + '\'';
-}
-
 core::Error about(const TableAddress& address, core::Error error) {
   error.message = address.name + ": " + error.message;
   return error;

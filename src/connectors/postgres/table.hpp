@@ -75,8 +75,7 @@ core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress
                                                               const std::function<bool()>& interrupted = {},
                                                               const std::map<std::string, std::string>& extra = {});
 
-/// A string constant for SQL.
-std::string quoted_literal(std::string_view text);
+using pg::quoted_literal;
 
 /// Prefixes the error's message with the address.
 core::Error about(const TableAddress& address, core::Error error);

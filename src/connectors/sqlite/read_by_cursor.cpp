@@ -60,8 +60,9 @@ class CursorReader {
       FLEXI_TRY(push_batch(intake_, position_.str()));
     }
     if (rest == Rest::none) return core::ok();
-    FLEXI_TRY(const auto snapshot, Session::open_snapshot(address_.path, stop_of(intake_)));
+    FLEXI_TRY(auto snapshot, Session::open_snapshot(address_.path, stop_of(intake_)));
     FLEXI_TRY(read(*snapshot, true));
+    snapshot.reset();
     return push_batch(intake_, position_.str());
   }
 
@@ -246,7 +247,7 @@ class CursorReader {
         return rows.has_sorted() || position_.ties.rows > CursorPosition::kMaxStoredHashes
                    ? Rest::snapshot
                    : Rest::pages;
-      FLEXI_TRY(push_batch(intake_, position_.str()));
+      FLEXI_TRY(push_snapshot_batch(intake_, position_.str()));
     }
   }
 

@@ -248,6 +248,7 @@ class ChangeReader {
   Result<void> push() {
     intake_.report_connected();
     report();
+    if (snapshot_) return push_snapshot_batch(intake_, position_.str());
     return push_batch(intake_, position_.str());
   }
 

@@ -17,7 +17,7 @@ Result<void> read_once(const Address& address, const ReadOptions& options, core:
         " was read once, and later changes are not looked for (to follow them, use ?cursor= or ?changes=)");
     return core::ok();
   }
-  FLEXI_TRY(const auto snapshot, Session::open_snapshot(address.path, stop_of(intake)));
+  FLEXI_TRY(auto snapshot, Session::open_snapshot(address.path, stop_of(intake)));
   FLEXI_TRY(auto relation, Relation::open(*snapshot, address, options));
   const auto sql = "SELECT * FROM " + relation.from();
   std::uint64_t total = 0;
@@ -43,10 +43,11 @@ Result<void> read_once(const Address& address, const ReadOptions& options, core:
     FLEXI_TRY(const bool has_room, relation.add(intake, row, "once", position.read.rows));
     if (has_room) return core::ok();
     intake.report_progress(position.read.rows, total);
-    return push_batch(intake, position.str());
+    return push_snapshot_batch(intake, position.str());
   };
   FLEXI_TRY(for_each_row(*snapshot, sql, send));
   if (position.read.rows <= earlier.rows && position.read != earlier) return changed;
+  snapshot.reset();
   position.is_complete = true;
   return push_batch(intake, position.str());
 }

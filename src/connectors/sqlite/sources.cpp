@@ -65,6 +65,13 @@ Result<void> push_batch(core::Intake& intake, const std::string& checkpoint) {
   return core::ok();
 }
 
+Result<void> push_snapshot_batch(core::Intake& intake, const std::string& checkpoint) {
+  // A later snapshot continues exactly only if the rows read so far are unchanged.
+  const bool is_taken = intake.push_in_snapshot(checkpoint, core::Resumable::no);
+  if (!is_taken || intake.stopping()) return core::cancelled("the source is stopping");
+  return core::ok();
+}
+
 Result<void> watch_database(const Address& address, const ReadOptions& options, core::Intake& intake,
                             const std::function<Result<void>(Session&)>& read) {
   std::unique_ptr<Session> live;

@@ -26,6 +26,8 @@ inline Session::Stopping stop_of(const core::Intake& intake) {
 }
 /// @return cancelled if the source is stopping
 core::Result<void> push_batch(core::Intake& intake, const std::string& checkpoint);
+/// Likewise, while a snapshot is open, which keeps the application's WAL from being reset.
+core::Result<void> push_snapshot_batch(core::Intake& intake, const std::string& checkpoint);
 /// Calls `read` at first and whenever the database has changed, until the source stops.
 core::Result<void> watch_database(const Address& address, const ReadOptions& options, core::Intake& intake,
                                   const std::function<core::Result<void>(Session&)>& read);

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// A slow destination can hold up a streamed result for any time, hence the time-outs.
+/// A slow destination can hold up the binary log for any time, hence the time-outs.
 constexpr std::string_view kSessionSettings =
     "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, sql_safe_updates = 0, "
     "sql_auto_is_null = 0, sql_notes = 1, sql_select_limit = 18446744073709551615, net_write_timeout = 2147483, "
@@ -254,6 +254,11 @@ Result<void> Connection::stream(std::string_view sql, const RowHandler& handle, 
 }
 
 Result<void> Connection::execute(std::string_view sql, milliseconds timeout) { return stream(sql, {}, timeout); }
+
+Result<void> Connection::set_stall_timeout(milliseconds timeout) {
+  const auto seconds = std::to_string(std::chrono::ceil<std::chrono::seconds>(timeout).count());
+  return execute("SET net_write_timeout = " + seconds + ", wait_timeout = " + seconds);
+}
 
 Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {
   Rows rows;

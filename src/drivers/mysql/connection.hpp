@@ -46,6 +46,7 @@ class Connection {
   /// The cells are valid during the call. @return whether to continue; stopping breaks the connection
   using RowHandler = std::function<bool(std::span<const Cell> row)>;
   static constexpr std::chrono::milliseconds kTimeout{4'000};
+  static constexpr std::chrono::seconds kNoStallTimeout{2'147'483};  ///< that of a new session
 
   /// @param interrupted polled ten times a second during every wait of this connection; true ends the wait
   static core::Result<std::unique_ptr<Connection>> open(const Login& login, std::function<bool()> interrupted = {});
@@ -59,6 +60,9 @@ class Connection {
   /// The halves of execute(), between which the caller can prepare the next statement.
   core::Result<void> send(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
   core::Result<void> receive(std::chrono::milliseconds timeout = kTimeout, const RowHandler& handle = {});
+  /// Makes the server close the session, and so end its transaction, once the client has for this long neither read a
+  /// result nor sent a statement.
+  core::Result<void> set_stall_timeout(std::chrono::milliseconds timeout);
   /// Does not run the query.
   core::Result<std::vector<ResultColumn>> columns_of(std::string_view sql);
 

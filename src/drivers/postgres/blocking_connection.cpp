@@ -22,6 +22,15 @@ struct BlockingConnection::Impl {
   std::function<bool()> interrupted;
   std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
   std::optional<StatementCache> statements;
+  std::optional<bool> is_pooled;
+  // Behind a pooler, what each transaction starts with, in two forms. SET LOCAL causes a warning in a pipeline, and
+  // after set_config() the isolation level can no longer be chosen.
+  std::string text_preamble;
+  std::vector<std::string> pipeline_preamble;
+
+  bool needs_preamble() const {
+    return !text_preamble.empty() && PQtransactionStatus(connection.get()) == PQTRANS_IDLE;
+  }
 
   /// @return false: the time has passed
   bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
@@ -44,6 +53,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
                                                                      std::function<bool()> interrupted) {
   auto impl = std::make_unique<Impl>();
   impl->interrupted = std::move(interrupted);
+  if (keywords.contains("replication")) impl->is_pooled = false;  // no pooler shares a WAL sender
   impl->connection = start(std::move(keywords));
   auto* connection = impl->connection.get();
   if (!connection) return core::internal("internal error", "out of memory");
@@ -77,6 +87,12 @@ bool BlockingConnection::is_broken() const {
 }
 
 Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<Value>& values, milliseconds patience) {
+  if (impl_->needs_preamble()) {
+    if (sql.starts_with("BEGIN")) return run(sql, patience);
+    const BoundStatement statement{.sql = sql, .values = values};
+    FLEXI_TRY(auto answers, ask_all({&statement, 1}, patience));
+    return std::move(answers.at(0));
+  }
   const auto until = std::chrono::steady_clock::now() + patience;
   FLEXI_TRY(const auto name, prepared_name(sql, values.size(), until));
   FLEXI_TRY(send(sql, name, values));
@@ -87,7 +103,11 @@ Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundState
                                                       milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const auto preamble = impl_->needs_preamble() ? impl_->pipeline_preamble : std::vector<std::string>();
   if (!PQenterPipelineMode(connection)) return lost(words_of(connection));
+  for (const auto& sql : preamble) {
+    FLEXI_TRY(send(sql, "", {}));
+  }
   for (const auto& statement : statements) {
     FLEXI_TRY(send(statement.sql, "", statement.values));
   }
@@ -101,6 +121,7 @@ Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundState
     else if (answers && !impl_->is_synchronised) answers.value().push_back(std::move(answer).value());
   }
   if (!PQexitPipelineMode(connection)) return lost(words_of(connection));
+  if (answers) answers.value().erase(answers.value().begin(), answers.value().begin() + std::ssize(preamble));
   return answers;
 }
 
@@ -147,20 +168,66 @@ Result<std::string> BlockingConnection::prepared_name(const std::string& sql, st
   return entry.name = std::move(name);
 }
 
-Result<bool> BlockingConnection::is_direct(milliseconds timeout) {
+Result<bool> BlockingConnection::is_pooled(milliseconds timeout) {
+  if (impl_->is_pooled) return *impl_->is_pooled;
   // A pooler reports a process id of its own.
   FLEXI_TRY(const auto session, ask("SELECT pg_backend_pid()::bigint", {}, timeout));
-  return session.integer(0, 0) == PQbackendPID(impl_->connection.get());
+  impl_->is_pooled = session.integer(0, 0) != PQbackendPID(impl_->connection.get());
+  return *impl_->is_pooled;
+}
+
+Result<void> BlockingConnection::configure(const Settings& settings, milliseconds timeout) {
+  if (settings.empty()) return core::ok();
+  FLEXI_TRY(const bool pooled, is_pooled(timeout));
+  std::string rows;
+  for (const auto& [name, value] : settings)
+    rows += (rows.empty() ? "(" : ", (") + quoted_literal(name) + ", " + quoted_literal(value) + ")";
+  const std::string is_local = pooled ? "true" : "false";
+  const auto sql = "SELECT name, set_config(name, value, " + is_local + ") FROM (VALUES " + rows +
+                   ") AS wanted(name, value) WHERE current_setting(name, true) IS NOT NULL";
+  FLEXI_TRY(const auto applied, run(sql, timeout));
+  if (!pooled) return core::ok();
+  impl_->pipeline_preamble.push_back(sql);
+  for (int row = 0; row < applied.size(); ++row) {
+    const std::string name(applied.text(row, 0));
+    impl_->text_preamble += "SET LOCAL " + name + " = " + quoted_literal(settings.at(name)) + "; ";
+  }
+  return core::ok();
+}
+
+Result<void> BlockingConnection::use_read_committed(milliseconds timeout) {
+  FLEXI_TRY(const bool pooled, is_pooled(timeout));
+  if (!pooled) return configure({{"default_transaction_isolation", "read committed"}}, timeout);
+  FLEXI_TRY(const auto level, run("SHOW default_transaction_isolation", timeout));
+  if (level.text(0, 0) == "read committed") return core::ok();
+  const std::string sql = "SET transaction_isolation = 'read committed';";  // it ends with the transaction
+  impl_->text_preamble.insert(0, sql);
+  impl_->pipeline_preamble.insert(impl_->pipeline_preamble.begin(), sql);
+  return core::ok();
+}
+
+Result<void> BlockingConnection::listen(const std::string& channel, milliseconds timeout) {
+  FLEXI_TRY(const bool pooled, is_pooled(timeout));
+  if (pooled) return core::ok();
+  FLEXI_TRY(run("LISTEN " + quoted_name(channel), timeout));
+  return core::ok();
 }
 
 Result<void> BlockingConnection::cache_statements(milliseconds timeout) {
-  FLEXI_TRY(const bool direct, is_direct(timeout));
-  if (direct) impl_->statements.emplace();
+  FLEXI_TRY(const bool pooled, is_pooled(timeout));
+  if (!pooled) impl_->statements.emplace();
+  return core::ok();
+}
+
+Result<void> BlockingConnection::send_text(const std::string& sql) {
+  auto* connection = impl_->connection.get();
+  const auto text = impl_->needs_preamble() ? impl_->text_preamble + sql : sql;
+  if (!PQsendQuery(connection, text.c_str())) return lost(words_of(connection));
   return core::ok();
 }
 
 Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeout) {
-  if (!PQsendQuery(impl_->connection.get(), sql.c_str())) return lost(words_of(impl_->connection.get()));
+  FLEXI_TRY(send_text(sql));
   return read_answer(std::chrono::steady_clock::now() + timeout);
 }
 
@@ -169,7 +236,7 @@ Result<std::size_t> BlockingConnection::copy_in(const std::string& sql,
                                                 milliseconds timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
+  FLEXI_TRY(send_text(sql));
   FLEXI_TRY(read_answer(deadline));
   for (auto chunk = next_chunk(); !chunk.empty(); chunk = next_chunk()) {
     if (PQputCopyData(connection, chunk.data(), static_cast<int>(chunk.size())) != 1) return lost(words_of(connection));
@@ -184,7 +251,7 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
                                           milliseconds idle_timeout) {
   auto* connection = impl_->connection.get();
   const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
-  if (!PQsendQuery(connection, sql.c_str())) return lost(words_of(connection));
+  FLEXI_TRY(send_text(sql));
   FLEXI_TRY(read_answer(deadline()));
   for (;;) {
     char* data = nullptr;
@@ -226,10 +293,9 @@ Result<void> BlockingConnection::write_stream(std::string_view message, millisec
 }
 
 Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
-  FLEXI_TRY(const bool direct, is_direct(timeout));
-  if (!direct) return core::ok();
-  FLEXI_TRY(ask("SELECT set_config('statement_timeout', $1::text, false)", {number(timeout.count())}, timeout));
-  return core::ok();
+  FLEXI_TRY(const bool pooled, is_pooled(timeout));
+  if (pooled) return core::ok();
+  return configure({{"statement_timeout", std::to_string(timeout.count())}}, timeout);
 }
 
 bool BlockingConnection::is_in_transaction() const {
@@ -301,6 +367,17 @@ Result<std::set<std::string>> BlockingConnection::wait_for_notice(milliseconds p
     if (!channels.empty() || !impl_->wait_until(until, POLLIN)) return channels;
     if (!PQconsumeInput(connection)) return lost(words_of(connection));
   }
+}
+
+Settings stall_limits(milliseconds timeout) {
+  const auto value = std::to_string(timeout.count());
+  return {{"idle_in_transaction_session_timeout", value}, {"tcp_user_timeout", value}};
+}
+
+std::string quoted_literal(std::string_view text) {
+  std::string literal = text.find('\\') == text.npos ? "'" : "E'";
+  for (const char c : text) literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
+  return literal + '\'';
 }
 
 std::string quoted_name(std::string_view name) {

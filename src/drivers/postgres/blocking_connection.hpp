@@ -28,8 +28,19 @@ struct ResultColumn {
   friend bool operator==(const ResultColumn&, const ResultColumn&) = default;
 };
 
+/// Values of the server's parameters, by name.
+using Settings = std::map<std::string, std::string>;
+
+/// Makes the server end a session whose client has, for this long, neither read its result nor continued its
+/// transaction. A statement_timeout does not interrupt a server that waits to send.
+Settings stall_limits(std::chrono::milliseconds timeout);
+
 /// A connection for a thread that may wait: what the sources and destinations of others have. Each statement is a
-/// transaction unless it is told otherwise. Lifetime/threads: one thread at a time
+/// transaction unless it is told otherwise.
+///
+/// Behind a pooler, other clients share the server's session. Callers therefore leave nothing in it beyond a
+/// transaction: they use configure() and listen(), never SET or LISTEN.
+/// Lifetime/threads: one thread at a time
 class BlockingConnection {
  public:
   /// @param keywords libpq's, of one host
@@ -62,6 +73,15 @@ class BlockingConnection {
   /// an Error if the stream has ended
   core::Result<std::string_view> read_stream(std::chrono::milliseconds timeout);
   core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
+  /// Whether it leads to a pooler, such as PgBouncer. Only the first call asks.
+  core::Result<bool> is_pooled(std::chrono::milliseconds timeout);
+  /// Applies to all later statements; behind a pooler, by repeating the settings in each transaction. Parameters that
+  /// the server lacks are left out. Call it outside a transaction.
+  core::Result<void> configure(const Settings& settings, std::chrono::milliseconds timeout);
+  /// Likewise, makes READ COMMITTED the default isolation level.
+  core::Result<void> use_read_committed(std::chrono::milliseconds timeout);
+  /// Does nothing behind a pooler, which would pass the notifications to other clients.
+  core::Result<void> listen(const std::string& channel, std::chrono::milliseconds timeout);
   /// Does nothing behind a pooler, where the setting would leak to other clients.
   core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
   /// From now on, ask() prepares the statements that it is given often. Does nothing behind a pooler, where each may
@@ -82,8 +102,8 @@ class BlockingConnection {
   struct Impl;
   explicit BlockingConnection(std::unique_ptr<Impl> impl);
   using Deadline = std::chrono::steady_clock::time_point;
-  /// @return whether the session is the server's own, rather than a pooler's
-  core::Result<bool> is_direct(std::chrono::milliseconds timeout);
+  /// Sends statements without parameters.
+  core::Result<void> send_text(const std::string& sql);
   /// @return the name under which it is prepared; empty: it is not
   core::Result<std::string> prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline);
   /// @param name of the prepared statement; empty: it is not prepared
@@ -99,5 +119,7 @@ class BlockingConnection {
 
 /// A name in a statement, whatever is in it.
 std::string quoted_name(std::string_view name);
+/// A string constant for SQL.
+std::string quoted_literal(std::string_view text);
 
 }  // namespace flexi::drivers::postgres

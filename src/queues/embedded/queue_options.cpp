@@ -9,6 +9,10 @@ void QueueOptions::describe(runtime::OptionVisitor& v) {
   constexpr std::int64_t kBillion = 1'000'000'000;
   v.field("max_messages", max_messages, "Undelivered messages of one action, dead letters included; one more is refused with 429", {.least = 1, .most = kBillion});
   v.field("max_bytes", max_bytes, "Total size of their payloads; beyond it messages are refused with 429", {.least = 1 << 20, .most = kBillion * 1000});
+  v.field("snapshot_wait", snapshot_wait,
+          "How long a database source keeps its snapshot open while the backlog is full; the database ends that of a "
+          "frozen process after twice as long",
+          {.least = 1s, .most = 24h});
   v.field("max_waiting_writes", max_waiting_writes, "Messages that may wait to be written to disk; one more is refused with 429", {.least = 1, .most = 1'000'000});
   v.field("max_waiting_bytes", max_waiting_bytes, "Total size of their payloads; beyond it messages are refused with 429", {.least = 1 << 20, .most = kBillion * 1000});
   v.field("max_waiters", max_waiters, "Callers of one action that may wait until their message is stored; one more is refused with 429", {.least = 0, .most = 1'000'000});

@@ -25,6 +25,7 @@ struct QueueOptions {
   double retry_jitter = 0.2;
   std::int64_t max_attempts = 10;
   std::int64_t delivery_limit = 10;
+  std::chrono::milliseconds snapshot_wait{60'000};
   std::chrono::milliseconds keep_ids{86'400'000};
   std::int64_t max_kept_ids = 1'000'000;
 

@@ -17,12 +17,13 @@ Alert AlertBoard::add(Alert alert) {
   return alert;
 }
 
-std::vector<Alert> AlertBoard::look(const std::vector<Condition>& now, core::Timestamp at) {
+std::vector<Alert> AlertBoard::look(const std::vector<Condition>& now, core::Timestamp at,
+                                    const std::set<std::string>& unknown) {
   std::vector<Alert> told;
   for (auto it = lasting_.begin(); it != lasting_.end();) {
     const bool lasts =
         std::any_of(now.begin(), now.end(), [&it](auto& condition) { return condition.cause == it->first; });
-    if (lasts) {
+    if (lasts || (it->second.told && unknown.contains(it->first))) {
       ++it;
       continue;
     }

@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,10 @@ class AlertBoard {
   explicit AlertBoard(std::chrono::milliseconds after) : after_(after) {}
 
   /// @param now all that is wrong
+  /// @param unknown causes that cannot be checked now; their alerts are not over
   /// @return what is to be told
-  std::vector<Alert> look(const std::vector<Condition>& now, core::Timestamp at);
+  std::vector<Alert> look(const std::vector<Condition>& now, core::Timestamp at,
+                          const std::set<std::string>& unknown = {});
   /// Something that has happened, and does not last: told once a day for each cause.
   std::vector<Alert> happened(const std::vector<Condition>& events, core::Timestamp at);
   /// Those behind this number, oldest first; the last few hundred are kept.

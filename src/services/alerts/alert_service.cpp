@@ -105,7 +105,8 @@ core::awaitable<void> AlertService::look() {
   core::Request question{.id = core::MessageId::generate(), .action = std::string(core::actions::kSystemGet)};
   auto system = co_await ports_->system.handle(std::move(question), core::CallContext::with_timeout(kPatience));
   const auto now = std::chrono::system_clock::now();
-  tell(board_.look(conditions_of(system ? system.value().data : "{}", ports_->fill(), options_), now));
+  const std::string state = system ? system.value().data : "{}";
+  tell(board_.look(conditions_of(state, ports_->fill(), options_), now, paused_causes(state)));
   if (system) tell(board_.happened(new_losses(system.value().data, newest_loss_), now));
   auto letters = co_await new_letters();
   tell(board_.happened(letters, now));

@@ -77,6 +77,19 @@ TEST(FlowConditions, ALossIsReportedOnce) {
   EXPECT_TRUE(new_losses(system, seen).empty());
 }
 
+TEST(AlertBoard, APauseNeitherBeginsNorEndsAnAlert) {
+  AlertBoard board(0s);
+  const auto look = [&board](const std::string& state) {
+    const auto system = R"({"sources":[{"source":"shop","label":"a@shop","state":")" + state +
+                        R"("}],"destinations":[{"destination":"x://y","state":")" + state + R"("}]})";
+    return board.look(conditions_of(system, {}, {}), {}, paused_causes(system));
+  };
+  EXPECT_TRUE(look("paused").empty());
+  EXPECT_EQ(look("failing").size(), 2u);
+  EXPECT_TRUE(look("paused").empty());
+  EXPECT_EQ(std::ranges::count(look("ok"), true, &Alert::over), 2);
+}
+
 TEST(AlertBoard, TellsACauseOnceAndWhenItIsOver) {
   AlertBoard board(60s);
   const core::Timestamp start{};

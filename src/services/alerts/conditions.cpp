@@ -61,6 +61,12 @@ void add_peers(const dom::object& system, std::vector<Condition>& all) {
   }
 }
 
+std::string failure_cause(const dom::object& end, const std::string& kind) {
+  const auto name = text_of(end, kind.c_str()), label = text_of(end, "label");
+  // Unlike an address, a name is unique only within its action.
+  return name.find(':') == name.npos && !label.empty() ? label : name;
+}
+
 /// Systems of others, in a list of `kind`s: those that fail.
 void add_ends(const dom::object& system, const std::string& kind, const std::string& what,
               std::vector<Condition>& all) {
@@ -73,9 +79,7 @@ void add_ends(const dom::object& system, const std::string& kind, const std::str
     // Its server can't be reached.
     const auto is_told = [&name](const Condition& condition) { return name.starts_with(condition.cause); };
     if (std::any_of(all.begin(), all.end(), is_told)) continue;
-    // Unlike an address, a name is unique only within its action.
-    const bool is_named = name.find(':') == name.npos && !text_of(end, "label").empty();
-    all.push_back({is_named ? text_of(end, "label") : name,
+    all.push_back({failure_cause(end, kind),
                    "messages of " + text_of(end, "action") + what + name + ": " + text_of(end, "because")});
   }
 }
@@ -222,6 +226,17 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
   add_fill("the queue", queue, options.queue_percent, all);
   add_fill("the disk", fill.disk, options.disk_percent, all);
   return all;
+}
+
+std::set<std::string> paused_causes(std::string_view system) {
+  std::set<std::string> causes;
+  dom::parser parser;
+  dom::object root;
+  if (parser.parse(system.data(), system.size()).get(root)) return causes;
+  for (const std::string kind : {"source", "destination"})
+    for (auto& row : rows_of(root, (kind + "s").c_str()))
+      if (text_of(row, "state") == "paused") causes.insert(failure_cause(row, kind));
+  return causes;
 }
 
 std::vector<Condition> new_losses(std::string_view system, core::Timestamp& seen) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,9 @@ struct Fill {
 /// All that is wrong now. What follows from another condition is left out: where a database is away, its messages wait.
 /// @param system the answer of system.get
 std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, const AlertOptions& options);
+
+/// The causes that paused sources and destinations would have if they failed. Nothing shows whether they still do.
+std::set<std::string> paused_causes(std::string_view system);
 
 /// Records that a source's server removed before they were read.
 /// @param seen the time of the newest loss reported so far; it is advanced

@@ -125,7 +125,7 @@ Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
   }
   if (!opened) return explain(opened.error(), sqlstate);
   // A statement that has waited for a lock must see what its holder wrote.
-  if (auto set = opened.value()->run("SET default_transaction_isolation = 'read committed'", stall_time_); !set)
+  if (auto set = opened.value()->use_read_committed(stall_time_); !set)
     return explain(set.error(), opened.value()->state());
   // Parsing and planning a commit takes longer than running it.
   if (auto cached = lane == Lane::work ? opened.value()->cache_statements(stall_time_) : core::ok(); !cached)

@@ -25,6 +25,7 @@ Result<binlog::GtidSet> mariadb_snapshot_gtids(Connection& connection) {
 
 Result<std::unique_ptr<Connection>> ReadView::connect() const {
   FLEXI_TRY(auto connection, capture_.server.connect());
+  FLEXI_TRY(connection->set_stall_timeout(capture_.intake.stall_timeout()));
   FLEXI_TRY(connection->execute("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
   FLEXI_TRY(connection->execute(connection->is_mariadb() ? "SET max_statement_time = 0"
                                                          : "SET max_execution_time = 0"));

@@ -39,6 +39,14 @@ std::string after_key(std::span<const std::string> key, std::span<const std::str
                                after_key(key.subspan(1), literals.subspan(1)) + ")";
 }
 
+/// @return an Error if the source is stopping
+Result<void> push_copied_rows(Capture& capture, core::Resumable resumable) {
+  capture.report_tables();
+  const bool is_taken = capture.intake.push_in_snapshot(capture.position.str(), resumable);
+  if (!is_taken || capture.intake.stopping()) return core::unavailable("the source is stopping");
+  return core::ok();
+}
+
 Result<void> copy_table(Capture& capture, Connection& connection, const Table& table, const binlog::GtidSet& included) {
   const bool is_first = !capture.position.tables.contains(table.name), is_ordered = has_ordered_key(table);
   auto& own = capture.position.tables[table.name];
@@ -69,8 +77,7 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
     own.last_key.clear();
     if (is_ordered)
       for (const auto i : layout.key) own.last_key.push_back(cell_literal(table.columns[i], row[i].value_or("")));
-    capture.report_tables();
-    pushed = capture.push();
+    pushed = push_copied_rows(capture, is_ordered ? core::Resumable::yes : core::Resumable::no);
     return pushed.has_value();
   };
   const auto range = (resumes ? " WHERE " + after_key(table.key, own.last_key) : "") +
@@ -81,8 +88,7 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   FLEXI_TRY(pushed);
   own.state = Capture::State::following;
   own.last_key.clear();
-  capture.report_tables();
-  return capture.push();
+  return push_copied_rows(capture, core::Resumable::yes);
 }
 
 /// Up to the engine, which AUTO_INCREMENT follows.
@@ -151,6 +157,7 @@ Result<void> read_snapshots(Capture& capture) {
 }
 
 Result<void> preview_tables(Capture& capture) {
+  FLEXI_TRY(capture.server.connection().set_stall_timeout(capture.intake.stall_timeout()));
   for (const auto& [name, rows] : capture.choice.tables) {
     FLEXI_TRY(const auto table, capture.describe(name));
     FLEXI_TRY(copy_table(capture, capture.server.connection(), table, {}));

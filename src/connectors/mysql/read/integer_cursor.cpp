@@ -69,6 +69,12 @@ class IntegerCursorReader {
     unpushed_bytes_ = 0;
   }
 
+  void push_in_transaction() {
+    pushed_ = position_.str();
+    intake_.push_in_snapshot(pushed_, core::Resumable::yes);
+    unpushed_bytes_ = 0;
+  }
+
   /// @param gaps their highest numbers
   std::string within(std::span<const std::int64_t> gaps) const {
     std::string sql = "false";
@@ -122,7 +128,7 @@ class IntegerCursorReader {
       else if (position_.take(number)) add_row(partition, number);
     }));
     if (problem.empty()) return has_more_gaps || count == kPageRows;
-    push();
+    push_in_transaction();
     return core::invalid_argument(scanner_.name() + ": the cursor " + column_ + " is " + problem +
                                   ": name a unique column of signed 64-bit numbers, or add ?cursor=none");
   }
@@ -131,8 +137,9 @@ class IntegerCursorReader {
     if (number == position_.last) position_.last_hash = scanner_.row_hash();
     for (const auto& cell : scanner_.row()) unpushed_bytes_ += cell.value_or("").size();
     const bool has_room = scanner_.add_row(intake_, partition, static_cast<std::uint64_t>(number));
-    // push() can block, and the transaction would hold up ALTER TABLE meanwhile.
-    if (!has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes)) push();
+    // Pushing can block, and the transaction would hold up ALTER TABLE meanwhile.
+    if (!has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes))
+      push_in_transaction();
   }
 
   Result<void> close_gaps() {

@@ -91,6 +91,7 @@ Result<Table> Scanner::describe() {
 }
 
 Result<void> Scanner::begin() {
+  FLEXI_TRY(run(connection_->set_stall_timeout(stall_timeout_)));
   FLEXI_TRY(run(connection_->execute("BEGIN")));
   FLEXI_TRY(table_, run(describe()));
   options_.zero_dates.apply(table_);
@@ -102,6 +103,11 @@ Result<void> Scanner::begin() {
     return core::invalid_argument(name() + ": the option payload names the column " + quoted_name(options_.payload) +
                                   ", which is missing");
   return core::ok();
+}
+
+Result<void> Scanner::end() {
+  FLEXI_TRY(run(connection_->execute("COMMIT")));
+  return run(connection_->set_stall_timeout(Connection::kNoStallTimeout));
 }
 
 Result<void> Scanner::scan(const std::string& condition, const Order& order, std::size_t limit,
@@ -154,7 +160,7 @@ std::uint64_t Scanner::row_hash() const {
 }
 
 void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
-  if (!add_row(intake, "scan", ++position.rows)) intake.push(position.str());
+  if (!add_row(intake, "scan", ++position.rows)) push(intake, position);
 }
 
 bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence) {

@@ -21,7 +21,9 @@ class Scanner final : public tables::RowScan {
   /// A sort or a query can take this long before its first row.
   static constexpr std::chrono::minutes kSilence{30};
 
-  explicit Scanner(const ReadOptions& options) : options_(options) {}
+  /// @param stall_timeout applies between begin() and end()
+  Scanner(const ReadOptions& options, std::chrono::milliseconds stall_timeout)
+      : options_(options), stall_timeout_(stall_timeout) {}
 
   core::Result<void> connect(std::function<bool()> interrupted);
   /// These enclose each poll. The session's isolation level may have changed in between.
@@ -29,7 +31,7 @@ class Scanner final : public tables::RowScan {
   void give_back_connection() { pool_->give_back(connection_); }
   /// Starts a transaction, in which the table cannot be altered, and describes the rows.
   core::Result<void> begin();
-  core::Result<void> end() { return run(connection_->execute("COMMIT")); }
+  core::Result<void> end() override;
   core::Result<drivers::mysql::Rows> query(const std::string& sql) { return run(connection_->query(sql, kSilence)); }
 
   core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit,
@@ -63,6 +65,7 @@ class Scanner final : public tables::RowScan {
   bool add_payload(core::Intake& intake, const core::Origin& origin);
 
   const ReadOptions& options_;
+  const std::chrono::milliseconds stall_timeout_;
   std::function<bool()> interrupted_;
   std::unique_ptr<drivers::PollingPool<Connection>> pool_;
   std::unique_ptr<Connection> connection_;

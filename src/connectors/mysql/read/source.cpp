@@ -23,7 +23,7 @@ class TableSource final : public core::Source {
   }
 
   Result<std::string> probe() override {
-    Scanner scanner(options_);
+    Scanner scanner(options_, core::Intake::kDefaultStallTimeout);
     FLEXI_TRY(scanner.connect({}));
     FLEXI_TRY(scanner.begin());
     FLEXI_TRY(choose_cursor(scanner.table(), ""));
@@ -51,7 +51,7 @@ class TableSource final : public core::Source {
   }
 
   Result<void> read(core::Intake& intake) {
-    Scanner scanner(options_);
+    Scanner scanner(options_, intake.stall_timeout());
     FLEXI_TRY(scanner.connect([&intake] { return intake.stopping(); }));
     FLEXI_TRY(scanner.begin());
     FLEXI_TRY(const auto* cursor, choose_cursor(scanner.table(), intake.checkpoint()));

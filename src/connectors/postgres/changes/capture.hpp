@@ -61,10 +61,13 @@ core::Result<void> choose_tables(Capture& capture);
 /// them.
 void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published);
 
+/// Starts the transaction for read_snapshots(). @param exported the name of a slot's snapshot; empty: any will do
+core::Result<void> begin_snapshot(Catalog& catalog, const std::string& exported);
+
 /// Of the tables that have none. It returns early if the intake is stopping, or a table needs a newer snapshot.
 /// @param current a second connection, which sees the catalog outside the snapshot
-/// @param exported the name of a slot's snapshot; empty: any will do @param lsn of that snapshot
-core::Result<void> read_snapshots(Capture& capture, Catalog& current, const std::string& exported, Lsn lsn);
+/// @param lsn of the snapshot
+core::Result<void> read_snapshots(Capture& capture, Catalog& current, Lsn lsn);
 
 /// Returns when the intake is stopping, or the position and the tables must be checked again.
 core::Result<void> read_changes(Capture& capture, pg::BlockingConnection& replication);

@@ -112,15 +112,14 @@ pg::Value oid_array(std::span<const CapturedTable> tables) {
   return pg::text_array(oids);
 }
 
-Result<void> set_output_styles(pg::BlockingConnection& connection) {
-  FLEXI_TRY(connection
-                .run("SET DateStyle = ISO; SET TimeZone = 'UTC'; SET IntervalStyle = iso_8601; SET extra_float_digits "
-                     "= 3; SET bytea_output = hex;"
-                     "SET row_security = off; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;"
-                     "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('idle_session_timeout', "
-                     "'transaction_timeout')",
-                     kCatalogTimeout));
-  return core::ok();
+Result<void> configure_for_changes(pg::BlockingConnection& connection, std::chrono::milliseconds stall_timeout) {
+  pg::Settings settings{{"DateStyle", "ISO"},        {"TimeZone", "UTC"},           {"IntervalStyle", "iso_8601"},
+                        {"extra_float_digits", "3"}, {"bytea_output", "hex"},       {"row_security", "off"},
+                        {"statement_timeout", "0"},  {"idle_session_timeout", "0"}, {"transaction_timeout", "0"}};
+  // The planner overestimates recursive catalog queries, and would spend far longer compiling than running them.
+  settings["jit"] = "off";
+  settings.merge(pg::stall_limits(stall_timeout));
+  return connection.configure(settings, kCatalogTimeout);
 }
 
 core::Error with_server_words(core::Error error) {
@@ -129,13 +128,12 @@ core::Error with_server_words(core::Error error) {
   return error;
 }
 
-Result<Catalog> Catalog::open(const TableAddress& address, const std::function<bool()>& interrupted) {
+Result<Catalog> Catalog::open(const TableAddress& address, const std::function<bool()>& interrupted,
+                              std::chrono::milliseconds stall_timeout) {
   Catalog catalog;
   FLEXI_TRY(catalog.connection_, connect(address, interrupted));
-  FLEXI_TRY(set_output_styles(*catalog.connection_));
-  // The planner overestimates recursive catalog queries, and would spend far longer compiling than running them.
-  FLEXI_TRY(const auto version,
-            catalog.ask("SELECT current_setting('server_version_num')::int / 10000, set_config('jit', 'off', false)"));
+  FLEXI_TRY(configure_for_changes(*catalog.connection_, stall_timeout));
+  FLEXI_TRY(const auto version, catalog.ask("SELECT current_setting('server_version_num')::int / 10000"));
   catalog.major_version_ = static_cast<int>(version.integer(0, 0));
   return catalog;
 }

@@ -7,6 +7,7 @@
 #include "connectors/postgres/changes/json_values.hpp"
 #include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/table.hpp"
+#include "core/source.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::connectors::postgres {
@@ -45,7 +46,8 @@ struct SlotState {
 /// adds it. Lifetime/threads: one thread
 class Catalog {
  public:
-  static core::Result<Catalog> open(const TableAddress& address, const std::function<bool()>& interrupted);
+  static core::Result<Catalog> open(const TableAddress& address, const std::function<bool()>& interrupted,
+                                    std::chrono::milliseconds stall_timeout = core::Intake::kDefaultStallTimeout);
 
   pg::BlockingConnection& connection() { return *connection_; }
   int major_version() const { return major_version_; }
@@ -83,8 +85,9 @@ class Catalog {
   int major_version_ = 0;
 };
 
-/// Makes the session's text output independent of the server's settings, and lifts its time limits.
-core::Result<void> set_output_styles(pg::BlockingConnection& connection);
+/// Makes the session's text output independent of the server's settings, and replaces its time limits.
+/// @param stall_timeout Intake::stall_timeout()
+core::Result<void> configure_for_changes(pg::BlockingConnection& connection, std::chrono::milliseconds stall_timeout);
 /// Moves the server's words into the message.
 core::Error with_server_words(core::Error error);
 

@@ -7,6 +7,7 @@
 
 #include "connectors/postgres/changes/capture.hpp"
 #include "connectors/postgres/changes/publication_guard.hpp"
+#include "connectors/postgres/changes/replication_connection.hpp"
 #include "connectors/postgres/changes/table_state.hpp"
 #include "core/destination.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -64,6 +65,7 @@ class ChangeSource final : public core::Source {
     for (;;) {
       auto result = peek_ ? peek(intake) : capture(intake);
       if (intake.stopping() || (result && peek_)) return core::ok();
+      guard_ = {};
       if (!result) return named(std::move(result).error());
       while (!intake.flush(std::chrono::seconds(1)) && !intake.stopping()) continue;
     }
@@ -88,6 +90,14 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(plan.not_copied, list_not_copied(catalog));
     if (const auto inspected = inspect({}); !inspected) plan.problems.push_back(inspected.error().message);
     return plan;
+  }
+
+  Result<std::optional<std::uint64_t>> retained_bytes(const std::string& checkpoint,
+                                                      const std::function<bool()>& interrupted) override {
+    const auto position = ChangePosition::parse(checkpoint);
+    FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
+    FLEXI_TRY(const auto slot, catalog.slot(position ? position->slot : configured_slot()));
+    return slot && slot->is_ours ? std::optional(slot->retained_bytes) : std::nullopt;
   }
 
  private:
@@ -123,17 +133,21 @@ class ChangeSource final : public core::Source {
             .events = options_.events};
   }
 
-  Result<std::unique_ptr<pg::BlockingConnection>> connect_replication(const Interrupted& interrupted) const {
-    FLEXI_TRY(auto connection, connect(address_, interrupted, {{"replication", "database"}}));
-    FLEXI_TRY(set_output_styles(*connection));
-    return connection;
+  Result<Catalog> open_catalog(const core::Intake& intake) const {
+    const Interrupted interrupted = [&intake] { return intake.stopping(); };
+    return Catalog::open(address_, interrupted, intake.stall_timeout());
+  }
+
+  Result<ReplicationConnection> connect_replication(Capture& capture) const {
+    const Interrupted interrupted = [&capture] { return capture.intake.stopping(); };
+    return ReplicationConnection::open(address_, capture.catalog, interrupted, capture.intake.stall_timeout());
   }
 
   Result<std::string> inspect(const Interrupted& interrupted) const {
     FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
     FLEXI_TRY(catalog.check_wal_level());
     FLEXI_TRY(const auto tables, find_tables(catalog));
-    FLEXI_TRY(connect_replication(interrupted));
+    FLEXI_TRY(ReplicationConnection::open(address_, catalog, interrupted, core::Intake::kDefaultStallTimeout));
     const auto& publication = publication_of(configured_slot());
     FLEXI_TRY(const auto published, catalog.published_tables(publication));
     FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication,
@@ -152,20 +166,21 @@ class ChangeSource final : public core::Source {
   }
 
   Result<void> peek(core::Intake& intake) {
-    FLEXI_TRY(auto catalog, Catalog::open(address_, [&intake] { return intake.stopping(); }));
+    FLEXI_TRY(auto catalog, open_catalog(intake));
     auto capture = new_capture(intake, catalog);
     FLEXI_TRY(capture.tables, find_tables(catalog));
     FLEXI_TRY(restrict_tables(capture));
     intake.report_connected();
-    FLEXI_TRY(read_tables(capture, {}, 0));
+    FLEXI_TRY(begin_snapshot(catalog, {}));
+    FLEXI_TRY(read_tables(capture, 0));
     if (!capture.has_all_snapshots())
       return core::invalid_argument("a table was altered during the preview: run it again");
     return core::ok();
   }
 
-  Result<void> read_tables(Capture& capture, const std::string& exported, Lsn lsn) const {
-    FLEXI_TRY(auto current, Catalog::open(address_, [&capture] { return capture.intake.stopping(); }));
-    return read_snapshots(capture, current, exported, lsn);
+  Result<void> read_tables(Capture& capture, Lsn lsn) const {
+    FLEXI_TRY(auto current, open_catalog(capture.intake));
+    return read_snapshots(capture, current, lsn);
   }
 
   static Result<void> restrict_tables(Capture& capture) {
@@ -178,8 +193,8 @@ class ChangeSource final : public core::Source {
   }
 
   Result<void> capture(core::Intake& intake) {
-    const Interrupted interrupted = [&intake] { return intake.stopping(); };
-    FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
+    guard_ = {};
+    FLEXI_TRY(auto catalog, open_catalog(intake));
     FLEXI_TRY(catalog.check_wal_level());
     auto capture = new_capture(intake, catalog);
     auto& position = capture.position =
@@ -191,20 +206,18 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(const bool has_slot, check_slot(capture));
     FLEXI_TRY(check_not_restored(capture));
     FLEXI_TRY(choose_tables(capture));
-    FLEXI_TRY(auto replication, connect_replication(interrupted));
-    FLEXI_TRY(const auto system, replication->run("IDENTIFY_SYSTEM", std::chrono::seconds(30)));
-    capture.origin = database_ + " on system " + std::string(system.text(0, 0));
+    FLEXI_TRY(auto replication, connect_replication(capture));
+    capture.origin = database_ + " on system " + replication.system_id;
     FLEXI_TRY(catalog.check_free_slots(has_slot ? 0 : 1));
     FLEXI_TRY(publish(capture));
-    const auto guard = capture.owns_publication ? guard_publication(address_, capture.publication) : std::jthread();
+    if (capture.owns_publication) guard_ = guard_publication(address_, capture.publication);
     FLEXI_TRY(restrict_tables(capture));
     if (!capture.has_all_snapshots()) {
-      FLEXI_TRY(take_snapshot(capture, *replication, has_slot));
-      replication.reset();  // drops a temporary slot
+      FLEXI_TRY(take_snapshot(capture, std::move(replication.connection), has_slot));
       if (intake.stopping() || !capture.has_all_snapshots()) return core::ok();
-      FLEXI_TRY(replication, connect_replication(interrupted));
+      FLEXI_TRY(replication, connect_replication(capture));
     }
-    return read_changes(capture, *replication);
+    return read_changes(capture, *replication.connection);
   }
 
   /// @return whether it exists
@@ -222,7 +235,6 @@ class ChangeSource final : public core::Source {
          ++attempt) {
       FLEXI_TRY(state, capture.catalog.slot(position.slot));
     }
-    if (state) capture.intake.report_retained(state->retained_bytes);
     if (state && !state->is_ours)
       return core::invalid_argument(slot + " belongs to another database or plug-in: name another with ?slot=");
     if (state && state->reader_pid != 0)
@@ -292,7 +304,8 @@ class ChangeSource final : public core::Source {
   }
 
   /// An existing slot is kept, and a temporary one provides the snapshot.
-  Result<void> take_snapshot(Capture& capture, pg::BlockingConnection& replication, bool has_slot) const {
+  Result<void> take_snapshot(Capture& capture, std::unique_ptr<pg::BlockingConnection> replication,
+                             bool has_slot) const {
     auto& position = capture.position;
     FLEXI_TRY(capture.catalog.check_free_slots(1));
     const auto name = has_slot ? "flexiconnect_snapshot_" + std::to_string(std::random_device()()) + " TEMPORARY"
@@ -308,12 +321,16 @@ class ChangeSource final : public core::Source {
     const auto* options =
         !has_slot && capture.catalog.major_version() >= 17 ? "(SNAPSHOT 'export', FAILOVER true)" : "EXPORT_SNAPSHOT";
     auto created =
-        replication.run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
+        replication->run("CREATE_REPLICATION_SLOT " + name + " LOGICAL pgoutput " + options, kSlotCreationTimeout);
     if (!created) return with_server_words(std::move(created).error());
     const auto lsn = parse_lsn(created.value().text(0, 1));
     if (position.lsn == 0) position.first_lsn = position.lsn = lsn;
     capture.intake.report_connected();
-    if (options_.snapshot) return read_tables(capture, std::string(created.value().text(0, 2)), lsn);
+    if (options_.snapshot) {
+      FLEXI_TRY(begin_snapshot(capture.catalog, std::string(created.value().text(0, 2))));
+    }
+    replication.reset();  // ends the exporting transaction, and drops a temporary slot
+    if (options_.snapshot) return read_tables(capture, lsn);
     for (const auto& table : capture.tables) position.tables[table.quoted()] = table.oid;
     capture.intake.push(position.str());
     return core::ok();
@@ -325,6 +342,7 @@ class ChangeSource final : public core::Source {
   const bool peek_;
   const tables::Selection selection_{options_.changes, options_.exclude};
   std::map<std::uint32_t, core::TableProgress> progress_;
+  std::jthread guard_;  ///< keeps running while a snapshot is suspended
 };
 
 }  // namespace

@@ -38,12 +38,11 @@ class TableSnapshot {
     tables::ControlEvent control;
     if (capture_.intake.needs_control_events()) {
       FLEXI_TRY(control.definition, read_published_definition(capture_, table_));
-      // Rows from two snapshots may violate a unique index that each of them satisfies.
-      if (std::ranges::count_if(control.definition.objects, [](auto& each) {
-            return each.kind == "primary_key" || each.kind.starts_with("unique");
-          }) > 1)
-        position_.last_key.clear();
     }
+    // Rows from two snapshots may violate a unique index that each of them satisfies.
+    const auto is_unique = [](auto& each) { return each.kind == "primary_key" || each.kind.starts_with("unique"); };
+    if (std::ranges::count_if(control.definition.objects, is_unique) > 1) position_.last_key.clear();
+    else if (layout_.has_key) resumable_ = core::Resumable::yes;
     capture_.intake.report_notice((position_.last_key.empty() ? "reading a snapshot of "
                                                               : "resuming the snapshot of ") +
                                   table_.quoted());
@@ -63,7 +62,7 @@ class TableSnapshot {
     position_.partial_snapshot.clear();
     position_.last_key.clear();
     capture_.report_tables();
-    capture_.intake.push(position_.str());
+    capture_.intake.push_in_snapshot(position_.str(), core::Resumable::yes);
     return true;
   }
 
@@ -116,7 +115,7 @@ class TableSnapshot {
           .report_notice("warning: the snapshot of " + name +
                          " replaces an earlier one; mirrors first empty that table, including rows from other sources");
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
-    capture_.intake.push(position_.str());
+    capture_.intake.push_in_snapshot(position_.str(), core::Resumable::no);
   }
 
   std::string query() const {
@@ -142,7 +141,7 @@ class TableSnapshot {
           .emplace_back(row_[static_cast<std::size_t>(std::ranges::find(table_.columns, name, &RelationColumn::name) -
                                                       table_.columns.begin())]
                             .text);
-    capture_.intake.push(position_.str());
+    capture_.intake.push_in_snapshot(position_.str(), resumable_);
   }
 
   Capture& capture_;
@@ -155,6 +154,7 @@ class TableSnapshot {
   RowLayout layout_;
   std::map<std::uint32_t, TableState::Labels> labels_;
   bool is_outdated_ = false;
+  core::Resumable resumable_ = core::Resumable::no;  ///< after one of its rows
   Tuple row_;
   std::string buffer_;
   std::uint64_t& copied_rows_ = capture_.progress[table_.oid].copied_rows;
@@ -162,18 +162,20 @@ class TableSnapshot {
 
 }  // namespace
 
-Result<void> read_snapshots(Capture& capture, Catalog& current, const std::string& exported, Lsn lsn) {
-  FLEXI_TRY(capture.catalog.ask("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
-  if (!exported.empty()) {
-    FLEXI_TRY(capture.catalog.ask("SET TRANSACTION SNAPSHOT " + quoted_literal(exported)));
-  }
+Result<void> begin_snapshot(Catalog& catalog, const std::string& exported) {
+  FLEXI_TRY(catalog.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
+  if (exported.empty()) return core::ok();
+  return catalog.run("SET TRANSACTION SNAPSHOT " + quoted_literal(exported));
+}
+
+Result<void> read_snapshots(Capture& capture, Catalog& current, Lsn lsn) {
   FLEXI_TRY(capture.catalog.ask("SAVEPOINT unlocked"));
   for (const auto& table : capture.tables) {
     if (capture.has_snapshot_of(table)) continue;
     FLEXI_TRY(const bool is_unaltered, TableSnapshot(capture, current, table, lsn).read());
     if (!is_unaltered) {
       capture.intake.report_notice(table.quoted() + " was altered after the snapshot began, and needs a newer one");
-      capture.intake.push(capture.position.str());
+      capture.intake.push_in_snapshot(capture.position.str(), core::Resumable::yes);
       break;
     }
     if (capture.intake.stopping()) return core::ok();

@@ -109,7 +109,6 @@ class ChangeStream {
       intake_.wait_committed(intake_.committed_count() + 1, 50ms);
       if (Clock::now() < confirmed_at_ + kStatusInterval / 4) continue;
       FLEXI_TRY(confirm(false));
-      FLEXI_TRY(measure_slot());
       heard_at_ = Clock::now();
     }
     intake_.push(position_.str());
@@ -126,18 +125,11 @@ class ChangeStream {
                                     kCommandTimeout);
   }
 
-  Result<void> measure_slot() {
-    FLEXI_TRY(const auto slot, capture_.catalog.slot(position_.slot));
-    if (slot) intake_.report_retained(slot->retained_bytes);
-    return core::ok();
-  }
-
   /// Also saves the position that keepalives have advanced, so that a slot of quiet tables releases its WAL.
   Result<void> check() {
     checked_at_ = Clock::now();
     std::erase_if(position_.snapshot_lsns, [this](auto& entry) { return entry.second <= position_.lsn; });
     FLEXI_TRY(push());
-    FLEXI_TRY(measure_slot());
     FLEXI_TRY(const auto published, capture_.catalog.published_tables(capture_.publication));
     FLEXI_TRY(const bool have_same_names, capture_.catalog.have_same_names(capture_.tables));
     std::vector<std::uint32_t> oids(capture_.tables.size());

@@ -17,12 +17,11 @@ namespace {
 /// A sort or a query can take this long before its first row.
 constexpr std::chrono::minutes kScanSilence{30};
 
-/// Values keep all their digits, and unsorted rows come in the same order each time. A slow destination can hold the
-/// statement up for any time.
+/// Values keep all their digits, and unsorted rows come in the same order each time.
 constexpr const char* kBeginScan = R"(
 BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY; SET LOCAL DateStyle = ISO; SET LOCAL extra_float_digits = 3; SET LOCAL bytea_output = hex;
 SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0;
-SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL application_name = )";
+SET LOCAL statement_timeout = 0; SET LOCAL application_name = )";
 
 std::string as_subquery(const std::string& query) {
   return "(" + query.substr(0, query.find_last_not_of("; \t\r\n") + 1) + "\n)";
@@ -121,7 +120,7 @@ void RowScanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
                                      .sequence = position.rows,
                                      .dedup_key = dedup_key,
                                      .schema = schema_.text(json_nulls_)}))
-    intake.push(position.str());
+    push(intake, position);
 }
 
 RowScanner::Order RowScanner::key_order() const {

@@ -26,7 +26,7 @@ class RowScanner final : public tables::RowScan {
 
   /// Starts a transaction, and describes the rows.
   core::Result<void> begin();
-  core::Result<void> end();
+  core::Result<void> end() override;
   /// Text results.
   core::Result<pg::Rows> run(const std::string& sql);
   core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit,
