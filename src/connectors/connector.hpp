@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "core/source.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 
@@ -59,8 +60,8 @@ struct Connector {
   /// The factories validate the whole address and connect to nothing. Null: there is no such source or destination.
   core::Result<std::unique_ptr<core::Source>> (*source)(const drivers::Endpoint& from) = nullptr;
   core::Result<std::unique_ptr<core::Destination>> (*destination)(const drivers::Endpoint& to) = nullptr;
-  /// A warning about a valid address, such as "may lose …". Null or empty: there is none.
-  std::string (*warning)(const drivers::Endpoint& endpoint) = nullptr;
+  /// Reports what may be a mistake in a valid address. Null: nothing can be.
+  void (*diagnose)(const drivers::Endpoint& endpoint, const core::Diagnostics& diagnostics) = nullptr;
 
   /// Where a source's position is kept, which decides whether `copy --restart` can reset it.
   enum class Position { checkpoint, reader_group, none };

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/result.hpp"
 
@@ -61,8 +62,10 @@ struct Delivery {
 /// The next batch is sent only after the outcome of the previous one is committed. After a crash, delivery therefore
 /// resumes at the start of the last batch, although the records may be divided into batches differently.
 ///
+/// Do not wrap a destination in another, which would hide its optional interfaces (destination_traits.hpp).
+///
 /// Lifetime/threads: created by one thread, used and destroyed by another, which may block
-class Destination {
+class Destination : public Reporter {
  public:
   static constexpr std::chrono::seconds kTimeout{5};
 
@@ -94,6 +97,9 @@ class Destination {
   /// Whether it keeps its tables like those of a change source. Other destinations never get control events. Any
   /// thread.
   virtual bool takes_control_events() const { return false; }
+
+  /// Whether a record replaces an earlier one with its key, so that a replay can undo later changes.
+  virtual bool overwrites_by_key() const { return false; }
 
   /// How many cells it has escaped so that spreadsheets do not run them as formulas. Any thread.
   virtual std::uint64_t escaped_cells() const { return 0; }

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/result.hpp"
 
@@ -60,7 +61,7 @@ enum class Resumable { no, yes };
 
 /// Receives a source's records in batches, and commits them in order.
 /// Lifetime/threads: the source's thread only, during Source::run()
-class Intake {
+class Intake : public Reporter {
  public:
   /// A source that redelivers keeps at most this many records added but unacknowledged; that many redeliveries are
   /// recognised.
@@ -128,7 +129,7 @@ class Intake {
   virtual void report_lag(std::uint64_t /*records*/) {}
   /// Replaces the last report, so it has all tables.
   virtual void report_tables(std::span<const TableProgress> /*tables*/) {}
-  /// Tells the user what the source is doing: "orders.csv: resuming at line 17".
+  /// Tells the user what the source is doing: "orders.csv: resuming at line 17". Warnings go to diagnostics().
   virtual void report_notice(std::string_view /*text*/) {}
   /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that
   /// is over
@@ -148,7 +149,7 @@ struct SourcePlan {
 
 /// A system that records are read from. It knows its protocol and has no retry loop.
 /// Lifetime/threads: created by one thread and run by another, which may block
-class Source {
+class Source : public Reporter {
  public:
   virtual ~Source() = default;
 
@@ -160,7 +161,7 @@ class Source {
   /// True if the server tracks the position and sends unacknowledged records again. False if the checkpoint alone
   /// decides where reading resumes.
   virtual bool redelivers() const = 0;
-  /// Checks, within five seconds and without side effects, that the source is reachable.
+  /// Checks, within five seconds and without side effects, that the source is reachable. Findings go to diagnostics().
   /// @return a short description, possibly empty; unimplemented if it cannot be checked
   virtual Result<std::string> probe() { return unimplemented("is not tested"); }
   /// Has no side effects.

@@ -10,17 +10,17 @@ namespace flexi::expressions {
 
 namespace {
 
-struct WarningTemplate final : Template {
+struct CheckedTemplate final : Template {
   std::shared_ptr<const Template> inner;
   std::vector<std::string> names;
-  std::function<void(const std::string&)> warn;
+  core::Diagnostics diagnostics;
   mutable std::once_flag checked;
 
   core::Result<std::string> render(const core::Entry& entry, std::string_view action) const override {
     std::call_once(checked, [&] {
       Arena arena;
       Document document(entry, action, arena);
-      for (const auto& warning : ambiguity_warnings(names, document)) warn("in an address template, " + warning);
+      report_ambiguous_names(names, document, diagnostics);
     });
     return inner->render(entry, action);
   }
@@ -43,24 +43,24 @@ std::vector<std::string> ambiguous_names(std::string_view text) {
   return names;
 }
 
-std::vector<std::string> ambiguity_warnings(std::span<const std::string> names, Document& document) {
-  std::vector<std::string> warnings;
+void report_ambiguous_names(std::span<const std::string> names, Document& document,
+                            const core::Diagnostics& diagnostics) {
   for (const auto& name : names)
     if (const auto root = document.root(); root && std::ranges::count(root.value().members(), name, &Member::name) > 0)
-      warnings.push_back(name + " is not the message's field of that name, which is written $." + name);
-  return warnings;
+      diagnostics.report("name-ambiguous"_code,
+                         name + " is not the message's field of that name, which is written $." + name);
 }
 
-std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner,
-                                                        std::span<const std::string> placeholders,
-                                                        std::function<void(const std::string&)> warn) {
+std::shared_ptr<const Template> with_ambiguity_check(std::shared_ptr<const Template> inner,
+                                                     std::span<const std::string> placeholders,
+                                                     const core::Diagnostics& diagnostics) {
   std::string text;
   for (const auto& placeholder : placeholders) text.append(placeholder).append("\n");
-  auto checking = std::make_shared<WarningTemplate>();
+  auto checking = std::make_shared<CheckedTemplate>();
   checking->names = ambiguous_names(text);
-  if (checking->names.empty() || !warn) return inner;
+  if (checking->names.empty() || !diagnostics.is_enabled()) return inner;
   checking->inner = std::move(inner);
-  checking->warn = std::move(warn);
+  checking->diagnostics = diagnostics.about("an address template");
   return checking;
 }
 

@@ -3,12 +3,12 @@
 
 // `id`, `type` and `action` describe the message, but are also common names of fields, whose `$.` is easily forgotten.
 
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "expressions/document.hpp"
 #include "expressions/template.hpp"
 
@@ -16,11 +16,12 @@ namespace flexi::expressions {
 
 /// Those that the text uses, unless it also reads the field of that name.
 std::vector<std::string> ambiguous_names(std::string_view text);
-/// One for each name that is a field of this record.
-std::vector<std::string> ambiguity_warnings(std::span<const std::string> names, Document& document);
+/// Reports each name that is a field of this record.
+void report_ambiguous_names(std::span<const std::string> names, Document& document,
+                            const core::Diagnostics& diagnostics);
 /// A template that checks its first record. @param placeholders its expressions, in their braces
-std::shared_ptr<const Template> with_ambiguity_warnings(std::shared_ptr<const Template> inner,
-                                                        std::span<const std::string> placeholders,
-                                                        std::function<void(const std::string&)> warn);
+std::shared_ptr<const Template> with_ambiguity_check(std::shared_ptr<const Template> inner,
+                                                     std::span<const std::string> placeholders,
+                                                     const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::expressions

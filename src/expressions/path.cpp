@@ -83,9 +83,9 @@ Value Path::erase(const Value& root, Arena& arena) const {
   return segments.empty() ? Value() : erase_below(root, segments, arena);
 }
 
-std::string Path::take_warning() const {
-  if (usage->found || !usage->missed || usage->reported.exchange(true)) return {};
-  return "no message so far has had " + text + " (check its spelling and case)";
+void Path::report_if_never_found(const core::Diagnostics& diagnostics) const {
+  if (usage->found || !usage->missed) return;
+  diagnostics.report("field-never-found"_code, "no message so far has had " + text, "check its spelling and case");
 }
 
 Value merge(const Value& object, const Value& added, Arena& arena) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "expressions/value.hpp"
 
 namespace flexi::expressions {
@@ -21,7 +22,7 @@ struct Path {
   };
   /// What find() has seen, to detect misspelt names. Copies of a path share it.
   struct Usage {
-    std::atomic<bool> found = false, missed = false, reported = false;
+    std::atomic<bool> found = false, missed = false;
   };
 
   std::string text{};
@@ -33,8 +34,8 @@ struct Path {
   /// Creates missing objects on the way. @return invalid_argument if something else is in their place
   core::Result<Value> assign(const Value& root, const Value& value, Arena& arena) const;
   Value erase(const Value& root, Arena& arena) const;
-  /// A warning, once, if it has been looked for but never found. Otherwise empty.
-  std::string take_warning() const;
+  /// Reports if it has been looked for but never found.
+  void report_if_never_found(const core::Diagnostics& diagnostics) const;
 };
 
 /// The members of both objects. Those of `added` replace those with the same name, in place.

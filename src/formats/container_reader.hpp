@@ -4,16 +4,17 @@
 #include <optional>
 #include <string_view>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 
 namespace flexi::formats {
 
 /// The views are valid until the reader's next call.
 struct ContainerRecord {
-  std::string_view value{};    ///< JSON, in the forms of tables::Type
-  std::string_view schema{};   ///< tables::Schema::str(); empty: the value is not a row
-  std::string_view defect{};   ///< core::Origin::defect
-  std::string_view warning{};  ///< about its schema, with the first record that has it
+  std::string_view value{};                      ///< JSON, in the forms of tables::Type
+  std::string_view schema{};                     ///< tables::Schema::str(); empty: the value is not a row
+  std::string_view defect{};                     ///< core::Origin::defect
+  const core::Diagnostic* diagnostic = nullptr;  ///< about its schema, with the first record that has it
 };
 
 /// Reads a binary file that carries its own schema. The same file always gives the same records in the same order, so a

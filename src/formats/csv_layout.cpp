@@ -204,9 +204,10 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
   layout.required_cells = row.filled;
   layout.data_begin = row.end;
   if (std::ranges::any_of(row.cells, [](auto& cell) { return runtime::is_json_number(runtime::trimmed(cell)); }))
-    layout.notice = where + " contains a number; if it is data, add ?header=no";
+    layout.guess = {"csv-header-guessed"_code, where + " contains a number", "if it is data, add ?header=no"};
   if (row.cells.front().starts_with("# ") || row.cells.front().starts_with("#TYPE "))
-    layout.notice = "warning: " + where + " looks like a comment; if it is one, add ?skip=" + std::to_string(row.line);
+    layout.guess = {"csv-header-doubtful"_code, where + " looks like a comment",
+                    "if it is one, add ?skip=" + std::to_string(row.line)};
   return core::ok();
 }
 
@@ -240,12 +241,12 @@ Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm
                                 : first.cells.size();
     layout.names = unique_names(std::vector<std::string>(layout.required_cells));
   }
-  if (index > 0)
-    layout.notice = "the header is in line " + std::to_string(first.line) +
-                    ", and the lines above it are skipped (to choose, add ?skip=N)";
+  const auto skipped = "the header is in line " + std::to_string(first.line) + ", and the lines above it are skipped";
+  if (index > 0) layout.guess = {"csv-header-guessed"_code, skipped, "to choose, add ?skip=N"};
   if (index == 1 && !first.after_blank && sample.rows.front().cells.size() == 1 && sample.delimiter != ',' &&
       start.delimiter == 0)
-    layout.notice = "warning: " + layout.notice + "; if the table has only one column, add ?delimiter=,";
+    layout.guess = {"csv-header-doubtful"_code, skipped,
+                    "to choose, add ?skip=N; if the table has only one column, add ?delimiter=,"};
   if (options.columns.empty()) return layout;
 
   const auto columns = runtime::parse_list(options.columns);

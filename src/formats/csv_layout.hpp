@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "formats/csv_rows.hpp"
 #include "formats/read_options.hpp"
 
@@ -15,11 +17,11 @@ inline constexpr std::size_t kMaxColumns = 16'384;
 /// Where a file's table starts, and how it is written.
 struct CsvLayout {
   CsvSyntax syntax{};
-  std::vector<std::string> header{};  ///< as written; empty: there is none
-  std::vector<std::string> names{};   ///< unique; empty: the file has no rows
-  std::size_t required_cells = 0;     ///< the remaining columns have no name in the header, and may be absent
-  std::size_t data_begin = 0;         ///< the byte offset of the first row after the header
-  std::string notice{};               ///< a guess that the user should know of
+  std::vector<std::string> header{};        ///< as written; empty: there is none
+  std::vector<std::string> names{};         ///< unique; empty: the file has no rows
+  std::size_t required_cells = 0;           ///< the remaining columns have no name in the header, and may be absent
+  std::size_t data_begin = 0;               ///< the byte offset of the first row after the header
+  std::optional<core::Diagnostic> guess{};  ///< one that the user should know of
 
   /// Spreadsheets separate cells by semicolons where the comma is the decimal separator.
   bool may_have_decimal_commas() const { return syntax.delimiter == ';'; }

@@ -31,9 +31,11 @@ void note_empty_cell(std::size_t column, bool is_null, CsvWriter& writer) {
   writer.empty_cells.resize(writer.names.size());
   auto& seen = writer.empty_cells[column];
   (is_null ? seen.has_null : seen.has_text) = true;
-  if (seen.has_null && seen.has_text && writer.warning.empty())
-    writer.warning = "the column \"" + writer.names[column] +
-                     "\" has both null and empty text, which become the same cell (to keep them apart, write .jsonl)";
+  if (seen.has_null && seen.has_text && !writer.loss)
+    writer.loss = {"csv-null-ambiguous"_code,
+                   "the column \"" + writer.names[column] +
+                       "\" has both null and empty text, which become the same cell",
+                   "to keep them apart, write .jsonl"};
 }
 
 }  // namespace

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 
 namespace flexi::formats {
@@ -19,8 +21,8 @@ struct CsvWriter {
   struct EmptyCells {
     bool has_null = false, has_text = false;
   };
-  std::vector<EmptyCells> empty_cells{};  ///< by column
-  std::string warning{};                  ///< about the first column that has both
+  std::vector<EmptyCells> empty_cells{};   ///< by column
+  std::optional<core::Diagnostic> loss{};  ///< about the first column that has both
 
   std::string header();
   /// @return invalid_argument if the text is not an object or has a field without a column; `out` is then unchanged

@@ -32,7 +32,7 @@ class TextFileWriter final : public FileWriter {
     return text_.empty() ? core::ok() : write_piece();
   }
 
-  std::string warning() const override { return encoder_.table.warning; }
+  std::optional<core::Diagnostic> loss() const override { return encoder_.table.loss; }
   std::uint64_t escaped_cells() const override { return encoder_.table.escaped_cells; }
 
  private:

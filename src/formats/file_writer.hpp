@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "formats/encode_options.hpp"
 
@@ -43,8 +45,8 @@ class FileWriter {
   virtual core::Result<void> finish() = 0;
   /// For the records so far, if the format takes the option `types`.
   virtual std::vector<FileColumn> columns() const { return {}; }
-  /// What the format could not preserve of the records so far; empty: nothing.
-  virtual std::string warning() const { return {}; }
+  /// What the format could not preserve of the records so far.
+  virtual std::optional<core::Diagnostic> loss() const { return {}; }
   /// core::Destination::escaped_cells()
   virtual std::uint64_t escaped_cells() const { return 0; }
 };

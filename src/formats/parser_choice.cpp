@@ -61,7 +61,7 @@ Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
   const bool has_row = choice.form.find_line_end(head, layout.data_begin) != head.npos;
   if (layout.names.empty() || (!has_row && is_whole && more != More::none)) return core::ok();
   choice.data_begin = layout.data_begin;
-  choice.notice = layout.notice;
+  choice.guess = layout.guess;
   if (options.cells.decimal.empty() && layout.may_have_decimal_commas())
     choice.cell_format += runtime::cell_format_of({.decimal = "strict"});
   FLEXI_TRY(choice.parser, make_csv_parser(choice.form, std::move(layout), options));
@@ -87,9 +87,10 @@ Result<void> choose_lines(ParserChoice& choice, const TextHead& text) {
                                             : make_multiline_parser(choice.form, options.multiline == "time");
   const auto apparent = options.format == "lines" ? Format::lines : apparent_format(head, choice.form, path);
   if (apparent != Format::lines)
-    choice.notice = "warning: it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
-                    ", but is read line by line (add ?format=" + std::string(name_of(apparent)) +
-                    ", or ?format=lines to silence this)";
+    choice.guess = {"format-doubtful"_code,
+                    "it looks like " + std::string(apparent == Format::json ? "JSON" : "CSV") +
+                        ", but is read line by line",
+                    "add ?format=" + std::string(name_of(apparent)) + ", or ?format=lines to silence this"};
   return core::ok();
 }
 

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/diagnostics.hpp"
 #include "formats/read_options.hpp"
 #include "formats/record_parser.hpp"
 
@@ -14,7 +16,7 @@ struct ParserChoice {
   std::unique_ptr<RecordParser> parser{};  ///< null: the head is too short to decide
   TextForm form{};
   std::size_t data_begin = 0;  ///< the bytes before it are a byte-order mark, a title or a header
-  std::string notice{};
+  std::optional<core::Diagnostic> guess{};
   std::string cell_format{};  ///< core::Origin::cell_format
 };
 

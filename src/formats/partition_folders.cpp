@@ -4,12 +4,13 @@
 #include <filesystem>
 #include <string>
 
+#include "core/diagnostics.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::formats {
 
 void PartitionFolders::check(std::string_view path, std::string_view schema, core::Intake& intake) {
-  if (has_warned_ || path.find('=') == path.npos) return;
+  if (has_found_ || path.find('=') == path.npos) return;
   const auto table = tables::Schema::parse(schema);
   if (!table) return;
   std::string fields;
@@ -22,10 +23,12 @@ void PartitionFolders::check(std::string_view path, std::string_view schema, cor
         .append(name)
         .append("=([^/]*)')");
   }
-  has_warned_ = !fields.empty();
-  if (has_warned_)
-    intake.report_notice("warning: " + std::string(path) +
-                         ": its rows lack the values in its folder names. This step adds them: set " + fields);
+  has_found_ = !fields.empty();
+  if (has_found_)
+    intake.diagnostics()
+        .about(std::string(path))
+        .report("partition-values-missing"_code, "its rows lack the values in its folder names",
+                "This step adds them: set " + fields);
 }
 
 }  // namespace flexi::formats

@@ -15,7 +15,7 @@ class PartitionFolders {
   void check(std::string_view path, std::string_view schema, core::Intake& intake);
 
  private:
-  bool has_warned_ = false;
+  bool has_found_ = false;
 };
 
 }  // namespace flexi::formats

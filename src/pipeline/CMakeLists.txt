@@ -5,7 +5,7 @@ flexi_library(flexi_pipeline
           reconcile.cpp redelivery_filter.cpp retention.cpp batch_sender.cpp request_sender.cpp sender.cpp shape.cpp source_reader.cpp thread_scheduler.cpp
           controls.cpp message_filter.cpp replay.cpp search.cpp waiters.cpp window.cpp write_through.cpp writer.cpp
           assignment.cpp group_filter.cpp membership.cpp reports.cpp stored_replies.cpp supervise_tasks.cpp supervisor.cpp
-          forwarder.cpp lineage.cpp output_sender.cpp shape_warnings.cpp cursor_state.cpp
+          forwarder.cpp lineage.cpp output_sender.cpp shape_loss_detector.cpp cursor_state.cpp
   LINKS flexi_content
   PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH)
 target_sources(flexi_pipeline PRIVATE range_plan.cpp range_sender.cpp)

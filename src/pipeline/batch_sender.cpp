@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/diagnostics.hpp"
+
 namespace flexi::pipeline {
 
 using core::Result;
@@ -49,9 +51,10 @@ Result<Timestamp> BatchSender::send() {
   if (cursor_.may_send()) {  // the process may have been stalled since the last check
     deliver_batch(count);
     if (!cursor_.may_send())
-      cursor_.environment().log.warning("the lease expired during a delivery, so without fencing that batch may have "
-                                        "overwritten later changes: if the destination is a mirror, verify it",
-                                        {{"destination", cursor_.destination()->identity.label}});
+      cursor_.diagnostics().report(
+          "lease-expired"_code,
+          "the lease expired during a delivery, so without fencing that batch may have overwritten later changes",
+          "if the destination is a mirror, verify it");
   }
   cursor_.disarm();
   return Scheduler::kAgain;
@@ -115,7 +118,7 @@ void BatchSender::deliver_batch(std::size_t count) {
   const auto& destination = *cursor_.destination()->ordered;
   const auto skipped = destination.skipped_records();
   const auto delivered = outgoing_.deliver(cursor_.writer());
-  if (destination.skipped_records() > skipped) warn_of_known_ids();
+  if (destination.skipped_records() > skipped) detect_reused_ids();
   if (!delivered) doubtful_until_ = cursor_.now();
   size_.report(bytes, cursor_.now() - started, delivered);
   save_checkpoint();
@@ -143,17 +146,16 @@ void BatchSender::deliver_batch(std::size_t count) {
   cursor_.report_health(nullptr);
 }
 
-void BatchSender::warn_of_known_ids() {
-  if (warned_of_known_ids_ || !cursor_.destination()->warns_of_known_ids) return;
+void BatchSender::detect_reused_ids() {
+  if (!cursor_.destination()->warns_of_known_ids) return;
   const auto may_reuse_id = [this](const core::Outgoing& record) {
     const auto entry = cursor_.window().at(record.offset).entry();
     return record.by_id && record.accepted_at > doubtful_until_ && !entry.is_copy && entry.input_id.empty();
   };
-  warned_of_known_ids_ = std::ranges::all_of(outgoing_.records(), may_reuse_id);
-  if (warned_of_known_ids_)
-    cursor_.environment().log.warning("a destination already had the id of a new message, which was skipped: if their "
-                                      "payloads may differ, use unique ids or raise queue.keep_ids",
-                                      {{"destination", cursor_.destination()->identity.label}});
+  if (std::ranges::all_of(outgoing_.records(), may_reuse_id))
+    cursor_.diagnostics().report("id-reused"_code,
+                                 "a destination already had the id of a new message, which was skipped",
+                                 "if their payloads may differ, use unique ids or raise queue.keep_ids");
 }
 
 void BatchSender::handle_failure(core::Error error) {

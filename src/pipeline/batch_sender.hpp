@@ -25,7 +25,7 @@ class BatchSender {
   void save_checkpoint();
   void deliver_batch(std::size_t count);
   /// Called when the destination has skipped records of the batch, which is expected only of retries and replays.
-  void warn_of_known_ids();
+  void detect_reused_ids();
   core::Timestamp release_when_idle();
   /// Narrows a failure down to one record, which is then set aside or named.
   void handle_failure(core::Error error);
@@ -36,7 +36,6 @@ class BatchSender {
   OutgoingBatch outgoing_;
   bool resumed_ = false;
   core::Timestamp doubtful_until_ = cursor_.now();  ///< an earlier attempt may have stored the records accepted by then
-  bool warned_of_known_ids_ = false;
   std::size_t batch_limit_ = kMaxDeliveryRecords;
   BatchSize size_{kMaxDeliveryBytes};
   core::Timestamp release_at_ = Scheduler::kWhenWoken;

@@ -84,6 +84,10 @@ void CursorState::disarm() {
   if (guard_.disarm()) committer_.commit_soon();
 }
 
+core::Diagnostics CursorState::diagnostics() const {
+  return core::Diagnostics(environment_.diagnostics, flow_.row().action, destination()->identity.display);
+}
+
 void CursorState::check_origin(const core::Entry& entry, DestinationSpec& destination) const {
   auto& names = destination.origin_names;
   for (std::size_t i = 0; i < names.size();) {
@@ -93,10 +97,9 @@ void CursorState::check_origin(const core::Entry& entry, DestinationSpec& destin
     }
     const auto name = names[i];
     std::erase(names, name);
-    environment_.log.warning(
-        "origin('" + name +
-            "') is null for messages that arrived before an expression named it: to get it, read their source again",
-        {{"destination", destination.identity.label}});
+    diagnostics().report("origin-not-kept"_code,
+                         "origin('" + name + "') is null for messages that arrived before an expression named it",
+                         "to get it, read their source again");
   }
 }
 

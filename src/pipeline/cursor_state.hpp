@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/diagnostics.hpp"
 #include "pipeline/crash_guard.hpp"
 #include "pipeline/cursor_committer.hpp"
 #include "pipeline/destination_health.hpp"
@@ -33,6 +34,8 @@ class CursorState {
   CursorState(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease);
 
   Flow& flow() const { return flow_; }
+  /// While it has a destination.
+  core::Diagnostics diagnostics() const;
   const Environment& environment() const { return environment_; }
   core::Timestamp now() const { return environment_.scheduler.now(); }
   core::RowId id() const { return cursor_; }
@@ -75,7 +78,7 @@ class CursorState {
   void describe(DestinationStatus& status) const;
 
  private:
-  /// Warns once of each part that an expression reads, but that was not kept.
+  /// Reports each part that an expression reads, but that was not kept.
   void check_origin(const core::Entry& entry, DestinationSpec& destination) const;
   /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a
   /// deadline after `time`

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <memory>
+
 #include "core/shared_journal.hpp"
 #include "pipeline/scheduler.hpp"
 #include "pipeline/server_slots.hpp"
 #include "pipeline/spec.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 #include "runtime/telemetry/log_sink.hpp"
 #include "runtime/telemetry/metrics.hpp"
 
@@ -27,6 +30,7 @@ struct Environment {
   core::SharedJournal* shared = nullptr;  ///< `journal`, if other processes use it too
   ClusterOptions cluster{};
   std::shared_ptr<ServerSlots> server_slots = std::make_shared<ServerSlots>();
+  std::shared_ptr<runtime::DiagnosticLog> diagnostics = std::make_shared<runtime::DiagnosticLog>();
 
   /// @return the rows that a shared journal has changed, for Flow::apply()
   core::Result<core::Journal::Snapshot> commit(const core::Transaction& transaction) const {

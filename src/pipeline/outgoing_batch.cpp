@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "core/source_hop.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "pipeline/shape.hpp"
 
 namespace flexi::pipeline {
@@ -82,9 +82,9 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
       target = texts_.emplace_back(std::move(rendered));
     }
   }
-  if (auto* warnings =
-          entry.is_copy ? dynamic_cast<drivers::DestinationWarnings*>(destination_->ordered.get()) : nullptr)
-    warnings->note_replay(destination_->identity.display);
+  if (const auto& ordered = destination_->ordered; entry.is_copy && ordered && ordered->overwrites_by_key())
+    ordered->diagnostics().report("replay-overwrites"_code, "a replayed message overwrites later changes of its key",
+                                  "If there were any, send the current values again");
   // A caller's key is unique only within its action, and two actions may share a destination.
   const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
   const bool scoped = entry.id_from_caller && scope.size() + 1 + id.size() <= core::MessageId::kMaxBytes;
@@ -97,7 +97,7 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
                       .accepted_at = entry.accepted_at,
                       .message_id = id,
                       .hops = entry.hops,
-                      .cell_format = entry.cell_format,
+                      .cell_format = destination_->cell_format ? destination_->cell_format(entry) : entry.cell_format,
                       .target = target,
                       .schema = !entry.schema.empty() && record.value == entry.record.value ? entry.schema : "",
                       .is_control = entry.is_control});

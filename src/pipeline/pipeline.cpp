@@ -337,7 +337,7 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
 
 Status Pipeline::Impl::local_status() const {
   std::shared_lock lock(mutex);
-  Status status;
+  Status status{.diagnostics = environment.diagnostics->latest()};
   // Sources first: if one has ended, the counts below include all of its records.
   for (const auto& [id, reader] : readers) status.sources.push_back(reader->status());
   status.sources.insert(status.sources.end(), waiting_sources.begin(), waiting_sources.end());
@@ -366,6 +366,8 @@ bool Pipeline::is_shared() const { return impl_->supervisor != nullptr; }
 Result<void> Pipeline::refresh() { return impl_->supervisor ? impl_->supervisor->refresh() : core::ok(); }
 
 Status Pipeline::status() const { return impl_->supervisor ? impl_->supervisor->status() : impl_->local_status(); }
+
+const runtime::DiagnosticLog& Pipeline::diagnostics() const { return *impl_->environment.diagnostics; }
 
 core::Account Pipeline::account() const {
   std::shared_lock lock(impl_->mutex);

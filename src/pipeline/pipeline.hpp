@@ -17,6 +17,7 @@
 #include "pipeline/messages.hpp"
 #include "pipeline/spec.hpp"
 #include "pipeline/status.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::pipeline {
 
@@ -47,6 +48,7 @@ class Pipeline {
   /// In a cluster, reads what other processes have committed, which otherwise shows within a fraction of a second.
   core::Result<void> refresh();
   Status status() const;
+  const runtime::DiagnosticLog& diagnostics() const;
   core::Account account() const;
   /// One for each destination of each message with this id.
   core::Result<std::vector<core::Receipt>> find_receipts(const core::MessageId& id);

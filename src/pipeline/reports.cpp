@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/timestamp.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::pipeline {
 
@@ -44,6 +45,17 @@ void visit_fields(DestinationStatus& row, auto visit) {
   visit(row.last_error);
   visit(row.last_error_at);
   visit(row.held_until);
+}
+
+void visit_fields(runtime::LoggedDiagnostic& row, auto visit) {
+  visit(row.code);
+  visit(row.severity);
+  visit(row.action);
+  visit(row.subject);
+  visit(row.problem);
+  visit(row.remedy);
+  visit(row.count);
+  visit(row.last_at);
 }
 
 struct FieldWriter {
@@ -125,6 +137,16 @@ void merge_source(std::vector<SourceStatus>& rows, SourceStatus other) {
   row->is_input_wrong = other.is_input_wrong;
 }
 
+void merge_diagnostic(std::vector<runtime::LoggedDiagnostic>& rows, runtime::LoggedDiagnostic other) {
+  const auto row = std::ranges::find_if(rows, [&other](auto& each) {
+    return each.code == other.code && each.action == other.action && each.subject == other.subject &&
+           each.problem == other.problem;
+  });
+  if (row == rows.end()) return rows.push_back(std::move(other));
+  row->count += other.count;
+  row->last_at = std::max(row->last_at, other.last_at);
+}
+
 void merge_destination(std::vector<DestinationStatus>& rows, DestinationStatus other, const std::string& owner) {
   const auto row =
       std::ranges::find_if(rows, [&other](auto& each) { return !each.parked && each.label == other.label; });
@@ -146,6 +168,7 @@ std::string encode_report(const Status& local) {
   append_report_rows(out, local.sources, [](auto& row) { return !has_reader(row); });
   append_report_rows(out, local.destinations, [](auto& row) { return row.owner.empty() || row.parked; });
   core::append_sized(out, local.outage);
+  append_report_rows(out, local.diagnostics, [](auto&) { return false; });
   return out;
 }
 
@@ -163,7 +186,10 @@ void merge_reports(Status& local, const core::Members& members, const core::Node
     }
     for (auto& row : read_report_rows<DestinationStatus>(report))
       merge_destination(local.destinations, std::move(row), node.name);
-    if (local.outage.empty()) local.outage = report.sized();
+    const auto outage = report.sized();
+    if (local.outage.empty()) local.outage = outage;
+    for (auto& row : read_report_rows<runtime::LoggedDiagnostic>(report))
+      merge_diagnostic(local.diagnostics, std::move(row));
   }
 }
 

@@ -7,7 +7,7 @@
 #include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
 #include "expressions/escaped_names.hpp"
-#include "pipeline/shape_warnings.hpp"
+#include "pipeline/shape_loss_detector.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::pipeline {
@@ -19,7 +19,7 @@ struct Shape::Impl {
   std::shared_ptr<const Expression> when, shape;  ///< null: there is none
   bool quotes_on_purpose = false;
   bool names_label = false;  ///< it was written for 0.2.0, where `action` was the destination's label
-  std::optional<ShapeWarnings> warnings;
+  std::optional<ShapeLossDetector> losses;
 };
 
 namespace {
@@ -68,13 +68,14 @@ bool is_quoted(std::string_view json, std::string_view text) {
 Shape::Shape(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Shape::~Shape() = default;
 
-Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape, Warn warn) {
+Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape,
+                                                 const core::Diagnostics& diagnostics) {
   auto impl = std::make_unique<Impl>();
   FLEXI_TRY(impl->when, compile_setting("when", when, expressions::Use::condition));
   FLEXI_TRY(impl->shape, compile_setting("shape", shape, expressions::Use::value));
   impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
   impl->names_label = matches_label(when) || matches_label(shape);
-  if (warn) impl->warnings.emplace(impl->when.get(), impl->shape.get(), std::move(warn));
+  if (diagnostics.is_enabled()) impl->losses.emplace(impl->when.get(), impl->shape.get(), diagnostics);
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));
 }
 
@@ -88,11 +89,11 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
   const auto unreadable = [](const char* name, const core::Error& error) {
     return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + error.message);
   };
-  const bool is_sampled = impl_->warnings && impl_->warnings->check_input(document);
+  const bool is_sampled = impl_->losses && impl_->losses->check_input(document);
   if (impl_->when) {
     const auto wanted = impl_->when->test(document);
     if (!wanted) return unreadable("when", wanted.error());
-    if (is_sampled) impl_->warnings->check_fields();
+    if (is_sampled) impl_->losses->check_fields();
     if (!wanted.value()) return std::nullopt;
   }
   if (!impl_->shape || document.is_tombstone()) return std::optional(entry.record);
@@ -103,7 +104,7 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
       payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
       is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
     return std::optional(entry.record);  // the expression yields the payload itself
-  if (impl_->warnings) impl_->warnings->check_result(document, json.value(), is_sampled);
+  if (impl_->losses) impl_->losses->check_result(document, json.value(), is_sampled);
   document.set_root({});  // gives it the type and headers of JSON
   auto record = document.record();
   record.value = texts.emplace_back(std::move(json).value());

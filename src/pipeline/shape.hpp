@@ -2,12 +2,12 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "core/batch.hpp"
+#include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/transport.hpp"
 #include "runtime/telemetry/metrics.hpp"
@@ -18,11 +18,10 @@ namespace flexi::pipeline {
 /// says. Both are SQL expressions over payload, key, type, headers, id and action; empty: all, as they are.
 class Shape {
  public:
-  using Warn = std::function<void(const std::string&)>;
-  /// @param warn called on any thread; see ShapeWarnings
+  /// @param diagnostics see ShapeLossDetector
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape,
-                                                         Warn warn = {});
+                                                         const core::Diagnostics& diagnostics = {});
   ~Shape();
 
   bool reshapes() const;

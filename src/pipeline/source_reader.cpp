@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/kept_origin.hpp"
 
@@ -41,7 +42,9 @@ SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, Sour
                                             {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
       row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()),
       status_{flow_row_.action, spec_.identity.display, spec_.identity.label}, committed_checkpoint_(row_.checkpoint),
-      task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {}
+      task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {
+  report_to(core::Diagnostics(environment_.diagnostics, flow_row_.action, spec_.identity.display));
+}
 
 void SourceReader::request_stop() {
   stopping_ = true;
@@ -122,6 +125,7 @@ Timestamp SourceReader::step() {
 
 Result<void> SourceReader::load() {
   FLEXI_TRY(auto source, spec_.open(row_.reader));
+  source->report_to(diagnostics());
   if (source->redelivers()) {
     FLEXI_TRY(auto seen, environment_.journal.load_seen(row_.id));
     filter_.emplace(row_.id, lease_ ? lease_->row().slot : 0, std::move(seen));
@@ -147,6 +151,7 @@ Result<void> SourceReader::run() try {
   complete_ = false;
   if (records_until_limit() == 0) return core::ok();
   begin_batch();
+  if (spec_.before_run) spec_.before_run(*this);
   return source_->run(*this);
 } catch (const std::exception& exception) {
   return core::internal("internal error", exception.what());
@@ -189,9 +194,10 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
   entry.is_control = origin.is_control;
   if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;
   if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
-  else if (!std::exchange(warned_of_cell_format_, true))
-    report_notice("warning: until all processes are upgraded, decimal, dates and null apply only if the destination's "
-                  "address has them too");
+  else
+    diagnostics().report("upgrade-pending"_code,
+                         "until all processes are upgraded, decimal, dates and null apply only if the destination's "
+                         "address has them too");
 }
 
 bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
@@ -370,9 +376,6 @@ void SourceReader::report_tables(std::span<const core::TableProgress> tables) {
 
 void SourceReader::report_notice(std::string_view text) {
   if (spec_.notice) spec_.notice(text);
-  else if (text.find("warning: ") != text.npos)
-    environment_.log.warning("a source reports",
-                             {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
   else
     environment_.log.info("a source reports",
                           {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"note", text}});
@@ -391,13 +394,8 @@ void SourceReader::report_partial_failure(std::string_view reason) {
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
   const auto& source = spec_.identity.display;
-  if (spec_.notice && count == 0) {
-    spec_.notice("warning: " + std::string(reason));
-  } else {
-    environment_.log
-        .warning("records were removed before they were read",
-                 {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
-  }
+  const auto removed = count == 0 ? "" : "records were removed before they were read (" + std::to_string(count) + "): ";
+  diagnostics().report("records-lost"_code, removed + std::string(reason));
   environment_.metrics
       .counter("flexi_source_lost_total",
                "Records that a server removed before they were read; an unknown number counts as one",

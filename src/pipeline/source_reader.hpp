@@ -109,7 +109,6 @@ class SourceReader final : private core::Intake {
   SourceBatch open_;  ///< describes batch_
   std::size_t batch_limit_ = 0;
   std::string partition_, origin_;
-  bool warned_of_cell_format_ = false;
   std::uint64_t partition_base_ = 0;
   std::uint64_t next_unnumbered_;  ///< records without positions are numbered from a random start
   std::int64_t failures_ = 0;

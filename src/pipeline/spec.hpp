@@ -75,6 +75,8 @@ struct DestinationSpec {
   std::function<void(const core::Error&)> on_failure{};
   std::vector<std::string> origin_names{};  ///< what its expressions pass to origin()
   bool warns_of_known_ids = true;           ///< when `ordered` skips a new record
+  /// Gives Outgoing::cell_format; null: the stored one applies.
+  std::function<std::string_view(const core::Entry&)> cell_format{};
 };
 
 /// What is stored of a record's origin, because an expression reads it.
@@ -110,6 +112,7 @@ struct SourceSpec {
   std::function<void(const core::Error&)> on_failure{};  ///< null: the log receives them
   bool may_retain = false;                               ///< Source::retained_bytes() is worth asking
   bool resumes = true;                                   ///< false: a preview, which may ignore its checkpoint
+  std::function<void(core::Intake&)> before_run{};       ///< on the source's thread
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

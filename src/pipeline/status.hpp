@@ -8,6 +8,7 @@
 
 #include "core/journal.hpp"
 #include "core/source.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::pipeline {
 
@@ -62,8 +63,9 @@ struct Status {
   std::vector<SourceStatus> sources{};
   std::vector<DestinationStatus> destinations{};  ///< includes former destinations, whose backlog may be empty
   std::vector<QuotaStatus> quotas{};
-  std::vector<NodeStatus> nodes{};  ///< of a cluster
-  std::string outage{};             ///< why its journal cannot be used
+  std::vector<NodeStatus> nodes{};                       ///< of a cluster
+  std::string outage{};                                  ///< why its journal cannot be used
+  std::vector<runtime::LoggedDiagnostic> diagnostics{};  ///< the latest of each process
 };
 
 }  // namespace flexi::pipeline

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "core/diagnostics.hpp"
 #include "expressions/ambiguous_names.hpp"
 #include "runtime/config/spelling.hpp"
 
@@ -37,6 +38,11 @@ core::Result<void> check_computed_cells(Document& document) {
   return core::ok();
 }
 
+/// @param index from 0
+core::Diagnostics about_step(const Environment& environment, std::size_t index) {
+  return environment.diagnostics.about("step " + std::to_string(index + 1));
+}
+
 /// Warns if the first record has a field that the step names without `$.`.
 class ColumnCheck final : public Step {
  public:
@@ -44,8 +50,8 @@ class ColumnCheck final : public Step {
       : step_(std::move(step)), names_(std::move(names)), environment_(environment) {}
 
   core::Result<void> apply(Document& document, Documents& outputs, const Context& context) override {
-    for (const auto& warning : expressions::ambiguity_warnings(std::exchange(names_, {}), document))
-      environment_.warn(StepError{.step = context.step + 1, .message = warning}.text());
+    if (!names_.empty()) expressions::report_ambiguous_names(names_, document, about_step(environment_, context.step));
+    names_.clear();
     return step_->apply(document, outputs, context);
   }
   core::Result<void> open() override { return step_->open(); }
@@ -85,7 +91,7 @@ std::unique_ptr<Chain> Chain::copy() const {
   std::vector<std::string> texts;
   std::ranges::transform(links_, std::back_inserter(texts), &Link::text);
   auto environment = environment_;
-  environment.warn = {};
+  environment.diagnostics = {};
   return compile(texts, std::move(environment)).value();
 }
 
@@ -99,7 +105,7 @@ Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
-  else if (environment_.warn && !parser.read_columns.empty())
+  else if (environment_.diagnostics.is_enabled() && !parser.read_columns.empty())
     step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
   links_.push_back({std::move(step), std::move(parser.read_fields), text});
   return core::ok();
@@ -203,11 +209,9 @@ core::Result<void> Chain::write_outputs(Documents& documents, const Value& input
 }
 
 void Chain::report_warnings() {
-  for (std::size_t i = 0; environment_.warn && i < links_.size(); ++i) {
-    std::set<std::string> warnings;
-    for (const auto& field : links_[i].read_fields)
-      if (const auto warning = field.take_warning(); !warning.empty() && warnings.insert(warning).second)
-        environment_.warn(StepError{.step = i + 1, .message = warning}.text());
+  for (std::size_t i = 0; i < links_.size(); ++i) {
+    const auto diagnostics = about_step(environment_, i);
+    for (const auto& field : links_[i].read_fields) field.report_if_never_found(diagnostics);
   }
 }
 

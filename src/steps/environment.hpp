@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "core/call_context.hpp"
+#include "core/diagnostics.hpp"
 #include "core/reply.hpp"
 #include "core/source.hpp"
 
@@ -21,7 +22,7 @@ struct Environment {
   std::function<core::Result<Service>(const std::string& action)> service{};
   /// @param path may end in the options of a file source
   std::function<core::Result<void>(const std::string& path, const RowVisitor& visit)> read_file{};
-  std::function<void(const std::string&)> warn{};
+  core::Diagnostics diagnostics{};
 
   std::size_t concurrency = 64;  ///< calls in flight, for each step
   std::chrono::milliseconds timeout{30'000};

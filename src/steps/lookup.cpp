@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <unordered_map>
 
+#include "core/diagnostics.hpp"
 #include "expressions/json_parser.hpp"
 #include "runtime/text/text_file.hpp"
 #include "steps/step.hpp"
@@ -94,7 +95,7 @@ class Lookup final : public EditStep {
       if (!added) added.error().message.insert(0, path_ + ":" + std::to_string(origin.location.line) + ": ");
       return added;
     }));
-    if (table.rows.empty() && environment_->warn) environment_->warn(path_ + " has no rows to look up");
+    if (table.rows.empty()) environment_->diagnostics.report("lookup-empty"_code, path_ + " has no rows to look up");
     table_ = std::move(table);
     version_ = version;
     return core::ok();
@@ -136,21 +137,26 @@ class Lookup final : public EditStep {
     FLEXI_TRY(auto row, parse_json(found->second, document.arena(), table_.cell));
     // A customer's `id` must not replace the order's.
     if (column_ && !target_) row = column_->erase(row, document.arena());
-    FLEXI_TRY(target_ ? core::ok() : warn_of_replaced_field(document, row));
+    if (!target_) {
+      FLEXI_TRY(detect_replaced_field(document, row));
+    }
     return store(document, target_, row);
   }
 
-  core::Result<void> warn_of_replaced_field(Document& document, const Value& row) {
-    if (has_warned_ || !environment_->warn || row.kind != Value::Kind::object) return core::ok();
+  core::Result<void> detect_replaced_field(Document& document, const Value& row) {
+    if (has_replaced_field_ || !environment_->diagnostics.is_enabled() || row.kind != Value::Kind::object)
+      return core::ok();
     FLEXI_TRY(const auto root, document.root());
     for (const auto& added : row.members())
       for (const auto& [name, literal, value] : root.members()) {
         if (name != added.name || value.is_null() ||
             (!value.is_container() && (value.text.empty() || value.text == added.value.text)))
           continue;
-        has_warned_ = true;
-        environment_->warn("the lookup in " + path_ + " replaces the message's field " + expressions::excerpt(name) +
-                           " (to keep both, write `as $.name`)");
+        has_replaced_field_ = true;
+        environment_->diagnostics.report("lookup-replaces-field"_code,
+                                         "the lookup in " + path_ + " replaces the message's field " +
+                                             expressions::excerpt(name),
+                                         "to keep both, write `as $.name`");
         return core::ok();
       }
     return core::ok();
@@ -160,7 +166,7 @@ class Lookup final : public EditStep {
   Argument key_;
   std::string path_;
   std::optional<Path> column_, target_;
-  bool is_optional_ = false, has_warned_ = false;
+  bool is_optional_ = false, has_replaced_field_ = false;
   LookupTable table_;
   Version version_;
   core::Result<void> loaded_ = core::ok();

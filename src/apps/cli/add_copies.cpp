@@ -5,6 +5,7 @@
 #include "apps/cli/copy_report.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/mirror_commands.hpp"
+#include "apps/cli/warnings.hpp"
 #include "apps/copy/saved_copies.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
@@ -82,7 +83,7 @@ void add_copy(Commands& commands) {
       commands.app, "copy", "Copy messages from a source to destinations, in order and resumably",
       [&] {
         return commands.with_settings([&](const Settings& settings) {
-          return run_reported_copy(settings, request, options.json);
+          return run_reported_copy(settings, request, options.json, printing_diagnostic_log(settings.silence_warnings));
         });
       },
       kServe);
@@ -113,6 +114,7 @@ void add_copy(Commands& commands) {
   command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")
       ->excludes(peek, restart);
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed messages after this run");
+  commands.add_warning_flags(command, request.strict);
   command.add_flag("--no-wait", request.no_wait,
                    "End a first run if a login is refused or a name does not exist, instead of retrying");
   command

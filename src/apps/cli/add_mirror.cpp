@@ -5,8 +5,11 @@
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/mirror_commands.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/cli/warnings.hpp"
 #include "apps/copy/copy_folder.hpp"
 #include "apps/mirror/mirror_plan.hpp"
+#include "core/diagnostics.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
@@ -26,7 +29,7 @@ const char* planned_target(const MirrorPlan& plan, const std::string& table) {
   return found->second == MirrorPlan::Target::empty ? "is empty" : "has rows";
 }
 
-void print_plan_json(const MirrorPlan& plan) {
+void print_plan_json(const MirrorPlan& plan, const runtime::DiagnosticLog& diagnostics) {
   runtime::JsonWriter json;
   json.begin_object().key("tables").begin_array();
   for (const auto& [name, rows] : plan.source.tables)
@@ -39,7 +42,8 @@ void print_plan_json(const MirrorPlan& plan) {
   for (const auto& line : plan.source.not_copied) json.value(line);
   json.end_array().key("problems").begin_array();
   for (const auto& line : plan.source.problems) json.value(line);
-  std::cout << json.end_array().end_object().take() << "\n";
+  runtime::write_diagnostics(json.end_array().key("diagnostics"), diagnostics.latest());
+  std::cout << json.end_object().take() << "\n";
 }
 
 void print_plan(const MirrorPlan& plan) {
@@ -57,21 +61,21 @@ void print_plan(const MirrorPlan& plan) {
   for (const auto& line : plan.source.problems) std::cout << "  " << printable_lines(line) << "\n";
 }
 
-void print_mirror_warnings(const MirrorAddresses& addresses) {
-  if (const auto warnings = find_mirror_warnings(addresses))
-    for (const auto& warning : warnings.value()) std::cerr << "warning: " << printable(warning) << "\n";
-}
-
 core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   FLEXI_TRY(const auto addresses, MirrorAddresses::of(options.arguments));
   auto& request = options.request;
   request.from = addresses.source;
   request.to = {addresses.destination};
   FLEXI_TRY(const auto checked, CopyAddresses::of(request));
+  const auto diagnostics = printing_diagnostic_log(settings.silence_warnings);
+  // The plan or the mirror itself reports any error.
+  const auto diagnose = [&] { (void)diagnose_mirror(addresses, core::Diagnostics(diagnostics)); };
   if (options.dry_run) {
     FLEXI_TRY(const auto plan, MirrorPlan::of(addresses));
-    (options.json ? print_plan_json : print_plan)(plan);
-    print_mirror_warnings(addresses);
+    if (!options.json) print_plan(plan);
+    diagnose();
+    if (options.json) print_plan_json(plan, *diagnostics);
+    if (request.strict && diagnostics->has_warned()) return exit_refused;
     return plan.source.problems.empty() ? exit_ok : exit_refused;
   }
   const bool resumes = !request.restart && find_copy_folder(settings.data_dir, checked.identifying_action(), {});
@@ -82,8 +86,8 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   if (const auto paired = check_pairing(addresses);
       !paired && (!resumes || paired.error().kind == core::ErrorKind::invalid_argument))
     return paired.error();
-  if (!resumes) print_mirror_warnings(addresses);
-  return run_reported_copy(settings, request, options.json);
+  if (!resumes) diagnose();
+  return run_reported_copy(settings, request, options.json, diagnostics);
 }
 
 }  // namespace
@@ -122,6 +126,7 @@ void add_mirror(Commands& commands) {
                   "Write the failed changes and their reasons to this file, as JSON Lines")
       ->type_name("FILE");
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed changes after this run");
+  commands.add_warning_flags(command, request.strict);
   command.add_flag("--no-wait", request.no_wait,
                    "End a first run if a login is refused or a name does not exist, instead of retrying");
   command.add_flag("--json", options.json, "Print the summary or the plan as JSON");

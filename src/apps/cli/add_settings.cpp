@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cstdlib>
 #include <iostream>
+#include <memory>
 
 #include "apps/cli/build_info.hpp"
 #include "apps/cli/commands.hpp"
 #include "apps/cli/completion.hpp"
+#include "apps/cli/warnings.hpp"
 #include "apps/config/access_settings.hpp"
 #include "apps/config/settings_page.hpp"
 #include "apps/server/try_endpoints.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/certificate_errors.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 #include "services/mail/mail_templates.hpp"
 
 namespace flexi::apps::cli {
@@ -29,9 +33,9 @@ void print_variables(const std::string& templates_dir) {
 
 constexpr std::chrono::milliseconds kTryFor{5'000};
 
-int try_all(const Settings& settings) {
+int try_all(const Settings& settings, const core::Diagnostics& diagnostics) {
   int code = exit_ok;
-  for (const auto& [path, name, found] : try_endpoints(settings, kTryFor)) {
+  for (const auto& [path, name, found] : try_endpoints(settings, kTryFor, diagnostics)) {
     if (found) {
       std::cout << path << ": " << name << " is there" << (found.value().empty() ? "" : ", " + found.value()) << "\n";
     } else if (found.error().kind == core::ErrorKind::unimplemented) {
@@ -56,12 +60,13 @@ int try_all(const Settings& settings) {
 }
 
 int check_config(const Settings& settings, bool connect) {
-  for (const auto& warning : settings.warnings)
-    std::cerr << "warning: " << warning.path << " " << warning.message << "\n";
+  const auto print = [](const auto& diagnostic) { print_diagnostic(naming_its_action(diagnostic)); };
+  const core::Diagnostics diagnostics(std::make_shared<runtime::DiagnosticLog>(print, settings.silence_warnings));
+  settings.diagnose(diagnostics);
   std::cout << "the settings are valid\n";
   if (const auto notice = exposure_notice(settings); !notice.empty()) std::cout << notice << "\n";
   print_variables(settings.mail.templates_dir);
-  return connect ? try_all(settings) : int{exit_ok};
+  return connect ? try_all(settings, diagnostics) : int{exit_ok};
 }
 
 void add_role(Commands& commands, CLI::App& command) {
@@ -72,6 +77,15 @@ void add_role(Commands& commands, CLI::App& command) {
   command.fallthrough()
       ->add_option_function<std::string>("--role", take, "Use the defaults of this service")
       ->check(CLI::IsMember(names));
+}
+
+void add_warnings(Commands& commands) {
+  auto& code = commands.keep<std::string>();
+  auto& as_json = commands.keep(false);
+  const auto run = [&] { return explain_warnings(code, as_json); };
+  auto& command = commands.add(commands.app, "warnings", "Explain the codes of warnings", run, kOther);
+  command.add_option("code", code, "Only this one");
+  command.add_flag("--json", as_json, "Print JSON");
 }
 
 void add_print_config(Commands& commands) {
@@ -112,6 +126,7 @@ void add_settings(Commands& commands) {
   check.add_flag("--connect", connect,
                  "Also connect to every source and destination, within 5 seconds; exit code 3 if one is unavailable");
   add_print_config(commands);
+  add_warnings(commands);
   commands.add(
       commands.app, "version", "Print the version, commit and build type",
       [] {

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boost/json.hpp>
 #include <iostream>
+#include <memory>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/try_input.hpp"
 #include "apps/cli/try_report.hpp"
+#include "apps/cli/warnings.hpp"
 #include "apps/flows/called_services.hpp"
 #include "apps/flows/handler_target.hpp"
 #include "apps/flows/preview.hpp"
 #include "apps/flows/step_settings.hpp"
+#include "core/diagnostics.hpp"
 #include "expressions/functions.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::apps::cli {
 
@@ -27,6 +31,7 @@ struct TryOptions {
 
 core::Result<std::string> preview_with_calls(const Settings& settings, PreviewRequest& request) {
   Process process(settings, 1);
+  process.diagnostics = request.diagnostics;
   AllTransports transports(settings, process, {});
   CalledServices services(settings, process);
   FLEXI_TRY(services.open(transports));
@@ -66,8 +71,10 @@ int show_preview(json::object preview, const TryOptions& options, bool as_json) 
   if (!options.destination.empty() && !keep_destination(preview, options))
     return report(core::not_found(options.action + " has no destination " + options.destination +
                                   ": give its name, or its label as `try` prints it"));
-  for (const auto& warning : list(preview, "warnings"))
-    std::cerr << "warning: " << printable(warning.as_string()) << "\n";
+  for (const auto& diagnostic : read_diagnostics(preview)) print_diagnostic(diagnostic);
+  if (!preview.contains("diagnostics"))  // from a server before 0.4.0
+    for (const auto& warning : list(preview, "warnings"))
+      std::cerr << "warning: " << printable(warning.as_string()) << "\n";
   if (!options.expect.empty()) return compare_preview(preview, options.expect);
   if (!as_json) return print_preview(preview);
   std::cout << json::serialize(preview) << "\n";
@@ -80,7 +87,12 @@ core::Result<std::string> preview_locally(const Settings& settings, const TryOpt
   PreviewRequest request{.action = options.action};
   if (!options.steps.empty()) request.steps = options.steps;
   if (!options.answer.empty()) request.answer = options.answer;
-  FLEXI_TRY(request.inputs, options.input.read(action->second, settings.journal.host_name()));
+  request.diagnostics = std::make_shared<runtime::DiagnosticLog>(nullptr, settings.silence_warnings);
+  const core::Diagnostics diagnostics(request.diagnostics, options.action);
+  auto inputs = options.input.read(action->second, settings.journal.host_name(), diagnostics);
+  if (!inputs)  // no preview will list them
+    for (const auto& diagnostic : request.diagnostics->latest()) print_diagnostic(diagnostic);
+  FLEXI_TRY(request.inputs, std::move(inputs));
   return options.calls ? preview_with_calls(settings, request) : preview(settings.actions, request);
 }
 

@@ -5,7 +5,9 @@
 #include "apps/cli/exchange.hpp"
 #include "apps/cli/mirror_commands.hpp"
 #include "apps/cli/progress.hpp"
+#include "apps/cli/warnings.hpp"
 #include "apps/mirror/mirror_plan.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/text/json.hpp"
 #include "tables/verify/verify.hpp"
 
@@ -146,8 +148,7 @@ std::string snapshot_command(const VerifyFlags& flags, const Verdict& verdict) {
 core::Result<Verdict> compare_databases(const MirrorAddresses& addresses, const VerifyFlags& flags) {
   FLEXI_TRY(const auto source, open_database(addresses.source));
   FLEXI_TRY(const auto mirror, open_database(addresses.destination));
-  FLEXI_TRY(const auto warnings, find_unmatched_patterns(*source, addresses.selection));
-  for (const auto& warning : warnings) std::cerr << "warning: " << printable(warning) << "\n";
+  FLEXI_TRY(report_unmatched_patterns(*source, addresses.selection, core::Diagnostics(printing_diagnostic_log({}))));
   const ProgressLine line;
   tables::VerifyOptions options{.wait = std::chrono::seconds(flags.wait_seconds), .max_examples = flags.max_rows};
   if (const auto show = line.progress())

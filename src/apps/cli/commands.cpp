@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "apps/cli/exchange.hpp"
+#include "apps/config/warning_codes.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/net/tls.hpp"
@@ -106,6 +107,15 @@ void Commands::add_target(CLI::App& command, bool with_json) {
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");
 }
 
+void Commands::add_warning_flags(CLI::App& command, bool& strict) {
+  command.add_flag("--strict", strict, "Stop at the first warning, and exit with 1");
+  command.add_option("--silence", flags.silenced, "Ignore the warnings that have this code; repeatable")
+      ->type_name("CODE")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check([](const std::string& name) { return core::Code::find(name) ? "" : unknown_warning_code(name); });
+}
+
 void Commands::add_data_dir(CLI::App& command) {
   command.add_option_function<std::string>(
       "--data-dir", [this](const std::string& value) { flags.given.emplace_back("data-dir", value); },
@@ -136,7 +146,11 @@ const Target& Commands::reached() {
   return target;
 }
 
-int Commands::with_settings(const Run& run) const { return run_valid(flags.load(), run); }
+int Commands::with_settings(const Run& run) const {
+  auto loaded = flags.load();
+  for (const auto& name : flags.silenced) loaded.settings.silence_warnings.push_back(name);
+  return run_valid(loaded, run);
+}
 
 int Commands::with_servable_settings(const Run& run) const {
   auto loaded = flags.load();

@@ -23,6 +23,7 @@ inline constexpr const char* kOther = "Settings and shell";
 struct SettingFlags {
   std::deque<std::pair<std::string, std::string>> given{};
   std::string config_file{};
+  std::vector<std::string> silenced{};  ///< in addition to the setting
   Role role = Role::all_in_one;
 
   /// @param group the help's heading for them; empty: it leaves them out
@@ -54,6 +55,8 @@ class Commands {
   /// Where the running server is, and the token that it wants.
   void add_target(CLI::App& command, bool with_json = true);
   void add_data_dir(CLI::App& command);
+  /// --strict and --silence
+  void add_warning_flags(CLI::App& command, bool& strict);
   /// For a command that works on the data folder unless --url names a server.
   void add_folder_or_server(CLI::App& command);
 

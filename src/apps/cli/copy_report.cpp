@@ -65,11 +65,12 @@ const char* state_name(Copied::End end) {
     case Copied::End::complete: return "complete";
     case Copied::End::source_failed: return "source_failed";
     case Copied::End::broken_pipe: return "broken_pipe";
+    case Copied::End::warned: return "warned";
     default: return "interrupted";
   }
 }
 
-std::string json_summary(const Copied& copied, double seconds) {
+std::string json_summary(const Copied& copied, const runtime::DiagnosticLog& diagnostics, double seconds) {
   runtime::JsonWriter json;
   json.begin_object()
       .field("end", state_name(copied.end))
@@ -82,6 +83,7 @@ std::string json_summary(const Copied& copied, double seconds) {
       .field("escaped_cells", copied.escaped_cells);
   json.field("waiting_elsewhere", copied.waiting_elsewhere);
   write_table_progress(json, copied.tables);
+  runtime::write_diagnostics(json.key("diagnostics"), diagnostics.latest());
   return json.field("already_there", copied.skipped)
       .field("seconds", seconds)
       .field("error", copied.failure)
@@ -104,15 +106,17 @@ int report_copy_error(const core::Error& error) {
   return exit_refused;
 }
 
-int run_reported_copy(Settings settings, CopyRequest request, bool as_json) {
+int run_reported_copy(Settings settings, CopyRequest request, bool as_json,
+                      const std::shared_ptr<runtime::DiagnosticLog>& diagnostics) {
   request.on_terminal = is_terminal();
   if (settings.log_level == "info") settings.log_level = "warning";  // the report says the rest
   CopyReport report(request);
   CopyObserver observer{.progress = std::bind_front(&CopyReport::progress, &report),
-                        .notice = std::bind_front(&CopyReport::notice, &report)};
+                        .notice = std::bind_front(&CopyReport::notice, &report),
+                        .diagnostics = diagnostics};
   if (request.is_mirror || request.on_terminal) observer.failure = std::bind_front(&CopyReport::failure, &report);
   const auto copied = copy(settings, request, observer);
-  return copied ? report.finish(copied.value(), as_json) : report_copy_error(copied.error());
+  return copied ? report.finish(copied.value(), *diagnostics, as_json) : report_copy_error(copied.error());
 }
 
 void CopyReport::failure(const core::Error& error) {
@@ -200,6 +204,13 @@ void CopyReport::advise(const Copied& copied) {
   if (copied.escaped_cells > 0)
     notice("cells that a spreadsheet would run as formulas now start with an apostrophe (to keep them, add "
            "?escape_formulas=no)");
+  const bool has_rest = copied.waiting > 0 || copied.has_unread;
+  if (copied.end == Copied::End::warned)
+    notice(
+        has_rest
+            ? "flexiconnect: --strict has stopped this run. Remove the cause, or accept it with --silence CODE, and "
+              "run the command again to continue"
+            : "flexiconnect: --strict fails this run because of what is reported above. No message is left to deliver");
   if (copied.folder.empty()) return;
   if (copied.failed > 0 && request_.is_mirror)  // sending them again would overwrite later changes
     notice("the mirror lacks the failed changes, which --rejects FILE saves. Once their cause is fixed, add --snapshot "
@@ -214,10 +225,11 @@ void CopyReport::advise(const Copied& copied) {
   if (copied.failed > 0 && copied.can_reread)
     notice("to parse the source again with other options, use --restart. After --restart or a correction of the file, "
            "all rows are written again, so first remove the output, unless it is a table with ?upsert=COLUMN");
-  if (copied.waiting > 0 || copied.has_unread) notice("interrupted: run the same command again to deliver the rest");
+  if (has_rest && copied.end != Copied::End::warned)
+    notice("interrupted: run the same command again to deliver the rest");
 }
 
-int CopyReport::finish(const Copied& copied, bool as_json) {
+int CopyReport::finish(const Copied& copied, const runtime::DiagnosticLog& diagnostics, bool as_json) {
   constexpr int kExitBrokenPipe = 128 + SIGPIPE;  // as for any program in a pipeline
   const bool is_broken = copied.end == Copied::End::broken_pipe;
   announce_tables(copied);
@@ -226,10 +238,11 @@ int CopyReport::finish(const Copied& copied, bool as_json) {
     return to == "-" || to == "file:-" || to.starts_with("file:-?");
   });
   std::cerr << erase_line();
-  if (as_json) (uses_stdout ? std::cerr : std::cout) << json_summary(copied, seconds()) << std::endl;
+  if (as_json) (uses_stdout ? std::cerr : std::cout) << json_summary(copied, diagnostics, seconds()) << std::endl;
   else if (!is_broken && (copied.end != Copied::End::source_failed || copied.read > 0 || copied.written > 0))
     notice(request_.is_mirror ? mirror_summary(copied) : summary_of(copied));
   if (is_broken) return kExitBrokenPipe;
+  if (copied.end == Copied::End::warned) return exit_refused;
   return copied.failed > 0 || copied.waiting > 0 || copied.has_unread || copied.end == Copied::End::source_failed
              ? exit_refused
              : exit_ok;

@@ -4,11 +4,13 @@
 #include <chrono>
 #include <concepts>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
 
 #include "apps/copy/copy.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::apps::cli {
 
@@ -20,7 +22,8 @@ std::string printable_lines(std::string_view text);
 
 // These return an ExitCode.
 int report_copy_error(const core::Error& error);
-int run_reported_copy(Settings settings, CopyRequest request, bool as_json);
+int run_reported_copy(Settings settings, CopyRequest request, bool as_json,
+                      const std::shared_ptr<runtime::DiagnosticLog>& diagnostics);
 
 /// What `copy` and `mirror` print on standard error. A terminal has one progress line that changes; a log gets one
 /// every 30 s. Lifetime/threads: any thread
@@ -33,7 +36,7 @@ class CopyReport {
   void failure(const core::Error& error);
   void progress(const Copied& copied);
   /// Prints what went wrong, what to do about it, and the summary. @return an ExitCode
-  int finish(const Copied& copied, bool as_json);
+  int finish(const Copied& copied, const runtime::DiagnosticLog& diagnostics, bool as_json);
 
  private:
   using Clock = std::chrono::steady_clock;

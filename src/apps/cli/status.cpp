@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "apps/cli/exchange.hpp"
+#include "apps/cli/warnings.hpp"
 
 namespace flexi::apps::cli {
 
@@ -162,6 +163,8 @@ void print_status(const json::object& system) {
     for (auto& row : list(entry.as_object(), "addresses"))
       std::cout << "peer  " << printable(text(entry.as_object(), "peer")) << "  " << text(row.as_object(), "address")
                 << "  " << text(row.as_object(), "state") << "  calls " << text(row.as_object(), "calls") << "\n";
+  for (const auto& diagnostic : read_diagnostics(system))
+    std::cout << printable(naming_its_action(diagnostic).line()) << "\n";
   print_trouble(system);  // last, because the start scrolls off the screen
 }
 

@@ -27,7 +27,8 @@ constexpr std::size_t kMaxSampleBytes = 64 << 20;
 
 class SampleCollector {
  public:
-  SampleCollector(const TryInput& input, const std::string& host) : input_(input), host_(host) {}
+  SampleCollector(const TryInput& input, const std::string& host, const core::Diagnostics& diagnostics)
+      : input_(input), host_(host), diagnostics_(diagnostics) {}
 
   core::Result<void> add(core::Record record, const core::Origin& origin) {
     std::string headers(record.headers.encoded), names;
@@ -55,10 +56,9 @@ class SampleCollector {
   core::Result<void> read(const std::string& url) { return read({.url = url}, false); }
 
   core::Result<void> read(const runtime::NamedAddress& source, bool public_only) {
-    const auto warn = [](const std::string& warning) { std::cerr << "warning: " << printable(warning) << "\n"; };
     return read_source(source, {.visit = std::bind_front(&SampleCollector::add, this),
                                 .limit = input_.limit,
-                                .warn = warn,
+                                .diagnostics = diagnostics_,
                                 .public_only = public_only});
   }
 
@@ -81,6 +81,7 @@ class SampleCollector {
  private:
   const TryInput& input_;
   const std::string& host_;
+  const core::Diagnostics& diagnostics_;
 };
 
 /// The options of a file source that say how its files are written: "?format=csv".
@@ -130,13 +131,13 @@ core::Result<void> read_sample(const TryInput& input, const services::broker::Cu
 
 }  // namespace
 
-core::Result<core::Batch> TryInput::read(const services::broker::CustomActionOptions& action,
-                                         const std::string& host) const {
+core::Result<core::Batch> TryInput::read(const services::broker::CustomActionOptions& action, const std::string& host,
+                                         const core::Diagnostics& diagnostics) const {
   for (const auto* pairs : {&headers, &origin})
     for (const auto& pair : *pairs)
       if (pair.find('=') == pair.npos)
         return core::invalid_argument("--header and --origin take NAME=VALUE, not " + pair);
-  SampleCollector collector(*this, host);
+  SampleCollector collector(*this, host, diagnostics);
   if (is_live && action.from.empty())
     return core::invalid_argument("--live needs an action with a source: name a file, or a retained message with --id");
   for (const auto& source : is_live ? action.from : std::vector<runtime::NamedAddress>()) {

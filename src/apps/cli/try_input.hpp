@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/batch.hpp"
+#include "core/diagnostics.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::apps::cli {
@@ -14,8 +15,9 @@ struct TryInput {
   std::string key{};
   std::vector<std::string> headers{}, origin{};  ///< NAME=VALUE
 
-  /// Prints its warnings. @param host for origin('host')
-  core::Result<core::Batch> read(const services::broker::CustomActionOptions& action, const std::string& host) const;
+  /// @param host for origin('host')
+  core::Result<core::Batch> read(const services::broker::CustomActionOptions& action, const std::string& host,
+                                 const core::Diagnostics& diagnostics) const;
 };
 
 }  // namespace flexi::apps::cli

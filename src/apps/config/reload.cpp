@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "core/diagnostics.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/references.hpp"
 #include "runtime/text/json.hpp"
@@ -123,9 +124,14 @@ core::awaitable<Result<Reply>> ReloadService::take() {
   for (const auto& [name, text] : expanded)
     if (expanded_.contains(name) && expanded_.at(name) != text) difference.changed.insert(name);
   const bool actions = !difference.added.empty() || !difference.changed.empty() || !difference.removed.empty();
+  // Before the new flows start, so that their first warnings are kept.
+  if (done)
+    for (const auto& name : difference.changed) process_.diagnostics->forget(name);
   if (done && actions) done = co_await replace_(loaded.settings.actions);
   busy_ = false;
   if (!done) co_return done.error();
+  for (const auto& name : difference.removed) process_.diagnostics->forget(name);
+  loaded.settings.diagnose(core::Diagnostics(process_.diagnostics));
   settings_.actions = std::move(loaded.settings.actions);
   expanded_ = std::move(expanded);
   Reply reply;

@@ -9,6 +9,7 @@
 
 #include "apps/config/access_settings.hpp"
 #include "apps/config/as_meant.hpp"
+#include "apps/config/warning_codes.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "apps/server/alerting.hpp"
@@ -182,6 +183,7 @@ void Settings::describe(runtime::OptionVisitor& v) {
   v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
   v.field("log_level", log_level, "Lowest severity of the program's own log", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
   v.field("log_format", log_format, "json prints one object per line, human prints text; auto: human on a terminal", {.never_empty = true, .one_of = "auto, json, human"});
+  v.field("silence_warnings", silence_warnings, "Codes of warnings that are not shown, and do not fail --strict (docs/reference/warnings.md)");
   v.field("stop_grace", stop_grace, "Time for running requests to finish at shutdown; Docker kills the process after 10 s", {.least = 0, .most = std::chrono::hours(1)});
   v.group("peers", "Services that run in other processes", peers);
   v.group("tls", "Certificates for HTTP, gRPC and RPC; those in grpc, grpc_client and amqp override them", tls);
@@ -207,11 +209,25 @@ void Settings::describe(runtime::OptionVisitor& v) {
   v.group("lab", "Comparing the transports (docs/guides/lab.md)", lab);
 }
 
+void Settings::diagnose(const core::Diagnostics& diagnostics) const {
+  for (const auto& [path, message] : warnings) diagnostics.report("setting-doubtful"_code, path + " " + message);
+  for (const auto& [path, message] : access_warnings(*this)) diagnostics.report("setting-access"_code, path + " " + message);
+  const bool is_local = smtp.host.empty() || is_loopback_host(smtp.host);
+  if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
+    diagnostics.report("setting-access"_code, "smtp.encryption is none, so the password is sent unencrypted",
+                       "Set MAIL_ENCRYPTION to tls (port 587) or ssl (465)");
+  diagnose_endpoints(actions, diagnostics);
+  diagnose_expressions(actions, diagnostics);
+  if (flows_use_rabbitmq() && traits_of(role).broker) diagnose_single_readers(actions, diagnostics);
+}
+
 runtime::Problems Settings::validate() const {
   auto problems = runtime::check_fields(*this);
   if (const auto wanted = missing_destination(); storage == "auto" && !wanted.empty())
     problems.push_back({"storage", "the " + std::string(traits_of(role).command) + " service alone has no " + wanted + "; or set \"embedded\" to store its data in data_dir"});
   if (admin_token_always && admin_token_file.empty()) problems.push_back({"admin_token_always", "requires a token: set admin_token_file"});
+  for (const auto& code : silence_warnings)
+    if (!core::Code::find(code)) problems.push_back({"silence_warnings", unknown_warning_code(code)});
   check_addresses(problems, *this);
   append_problems(problems, "peers", peers.validate());
   append_problems(problems, "tls", tls.validate());
@@ -431,18 +447,10 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   }
   derive_flow_settings(loaded.settings.actions);
   append(warnings, doubts);
-  append(warnings, access_warnings(loaded.settings));
-  const auto& smtp = loaded.settings.smtp;
-  const bool is_local = smtp.host.empty() || is_loopback_host(smtp.host);
-  if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
-    warnings.push_back({"smtp.encryption", "is none, so the password is sent unencrypted: set MAIL_ENCRYPTION to tls (port 587) or ssl (465)"});
   if (!runtime::split_url(loaded.settings.amqp.url).query.empty())
     warnings.push_back({"amqp.url", "has a query, which is ignored: use settings such as amqp.heartbeat"});
   if (may_miss_positions(loaded.settings, file))
     warnings.push_back({"data_dir", "is relative to the working directory, where it does not exist yet, so sources start without positions: set an absolute path"});
-  append(warnings, endpoint_warnings(loaded.settings.actions));
-  append(warnings, expression_warnings(loaded.settings.actions));
-  if (loaded.settings.flows_use_rabbitmq() && traits_of(role).broker) append(warnings, single_reader_warnings(loaded.settings.actions));
   loaded.settings.warnings = std::move(warnings);
   // Values that could not be read keep their defaults, so the rest can be judged in the same run.
   auto invalid = loaded.settings.validate();

@@ -8,6 +8,7 @@
 
 #include "apps/config/role.hpp"
 #include "apps/server/network_transports.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/amqp/options.hpp"
 #include "mailers/mailbox/mailbox.hpp"
 #include "mailers/smtp/smtp_mailer.hpp"
@@ -70,6 +71,7 @@ struct Settings : NetworkTransports, Databases {
   std::int64_t threads = 0;
   std::string log_level = "info";
   std::string log_format = "auto";
+  std::vector<std::string> silence_warnings{};
   std::chrono::milliseconds stop_grace{8'000};
 
   PeerOptions peers{};
@@ -101,6 +103,8 @@ struct Settings : NetworkTransports, Databases {
   runtime::Problems check_files() const;
 
   // For validated settings.
+  /// Reports `warnings`, and whatever else may be a mistake.
+  void diagnose(const core::Diagnostics& diagnostics) const;
   runtime::LogLevel level() const;
   runtime::LogFormat format() const;
   bool listens_on_loopback() const;

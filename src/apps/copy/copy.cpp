@@ -12,6 +12,7 @@
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "connectors/file/open_file.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::apps {
 
@@ -79,8 +80,7 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   const auto waiting_elsewhere =
       state->is_temporary() ? 0 : announce_other_copies(settings.data_dir, *state, addresses, observer);
   settings.data_dir = state->folder();
-  for (const auto& warning : endpoint_warnings(settings.actions))
-    observer.notice("warning: this copy " + warning.message);
+  diagnose_endpoints(settings.actions, core::Diagnostics(observer.diagnostics));
   FLEXI_TRY(const auto files, SingleFiles::open(addresses, state->folder(), observer));
   announce_start(*state, addresses, request, observer);
 
@@ -89,6 +89,7 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
   if (outcome.mistake) return *outcome.mistake;
   auto& copied = outcome.copied;
   copied.waiting_elsewhere = waiting_elsewhere;
+  if (!outcome.has_started && copied.end == Copied::End::warned) return std::move(copied);
   FLEXI_TRY(outcome.has_started ? files.finish(copied, observer) : core::ok());
   if (copied.end == Copied::End::complete && copied.read == 0 && copied.written == 0 && !state->is_fresh() &&
       addresses.can_restart)
@@ -99,6 +100,8 @@ Result<Copied> copy(Settings settings, const CopyRequest& request, const CopyObs
                             (copied.end == Copied::End::source_failed && copied.read == 0);
   if (is_abandoned && state->is_fresh() && addresses.source_path) state->discard();
   else if (copied.waiting == 0) state->complete(std::move(outcome.checkpoint));
+  const bool has_other_fault = copied.end == Copied::End::source_failed || copied.end == Copied::End::broken_pipe;
+  if (request.strict && observer.diagnostics->has_warned() && !has_other_fault) copied.end = Copied::End::warned;
   if (!state->is_temporary()) copied.folder = state->folder();
   return std::move(copied);
 }

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "apps/config/settings.hpp"
 #include "core/source.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::apps {
 
@@ -21,11 +23,12 @@ struct CopyRequest {
   std::vector<std::string> snapshot{};  ///< tables to read again
   bool no_wait = false, on_terminal = false;
   std::string take_over{};  ///< the id of another copy
+  bool strict = false;      ///< a warning ends it
 };
 
 /// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.
 struct Copied {
-  enum class End { running, complete, interrupted, source_failed, broken_pipe };
+  enum class End { running, complete, interrupted, source_failed, broken_pipe, warned };
   std::uint64_t read = 0, duplicates = 0;  ///< in this run; `read` includes the duplicates
   std::int64_t written = 0, filtered = 0;  ///< in this run
   std::uint64_t skipped = 0;               ///< of `written`: Destination::skipped_records()
@@ -48,6 +51,7 @@ struct CopyObserver {
   std::function<void(std::string_view)> notice;  ///< on any thread
   /// Of the source or a destination, on any thread; null: the log receives them.
   std::function<void(const core::Error&)> failure{};
+  std::shared_ptr<runtime::DiagnosticLog> diagnostics = std::make_shared<runtime::DiagnosticLog>();
 };
 
 /// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where

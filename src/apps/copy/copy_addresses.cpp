@@ -174,6 +174,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
   const auto& connector = *connector_of(source);
   const bool is_pipe = connector.reads_pipe(source);
   addresses.source_path = file_path_of(addresses.from());
+  addresses.reads_pipe = is_pipe;
   addresses.reads_stdin = is_pipe && source.path == "-";
   addresses.follows = runtime::parse_switch(option_of(source, "follow").value_or("no")).value_or(false);
   addresses.writes_stdout =

@@ -17,7 +17,7 @@ std::string address_of_argument(const std::string& text);
 struct CopyAddresses {
   services::broker::CustomActionOptions action{};
   std::optional<std::string> source_path{};  ///< file_path_of() the source
-  bool reads_stdin = false, follows = false, can_restart = false;
+  bool reads_pipe = false, reads_stdin = false, follows = false, can_restart = false;
   bool has_reader_group = false;  ///< the server keeps the source's position
   bool is_finite = false;         ///< the source is a file, or ends by itself
   bool writes_stdout = false;

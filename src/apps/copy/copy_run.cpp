@@ -23,6 +23,7 @@
 #include "apps/flows/flows.hpp"
 #include "apps/server/all_transports.hpp"
 #include "connectors/file/open_file.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "runtime/text/murmur.hpp"
 #include "stores/journal/sqlite_journal.hpp"
@@ -71,6 +72,9 @@ class CopyRun {
     FLEXI_TRY(check_earlier_steps());
     announce_changes(record);
     FLEXI_TRY(auto specs, flows_.specs_of(settings.actions));
+    if (must_stop_for_warning())
+      return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::warned, .has_unread = true},
+                         .has_started = false};
     auto& source = specs.front().sources.front();
     adapt_source(source, record);
     signals.async_wait([interrupted = interrupted_](boost::system::error_code, int) { *interrupted = true; });
@@ -96,6 +100,7 @@ class CopyRun {
     destinations_.clear();
     copied.has_unread = end_ == Copied::End::interrupted &&
                         (request_.drain || is_partly_read(status) || (addresses_.source_path && !addresses_.follows));
+    copied.has_unread |= end_ == Copied::End::warned;
     if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
     copied.failed_earlier = request_.retry_failed ? 0 : earlier_.dead;
     copied.can_reread = addresses_.source_path.has_value();
@@ -113,6 +118,11 @@ class CopyRun {
   }
 
  private:
+  /// A pipe is read to its end, because no later run could read the rest.
+  bool must_stop_for_warning() const {
+    return request_.strict && !addresses_.reads_pipe && observer_.diagnostics->has_warned();
+  }
+
   /// @return false: it was interrupted
   Result<bool> await_destinations(FirstRunCheck& check, runtime::LogSink& log) const {
     // Earlier messages need no source.
@@ -190,7 +200,8 @@ class CopyRun {
       control_events_ = 0;
       for (const auto& destination : status.destinations)
         control_events_ += static_cast<std::int64_t>(destination.control_events);
-      if (*interrupted_ && !give_up_at) give_up_at = now + kDeliveryGrace;
+      const bool is_strict_and_stuck = must_stop_for_warning() && !destination_failure(status).empty();
+      if ((*interrupted_ || is_strict_and_stuck) && !give_up_at) give_up_at = now + kDeliveryGrace;
       if (!request_.steps.empty() && blocks_steps(status)) {
         source_failure_ = kQuotaOfFailures;
         end_ = Copied::End::source_failed;
@@ -271,10 +282,10 @@ class CopyRun {
     const std::string changed = has_other_steps ? "--step, --when or --shape" : "a format option";
     if ((has_other_steps || has_other_format) && !request_.retry_failed &&
         (earlier_.delivered + earlier_.filtered > 0 || !record.checkpoint.empty()))
-      observer_.notice("warning: " + changed +
-                       " has changed, which does not affect what earlier runs wrote or filtered" +
-                       (addresses_.can_restart ? " (to apply it to all messages, remove the output and add --restart)"
-                                               : ""));
+      observer_.diagnostics
+          ->accept({"copy-options-changed"_code,
+                    changed + " has changed, which does not affect what earlier runs wrote or filtered",
+                    addresses_.can_restart ? "to apply it to all messages, remove the output and add --restart" : ""});
     if (earlier_.delivered == 0 || earlier_.pending > 0 || !addresses_.can_restart ||
         SingleFiles::has_staged_records(record.folder))
       return;
@@ -309,9 +320,9 @@ class CopyRun {
     const bool is_stuck =
         status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
     if (is_stuck) source_failure_ = kQuotaOfFailures;
-    return !source_failure_.empty() ? Copied::End::source_failed
-           : interrupted            ? Copied::End::interrupted
-                                    : Copied::End::running;
+    if (!source_failure_.empty()) return Copied::End::source_failed;
+    if (interrupted) return Copied::End::interrupted;
+    return must_stop_for_warning() ? Copied::End::warned : Copied::End::running;
   }
 
   Copied progress_of(const pipeline::Status& status) const {
@@ -365,6 +376,7 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   const auto file = state.database_file();
   FLEXI_TRY(auto reader, reader_of_copy(addresses, state));
   Process process(settings, 1);
+  process.diagnostics = observer.diagnostics;
   boost::asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM);
   FLEXI_TRY(const auto database,
             drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
@@ -377,10 +389,6 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
                          .connect = [&transports](const std::string& url,
                                                   auto& action) { return transports.connect_destination(url, action); },
                          .service_of = [&services](const std::string& action) { return services.find(action); },
-                         .warn =
-                             [&observer](auto&, auto& warning) {
-                               observer.notice((warning.starts_with("when ") ? "warning: --" : "warning: ") + warning);
-                             },
                          .pauses_when_gone = false};
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 

@@ -11,8 +11,6 @@
 
 #include "connectors/file/byte_input.hpp"
 #include "connectors/file/file_names.hpp"
-#include "core/destination_traits.hpp"
-#include "core/object_destination.hpp"
 #include "formats/csv_layout.hpp"
 #include "runtime/text/cell_format.hpp"
 #include "runtime/text/text_file.hpp"
@@ -82,38 +80,6 @@ class StepsWithFormats final : public core::Steps {
   std::vector<core::Entry> inputs_;
 };
 
-class DestinationWithFormats final : public core::Destination, public core::RecordDiagnosis {
- public:
-  DestinationWithFormats(std::shared_ptr<core::Destination> destination, CurrentFormats formats, bool follows_steps)
-      : destination_(std::move(destination)), formats_(std::move(formats)), follows_steps_(follows_steps) {}
-
-  core::Result<void> deliver(const core::Delivery& delivery) override {
-    // Steps pass a format on to rows only.
-    for (auto& record : delivery.records)
-      if (record.is_csv_row || !follows_steps_)
-        record.cell_format = formats_.of(record.cell_format, record.accepted_at);
-    return destination_->deliver(delivery);
-  }
-  void set_fence(std::string_view writer, std::uint64_t token) override { destination_->set_fence(writer, token); }
-  core::Result<void> resume(std::string_view checkpoint) override { return destination_->resume(checkpoint); }
-  std::string checkpoint() const override { return destination_->checkpoint(); }
-  std::size_t max_batch_records() const override { return destination_->max_batch_records(); }
-  bool takes_control_events() const override { return destination_->takes_control_events(); }
-  std::uint64_t escaped_cells() const override { return destination_->escaped_cells(); }
-  std::uint64_t skipped_records() const override { return destination_->skipped_records(); }
-  core::Result<std::string> probe() override { return destination_->probe(); }
-  bool suspects_record() const override { return diagnosis_ && diagnosis_->suspects_record(); }
-  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
-    return diagnosis_->is_at_fault(record, following);
-  }
-
- private:
-  const std::shared_ptr<core::Destination> destination_;
-  core::RecordDiagnosis* const diagnosis_ = dynamic_cast<core::RecordDiagnosis*>(destination_.get());
-  CurrentFormats formats_;
-  const bool follows_steps_;
-};
-
 }  // namespace
 
 void apply_current_cell_options(pipeline::FlowSpec& flow, const drivers::Endpoint& source) {
@@ -124,8 +90,12 @@ void apply_current_cell_options(pipeline::FlowSpec& flow, const drivers::Endpoin
   const bool has_steps = std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps != nullptr; });
   for (auto& each : flow.destinations) {
     if (each.steps) each.steps = std::make_shared<StepsWithFormats>(each.steps, formats);
-    if (dynamic_cast<core::ObjectDestination*>(each.ordered.get())) continue;  // the wrapper would hide its interface
-    if (each.ordered) each.ordered = std::make_shared<DestinationWithFormats>(each.ordered, formats, has_steps);
+    if (!each.ordered) continue;
+    // Shared, because its results must outlive any copy of the spec.
+    each.cell_format = [own = std::make_shared<CurrentFormats>(formats), has_steps](const core::Entry& entry) {
+      if (has_steps && !entry.is_csv_row) return entry.cell_format;  // steps pass a format on to rows only
+      return own->of(entry.cell_format, entry.accepted_at);
+    };
   }
 }
 

@@ -8,6 +8,7 @@
 #include "apps/copy/saved_copies.hpp"
 #include "apps/copy/single_files.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "pipeline/spec.hpp"
 #include "runtime/url/url_parts.hpp"
@@ -112,13 +113,14 @@ std::int64_t announce_other_copies(const std::string& data_dir, const CopyState&
     const auto waiting = other.waiting.value_or(0), failed = addresses.can_restart ? 0 : other.failed.value_or(0);
     if (waiting + failed == 0 || is_same_folder(other.folder, state.folder())) continue;
     const auto counts = " (" + std::to_string(waiting) + " waiting" +
-                        (failed > 0 ? ", " + std::to_string(failed) + " failed" : "") + "). ";
+                        (failed > 0 ? ", " + std::to_string(failed) + " failed" : "") + ")";
     const auto flags = "--take-over " + other.id + (failed > 0 ? " --retry-failed" : "");
-    const auto warning = "warning: the copy to " + other.record.destinations + " holds messages of ";
+    const auto holds = "the copy to " + other.record.destinations + " holds messages of ";
     if (canonical_address(other.record.source) != canonical_address(source)) {
       if (!addresses.can_restart || addresses.has_reader_group)
-        observer.notice(warning + other.record.source + ", which may be this source" + counts +
-                        "To deliver them here instead, spell the host that way and add " + flags);
+        observer.diagnostics->accept({"copy-holds-messages"_code,
+                                      holds + other.record.source + ", which may be this source" + counts,
+                                      "To deliver them here instead, spell the host that way and add " + flags});
       continue;
     }
     total += waiting;
@@ -128,7 +130,7 @@ std::int64_t announce_other_copies(const std::string& data_dir, const CopyState&
                   other.id + " --force`" +
                   (addresses.has_reader_group ? ", or continue it here with --take-over " + other.id : "")
             : "To deliver them here instead, add " + flags;
-    observer.notice(warning + "this source" + counts + remedy);
+    observer.diagnostics->accept({"copy-holds-messages"_code, holds + "this source" + counts, remedy});
   }
   return total;
 }

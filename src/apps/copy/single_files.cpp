@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "apps/flows/endpoints.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::apps {
 
@@ -35,7 +36,10 @@ core::Result<SingleFiles> SingleFiles::open(const CopyAddresses& addresses, cons
 void SingleFiles::replace_destinations(pipeline::FlowSpec& flow) const {
   for (std::size_t i = 0; auto& destination : flow.destinations) {
     if (destination.steps) continue;
-    if (const auto& file = files_.at(i++)) destination.ordered = file;
+    const auto& file = files_.at(i++);
+    if (!file) continue;
+    file->report_to(destination.ordered->diagnostics());
+    destination.ordered = file;
   }
 }
 
@@ -43,7 +47,8 @@ core::Result<void> SingleFiles::finish(const Copied& copied, const CopyObserver&
   for (const auto& file : files_) {
     if (!file) continue;
     if (copied.waiting > 0) {
-      observer.notice("warning: " + file->name() + " gets its rows once no message is waiting: run the copy again");
+      observer.diagnostics->accept({"file-not-written"_code, file->name() + " gets its rows once no message is waiting",
+                                    "run the copy again"});
     } else if (auto finished = file->finish(); !finished) {
       finished.error().message += " (the rows for " + file->name() + " are kept for the next run)";
       return finished;

@@ -3,6 +3,7 @@
 
 #include "apps/server/all_transports.hpp"
 #include "apps/server/custom_actions.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::apps {
 
@@ -17,9 +18,11 @@ class CalledServices {
 
   core::Result<void> open(AllTransports& transports) {
     const auto connect = [&transports](const std::string& endpoint) { return transports.connect_foreign(endpoint); };
-    FLEXI_TRY(services_,
-              CustomServices::open(settings_.actions, connect,
-                                   {.circuit = settings_.broker.circuit, .answers = no_answers_}, process_.metrics));
+    FLEXI_TRY(services_, CustomServices::open(settings_.actions, connect,
+                                              {.circuit = settings_.broker.circuit,
+                                               .answers = no_answers_,
+                                               .diagnostics = core::Diagnostics(process_.diagnostics)},
+                                              process_.metrics));
     return core::ok();
   }
 

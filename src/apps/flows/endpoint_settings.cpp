@@ -203,20 +203,17 @@ void check_addresses(runtime::Problems& problems, const std::string& name,
   }
 }
 
-void add_address_warnings(runtime::Problems& warnings, const std::string& path,
-                          const std::vector<NamedAddress>& entries) {
+void diagnose_addresses(const std::vector<NamedAddress>& entries, const core::Diagnostics& diagnostics) {
   for (auto& entry : entries) {
     const auto endpoint = Endpoint::parse(entry.url);
     const auto* connector = endpoint ? connector_of(endpoint.value()) : nullptr;
-    if (!connector || !connector->warning) continue;
-    if (auto warning = connector->warning(endpoint.value()); !warning.empty())
-      warnings.push_back({path, "has " + endpoint.value().name + ", which " + warning});
+    if (connector && connector->diagnose)
+      connector->diagnose(endpoint.value(), diagnostics.about(endpoint.value().name));
   }
 }
 
 /// Not refused, because `when` or a step may end the loop.
-void add_loop_warnings(runtime::Problems& warnings, const std::string& path,
-                       const services::broker::CustomActionOptions& action) {
+void diagnose_loops(const services::broker::CustomActionOptions& action, const core::Diagnostics& diagnostics) {
   for (const auto& entry : action.to) {
     const auto to = Endpoint::parse(entry.url);
     const auto* connector = to ? connector_of(to.value()) : nullptr;
@@ -226,9 +223,9 @@ void add_loop_warnings(runtime::Problems& warnings, const std::string& path,
                                 .pattern = {.literals = {to.value().path}}};
     for (const auto& source : action.from)
       if (fixed.is_read_by(source.url) && Endpoint::parse(source.url).value().path != to.value().path)
-        warnings.push_back({path, "has " + to.value().name + ", which the source " +
-                                      Endpoint::parse(source.url).value().name +
-                                      " reads too: unless they are filtered out, its messages loop forever"});
+        diagnostics.about(to.value().name)
+            .report("messages-loop"_code, "the source " + Endpoint::parse(source.url).value().name +
+                                              " reads it too: unless they are filtered out, its messages loop forever");
   }
 }
 
@@ -263,14 +260,13 @@ runtime::Problems check_endpoints(const services::broker::CustomActions& actions
   return problems;
 }
 
-runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions) {
-  runtime::Problems warnings;
+void diagnose_endpoints(const services::broker::CustomActions& actions, const core::Diagnostics& diagnostics) {
   for (auto& [name, action] : actions) {
-    add_address_warnings(warnings, "actions." + name + ".from", action.from);
-    add_address_warnings(warnings, "actions." + name + ".to", action.to);
-    add_loop_warnings(warnings, "actions." + name + ".to", action);
+    const auto own = diagnostics.for_action(name);
+    diagnose_addresses(action.from, own);
+    diagnose_addresses(action.to, own);
+    diagnose_loops(action, own);
   }
-  return warnings;
 }
 
 bool carries_changes(const services::broker::CustomActionOptions& action) {
@@ -282,19 +278,20 @@ std::vector<std::string> open_sources(const services::broker::CustomActionOption
   return sources_where(action, &connectors::Connector::is_open);
 }
 
-runtime::Problems single_reader_warnings(const services::broker::CustomActions& actions) {
-  runtime::Problems warnings;
+void diagnose_single_readers(const services::broker::CustomActions& actions, const core::Diagnostics& diagnostics) {
   for (auto& [name, action] : actions)
     for (auto& entry : action.from) {
       const auto endpoint = Endpoint::parse(entry.url);
       const auto placement = endpoint ? placement_of(endpoint.value()) : endpoint.error();
       if (placement && placement.value() == connectors::Connector::Placement::any)
-        warnings.push_back({"actions." + name + ".from",
-                            "has " + endpoint.value().name +
-                                ", which needs a single reader: with several brokers, each reads it and its messages "
-                                "are doubled. Run one broker, or set journal.url"});
+        diagnostics
+            .report({.code = "single-reader-needed"_code,
+                     .problem =
+                         "it needs a single reader: with several brokers, each reads it and its messages are doubled",
+                     .remedy = "Run one broker, or set journal.url",
+                     .subject = endpoint.value().name,
+                     .action = name});
     }
-  return warnings;
 }
 
 }  // namespace flexi::apps

@@ -28,7 +28,6 @@
 #include "connectors/sqlite/sqlite.hpp"
 #include "connectors/syslog/syslog.hpp"
 #include "drivers/endpoint/suggestion.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
 #include "pipeline/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -190,25 +189,21 @@ Result<OpenedSource> open_source(const runtime::NamedAddress& entry, bool public
 }
 
 Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, const std::string& action,
-                                                       const ConnectForeign& connect,
-                                                       const drivers::wire::Process& process, OwnServices* services,
+                                                       const ConnectForeign& connect, runtime::LogSink& log,
+                                                       const core::Diagnostics& diagnostics, OwnServices* services,
                                                        pipeline::DestinationClientOptions options) {
   FLEXI_TRY(auto destination, check_destination(url, services));
   if (!destination) return connect(url);
-  drivers::forward_warnings(destination.get(), [&log = process.log, action](const std::string& warning) {
-    log.warning(warning, {{"action", action}});
-  });
-  return pipeline::make_destination_client(std::move(destination), action, Endpoint::parse(url).value().name,
-                                           process.log, options);
+  const auto name = Endpoint::parse(url).value().name;
+  destination->report_to(diagnostics.for_action(action).about(name));
+  return pipeline::make_destination_client(std::move(destination), action, name, log, options);
 }
 
 Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                              const std::string& when, const std::string& expression,
-                                             runtime::Metrics& metrics, runtime::LogSink& log) {
+                                             runtime::Metrics& metrics, const core::Diagnostics& diagnostics) {
   if (when.empty() && expression.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, [&log, action](const std::string& warning) {
-              log.warning(warning, {{"action", action}});
-            }));
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, diagnostics.for_action(action)));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

@@ -9,6 +9,7 @@
 
 #include "apps/flows/endpoint_names.hpp"
 #include "connectors/connector.hpp"
+#include "core/diagnostics.hpp"
 #include "core/transport.hpp"
 #include "drivers/wire/ingress.hpp"
 #include "pipeline/destination_client.hpp"
@@ -52,12 +53,12 @@ bool is_own_service(const std::string& url);
 /// Any destination as a request handler, for messages that do not come from a journal.
 core::Result<std::unique_ptr<core::Client>>
 open_destination(const std::string& url, const std::string& action, const ConnectForeign& connect,
-                 const drivers::wire::Process& process, OwnServices* services,
+                 runtime::LogSink& log, const core::Diagnostics& diagnostics, OwnServices* services,
                  pipeline::DestinationClientOptions options = {});
 
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                                    const std::string& when, const std::string& shape,
-                                                   runtime::Metrics& metrics, runtime::LogSink& log);
+                                                   runtime::Metrics& metrics, const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::apps

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <cmath>
 #include <set>
+#include <vector>
 
 #include "apps/flows/flow_status.hpp"
 #include "core/timestamp.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::apps {
 
@@ -137,6 +139,10 @@ std::string FlowMonitor::overview_json() const {
     const auto quota = std::ranges::find(status.quotas, action, &pipeline::QuotaStatus::action);
     json.begin_object().field("action", action).field("full", quota != status.quotas.end() && quota->full);
     refusals_.write_fields(json, action);
+    std::vector<runtime::LoggedDiagnostic> diagnostics;
+    for (const auto& each : status.diagnostics)
+      if (each.action == action) diagnostics.push_back(each);
+    runtime::write_diagnostics(json.key("diagnostics"), diagnostics);
     json.key("sources").begin_array();
     for (const auto& row : status.sources) {
       if (row.action != action) continue;

@@ -10,7 +10,6 @@
 #include "apps/flows/mailed_rows.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "apps/flows/webhook_client.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
 #include "drivers/wire/digest_id.hpp"
 #include "expressions/ambiguous_names.hpp"
 #include "expressions/expression.hpp"
@@ -141,16 +140,16 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
 }
 
 Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
-                                 const DestinationOptions& options, std::function<void(const std::string&)> warn) {
+                                 const DestinationOptions& options, const core::Diagnostics& diagnostics) {
   spec.origin_names = expressions::Template::origin_names(url);
   for (const auto& text : {options.when, options.shape}) add_origin_names(spec, text);
   if (!options.when.empty() || !options.shape.empty()) {
-    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, warn));
+    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, diagnostics));
   }
   if (!runtime::has_template(url)) return core::ok();
   FLEXI_TRY(const auto address, AddressTemplate::of(url));
   FLEXI_TRY(auto target, address->compile());
-  spec.target = expressions::with_ambiguity_warnings(std::move(target), address->expressions, std::move(warn));
+  spec.target = expressions::with_ambiguity_check(std::move(target), address->expressions, diagnostics);
   return core::ok();
 }
 
@@ -170,12 +169,13 @@ Result<void> FlowSpecs::open(pipeline::DestinationSpec& spec, const runtime::Nam
     spec.requests = targets_.for_handler([find = ports_.service_of, label] { return find(label); });
   } else {
     FLEXI_TRY(spec.ordered, check_destination(url, ports_.services));
-    drivers::forward_warnings(spec.ordered.get(), std::bind_front(ports_.warn, label.substr(0, label.find('@'))));
     if (!spec.ordered) {
       FLEXI_TRY(auto client, ports_.connect(url, options));
       spec.requests = targets_.for_client(std::move(client));
     }
   }
+  const auto action = label.substr(0, label.find('@'));
+  if (spec.ordered) spec.ordered->report_to(ports_.diagnostics.for_action(action).about(spec.identity.display));
   opened = {spec.ordered, spec.requests};
   return core::ok();
 }
@@ -196,15 +196,15 @@ FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity id
                                  .renamed_from = canonical_address(entry.renamed_from)};
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
   if (!writes_through() && !entry.url.empty()) {
-    FLEXI_TRY(compile_expressions(spec, entry.url, options, std::bind_front(ports_.warn, action)));
+    FLEXI_TRY(compile_expressions(spec, entry.url, options, ports_.diagnostics.for_action(action)));
   }
   spec.action = chained_action(entry.url);
   if (!spec.action.empty()) return spec;
   FLEXI_TRY(open(spec, entry, options, writes_through() || (ports_.queue && inherited.has_own_consumer())));
   if (spec.ordered && !entry.url.empty()) {
-    spec.reopen = [url = entry.url, services = ports_.services, warn = std::bind_front(ports_.warn, action)] {
+    spec.reopen = [url = entry.url, services = ports_.services, diagnostics = spec.ordered->diagnostics()] {
       auto destination = check_destination(url, services);
-      if (destination) drivers::forward_warnings(destination.value().get(), warn);
+      if (destination) destination.value()->report_to(diagnostics);
       return destination;
     };
     FLEXI_TRY(place(spec.identity, entry.url));
@@ -224,7 +224,7 @@ FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity id
 }
 
 Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& action, const CustomActionOptions& options) {
-  auto environment = step_environment(action, std::bind_front(ports_.warn, action));
+  auto environment = step_environment(action, ports_.diagnostics.for_action(action));
   environment.service = [this](const std::string& name) {
     return steps::Environment::Service(std::bind_front(&pipeline::RequestTarget::send,
                                                        targets_.for_handler(std::bind_front(ports_.service_of, name))));
@@ -292,7 +292,7 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     flow.destinations.push_back(std::move(steps));
   }
   if (std::ranges::any_of(flow.destinations, [](auto& each) { return each.identity.kind == "mail"; }))
-    for (std::size_t i = 0; i < flow.sources.size(); ++i) warn_of_mailed_rows(flow.sources[i], options.from[i]);
+    for (std::size_t i = 0; i < flow.sources.size(); ++i) detect_mailed_rows(flow.sources[i], options.from[i]);
   const bool needs_control_events = std::ranges::any_of(flow.destinations, [](auto& each) {
     return each.ordered && each.ordered->takes_control_events();
   });

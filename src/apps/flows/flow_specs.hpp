@@ -8,6 +8,7 @@
 
 #include "apps/flows/handler_target.hpp"
 #include "connectors/connector.hpp"
+#include "core/diagnostics.hpp"
 #include "pipeline/spec.hpp"
 #include "queues/embedded/queue_options.hpp"
 #include "services/broker/custom_action_options.hpp"
@@ -26,7 +27,7 @@ pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
 /// Sets its `shape` and `target`.
 core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
                                        const services::broker::DestinationOptions& options,
-                                       std::function<void(const std::string&)> warn);
+                                       const core::Diagnostics& diagnostics);
 
 /// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its
 /// connection. Lifetime/threads: one thread at a time
@@ -38,7 +39,7 @@ class FlowSpecs {
     std::function<core::Handler*(const std::string& action)> service_of{};  ///< of a `url` action
     /// Makes the publisher of one queue, where RabbitMQ is the buffer. Null: the journal is.
     std::function<std::unique_ptr<core::Destination>(const std::string& label)> queue{};
-    std::function<void(const std::string& action, const std::string& warning)> warn{};  ///< about an expression
+    core::Diagnostics diagnostics{};
     bool pauses_when_gone = true;  ///< RequestPolicy::pauses_when_gone
     /// This machine, where the journal is shared; `queue` then serves only actions with a consumer of their own.
     std::string host{};

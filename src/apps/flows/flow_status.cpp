@@ -108,6 +108,12 @@ std::string quotas_json(const pipeline::Status& status, std::int64_t max_message
   return json.end_array().take();
 }
 
+std::string diagnostics_json(const pipeline::Status& status, const runtime::DiagnosticLog& own) {
+  JsonWriter json;
+  runtime::write_diagnostics(json, status.diagnostics.empty() ? own.latest() : status.diagnostics);
+  return json.take();
+}
+
 std::string processes_json(const pipeline::Status& status) {
   JsonWriter json;
   json.begin_array();

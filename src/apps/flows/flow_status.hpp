@@ -7,6 +7,7 @@
 #include <string>
 
 #include "pipeline/status.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps {
@@ -18,6 +19,8 @@ bool is_shown(const pipeline::DestinationStatus& row);
 
 std::string sources_json(const pipeline::Status& status);
 std::string destinations_json(const pipeline::Status& status);
+/// @param own for a process without a pipeline, such as a listener
+std::string diagnostics_json(const pipeline::Status& status, const runtime::DiagnosticLog& own);
 std::string processes_json(const pipeline::Status& status);
 std::string quotas_json(const pipeline::Status& status, std::int64_t max_messages, std::int64_t max_bytes);
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <set>
 
+#include "core/diagnostics.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::apps {
@@ -33,8 +34,7 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
   const auto cluster = shared ? cluster_options(settings) : pipeline::ClusterOptions();
   ports.host = cluster.host;
   ports.origin_host = settings.journal.host_name();
-  if (!ports.warn)
-    ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
+  ports.diagnostics = core::Diagnostics(process.diagnostics);
   std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_,
             pipeline::Pipeline::open({.journal = journal,
@@ -43,7 +43,8 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
                                       .metrics = process.metrics,
                                       .limits = flow_limits(settings.queue),
                                       .shared = shared,
-                                      .cluster = cluster}));
+                                      .cluster = cluster,
+                                      .diagnostics = process.diagnostics}));
   if (shared) flows->way_ = "amqp;queue=postgresql";
   return flows;
 }

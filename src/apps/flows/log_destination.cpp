@@ -8,8 +8,8 @@
 #include <charconv>
 #include <condition_variable>
 
+#include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "formats/logs/log_line.hpp"
 #include "formats/logs/log_text.hpp"
 #include "runtime/text/json.hpp"
@@ -64,7 +64,7 @@ LogResults call_each(OwnServices& services, std::span<LogCall> calls) {
   return answers->results;
 }
 
-class LogDestination final : public core::Destination, public drivers::DestinationWarnings {
+class LogDestination final : public core::Destination {
  public:
   LogDestination(LogOptions options, OwnServices* services) : options_(std::move(options)), services_(services) {}
 
@@ -126,8 +126,9 @@ class LogDestination final : public core::Destination, public drivers::Destinati
     if (std::ranges::any_of(calls, [limit](const LogCall& call) {
           return std::chrono::floor<std::chrono::milliseconds>(call.request.accepted_at) < limit;
         }))
-      warn_once("log: gets entries that are older than the retention, which will remove them: raise logs.retention_age "
-                "or mongo.retention");
+      diagnostics().report("log-entries-expired"_code,
+                           "it gets entries that are older than the retention, which will remove them",
+                           "raise logs.retention_age or mongo.retention");
   }
 
   static void keep_as_field(core::LogEntry& entry) {

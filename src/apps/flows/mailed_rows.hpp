@@ -8,6 +8,6 @@ namespace flexi::apps {
 
 /// For a source whose action sends mails. If it follows a table, it then warns when it begins with rows that are
 /// already there.
-void warn_of_mailed_rows(pipeline::SourceSpec& spec, const runtime::NamedAddress& entry);
+void detect_mailed_rows(pipeline::SourceSpec& spec, const runtime::NamedAddress& entry);
 
 }  // namespace flexi::apps

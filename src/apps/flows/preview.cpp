@@ -3,6 +3,7 @@
 
 #include "apps/flows/flow_specs.hpp"
 #include "apps/flows/step_settings.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "pipeline/forwarder.hpp"
@@ -76,15 +77,23 @@ class Preview final : private core::Steps::Sink {
     json_.key("inputs").begin_array();
     for (std::size_t i = 0; steps_.steps && i < request_.inputs.size(); ++i) write_input(request_.inputs[i]);
     if (steps_.steps) steps_.steps->report_warnings();
-    write_texts(json_.end_array(), "warnings", warnings_);
+    json_.end_array();
+    write_diagnostics();
     return json_.end_object().take();
   }
 
  private:
   static constexpr std::size_t kShownPerStep = 20, kShownRemotely = 1000, kShownBytesPerStep = 256 << 10;
 
-  void warn(const std::string& warning) {
-    if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(warning);
+  void write_diagnostics() {
+    auto found = request_.diagnostics->latest();
+    std::vector<std::string> texts;
+    for (auto& each : found) {
+      each.last_at = {};  // the same input gives the same preview
+      texts.push_back(each.text());
+    }
+    write_texts(json_, "warnings", texts);
+    runtime::write_diagnostics(json_.key("diagnostics"), found);
   }
 
   Result<void> compile_destinations() {
@@ -94,13 +103,13 @@ class Preview final : private core::Steps::Sink {
       const auto& entry = entries[destinations_.size()];
       FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action_));
       destinations_.push_back({.identity = std::move(identity)});
-      FLEXI_TRY(compile_expressions(destinations_.back(), entry.url, options, std::bind_front(&Preview::warn, this)));
+      FLEXI_TRY(compile_expressions(destinations_.back(), entry.url, options, diagnostics_));
     }
     return core::ok();
   }
 
   steps::Environment environment() {
-    auto environment = step_environment(request_.action, std::bind_front(&Preview::warn, this));
+    auto environment = step_environment(request_.action, diagnostics_);
     environment.service = [this](const std::string& name) -> Result<steps::Environment::Service> {
       FLEXI_TRY(check_callable(actions_, name));
       if (request_.service) return request_.service(name);
@@ -156,7 +165,8 @@ class Preview final : private core::Steps::Sink {
   void write_destination(const pipeline::DestinationSpec& destination) {
     json_.begin_object().field("label", destination.identity.label).key("records").begin_array();
     const auto shown = request_.is_remote ? std::min(outputs_.size(), kShownRemotely) : outputs_.size();
-    if (shown < outputs_.size()) warn("only the first " + std::to_string(shown) + " outputs are shown");
+    if (shown < outputs_.size())
+      diagnostics_.report("preview-shortened"_code, "only the first " + std::to_string(shown) + " outputs are shown");
     pipeline::OutgoingBatch batch;
     for (std::size_t i = 0; i < shown; ++i) {
       batch.reset(request_.action, destination, 1);
@@ -187,7 +197,7 @@ class Preview final : private core::Steps::Sink {
   const std::vector<std::string> texts_;
   pipeline::DestinationSpec steps_{};
   std::vector<pipeline::DestinationSpec> destinations_;
-  std::vector<std::string> warnings_;
+  const core::Diagnostics diagnostics_{request_.diagnostics, request_.action};
   JsonWriter json_;
   // Of the current input.
   core::Batch outputs_;
@@ -219,7 +229,9 @@ Result<std::string> preview(const services::broker::CustomActions& actions, cons
 
 Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline,
                                     runtime::JsonObject& params) {
-  PreviewRequest request{.is_remote = true};
+  PreviewRequest request{.is_remote = true,
+                         .diagnostics =
+                             std::make_shared<runtime::DiagnosticLog>(nullptr, pipeline.diagnostics().silenced())};
   FLEXI_TRY(request.action, params.required_string("action"));
   FLEXI_TRY(request.steps, params.strings("steps"));
   FLEXI_TRY(request.answer, params.string("answer"));

@@ -43,11 +43,6 @@ class VisitingIntake final : public core::Intake {
   void report_partial_failure(std::string_view reason) override {
     if (!reason.empty()) result = core::invalid_argument(std::string(reason));
   }
-  void report_notice(std::string_view text) override {
-    constexpr std::string_view kMark = "warning: ";
-    if (const auto at = text.find(kMark); reading_.warn && at != text.npos)
-      reading_.warn(std::string(text).erase(at, kMark.size()));
-  }
 
   core::Result<void> result = core::ok();
 
@@ -67,6 +62,8 @@ core::Result<void> read_source(const runtime::NamedAddress& entry, const SourceR
     return endpoint.wrong("cannot be peeked: what is read would be taken from other readers");
   FLEXI_TRY(const auto opened, open_source(entry, reading.public_only, "flexiconnect-peek", true));
   VisitingIntake intake(reading);
+  intake.report_to(reading.diagnostics.about(opened.name));
+  opened.source->report_to(intake.diagnostics());
   auto read = opened.source->run(intake);
   return intake.result ? read : intake.result;
 }

@@ -3,6 +3,7 @@
 
 #include <functional>
 
+#include "core/diagnostics.hpp"
 #include "core/source.hpp"
 #include "runtime/config/options.hpp"
 
@@ -11,7 +12,7 @@ namespace flexi::apps {
 struct SourceReading {
   std::function<core::Result<void>(const core::Record&, const core::Origin&)> visit;
   std::uint64_t limit = UINT64_MAX;  ///< of records
-  std::function<void(const std::string&)> warn{};
+  core::Diagnostics diagnostics{};
   bool public_only = false;
   std::function<bool()> stopping{};
 };

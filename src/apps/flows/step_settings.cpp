@@ -60,15 +60,15 @@ bool check_chains(runtime::Problems& problems, const CustomActions& actions, con
 
 }  // namespace
 
-steps::Environment step_environment(const std::string& action, std::function<void(const std::string&)> warn) {
+steps::Environment step_environment(const std::string& action, const core::Diagnostics& diagnostics) {
   const auto read_file =
-      [warn](const std::string& path, const steps::Environment::RowVisitor& visit) -> core::Result<void> {
+      [diagnostics](const std::string& path, const steps::Environment::RowVisitor& visit) -> core::Result<void> {
     const auto address = address_of_argument(path);
     if (path.starts_with("file:") || !file_path_of(address))
       return core::invalid_argument("lookup takes the plain path of a file");
-    return read_source({.url = address}, {.visit = visit, .warn = warn});
+    return read_source({.url = address}, {.visit = visit, .diagnostics = diagnostics});
   };
-  return {.action = action, .read_file = read_file, .warn = std::move(warn)};
+  return {.action = action, .read_file = read_file, .diagnostics = diagnostics};
 }
 
 core::Result<void> check_callable(const CustomActions& actions, const std::string& name) {
@@ -131,29 +131,26 @@ runtime::Problems check_step_files(const CustomActions& actions) {
   return problems;
 }
 
-runtime::Problems expression_warnings(const CustomActions& actions) {
-  runtime::Problems warnings;
+void diagnose_expressions(const CustomActions& actions, const core::Diagnostics& diagnostics) {
   for (const auto& [name, action] : actions) {
-    const auto warn = [&warnings, path = "actions." + name](const std::string& warning) {
-      warnings.push_back({path, warning});
-    };
-    (void)pipeline::Shape::make(action.when, action.shape, warn);
+    const auto of_action = diagnostics.for_action(name);
+    (void)pipeline::Shape::make(action.when, action.shape, of_action);
     for (std::size_t i = 0; i < action.to.size(); ++i) {
       const auto options = DestinationOptions::of(action.to[i], action);
       if (!options || (options.value().when == action.when && options.value().shape == action.shape)) continue;
       const auto& own = options.value();
       (void)pipeline::Shape::make(own.when == action.when ? "" : own.when, own.shape == action.shape ? "" : own.shape,
-                                  warn);
-      const auto destination = "has the destination " + identities_of(name, action.to)[i].display;
+                                  of_action);
+      const auto destination = of_action.about(identities_of(name, action.to)[i].display);
       if (!action.shape.empty() && own.shape != action.shape)
-        warn(destination + ", whose own shape replaces the action's and sees the original message: to change it for "
-                           "all destinations, use steps");
+        destination.report("expression-overridden"_code,
+                           "its own shape replaces the action's and sees the original message",
+                           "to change it for all destinations, use steps");
       if (!action.when.empty() && own.when != action.when)
-        warn(destination +
-             ", whose own when replaces the action's: to filter for all destinations, use the step `where`");
+        destination.report("expression-overridden"_code, "its own when replaces the action's",
+                           "to filter for all destinations, use the step `where`");
     }
   }
-  return warnings;
 }
 
 }  // namespace flexi::apps

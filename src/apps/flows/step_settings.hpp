@@ -4,12 +4,13 @@
 // The settings of an action that need the journal: steps, origin() and `action:`.
 
 #include "apps/flows/endpoint_names.hpp"
+#include "core/diagnostics.hpp"
 #include "steps/chain.hpp"
 
 namespace flexi::apps {
 
 /// For steps that run. The caller adds Environment::service.
-steps::Environment step_environment(const std::string& action, std::function<void(const std::string&)> warn);
+steps::Environment step_environment(const std::string& action, const core::Diagnostics& diagnostics);
 /// Whether `call` may name this action.
 core::Result<void> check_callable(const services::broker::CustomActions& actions, const std::string& name);
 /// Its text, followed by the step with a mark below the column.
@@ -23,6 +24,6 @@ runtime::Problems check_steps(const services::broker::CustomActions& actions, Bu
 /// The files that valid steps cannot read.
 runtime::Problems check_step_files(const services::broker::CustomActions& actions);
 /// `when` and `shape` that probably do not do what was meant.
-runtime::Problems expression_warnings(const services::broker::CustomActions& actions);
+void diagnose_expressions(const services::broker::CustomActions& actions, const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::apps

@@ -42,29 +42,28 @@ Result<void> check_pairing(const MirrorAddresses& addresses) {
   return destination ? tables::check_pairing(*source, *destination, addresses.selection) : core::ok();
 }
 
-Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& source, const tables::Selection& selection) {
+Result<void> report_unmatched_patterns(tables::Database& source, const tables::Selection& selection,
+                                       const core::Diagnostics& diagnostics) {
   FLEXI_TRY(const auto definitions, source.tables());
   std::set<std::string> names;
   for (const auto& table : definitions) names.insert(tables::display_name(table.schema, table.table));
-  std::vector<std::string> warnings;
   for (const auto* patterns : {&selection.included(), &selection.excluded()})
     for (const auto& pattern : *patterns)
       if (std::ranges::none_of(definitions, [&pattern](auto& table) {
             return tables::Selection::matches(pattern, table.schema, table.table);
           }))
-        warnings.push_back("no table matches " + pattern + " (names are case-sensitive)" +
-                           drivers::suggestion(pattern, names));
-  return warnings;
+        diagnostics.report("pattern-unmatched"_code, "no table matches " + pattern + " (names are case-sensitive)" +
+                                                         drivers::suggestion(pattern, names));
+  return core::ok();
 }
 
-Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& addresses) {
+Result<void> diagnose_mirror(const MirrorAddresses& addresses, const core::Diagnostics& diagnostics) {
   FLEXI_TRY(const auto source, open_database(addresses.source));
-  FLEXI_TRY(auto warnings, find_unmatched_patterns(*source, addresses.selection));
+  FLEXI_TRY(report_unmatched_patterns(*source, addresses.selection, diagnostics));
   FLEXI_TRY(const auto writer, check_destination(addresses.destination));
-  constexpr std::string_view kObjection = "but ";
-  if (const auto probed = writer->probe(); probed && probed.value().starts_with(kObjection))
-    warnings.push_back(probed.value().substr(kObjection.size()));
-  return warnings;
+  writer->report_to(diagnostics);
+  FLEXI_TRY(writer->probe());
+  return core::ok();
 }
 
 Result<MirrorPlan> MirrorPlan::of(const MirrorAddresses& addresses) {

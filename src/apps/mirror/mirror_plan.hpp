@@ -5,6 +5,7 @@
 #include <string>
 
 #include "apps/mirror/mirror_addresses.hpp"
+#include "core/diagnostics.hpp"
 #include "core/source.hpp"
 
 namespace flexi::apps {
@@ -23,10 +24,9 @@ struct MirrorPlan {
 /// Connects to both sides for tables::check_pairing().
 core::Result<void> check_pairing(const MirrorAddresses& addresses);
 
-/// A warning for each pattern that matches no table.
-core::Result<std::vector<std::string>> find_unmatched_patterns(tables::Database& source,
-                                                               const tables::Selection& selection);
-/// Those, and what the destination's probe objects to.
-core::Result<std::vector<std::string>> find_mirror_warnings(const MirrorAddresses& addresses);
+core::Result<void> report_unmatched_patterns(tables::Database& source, const tables::Selection& selection,
+                                             const core::Diagnostics& diagnostics);
+/// Reports those, and what the destination's probe objects to.
+core::Result<void> diagnose_mirror(const MirrorAddresses& addresses, const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::apps

@@ -8,6 +8,7 @@
 
 #include "apps/config/access_settings.hpp"
 #include "apps/server/outage_client.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/units.hpp"
 
@@ -156,7 +157,7 @@ Result<std::unique_ptr<Actions::Set>> Actions::make(CustomActions options, const
                                  {.circuit = circuit_,
                                   .answers = *answers_,
                                   .counts_attempts = counts_attempts_,
-                                  .log = process_.log},
+                                  .diagnostics = core::Diagnostics(process_.diagnostics)},
                                  process_.metrics));
   FLEXI_TRY(set->deliveries, Deliveries::open(queueing_->rabbitmq() ? set->options : CustomActions(),
                                               connect_.destination, *connect_.own_services, process_, *queueing_,

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "apps/flows/address_template.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/config/references.hpp"
 #include "services/alerts/alert_form.hpp"
 
@@ -70,8 +71,8 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
       ports.recipients.push_back({url, write, *mail});
       continue;
     }
-    const drivers::wire::Process process{process_.metrics, process_.readiness, process_.log, process_.shards};
-    auto client = open_destination(url, "alerts", connect, process, nullptr, {.wait_for_outages = false});
+    auto client = open_destination(url, "alerts", connect, process_.log, core::Diagnostics(process_.diagnostics),
+                                   nullptr, {.wait_for_outages = false});
     if (!client) return core::invalid_argument("alerts.to: " + client.error().message, client.error().detail);
     const auto form = alerts::form_of(settings_.alerts.form, runtime::expand_address(url).value());
     auto write = [this, form](const alerts::Alert& alert) {

@@ -6,6 +6,7 @@
 #include "apps/flows/service_address.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "apps/server/services.hpp"
+#include "core/diagnostics.hpp"
 #include "core/random.hpp"
 #include "runtime/text/hex.hpp"
 #include "services/frontend/frontend.hpp"
@@ -106,8 +107,9 @@ Result<std::unique_ptr<core::Client>> AllTransports::connect_destination(const s
   FLEXI_TRY(const auto address, ServiceAddress::of(endpoint));
   const auto scheme = core::scheme_of(address.url);
   if (!scheme || scheme->via != core::Via::http) return connect_foreign(address.url);
-  return make_webhook_client(endpoint, options, [this](const std::string& url, auto& webhook, bool listed) -> Result<std::unique_ptr<core::Client>> {
+  return make_webhook_client(endpoint, options, [this](const std::string& url, auto webhook, bool listed) -> Result<std::unique_ptr<core::Client>> {
     FLEXI_TRY(auto trust, trust_in(*core::scheme_of(url), {}));
+    webhook.diagnostics = core::Diagnostics(process_.diagnostics);
     return http::connect_webhook(settings_.http_client, view_of({.admin_token = {}, .process_key = {}, .listed = listed}), url, webhook, std::move(trust));
   });
 }

@@ -95,7 +95,7 @@ Result<std::unique_ptr<CustomServices>> CustomServices::open(const services::bro
       if (!client) return core::invalid_argument("actions." + name + ".url: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<OutageClient>(std::move(client).value(), policy.counts_attempts || options.retry.attempts > 0);
       service->watched.push_back(watched.get());
-      FLEXI_TRY(auto behind, shaped(std::move(watched), name, options.when, options.shape, metrics, policy.log));
+      FLEXI_TRY(auto behind, shaped(std::move(watched), name, options.when, options.shape, metrics, policy.diagnostics));
       service->clients.emplace_back(target.via, std::make_unique<CachedService>(std::move(behind), policy.answers));
     }
     if (service->clients.size() > 1) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/server/stop_time.hpp"
+#include "core/diagnostics.hpp"
 #include "core/transport.hpp"
 #include "runtime/policies/fallback.hpp"
 #include "services/broker/answer_cache.hpp"
@@ -26,7 +27,7 @@ class CustomServices {
     runtime::policies::CircuitOptions circuit{};
     services::broker::AnswerCache& answers;  ///< outlives a reload
     bool counts_attempts = false;            ///< the queue's `max_attempts` is set explicitly
-    runtime::LogSink& log = runtime::LogSink::none();
+    core::Diagnostics diagnostics{};
   };
   /// @param connect makes the client of a target
   /// @return the first client that can't be made, by its action's name

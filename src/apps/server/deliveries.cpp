@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "apps/flows/webhook_client.hpp"
+#include "core/diagnostics.hpp"
 #include "core/hops.hpp"
 #include "runtime/policies/fallback.hpp"
 
@@ -118,14 +119,14 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
         if (former.identity == identity && former.settings == settings) destination = former;
       if (destination.client) continue;
 
-      auto client = open_destination(url, name, connect_service,
-                                     {process.metrics, process.readiness, process.log, process.shards}, &own_services);
+      const core::Diagnostics diagnostics(process.diagnostics);
+      auto client = open_destination(url, name, connect_service, process.log, diagnostics, &own_services);
       if (!client)
         return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
       FLEXI_TRY(destination.client,
-                shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log));
+                shaped(std::move(watched), name, options.when, options.shape, process.metrics, diagnostics));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }

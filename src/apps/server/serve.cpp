@@ -27,6 +27,7 @@
 #include "apps/server/stop_time.hpp"
 #include "apps/server/system_view.hpp"
 #include "apps/server/ways.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/net/listen.hpp"
 #include "runtime/service_manager.hpp"
@@ -318,7 +319,7 @@ Result<void> run(const Settings& settings, ReloadService::Load load) {
   }
   const unsigned cores = std::clamp(std::thread::hardware_concurrency(), 1u, 64u);
   Process process(settings, settings.threads > 0 ? static_cast<unsigned>(settings.threads) : cores);
-  for (auto& warning : settings.warnings) process.log.warning("a setting may be a mistake", {{"setting", warning.path}, {"because", "it " + warning.message}});
+  settings.diagnose(core::Diagnostics(process.diagnostics));
   asio::signal_set signals(process.shards.executor(0), SIGINT, SIGTERM), hang_ups(process.shards.executor(0));
   // At a terminal it says that this has gone, and ends the process like any other.
   const bool at_terminal = ::isatty(STDIN_FILENO) || ::isatty(STDOUT_FILENO) || ::isatty(STDERR_FILENO);

@@ -50,6 +50,7 @@ std::vector<services::system::SystemPart> SystemView::parts() {
           {"outages", at_once([this] { return actions_ ? actions_->outages_json() : std::string("[]"); })},
           {"sources", at_once([this] { return sources_json(flows()); })},
           {"destinations", at_once([this] { return destinations_json(flows()); })},
+          {"diagnostics", at_once([this] { return diagnostics_json(flows(), *process_.diagnostics); })},
           {"processes", at_once([this] { return processes_json(flows()); })},
           {"quotas", at_once([this] { return quotas_json(flows(), settings_.queue.max_messages, settings_.queue.max_bytes); })}};
 }

@@ -45,7 +45,7 @@ Found knock_without_secrets(const std::string& url, const runtime::net::TlsFiles
   return found;
 }
 
-Found look_at_source(const std::string& url, milliseconds patience) {
+Found look_at_source(const std::string& url, milliseconds patience, const core::Diagnostics& diagnostics) {
   FLEXI_TRY(const auto from, Endpoint::parse(url));
   if (from.scheme.starts_with("http")) {  // a request to an API may be metered, so it is only dialled
     const runtime::net::TlsFiles files{.certificate_file = from.option("certificate_file"),
@@ -55,12 +55,17 @@ Found look_at_source(const std::string& url, milliseconds patience) {
     return knock_without_secrets(url, files, patience);
   }
   FLEXI_TRY(auto opened, open_source(url));
+  opened.source->report_to(diagnostics);
   return opened.source->probe();
 }
 
-Found look_at_destination(const std::string& url, const Settings& settings, milliseconds patience) {
+Found look_at_destination(const std::string& url, const Settings& settings, milliseconds patience,
+                          const core::Diagnostics& diagnostics) {
   FLEXI_TRY(auto destination, check_destination(url));
-  if (destination) return destination->probe();
+  if (destination) {
+    destination->report_to(diagnostics);
+    return destination->probe();
+  }
   FLEXI_TRY(const auto service, Endpoint::parse(url));
   const auto scheme = core::scheme_of(service.scheme + "://");
   return knock_without_secrets(url,
@@ -70,31 +75,35 @@ Found look_at_destination(const std::string& url, const Settings& settings, mill
 
 }  // namespace
 
-std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience) {
+std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience,
+                                 const core::Diagnostics& diagnostics) {
   const auto until = std::chrono::steady_clock::now() + patience;
   std::vector<Tried> all;
   std::vector<std::future<Found>> answers;
-  const auto begin = [&](const std::string& path, const std::vector<runtime::NamedAddress>& entries, auto look) {
-    for (auto& entry : entries) {
-      const auto& url = entry.url;
-      const auto endpoint = Endpoint::parse(url);
-      // A consumer of the queue's.
-      if (!endpoint || (endpoint.value().scheme == "amqp" && endpoint.value().hosts.empty())) continue;
-      std::packaged_task<Found()> task([url, look] { return look(url); });
-      all.push_back({path, endpoint.value().name,
-                     core::deadline_exceeded(endpoint.value().name + " has not answered in time")});
-      answers.push_back(task.get_future());
-      std::thread(std::move(task)).detach();
-    }
-  };
-  const auto to_destination = [&settings, patience](const std::string& url) {
-    return look_at_destination(url, settings, patience);
+  const auto begin =
+      [&](const std::string& action, const char* key, const std::vector<runtime::NamedAddress>& entries, auto look) {
+        for (auto& entry : entries) {
+          const auto& url = entry.url;
+          const auto endpoint = Endpoint::parse(url);
+          // A consumer of the queue's.
+          if (!endpoint || (endpoint.value().scheme == "amqp" && endpoint.value().hosts.empty())) continue;
+          const auto own = diagnostics.for_action(action).about(endpoint.value().name);
+          std::packaged_task<Found()> task([url, look, own] { return look(url, own); });
+          all.push_back({"actions." + action + key, endpoint.value().name,
+                         core::deadline_exceeded(endpoint.value().name + " has not answered in time")});
+          answers.push_back(task.get_future());
+          std::thread(std::move(task)).detach();
+        }
+      };
+  const auto to_destination = [&settings, patience](const std::string& url, const core::Diagnostics& own) {
+    return look_at_destination(url, settings, patience, own);
   };
   for (auto& [name, action] : settings.actions) {
-    begin("actions." + name + ".from", action.from,
-          [patience](const std::string& url) { return look_at_source(url, patience); });
-    begin("actions." + name + ".to", action.to, to_destination);
-    begin("actions." + name + ".url", runtime::unnamed_addresses(action.url), to_destination);
+    begin(name, ".from", action.from, [patience](const std::string& url, const core::Diagnostics& own) {
+      return look_at_source(url, patience, own);
+    });
+    begin(name, ".to", action.to, to_destination);
+    begin(name, ".url", runtime::unnamed_addresses(action.url), to_destination);
   }
   for (std::size_t i = 0; i < all.size(); ++i)
     if (answers[i].wait_until(until) == std::future_status::ready) all[i].found = answers[i].get();

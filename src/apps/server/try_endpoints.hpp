@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apps/config/settings.hpp"
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 
 namespace flexi::apps {
@@ -20,6 +21,7 @@ struct Tried {
 /// Tries every source, destination and service of the actions, all at once.
 /// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is
 /// to end soon, before `settings` does
-std::vector<Tried> try_endpoints(const Settings& settings, std::chrono::milliseconds patience);
+std::vector<Tried> try_endpoints(const Settings& settings, std::chrono::milliseconds patience,
+                                 const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::apps

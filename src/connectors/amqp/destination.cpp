@@ -20,8 +20,8 @@
 #include "connectors/amqp/confirms.hpp"
 #include "connectors/amqp/properties.hpp"
 #include "core/destination_traits.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/amqp/refusals.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "runtime/policies/backoff.hpp"
 
 namespace flexi::connectors::amqp {
@@ -51,10 +51,7 @@ core::Error maybe_sent(core::Error error) {
   return error;
 }
 
-class ExchangeDestination final
-    : public core::Destination,
-      public core::IdleResources,
-      public drivers::DestinationWarnings {
+class ExchangeDestination final : public core::Destination, public core::IdleResources {
  public:
   ExchangeDestination(Address address, std::size_t max_in_flight)
       : address_(std::move(address)), max_in_flight_(max_in_flight), channel_(address_, confirms_) {}
@@ -177,9 +174,8 @@ class ExchangeDestination final
     bool refused = false, unroutable = false;
     for (std::size_t i = 0; i < published; ++i) {
       if (refused && confirms_.outcome(i) == Outcome::stored)
-        warn_once(
-            address_.name +
-            ": later messages have overtaken one that a full queue refused (to keep the order, add max_in_flight=1)");
+        diagnostics().report("order-changed"_code, "later messages have overtaken one that a full queue refused",
+                             "to keep the order, add max_in_flight=1");
       refused |= confirms_.outcome(i) == Outcome::refused;
       unroutable |= confirms_.outcome(i) == Outcome::unroutable;
     }

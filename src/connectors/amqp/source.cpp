@@ -20,6 +20,7 @@
 #include "connectors/amqp/properties.hpp"
 #include "connectors/amqp/stream_position.hpp"
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::amqp {
@@ -194,10 +195,11 @@ class Subscription final : private drivers::amqp::ChannelUser {
     origin.stable_form = &stable_form;
     origin.topic = delivery.routing_key;
     if (!intake_.add(decoder_.record_of(message, key), origin)) channel_.connection().pause_reading(true);
-    if (!decoder_.altered_header().empty() && !std::exchange(warned_of_header_, true))
-      intake_.report_notice("warning: " + address_.name +
-                            ": bytes that are not UTF-8 become U+FFFD within the header " + decoder_.altered_header() +
-                            " (to keep them, publish them outside a table or array)");
+    if (!decoder_.altered_header().empty())
+      intake_.diagnostics().report("header-not-utf8"_code,
+                                   "bytes that are not UTF-8 become U+FFFD within the header " +
+                                       decoder_.altered_header(),
+                                   "to keep them, publish them outside a table or array");
     tags_.push_back(delivery.tag);
     must_push_ = true;
   }
@@ -234,7 +236,6 @@ class Subscription final : private drivers::amqp::ChannelUser {
   core::Intake& intake_;
   const std::uint64_t committed_before_, limit_, prefetch_;
   RecordDecoder decoder_;
-  bool warned_of_header_ = false;
   std::optional<StreamPosition> stream_;  ///< none: the queue is not a stream
   bool resumed_ = false;
   bool must_push_ = false;

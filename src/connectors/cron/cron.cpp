@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "core/diagnostics.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::cron {
@@ -28,9 +29,13 @@ const Connector kConnector{
     .schemes = {"cron"},
     .addressing = {.selectors = {{.option = "zone"}}},
     .source = make_source,
-    .warning =
-        [](const drivers::Endpoint& from) {
-          return from.option("zone").empty() ? local_zone_warning() : std::string();
+    .diagnose =
+        [](const drivers::Endpoint& from, const core::Diagnostics& diagnostics) {
+          const auto unknown = from.option("zone").empty() ? unknown_local_zone() : "";
+          if (unknown.empty()) return;
+          diagnostics.report("time-zone-unknown"_code,
+                             "it runs in UTC, because the time zone TZ=" + unknown + " is unknown",
+                             "write it like Europe/Berlin, and check that the package tzdata is installed");
         },
     .can_peek = true,
     .generates_messages = true,

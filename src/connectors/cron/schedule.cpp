@@ -111,12 +111,10 @@ std::chrono::seconds local_offset(std::chrono::sys_seconds at) {
 
 }  // namespace
 
-std::string local_zone_warning() {
+std::string unknown_local_zone() {
   const auto name = unlisted_zone();
   const bool is_rule = name.find_first_of("0123456789") < name.find('/');
-  if (name.empty() || is_rule) return {};
-  return "runs in UTC, because the time zone TZ=" + name +
-         " is unknown: write it like Europe/Berlin, and check that the package tzdata is installed";
+  return is_rule ? "" : name;
 }
 
 struct Schedule::Zone {

@@ -55,7 +55,7 @@ class Schedule {
   bool any_day_ = false;   ///< a star for one of the two kinds of days: both must fit, else one will do
 };
 
-/// Empty unless TZ is neither a zone's name nor a POSIX rule.
-std::string local_zone_warning();
+/// TZ, if it is neither a zone's name nor a POSIX rule. Otherwise empty.
+std::string unknown_local_zone();
 
 }  // namespace flexi::connectors::cron

@@ -49,7 +49,7 @@ TEST(Schedule, APosixRuleInTzEqualsItsZone) {
   for (const auto* schedule : {"0,10,40 1-3 * * *", "30 * * * *"})
     for (const auto* after : {"2026-03-28T20:00:00Z", "2026-10-24T20:00:00Z"})
       EXPECT_EQ(times(schedule, after, 20, ""), times(schedule, after, 20));
-  EXPECT_EQ(local_zone_warning(), "");
+  EXPECT_EQ(unknown_local_zone(), "");
   ::unsetenv("TZ");
   ::tzset();
 }

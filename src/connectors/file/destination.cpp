@@ -18,7 +18,6 @@
 #include "connectors/file/stream_writer.hpp"
 #include "connectors/file/templated_destination.hpp"
 #include "connectors/file/write_options.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "formats/sqlite_header.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
@@ -48,7 +47,7 @@ std::string day_of(std::time_t time) {
   return text;
 }
 
-class FileDestination final : public core::Destination, public drivers::DestinationWarnings {
+class FileDestination final : public core::Destination {
  public:
   FileDestination(std::string path, std::string name, WriteOptions options, LineEncoder encoder,
                   RotationIndex* rotations = nullptr)
@@ -60,7 +59,7 @@ class FileDestination final : public core::Destination, public drivers::Destinat
     if (stream_) {
       auto result = stream_->deliver(delivery.records);
       escaped_cells_ = stream_->escaped_cells();
-      if (!stream_->warning().empty()) warn_once(stream_->warning());
+      if (const auto& loss = stream_->loss()) diagnostics().report(*loss);
       return result;
     }
     scope_ = checksum_of(delivery.label);
@@ -70,7 +69,7 @@ class FileDestination final : public core::Destination, public drivers::Destinat
       FLEXI_TRY(lock_journal(delivery));
     }
     auto result = write_batch(delivery);
-    if (!encoder_.table.warning.empty()) warn_once(encoder_.table.warning);
+    if (const auto& loss = encoder_.table.loss) diagnostics().report(*loss);
     if (result) journal_.unlock();
     else journal_.close();
     if (is_one_of_many_) release_buffers();

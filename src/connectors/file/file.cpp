@@ -7,6 +7,7 @@
 #include "connectors/file/checkpoint.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/templated_destination.hpp"
+#include "core/diagnostics.hpp"
 #include "formats/file_format.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -25,11 +26,11 @@ std::string describe_marks(const std::string& checkpoint) {
   return marks.size() == 1 ? place : place + " of " + std::filesystem::path(last.name).filename().string();
 }
 
-std::string extension_warning(const drivers::Endpoint& endpoint) {
+void check_extension(const drivers::Endpoint& endpoint, const core::Diagnostics& diagnostics) {
   const auto intended = endpoint.option("format") == "auto" ? formats::intended_extension(endpoint.path) : "";
-  if (intended.empty()) return {};
-  return "has an unknown extension, so its name selects no format (did you mean ." + std::string(intended) +
-         "? Otherwise name its ?format=)";
+  if (intended.empty()) return;
+  diagnostics.report("extension-unknown"_code, "it has an unknown extension, so its name selects no format",
+                     "did you mean ." + std::string(intended) + "? Otherwise name its ?format=");
 }
 
 const Guarantee kSourceGuarantee{
@@ -63,7 +64,7 @@ const Connector kConnector{
     .addressing = {.path_is_file = true},
     .source = make_source,
     .destination = make_destination,
-    .warning = extension_warning,
+    .diagnose = check_extension,
     .position = Connector::Position::checkpoint,
     .describe_checkpoint = describe_marks,
     .placement = Connector::Placement::host,

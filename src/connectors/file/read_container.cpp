@@ -77,8 +77,7 @@ class ContainerInput {
   }
 
   bool add(const formats::ContainerRecord& record, std::uint64_t number) {
-    if (!record.warning.empty())
-      context_.intake.report_notice(std::string(context_.path).append(": warning: ").append(record.warning));
+    if (record.diagnostic) context_.intake.diagnostics().about(context_.path).report(*record.diagnostic);
     core::Origin origin{.partition = context_.partition,
                         .sequence = is_stream() ? 0 : number,
                         .location = {.file = context_.names_file ? std::string_view(context_.path) : std::string_view(),

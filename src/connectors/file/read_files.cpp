@@ -11,6 +11,7 @@
 #include "connectors/file/file_reading.hpp"
 #include "connectors/file/read_container.hpp"
 #include "connectors/file/tracked_files.hpp"
+#include "core/diagnostics.hpp"
 #include "core/source_hop.hpp"
 
 namespace flexi::connectors::file {
@@ -117,11 +118,11 @@ class FilesReader {
         error.kind == core::ErrorKind::invalid_argument || !options_.follow ? file.status->stamp() : 1;
     if (!options_.follow) fail(error);
     else if (std::exchange(file.failure, error.message) != error.message)
-      intake_.report_notice("warning: " + error.message);
+      intake_.diagnostics().about("").report("file-unreadable"_code, error.message);
   }
 
   void fail(const core::Error& error) {
-    if (failure_) intake_.report_notice("warning: " + error.message);
+    if (failure_) intake_.diagnostics().about("").report("file-unreadable"_code, error.message);
     else failure_ = error;
   }
 
@@ -147,10 +148,10 @@ class FilesReader {
         if (OpenFile high(::fcntl(file.file.fd(), F_DUPFD_CLOEXEC, FD_SETSIZE)); high) file.file = std::move(high);
       if (file.file.fd() < descriptor_budget_) continue;
       close(file);
-      if (!std::exchange(warned_of_budget_, true))
-        intake_.report_notice("warning: " + path_ +
-                              ": not all files can be kept open, so one that is moved away or deleted may lose its "
-                              "last lines: raise ulimit -n");
+      intake_.diagnostics()
+          .report("open-files-limit"_code,
+                  "not all files can be kept open, so one that is moved away or deleted may lose its last lines",
+                  "raise ulimit -n");
       return;
     }
   }
@@ -373,7 +374,6 @@ class FilesReader {
   core::Intake& intake_;
   TrackedFiles files_;
   const int descriptor_budget_ = options_.follow ? descriptor_budget() : 0;
-  bool warned_of_budget_ = false;
   const core::Timestamp started_ = std::chrono::system_clock::now();
   std::optional<core::Error> failure_;
   std::int64_t done_ = 0, total_ = 0;

@@ -33,8 +33,8 @@ core::Error RecordReader::about(core::Error error, std::uint64_t line) const {
   return error;
 }
 
-void RecordReader::notice(std::string_view text) const {
-  context_.intake.report_notice(about(core::internal(std::string(text))).message);
+core::Diagnostics RecordReader::diagnostics() const {
+  return context_.intake.diagnostics().about(context_.path == "-" ? "stdin" : context_.path);
 }
 
 Result<bool> RecordReader::resume(const Position& saved) {
@@ -42,8 +42,8 @@ Result<bool> RecordReader::resume(const Position& saved) {
   if (!unchanged) return about(std::move(unchanged).error());
   record_begin_ = buffer_.offset();
   if (unchanged.value() && record_begin_ < saved.offset)
-    notice("warning: line " + std::to_string(saved.lines + 1) +
-           " was incomplete when it was read, and is now read again in full");
+    diagnostics().report("line-read-again"_code, "line " + std::to_string(saved.lines + 1) +
+                                                     " was incomplete when it was read, and is now read again in full");
   return unchanged;
 }
 
@@ -61,7 +61,7 @@ Result<void> RecordReader::start(More more) {
   const auto mark_bytes = static_cast<std::int64_t>(runtime::start_of_text(head).mark_bytes);
   FLEXI_TRY(choice_, choose_parser(head, more, format_, context_.options, context_.path,
                                    record_begin_ > mark_bytes && buffer_.offset() > 0));
-  if (choice_.parser && !choice_.notice.empty() && buffer_.offset() == 0) notice(choice_.notice);
+  if (choice_.parser && choice_.guess && buffer_.offset() == 0) diagnostics().report(*choice_.guess);
   return core::ok();
 }
 

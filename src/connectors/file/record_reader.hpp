@@ -6,6 +6,7 @@
 #include <string>
 
 #include "connectors/file/text_buffer.hpp"
+#include "core/diagnostics.hpp"
 #include "core/source.hpp"
 #include "formats/parser_choice.hpp"
 
@@ -56,7 +57,7 @@ class RecordReader {
   void push();
   /// @return as Intake::add()
   bool add(std::string_view value, std::string_view defect, std::int64_t offset, std::uint64_t line);
-  void notice(std::string_view text) const;
+  core::Diagnostics diagnostics() const;
   /// @param line 0: the error concerns the whole file
   core::Error about(core::Error error, std::uint64_t line = 0) const;
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 
 #include "connectors/file/open_file.hpp"
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "formats/line_format.hpp"
 
 namespace flexi::connectors::file {
@@ -20,7 +22,7 @@ class StreamWriter {
   StreamWriter& operator=(const StreamWriter&) = delete;
 
   std::uint64_t escaped_cells() const { return encoder_.table.escaped_cells; }
-  const std::string& warning() const { return encoder_.table.warning; }
+  const std::optional<core::Diagnostic>& loss() const { return encoder_.table.loss; }
   /// As Destination::deliver().
   core::Result<void> deliver(std::span<core::Outgoing> records);
 

@@ -8,13 +8,12 @@
 #include <filesystem>
 #include <map>
 #include <mutex>
-#include <set>
 #include <utility>
 
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "connectors/file/target_folders.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/container_formats.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -37,7 +36,7 @@ std::string fixed_folder_of(const drivers::TargetPattern& pattern) {
   return pattern.literals.front().substr(0, pattern.literals.front().rfind('/') + 1);
 }
 
-class TemplatedDestination final : public core::Destination, public drivers::DestinationWarnings {
+class TemplatedDestination final : public core::Destination {
  public:
   TemplatedDestination(const std::string& folder, WriteOptions options)
       : prefix_bytes_(folder.size()), folder_(folder.empty() ? "./" : runtime::expand_home(folder)),
@@ -51,7 +50,6 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
     auto result = drivers::deliver_by_target(delivery, std::chrono::steady_clock::now() + kLastTargetStart,
                                              std::bind_front(&TemplatedDestination::write, this), kConcurrentTargets);
     rotations_.clear();
-    for (const auto& warning : std::exchange(file_warnings_, {})) warn_once(warning);
     return result;
   }
 
@@ -90,10 +88,7 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
     FLEXI_TRY(exists ? core::ok() : create_folders(path));
     if (auto node = open_.extract(target)) return std::move(node.mapped().file);
     FLEXI_TRY(auto file, make_target_file(path, options_, rotations_));
-    drivers::forward_warnings(file.get(), [this](const std::string& warning) {
-      const std::lock_guard warnings_lock(mutex_);
-      file_warnings_.insert(warning);
-    });
+    file->report_to(diagnostics());
     return file;
   }
 
@@ -111,8 +106,9 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
     const auto name = target.substr(prefix_bytes_);
     const auto& first = spellings_.try_emplace(runtime::in_lower_case(name), name).first->second;
     if (std::error_code ignored; first != name && std::filesystem::equivalent(folder_ + first, folder_ + name, ignored))
-      warn_once(folder_ + ": the file system ignores case, so values that differ only in case share a file (if that is "
-                          "intended, use lower() in the template)");
+      diagnostics().report("file-names-collide"_code,
+                           "the file system ignores case, so values that differ only in case share a file",
+                           "if that is intended, use lower() in the template");
   }
 
   const std::size_t prefix_bytes_;  ///< of each target, which `folder_` replaces
@@ -121,8 +117,7 @@ class TemplatedDestination final : public core::Destination, public drivers::Des
   RotationIndex rotations_;
   std::mutex mutex_;
   std::map<std::string, Target, std::less<>> open_;  ///< without those that are being written
-  std::set<std::string> file_warnings_;
-  std::map<std::string, std::string> spellings_;  ///< of names, by their lower case
+  std::map<std::string, std::string> spellings_;     ///< of names, by their lower case
   std::uint64_t delivery_number_ = 0;
   std::atomic<std::uint64_t> escaped_cells_ = 0, skipped_records_ = 0;
 };

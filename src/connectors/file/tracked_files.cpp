@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "connectors/file/journal.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::file {
 
@@ -200,7 +201,7 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
     restart(file);
     return false;
   } else {
-    if (follow_ && (several_ || mark.rotated)) warn_if_unfinished(file);
+    if (follow_ && (several_ || mark.rotated)) report_if_unfinished(file);
     file.searched = true;
     file.status.reset();
     file.file = OpenFile();
@@ -208,13 +209,15 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
   return true;
 }
 
-void TrackedFiles::warn_if_unfinished(TrackedFile& file) {
+void TrackedFiles::report_if_unfinished(TrackedFile& file) {
   if (file.mark.stamp != 0) return;
   file.mark.stamp = 1;  // the mark is kept, and must not warn at each start
-  intake_.report_notice(file.mark.name +
-                        ": warning: it was moved or deleted before it was read to its end, so anything after line " +
-                        std::to_string(file.current_mark().position.lines) +
-                        " is not read (keep rotated files in their folder)");
+  intake_.diagnostics()
+      .about(file.mark.name)
+      .report("file-unfinished"_code,
+              "it was moved or deleted before it was read to its end, so anything after line " +
+                  std::to_string(file.current_mark().position.lines) + " is not read",
+              "keep rotated files in their folder");
 }
 
 bool TrackedFiles::may_search(const TrackedFile& file) {
@@ -329,10 +332,11 @@ void TrackedFiles::restart(TrackedFile& file) {
     intake_.report_notice(file.path + ": its content has changed, so it is read from the beginning as a new file; "
                                       "unchanged records are read again too");
   if (file.mark.position.offset > 0)
-    intake_.report_notice(
-        file.path +
-        ": warning: its former content was not found in a rotated file, so anything added to that after line " +
-        std::to_string(file.mark.position.lines) + " is not read");
+    intake_.diagnostics()
+        .about(file.path)
+        .report("file-unfinished"_code,
+                "its former content was not found in a rotated file, so anything added to that after line " +
+                    std::to_string(file.mark.position.lines) + " is not read");
   auto mark = new_mark(file.mark.name, *file.status);
   mark.begun = std::max(mark.begun, file.mark.begun + 1);
   mark.target = file.mark.target;

@@ -67,7 +67,7 @@ class TrackedFiles {
   /// @param successor the file that has taken its name; null: none @return whether the successor is a new file that can
   /// be read now
   bool resolve_displaced(Iterator displaced, const ListedFile* successor);
-  void warn_if_unfinished(TrackedFile& file);
+  void report_if_unfinished(TrackedFile& file);
   bool may_search(const TrackedFile& file);
   std::optional<ListedFile> find_by_identity(const TrackedFile& file) const;
   std::optional<ListedFile> find_by_content(TrackedFile& file) const;

@@ -91,13 +91,14 @@ Result<void> read_cursor(Page& page, const Value& root, const Options& options) 
   if (!options.cursor_path) {
     if (const auto field = page.next.empty() && !options.is_numbered() ? find_paging_field(root, "$") : "";
         !field.empty())
-      page.warning = "only one page is read, although it has " + field +
-                     " (to read the others, set cursor, page_param or offset_param after a #)";
+      page.diagnostic = {"pages-missed"_code, "only one page is read, although it has " + field,
+                         "to read the others, set cursor, page_param or offset_param after a #"};
     return core::ok();
   }
   const auto* cursor = options.cursor_path->find(root);
   if (!cursor && page.size != 0u)
-    page.warning = "the first page has no " + options.cursor + ", so it is the only one that is read";
+    page.diagnostic = {"pages-missed"_code,
+                       "the first page has no " + options.cursor + ", so it is the only one that is read"};
   if (!cursor || cursor->is_null() || (cursor->kind == Value::Kind::boolean && cursor->text == "false"))
     return core::ok();
   if (cursor->is_container() || cursor->kind == Value::Kind::boolean)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "connectors/http/options.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/http/client.hpp"
 
 namespace flexi::connectors::http {
@@ -28,7 +29,7 @@ struct Page {
   std::uint64_t digest = 0;
   std::string next{};  ///< the next page's cursor or target; empty: it names none
   std::string etag{};
-  std::string warning{};  ///< why further pages may be missed, if this is the first
+  std::optional<core::Diagnostic> diagnostic{};  ///< why further pages may be missed, if this is the first
 
   /// @return invalid_argument
   static core::Result<Page> parse(const drivers::http::Response& response, std::string_view url,

@@ -5,12 +5,12 @@
 #include "connectors/http/source.hpp"
 
 #include <algorithm>
-#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
 #include "connectors/http/page_client.hpp"
 #include "connectors/http/position.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/text/murmur.hpp"
 
@@ -55,7 +55,7 @@ class PagedSource final : public core::Source {
       return core::invalid_argument("the stored position belongs to other paging options: restore them, or use `copy "
                                     "--restart` or `sources reset`");
     position_.finished = false;
-    warn_of_misplaced_options();
+    report_misplaced_options();
     count_unmatched();
     do {
       FLEXI_TRY(poll());
@@ -77,16 +77,18 @@ class PagedSource final : public core::Source {
       empty_pages = page->size == 0u ? empty_pages + 1 : 0;
     }
     if (!options_.polls_last_page())
-      warn("stopped after " + std::to_string(options_.max_empty_pages) +
-           " empty pages, and resumes there next time (to read on, raise max_empty_pages)");
+      intake_->diagnostics().report("pages-missed"_code,
+                                    "stopped after " + std::to_string(options_.max_empty_pages) +
+                                        " empty pages, and resumes there next time",
+                                    "to read on, raise max_empty_pages");
     return push();
   }
 
   Result<void> detect_first_page() {
     FLEXI_TRY(const auto numbering, pages_.detect_numbering(*intake_));
     if (numbering == PageClient::Numbering::unclear)
-      warn("reading starts at page 1, but the API may count from 0 (add " + options_.page_param + "=0 or " +
-           options_.page_param + "=1 to the query)");
+      intake_->diagnostics().report("pages-missed"_code, "reading starts at page 1, but the API may count from 0",
+                                    "add " + options_.page_param + "=0 or " + options_.page_param + "=1 to the query");
     if (numbering == PageClient::Numbering::from_zero) detected_first_page_ = "0";
     return core::ok();
   }
@@ -97,9 +99,9 @@ class PagedSource final : public core::Source {
 
   /// Adds its new records and moves the position. @return whether another page follows
   Result<bool> take_page(Page& page) {
-    if (position_.page.empty() && !page.warning.empty()) warn(page.warning);
+    if (position_.page.empty() && page.diagnostic) intake_->diagnostics().report(*page.diagnostic);
     knows_first_page_ |= position_.page.empty() && page.size != 0u;
-    if (pages_may_overlap()) warn_if_stuck(page);
+    if (pages_may_overlap()) report_if_stuck(page);
     if (repeats_previous(page) || (options_.is_numbered() && page.size == 0u)) page = {};
     FLEXI_TRY(const auto next, find_next(page));
     const auto sequence = position_.sequence;
@@ -122,8 +124,9 @@ class PagedSource final : public core::Source {
         !(options_.is_numbered() || page.next == position_.page))
       return false;
     if (position_.pages_before == 1 && !options_.parameter().empty())
-      warn("the second page equals the first: if there should be more, check that the API takes the parameter " +
-           options_.parameter());
+      intake_->diagnostics().report("pages-missed"_code, "the second page equals the first",
+                                    "if there should be more, check that the API takes the parameter " +
+                                        options_.parameter());
     return true;
   }
 
@@ -157,7 +160,7 @@ class PagedSource final : public core::Source {
 
   Result<void> add_new_records(const Page& page) {
     const bool has_same_start = page.digest_of_first(position_.taken) == position_.taken_digest;
-    if (!has_same_start && position_.taken > kMaxRemembered) warn_of_repeats();
+    if (!has_same_start && position_.taken > kMaxRemembered) report_repeats();
     const auto already_taken = has_same_start ? position_.taken : 0;
     for (std::size_t count = 0; const auto& item : page.records) {
       const auto match = unmatched_.find(item.digest);
@@ -194,10 +197,12 @@ class PagedSource final : public core::Source {
   }
 
   /// An inclusive cursor cannot pass more equal values than fit on a page.
-  void warn_if_stuck(const Page& page) {
+  void report_if_stuck(const Page& page) {
     if (page.next == position_.page && full_page_size_ > 1 && page.size >= full_page_size_)
-      warn("a whole page has the same " + options_.cursor +
-           ", so later items may be out of reach (ask for larger pages)");
+      intake_->diagnostics().report("pages-missed"_code,
+                                    "a whole page has the same " + options_.cursor +
+                                        ", so later items may be out of reach",
+                                    "ask for larger pages");
     full_page_size_ = std::max(full_page_size_, page.size.value_or(0));
   }
 
@@ -238,7 +243,7 @@ class PagedSource final : public core::Source {
     position_.finished = !options_.polls();
     add_to_seen(page);
     if (options_.polls_all_pages() && !position_.page.empty()) {
-      if (position_.seen.size() == kMaxRemembered) warn_of_repeats();
+      if (position_.seen.size() == kMaxRemembered) report_repeats();
       move_to({}, 0);
     } else if (options_.page_param.empty()) {
       position_.etag = page.etag;
@@ -253,20 +258,20 @@ class PagedSource final : public core::Source {
     return core::cancelled("the source is stopping");
   }
 
-  void warn(const std::string& text) {
-    if (warnings_.insert(text).second) intake_->report_notice("warning: " + name_ + ": " + text);
-  }
-
   /// Only of those that no API is likely to have.
-  void warn_of_misplaced_options() {
+  void report_misplaced_options() {
     for (const std::string option : {"page_param=", "offset_param=", "cursor_param=", "items=$", "cursor=$"})
       if (api_->url().find('?' + option) != std::string::npos || api_->url().find('&' + option) != std::string::npos)
-        warn(option.substr(0, option.find('=')) + " is sent to the API as part of its query (options follow a #)");
+        intake_->diagnostics().report("option-in-query"_code,
+                                      option.substr(0, option.find('=')) + " is sent to the API as part of its query",
+                                      "options follow a #");
   }
 
-  void warn_of_repeats() {
-    warn("only " + std::to_string(kMaxRemembered) +
-         " records are remembered, so further ones are read again (to drop them, set id or poll=last)");
+  void report_repeats() {
+    intake_->diagnostics().report("records-repeat"_code,
+                                  "only " + std::to_string(kMaxRemembered) +
+                                      " records are remembered, so further ones are read again",
+                                  "to drop them, set id or poll=last");
   }
 
   const std::string name_;
@@ -280,7 +285,6 @@ class PagedSource final : public core::Source {
   std::size_t full_page_size_ = 0;
   std::unordered_map<std::uint64_t, std::int64_t> unmatched_;  ///< how often each known record may still come
   std::unordered_set<std::uint64_t> visited_;
-  std::set<std::string> warnings_;
 };
 
 }  // namespace

@@ -28,7 +28,7 @@ Result<core::Record> AvroIntake::decode(core::Record record, core::Origin& origi
   }
   if (format_.has_avro_values && record.value) {
     FLEXI_TRY(const auto value, values_.read(*record.value));
-    if (!value.warning.empty()) intake_.report_notice("warning: " + std::string(value.warning));
+    if (value.diagnostic) intake_.diagnostics().report(*value.diagnostic);
     record.value = value.value;
     record.content_type = {};
     origin.schema = value.schema;

@@ -5,7 +5,6 @@
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/topic_writer.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::kafka {
@@ -18,12 +17,9 @@ class KafkaDestination final
     : public core::Destination,
       public core::RecordDiagnosis,
       public core::IdleResources,
-      public drivers::FirstRunProbe,
-      public drivers::DestinationWarnings {
+      public drivers::FirstRunProbe {
  public:
-  explicit KafkaDestination(TopicWriter::Options options)
-      : writer_(std::move(options),
-                [this](const std::string& warning) { warn_once(writer_.address().name + ": " + warning); }) {}
+  explicit KafkaDestination(TopicWriter::Options options) : writer_(std::move(options), diagnostics()) {}
 
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }

@@ -16,7 +16,7 @@
 #include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/topic_writer.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -35,15 +35,10 @@ bool concerns_topic(const core::Error& error) {
          has_code(error, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
 }
 
-class TemplatedDestination final
-    : public core::Destination,
-      public core::RecordDiagnosis,
-      public core::IdleResources,
-      public drivers::DestinationWarnings {
+class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
  public:
   explicit TemplatedDestination(TopicWriter::Options options)
-      : sample_(options.address), max_topics_(options.max_topics),
-        writer_(std::move(options), [this](const std::string& warning) { warn_once(sample_.name + ": " + warning); }) {}
+      : sample_(options.address), max_topics_(options.max_topics), writer_(std::move(options), diagnostics()) {}
 
   void set_fence(std::string_view writer, std::uint64_t) override { writer_.set_fence(writer); }
   bool suspects_record() const override { return writer_.suspects_record(); }
@@ -73,7 +68,8 @@ class TemplatedDestination final
   Result<std::string> probe() override {
     FLEXI_TRY(writer_.format().probe(""));
     if (auto probed = Client::probe(sample_); !probed && !concerns_topic(probed.error())) return probed;
-    return std::string("but its topics depend on the messages, and were not checked");
+    diagnostics().report("topics-not-checked"_code, "its topics depend on the messages, and were not checked");
+    return std::string();
   }
 
   Result<void> deliver(const core::Delivery& delivery) override {
@@ -116,7 +112,7 @@ class TemplatedDestination final
     for (; count < records.size(); ++count) {
       const auto name = records[count].target;
       if (!topics_.contains(name) && !refusals.contains(name)) {
-        if (needed.size() >= max_topics_) warn_of_limit();
+        if (needed.size() >= max_topics_) report_limit();
         if (needed.size() >= max_topics_ || (changed && Clock::now() > started + TopicWriter::kLastRoundStart)) break;
         const auto opened = open_topic(std::string(name), needed, started + TopicWriter::kDeliveryTimeout);
         if (!opened && !is_refused(opened.error())) return opened.error();
@@ -149,9 +145,11 @@ class TemplatedDestination final
     return core::ok();
   }
 
-  void warn_of_limit() {
-    warn_once(sample_.name + ": the messages alternate among more than " + std::to_string(max_topics_) +
-              " topics, which is slow: raise the option max_topics");
+  void report_limit() {
+    diagnostics().report("too-many-topics"_code,
+                         "the messages alternate among more than " + std::to_string(max_topics_) +
+                             " topics, which is slow",
+                         "raise the option max_topics");
   }
 
   void limit_known_ids(const std::string& current) {

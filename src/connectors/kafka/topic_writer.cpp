@@ -61,8 +61,8 @@ Result<TopicWriter::Options> TopicWriter::Options::of(const drivers::Endpoint& t
                  .format = std::move(format)};
 }
 
-TopicWriter::TopicWriter(Options options, std::function<void(const std::string&)> warn)
-    : warn_(std::move(warn)), address_(std::move(options.address)), keep_event_times_(options.keep_event_times),
+TopicWriter::TopicWriter(Options options, const core::Diagnostics& diagnostics)
+    : diagnostics_(diagnostics), address_(std::move(options.address)), keep_event_times_(options.keep_event_times),
       may_use_transactions_(options.may_use_transactions), max_producer_topics_(options.max_topics + kMaxClosedTopics),
       encoder_(std::move(options.format)) {}
 
@@ -253,8 +253,9 @@ Result<void> TopicWriter::handle_failure(const Producer::Report& cause) {
   auto& client = producer_->client();
   if (cause.error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP && !std::exchange(event_times_refused_, true)) {
     if (keep_event_times_)
-      warn_("the topic refuses a message's timestamp, so the rest of such a batch gets the current time (raise the "
-            "topic's message.timestamp limits, or add ?timestamp=now)");
+      diagnostics_.report("timestamp-replaced"_code,
+                          "the topic refuses a message's timestamp, so the rest of such a batch gets the current time",
+                          "raise the topic's message.timestamp limits, or add ?timestamp=now");
     return core::ok();
   }
   if (!is_too_large(cause.error) && cause.error != RD_KAFKA_RESP_ERR_INVALID_RECORD)

@@ -10,7 +10,6 @@
 //   destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -19,6 +18,7 @@
 #include "connectors/kafka/avro_records.hpp"
 #include "connectors/kafka/producer.hpp"
 #include "connectors/kafka/recovery.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::kafka {
 
@@ -47,8 +47,8 @@ class TopicWriter {
     Clock::time_point refreshed_at{};
   };
 
-  /// @param warn may get the same warning again
-  TopicWriter(Options options, std::function<void(const std::string&)> warn);
+  /// @param diagnostics outlives it
+  TopicWriter(Options options, const core::Diagnostics& diagnostics);
 
   const Address& address() const { return address_; }
   const RecordFormat& format() const { return encoder_.format(); }
@@ -79,7 +79,7 @@ class TopicWriter {
   core::Result<void> end_round();
   core::Result<void> handle_failure(const Producer::Report& cause);
 
-  const std::function<void(const std::string&)> warn_;
+  const core::Diagnostics& diagnostics_;
   Address address_;
   const bool keep_event_times_, may_use_transactions_;
   const std::size_t max_producer_topics_;  ///< librdkafka frees closed topics only with their producer

@@ -11,7 +11,7 @@
 #include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/keyless_targets.hpp"
 #include "connectors/mongodb/upserter.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -22,10 +22,10 @@ namespace {
 
 constexpr std::string_view kUuidPrefix = "$uuid:";
 
-class ChangeDestination final : public core::Destination, public drivers::DestinationWarnings {
+class ChangeDestination final : public core::Destination {
  public:
   ChangeDestination(Address address, WriteOptions options)
-      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_, change_warnings_),
+      : address_(std::move(address)), options_(std::move(options)), builder_(address_, options_, divergence_),
         cursor_(address_, options_.create), long_commands_(address_) {}
 
   bool takes_control_events() const override { return options_.create; }
@@ -59,11 +59,10 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     auto result = store(delivery);
     if (long_commands_.is_running()) return core::ok();
     long_commands_.forget();
-    if (const auto& warning = builder_.converter().warning(); !warning.empty())
-      warn_once(address_.name + ": " + warning);
+    if (const auto& loss = builder_.converter().loss()) diagnostics().report(*loss);
     if (cursor_.is_denied())
-      warn_once(address_.name + ": a restore of the mirror would go unnoticed. Allow the user find, insert and update "
-                                "on flexiconnect_cursors");
+      diagnostics().report("restore-undetectable"_code, "a restore of the mirror would go unnoticed",
+                           "Allow the user find, insert and update on flexiconnect_cursors");
     if (result) return result;
     checked_sources_.clear();
     mirrors_.reset();
@@ -85,7 +84,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
           .long_commands = long_commands_,
           .address = address_,
           .options = options_,
-          .warn = warning_sink(),
+          .diagnostics = diagnostics(),
           .uuids = uuids_,
           .action = std::string(delivery.action),
           .writer = std::string(delivery.writer)});
@@ -191,7 +190,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
     if (checked_sources_.size() == kMaxCheckedSources) checked_sources_.clear();
     checked_sources_.emplace(operation.table, operation.mark);
     if (options_.clearing.never_clears()) return core::ok();
-    auto checked = cursor_.check_source(*connection_, operation.table->collection, operation.mark, change_warnings_);
+    auto checked = cursor_.check_source(*connection_, operation.table->collection, operation.mark, divergence_);
     return connection_->is_denied() ? core::ok() : std::move(checked);
   }
 
@@ -254,9 +253,7 @@ class ChangeDestination final : public core::Destination, public drivers::Destin
 
   const Address address_;
   const WriteOptions options_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
-    warn_once(address_.name + ": " + warning);
-  }};
+  drivers::changes::DivergenceDetector divergence_{diagnostics()};
   std::set<std::pair<const MirroredTable*, drivers::changes::SourceMark>> checked_sources_;
   OperationBuilder builder_;
   MirrorCursor cursor_;

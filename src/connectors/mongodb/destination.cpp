@@ -11,7 +11,6 @@
 #include "connectors/mongodb/upserter.hpp"
 #include "connectors/mongodb/write_options.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -42,11 +41,7 @@ bool may_concern_document(std::int64_t code) {
   return code >= 10'000 && std::ranges::count(kServerCodes, code) == 0;
 }
 
-class CollectionDestination final
-    : public core::Destination,
-      public core::RecordDiagnosis,
-      public core::IdleResources,
-      public drivers::DestinationWarnings {
+class CollectionDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {
  public:
   CollectionDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)), key_(runtime::parse_list(options_.key)),
@@ -57,7 +52,7 @@ class CollectionDestination final
     auto result = connection_ ? core::ok() : connect(delivery.label);
     const bool is_connected = result.has_value();
     if (result) result = store(convert(delivery.records));
-    if (!converter_.warning().empty()) warn_once(address_.name + ": " + converter_.warning());
+    if (const auto& loss = converter_.loss()) diagnostics().report(*loss);
     if (result) return result;
     has_unknown_outcome_ = is_connected && connection_->code() == 0 && result.error().sent == core::Sent::maybe;
     connection_.reset();

@@ -5,7 +5,10 @@
 // an int32, round long numbers, and read a user's "$regex" or "$type" field as a legacy wrapper, so it converts only
 // the wrappers of version 2.
 
+#include <optional>
+
 #include "connectors/mongodb/document.hpp"
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "runtime/text/json_members.hpp"
 
@@ -32,8 +35,8 @@ class JsonConverter {
   /// @return invalid_argument
   core::Result<void> append(Document& to, std::string_view name, std::string_view json);
   core::Result<void> append(Document& to, std::string_view name, const runtime::JsonMember& value);
-  /// About the first date that it has truncated. Empty: there was none.
-  const std::string& warning() const;
+  /// About the first date that it has truncated.
+  const std::optional<core::Diagnostic>& loss() const;
 
  private:
   struct Impl;

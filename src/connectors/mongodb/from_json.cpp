@@ -4,10 +4,12 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "connectors/mongodb/extended_json.hpp"
 #include "connectors/mongodb/wrapped_values.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
@@ -53,7 +55,8 @@ bool has_submilliseconds(std::string_view wrapper) {
 struct JsonConverter::Impl {
   const bool decimal_fractions;
   ondemand::parser parser{};
-  std::string padded{}, warning{};
+  std::string padded{};
+  std::optional<core::Diagnostic> loss{};
 
   /// The JSON is valid, so simdjson throws nothing.
   Result<void> append(Document& to, const std::string& name, ondemand::value value, int depth) {
@@ -73,9 +76,9 @@ struct JsonConverter::Impl {
     } else if (token.starts_with('{') && starts_like_wrapper(token.data())) {
       const std::string_view wrapper = simdjson::to_json_string(value).value();
       FLEXI_TRY(append_wrapped(to, name, wrapper));
-      if (warning.empty() && has_submilliseconds(wrapper))
-        warning = "the date in the field \"" + name +
-                  "\" is truncated to milliseconds (to keep all digits, store it as a string)";
+      if (!loss && has_submilliseconds(wrapper))
+        loss = {"value-rounded"_code, "the date in the field \"" + name + "\" is truncated to milliseconds",
+                "to keep all digits, store it as a string"};
     } else if (token.starts_with('{')) {
       for (auto field : value.get_object()) {
         const std::string field_name(field.unescaped_key().value());
@@ -98,7 +101,7 @@ struct JsonConverter::Impl {
 JsonConverter::JsonConverter(bool decimal_fractions) : impl_(new Impl{decimal_fractions}) {}
 JsonConverter::~JsonConverter() = default;
 
-const std::string& JsonConverter::warning() const { return impl_->warning; }
+const std::optional<core::Diagnostic>& JsonConverter::loss() const { return impl_->loss; }
 
 Result<void> JsonConverter::append(Document& to, std::string_view name, std::string_view json) {
   if (!runtime::is_json(json)) return core::invalid_argument("it is not valid JSON");

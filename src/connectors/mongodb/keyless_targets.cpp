@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "connectors/mongodb/document_id.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::mongodb {

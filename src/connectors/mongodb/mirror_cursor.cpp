@@ -70,7 +70,7 @@ Result<void> MirrorCursor::advance(Connection& connection, std::uint64_t offset)
 
 Result<void> MirrorCursor::check_source(Connection& connection, const std::string& collection,
                                         drivers::changes::SourceMark mark,
-                                        const drivers::changes::ChangeWarnings& warnings) const {
+                                        const drivers::changes::DivergenceDetector& divergence) const {
   if (next_writer_.empty() || is_denied_) return core::ok();
   Document filter, entry;
   filter.text("_id", drivers::changes::mark_name(collection));
@@ -81,7 +81,7 @@ Result<void> MirrorCursor::check_source(Connection& connection, const std::strin
     FLEXI_TRY(const auto any, find_id(connection, collection, {}));
     return any.has_value();
   };
-  FLEXI_TRY(const auto next, warnings.check_source(collection, stored, mark, has_rows));
+  FLEXI_TRY(const auto next, divergence.check_source(collection, stored, mark, has_rows));
   if (!next) return core::ok();
   entry.document("q", filter)
       .document("u", Document().int64("source", next->source).int64("snapshot", next->snapshot))

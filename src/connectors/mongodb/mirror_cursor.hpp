@@ -10,7 +10,7 @@
 //   first stored in `targets`, under its record's offset and the hash of its id.
 
 #include "connectors/mongodb/connection.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -34,7 +34,7 @@ class MirrorCursor {
   /// Before the first change with this mark. It is stored as {_id: mark_name(), source, snapshot}.
   core::Result<void> check_source(Connection& connection, const std::string& collection,
                                   drivers::changes::SourceMark mark,
-                                  const drivers::changes::ChangeWarnings& warnings) const;
+                                  const drivers::changes::DivergenceDetector& divergence) const;
 
   /// As of check().
   View targets() const { return stored_.view()["targets"].view(); }

@@ -6,7 +6,7 @@
 #include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/field_migration.hpp"
 #include "connectors/mongodb/native_objects.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -16,16 +16,16 @@ using tables::ControlEvent;
 namespace {
 
 /// Where the documents differ from the source's rows. @param former the definition that the existing documents follow
-void warn_of_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next,
-                     const drivers::WarningReporter::Warn& warn) {
+void report_differing_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next,
+                              const core::Diagnostics& diagnostics) {
   for (const auto& column : next.columns)
-    if (!column.generated.empty()) warn(drivers::changes::omitted_column_warning(collection, column.name));
+    if (!column.generated.empty()) diagnostics.report(drivers::changes::omitted_column(collection, column.name));
   for (const auto& column : former.columns) {
     const auto succeeds = [&](auto& other) {
       return other.name == column.name || former_column(former, other) == &column;
     };
     if (column.generated.empty() && std::ranges::none_of(next.columns, succeeds))
-      warn(drivers::changes::dropped_column_warning(collection, column.name));
+      diagnostics.report(drivers::changes::dropped_column(collection, column.name));
   }
 }
 
@@ -71,9 +71,10 @@ Result<bool> Mirrors::check_identity(const MirroredTable& table) {
   const auto& uuid = listed.begin()->second.uuid;
   const auto former = std::exchange(context_.uuids[table.collection], uuid);
   if (!former.empty() && !uuid.empty() && former != uuid)
-    context_.warn(
-        context_.address.name_of(table.collection) +
-        " was restored or replaced in the mirror, and may lack earlier changes. Compare it with `flexiconnect verify`");
+    context_.diagnostics.report("mirror-restored"_code,
+                                table.collection +
+                                    " was restored or replaced in the mirror, and may lack earlier changes",
+                                "Compare it with `flexiconnect verify`");
   return true;
 }
 
@@ -135,8 +136,8 @@ Result<void> Mirrors::define(const ControlEvent& event) {
   }
   FLEXI_TRY(alter_collection(context_, table, next));
   FLEXI_TRY(save_table(context_.connection, defined, context_.writer));
-  warn_of_columns(context_.address.name_of(table.collection), any ? table.definition : tables::Schema(), next,
-                  context_.warn);
+  report_differing_columns(context_.address.name_of(table.collection), any ? table.definition : tables::Schema(), next,
+                           context_.diagnostics);
   tables_[tables::display_name(next.schema, next.table)] = std::move(defined);
   return core::ok();
 }
@@ -170,8 +171,10 @@ Result<void> Mirrors::migrate(MirroredTable& table, const tables::Schema& next) 
   if (steps.empty()) return core::ok();
   FLEXI_TRY(const bool has_foreign_documents, is_shared(table));
   if (has_foreign_documents) {
-    context_.warn(context_.address.name_of(table.collection) +
-                  " may have documents from elsewhere, so renamed and new columns apply only to later changes");
+    context_.diagnostics
+        .report("table-shared"_code,
+                table.collection +
+                    " may have documents from elsewhere, so renamed and new columns apply only to later changes");
     return core::ok();
   }
   while (table.steps_done < std::ssize(steps)) {

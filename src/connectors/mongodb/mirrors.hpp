@@ -10,7 +10,7 @@
 #include "connectors/mongodb/long_commands.hpp"
 #include "connectors/mongodb/registry.hpp"
 #include "connectors/mongodb/write_options.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
+#include "core/diagnostics.hpp"
 #include "tables/control_event.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -23,7 +23,7 @@ class Mirrors {
     LongCommands& long_commands;
     const Address& address;
     const WriteOptions& options;
-    const drivers::WarningReporter::Warn& warn;
+    const core::Diagnostics& diagnostics;
     std::map<std::string, std::string>& uuids;  ///< of each collection, as seen since its last snapshot or truncate
     std::string action, writer;
   };

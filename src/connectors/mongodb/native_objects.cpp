@@ -5,6 +5,7 @@
 
 #include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/extended_json.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -121,8 +122,9 @@ Result<bool> create_indexes(const Mirrors::Context& context, const MirroredTable
     } else if (const auto built = build_indexes(context, table.collection, Document().document("0", definition));
                !built) {
       if (context.long_commands.code() != codes::kDuplicateKey) return built.error();
-      context.warn(context.address.name_of(table.collection) + " lacks the unique index " + index.name +
-                   " until later changes remove its duplicates");
+      context.diagnostics.report("constraint-deferred"_code,
+                                 table.collection + " lacks the unique index " + index.name +
+                                     " until later changes remove its duplicates");
       is_complete = false;
     }
   }

@@ -35,8 +35,8 @@ Document equality_filter(const Document& row) {
 }  // namespace
 
 OperationBuilder::OperationBuilder(const Address& address, const WriteOptions& options,
-                                   const drivers::changes::ChangeWarnings& warnings)
-    : address_(address), options_(options), warnings_(warnings), key_(runtime::parse_list(options.key)),
+                                   const drivers::changes::DivergenceDetector& divergence)
+    : address_(address), options_(options), divergence_(divergence), key_(runtime::parse_list(options.key)),
       converter_(options.fractions == "decimal"), parser_(options.events) {}
 
 Result<Operation> OperationBuilder::build(core::Outgoing& outgoing, Mirrors& mirrors) {
@@ -51,7 +51,7 @@ Result<Operation> OperationBuilder::build(core::Outgoing& outgoing, Mirrors& mir
   if (event.kind == ChangeEvent::Kind::none ||
       (event.kind == ChangeEvent::Kind::truncate && options_.clearing.never_clears()))
     return operation;
-  warnings_.note(event);
+  divergence_.note(event);
   operation.mark = event.mark;
   FLEXI_TRY(operation.table, mirrors.find(event.schema, event.table));
   FLEXI_TRY(keyless ? add_keyless(*keyless, operation) : add_keyed(event, operation));

@@ -4,7 +4,7 @@
 #include "connectors/mongodb/extended_json.hpp"
 #include "connectors/mongodb/mirrors.hpp"
 #include "drivers/changes/change_event.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -25,7 +25,7 @@ struct Operation {
 class OperationBuilder {
  public:
   OperationBuilder(const Address& address, const WriteOptions& options,
-                   const drivers::changes::ChangeWarnings& warnings);
+                   const drivers::changes::DivergenceDetector& divergence);
 
   /// @return invalid_argument if the record cannot be applied, whatever the destination's state
   core::Result<Operation> build(core::Outgoing& outgoing, Mirrors& mirrors);
@@ -43,7 +43,7 @@ class OperationBuilder {
 
   const Address& address_;
   const WriteOptions& options_;
-  const drivers::changes::ChangeWarnings& warnings_;
+  const drivers::changes::DivergenceDetector& divergence_;
   const std::vector<std::string> key_;
   JsonConverter converter_;
   drivers::changes::ChangeParser parser_;

@@ -4,6 +4,7 @@
 
 #include "connectors/mongodb/capture.hpp"
 #include "connectors/mongodb/extended_json.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -107,11 +108,14 @@ class SnapshotReader {
   /// Each shard enforces a unique _id only among its own documents.
   Result<void> check_unique(const Element& id) {
     if (const auto bytes = id_bytes(id); std::exchange(previous_id_, bytes) != bytes) return core::ok();
-    auto text = capture_.address.name_of(name_) + ": two shards have a document with the _id ";
+    const auto subject = capture_.address.name_of(name_);
+    std::string text = "two shards have a document with the _id ";
     append_extended_json(text, id);
-    text += ", of which a mirror can keep only one. Give one of them another _id, and reset the source";
-    if (capture_.writer.sends_control_events()) return core::unavailable(text);
-    if (!std::exchange(has_warned_, true)) capture_.intake.report_notice("warning: " + text);
+    text += ", of which a mirror can keep only one";
+    const core::Diagnostic duplicate{"id-in-two-shards"_code, text,
+                                     "Give one of them another _id, and reset the source", subject};
+    if (capture_.writer.sends_control_events()) return core::unavailable(duplicate.text());
+    capture_.intake.diagnostics().report(duplicate);
     return core::ok();
   }
 
@@ -137,7 +141,6 @@ class SnapshotReader {
   const std::string name_;
   CollectionPosition& collection_;
   std::string previous_id_;
-  bool has_warned_ = false;
 };
 
 }  // namespace

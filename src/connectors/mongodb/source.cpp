@@ -5,6 +5,7 @@
 #include "connectors/mongodb/change_stream.hpp"
 #include "connectors/mongodb/history.hpp"
 #include "connectors/mongodb/mongodb.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 
@@ -115,14 +116,15 @@ class ChangeSource final : public core::Source, public drivers::FirstRunProbe {
     for (const auto& name : scope_.names()) {
       if (listed.contains(name)) continue;
       if (!options_.follow) return missing_collection(connection, name);
-      intake.report_notice("warning: " + address_.name_of(name) + " does not exist yet; waiting for its documents" +
-                           suggest_name(connection, name));
+      intake.diagnostics().about("").report("source-missing"_code,
+                                            address_.name_of(name) + " does not exist yet; waiting for its documents" +
+                                                suggest_name(connection, name));
     }
     if (!listed.empty() || !scope_.names().empty()) return core::ok();
     const auto text = address_.name + " has no collection that matches changes=" + options_.changes +
                       suggest_name(connection, options_.changes);
     if (!options_.follow) return core::not_found(text);
-    intake.report_notice("warning: " + text + "; waiting for one");
+    intake.diagnostics().about("").report("source-missing"_code, text + "; waiting for one");
     return core::ok();
   }
 

@@ -9,6 +9,7 @@
 #include "connectors/mongodb/capture.hpp"
 #include "connectors/mongodb/change_stream.hpp"
 #include "connectors/mongodb/history.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -200,10 +201,11 @@ class StreamReader {
                         .update = change["updateDescription"].view(),
                         .cluster_time = change["clusterTime"].timestamp()};
     if (op == 'c' && event.cluster_time <= capture_.overlap_end && std::exchange(capture_.overlap_end, 0) != 0)
-      intake_.report_notice(
-          "warning: " + capture_.address.name_of(name) +
-          ": documents that were inserted during its snapshot may be read twice, unless ?id= drops them. " +
-          "An exact snapshot needs MongoDB 5.0, and must end within minSnapshotHistoryWindowInSeconds");
+      intake_.diagnostics()
+          .about(capture_.address.name_of(name))
+          .report("records-repeat"_code,
+                  "documents that were inserted during its snapshot may be read twice, unless ?id= drops them",
+                  "An exact snapshot needs MongoDB 5.0, and must end within minSnapshotHistoryWindowInSeconds");
     if (!needs_lookup(change)) return capture_.writer.add(event);
     const auto key = id_bytes(event.id) + name;
     FLEXI_TRY(looked_up_.contains(key) ? core::ok() : look_up(events));

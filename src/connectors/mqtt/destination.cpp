@@ -8,7 +8,7 @@
 #include "connectors/mqtt/connection.hpp"
 #include "connectors/mqtt/mqtt.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::mqtt {
@@ -35,7 +35,6 @@ class MqttDestination final
     : public core::Destination,
       public core::IdleResources,
       public drivers::FirstRunProbe,
-      public drivers::DestinationWarnings,
       private Listener {
  public:
   MqttDestination(Server server, bool retain) : server_(std::move(server)), retain_(retain) {}
@@ -46,8 +45,9 @@ class MqttDestination final
     if (!connection_) {
       FLEXI_TRY(connection_, Connection::open(server_, std::chrono::seconds(0), *this, deadline));
       if (!server_.version_5)
-        warn_once(server_.name + ": with MQTT 3.1.1, a message that the server's access rules drop counts as "
-                                 "delivered. Check them, or use version=5");
+        diagnostics().report("mqtt-refusals-hidden"_code,
+                             "with MQTT 3.1.1, a message that the server's access rules drop counts as delivered",
+                             "Check them, or use version=5");
     }
     auto result = publish_all(delivery.records, deadline);
     if (result) return result;

@@ -15,6 +15,7 @@
 #include "connectors/mqtt/connection.hpp"
 #include "connectors/mqtt/drop_detector.hpp"
 #include "connectors/mqtt/mqtt.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mqtt {
 
@@ -109,10 +110,10 @@ class Subscriber final : private Listener {
   /// A drop leaves a gap only once a later message arrives, and --drain does not wait for one.
   void check_backlog() {
     if (std::exchange(has_caught_up_, true) || live_count_ != kDefaultQueueLimit) return;
-    intake_.report_notice(
-        "warning: " + server_.name +
-        ": exactly 1,000 messages were waiting, which is mosquitto's default limit, so later ones may have " +
-        "been dropped (raise its max_queued_messages)");
+    intake_.diagnostics().report(
+        "mqtt-queue-full"_code,
+        "exactly 1,000 messages were waiting, which is mosquitto's default limit, so later ones may have been dropped",
+        "raise its max_queued_messages");
   }
 
   bool wants_packets() const override { return !intake_.stopping(); }
@@ -157,9 +158,10 @@ class Subscriber final : private Listener {
       return false;
     if (std::exchange(has_skipped_, true)) return true;
     former_topic_ = topic;
-    intake_.report_notice("warning: " + server_.name + ": messages of other topics, such as " + former_topic_ +
-                          ", are skipped: the session " + server_.client_id +
-                          " has an earlier subscription (use one client_id for each topic)");
+    intake_.diagnostics().report("mqtt-session-reused"_code,
+                                 "messages of other topics, such as " + former_topic_ + ", are skipped: the session " +
+                                     server_.client_id + " has an earlier subscription",
+                                 "use one client_id for each topic");
     return true;
   }
 

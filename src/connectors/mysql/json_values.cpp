@@ -95,9 +95,10 @@ bool append_json_value(std::string& out, const Column& column, const Cell& cell)
   return true;
 }
 
-std::string invalid_text_warning(const std::string& table, const Column& column) {
-  return table + ": the column " + quoted_name(column.name) +
-         " has bytes that are not UTF-8, which are written as \\xNN. Correct its values or labels on the source";
+core::Diagnostic invalid_text(const std::string& table, const Column& column) {
+  return {"text-not-unicode"_code,
+          "the column " + quoted_name(column.name) + " has bytes that are not UTF-8, which are written as \\xNN",
+          "Correct its values or labels on the source", table};
 }
 
 std::string cell_literal(const Column& column, std::string_view cell) {

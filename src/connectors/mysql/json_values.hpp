@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "connectors/mysql/catalog.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -22,7 +23,7 @@ bool is_null(const Column& column, const Cell& cell);
 /// @param cell as select_expression() gives it @return false: it is text with bytes that are not UTF-8, which are
 /// written as \xNN
 bool append_json_value(std::string& out, const Column& column, const Cell& cell);
-std::string invalid_text_warning(const std::string& table, const Column& column);
+core::Diagnostic invalid_text(const std::string& table, const Column& column);
 /// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot
 /// bound a range.
 std::string cell_literal(const Column& column, std::string_view cell);

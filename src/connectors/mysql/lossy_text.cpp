@@ -30,10 +30,13 @@ core::Result<std::string> select_lossy_column(Connection& connection, const std:
   return select_lossy_column(columns);
 }
 
-std::string lossy_text_warning(const std::string& table, std::string_view column) {
-  return table + ": the column " + quoted_name(column) +
-         " has characters that the server cannot convert to Unicode. They become question marks, which can make keys "
-         "equal: correct its values or its character set";
+core::Diagnostic lossy_text(const std::string& table, std::string_view column) {
+  return {
+      "text-not-unicode"_code,
+      "the column " + quoted_name(column) +
+          " has characters that the server cannot convert to Unicode. They become question marks, which can make keys "
+          "equal",
+      "correct its values or its character set", table};
 }
 
 }  // namespace flexi::connectors::mysql

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "connectors/mysql/catalog.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -18,6 +19,6 @@ std::string select_lossy_column(std::span<const Column> columns);
 /// The same for a query, which is not run. After an error, the connection must not be used again. @param from the query
 /// as a derived table
 core::Result<std::string> select_lossy_column(Connection& connection, const std::string& from);
-std::string lossy_text_warning(const std::string& table, std::string_view column);
+core::Diagnostic lossy_text(const std::string& table, std::string_view column);
 
 }  // namespace flexi::connectors::mysql

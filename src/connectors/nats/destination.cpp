@@ -19,7 +19,7 @@
 #include "connectors/nats/nats.hpp"
 #include "connectors/nats/publisher.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "drivers/tcp/decimal.hpp"
 
@@ -32,11 +32,7 @@ namespace {
 
 constexpr std::chrono::seconds kMaxClockSkew{30}, kStreamInfoLifetime{5};
 
-class NatsDestination final
-    : public core::Destination,
-      public core::IdleResources,
-      public drivers::SubscriberCheck,
-      public drivers::DestinationWarnings {
+class NatsDestination final : public core::Destination, public core::IdleResources, public drivers::SubscriberCheck {
  public:
   explicit NatsDestination(Server server) : server_(std::move(server)) {}
 
@@ -52,8 +48,8 @@ class NatsDestination final
     start_ = result ? Publisher::Start::fast : Publisher::Start::after_error;
     if (result) return result;
     if (publisher_ && publisher_->has_reordered())
-      warn_once(server_.name +
-                ": later messages have overtaken one that the stream refused: check its storage limits and its leader");
+      diagnostics().report("order-changed"_code, "later messages have overtaken one that the stream refused",
+                           "check its storage limits and its leader");
     release();
     if (result.error().sent == core::Sent::maybe) {
       doubtful_before_ = system_clock::now();

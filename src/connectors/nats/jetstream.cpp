@@ -260,8 +260,10 @@ Result<std::string> probe_subject(const Server& server, const StreamCheck& check
   if (lacks_subject(client, server, stream, deadline))
     return core::not_found(server.name + ": the stream " + stream +
                            " does not have this subject (see: nats stream info " + stream + ")");
-  FLEXI_TRY(const auto warning, check ? check(api, stream, info) : std::string());
-  return "stream " + stream + (warning.empty() ? "" : ", but " + warning);
+  if (check) {
+    FLEXI_TRY(check(api, stream, info));
+  }
+  return "stream " + stream;
 }
 
 }  // namespace flexi::connectors::nats

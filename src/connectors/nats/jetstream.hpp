@@ -99,8 +99,8 @@ struct PublishAck {
 /// @return invalid_argument if the stream can never store this message; unavailable if it refused it for another reason
 core::Result<PublishAck> parse_publish_ack(const Frame& reply, const std::string& endpoint_name);
 
-/// Further checks of the subject's stream. @return a warning, or nothing
-using StreamCheck = std::function<core::Result<std::string>(JetStreamApi&, const std::string& name, const StreamInfo&)>;
+/// Further checks of the subject's stream.
+using StreamCheck = std::function<core::Result<void>(JetStreamApi&, const std::string& name, const StreamInfo&)>;
 
 /// Source::probe() and Destination::probe().
 core::Result<std::string> probe_subject(const Server& server, const StreamCheck& check = {});

@@ -3,19 +3,22 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/targets.hpp"
 
 namespace flexi::connectors::nats {
 
 namespace {
 
-std::string warning(const drivers::Endpoint& endpoint) {
+void check_stream_option(const drivers::Endpoint& endpoint, const core::Diagnostics& diagnostics) {
   const auto stream = std::find_if(endpoint.options.begin(), endpoint.options.end(), [](auto& option) {
     return option.first == "stream";
   });
   if (stream == endpoint.options.end())
-    return "loses messages if no JetStream stream has the subject: to require one, add ?stream=NAME";
-  return stream->second == "none" ? "is core NATS: disconnected subscribers miss messages" : "";
+    diagnostics.report("nats-stream-optional"_code, "it loses messages if no JetStream stream has the subject",
+                       "to require one, add ?stream=NAME");
+  else if (stream->second == "none")
+    diagnostics.report("nats-core"_code, "it is core NATS: disconnected subscribers miss messages");
 }
 
 std::string describe_sequence(const std::string& checkpoint) {
@@ -69,7 +72,7 @@ const Connector kConnector{
     .addressing = {.default_ports = {4222, 4222}},
     .source = make_source,
     .destination = make_destination,
-    .warning = warning,
+    .diagnose = check_stream_option,
     .position = Connector::Position::reader_group,
     .describe_checkpoint = describe_sequence,
     .placement = Connector::Placement::group,

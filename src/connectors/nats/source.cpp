@@ -8,6 +8,7 @@
 #include "connectors/nats/redelivery.hpp"
 #include "connectors/nats/stream_reader.hpp"
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "runtime/text/murmur.hpp"
 
@@ -69,18 +70,17 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
 
   Result<std::string> probe() override {
     return probe_subject(server_,
-                         [this](JetStreamApi& api, const std::string& name,
-                                const StreamInfo& stream) -> Result<std::string> {
+                         [this](JetStreamApi& api, const std::string& name, const StreamInfo& stream) -> Result<void> {
                            FLEXI_TRY(options_.peek ? check_history(stream) : core::ok());
-                           if (options_.peek || ownership_ == Ownership::own) return std::string();
+                           if (options_.peek || ownership_ == Ownership::own) return core::ok();
                            const auto consumer = api.consumer_info(name, options_.group);
-                           return consumer ? check_consumer(stream, consumer.value()) : std::string();
+                           return consumer ? check_consumer(stream, consumer.value()) : core::ok();
                          });
   }
 
  private:
-  /// A consumer that someone else has created may have settings that lose messages. @return a warning, or nothing
-  Result<std::string> check_consumer(const StreamInfo& stream, const ConsumerInfo& consumer) const {
+  /// A consumer that someone else has created may have settings that lose messages.
+  Result<void> check_consumer(const StreamInfo& stream, const ConsumerInfo& consumer) const {
     const auto it = "the consumer " + consumer.name;
     const auto refuse = [&](const std::string& why) {
       return core::invalid_argument(server_.name + ": " + it + " " + why + " (choose another group)");
@@ -91,12 +91,14 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
     if (!consumer.expects_acks) return refuse("has the ack_policy none, so a crash would lose messages");
     if (consumer.max_deliveries == 1) return refuse("has max_deliver 1, so a crash would lose messages");
     if (consumer.max_deliveries != kUnlimited)
-      return it + " has max_deliver " + std::to_string(consumer.max_deliveries) +
-             ": a message is lost if that many deliveries of it are interrupted";
+      diagnostics().report("nats-consumer-unsafe"_code,
+                           it + " has max_deliver " + std::to_string(consumer.max_deliveries) +
+                               ": a message is lost if that many deliveries of it are interrupted");
     const auto is_ours = [this](const std::string& subject) { return subject_covers(server_.subject, subject); };
     if (consumer.filter.empty() && !std::ranges::all_of(stream.subjects, is_ours))
-      return it + " has no filter_subject, and may deliver other subjects too";
-    return std::string();
+      diagnostics().report("nats-consumer-unsafe"_code,
+                           it + " has no filter_subject, and may deliver other subjects too");
+    return core::ok();
   }
 
   Result<void> check_history(const StreamInfo& stream) const {
@@ -118,8 +120,7 @@ class NatsSource final : public core::Source, public drivers::QueueReader {
     const auto checkpoint = intake.checkpoint();
     const bool recreated = !checkpoint.empty() && !checkpoint.starts_with(std::to_string(stream.created_ns) + ":");
     FLEXI_TRY(auto consumer, open_consumer(api, options_.begin == "latest" && !recreated ? "new" : "all"));
-    FLEXI_TRY(const auto warning, check_consumer(stream, consumer));
-    if (!warning.empty()) intake.report_notice("warning: " + warning);
+    FLEXI_TRY(check_consumer(stream, consumer));
     intake.report_connected();
     if (ownership_ == Ownership::own || !intake.checkpoint().empty()) {
       FLEXI_TRY(await_redelivery(client, intake, stream, consumer, ownership_));

@@ -22,9 +22,9 @@
 #include "connectors/opensearch/rollover.hpp"
 #include "connectors/opensearch/server.hpp"
 #include "core/destination_traits.hpp"
+#include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/endpoint/targets.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/url/percent_coding.hpp"
 
@@ -39,7 +39,7 @@ constexpr std::size_t kMaxRequestBytes = 4 << 20;
 constexpr std::size_t kActionBytes = 100, kUnchangedBytes = 16 << 10;
 constexpr std::int64_t kMaxVersion = std::int64_t{1} << 62;
 
-class BulkDestination final : public core::Destination, public core::IdleResources, public drivers::WarningReporter {
+class BulkDestination final : public core::Destination, public core::IdleResources {
  public:
   BulkDestination(const drivers::Endpoint& to, Options options)
       : name_(to.name), options_(std::move(options)), server_(to, options_), reader_(options_, to.path) {}
@@ -73,7 +73,6 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
 
   void release() override { server_.disconnect(); }
   std::uint64_t skipped_records() const override { return skipped_records_; }
-  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
 
  private:
   using Kind = Operation::Kind;
@@ -83,13 +82,6 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     std::vector<core::Outgoing*> superseded{};
     std::vector<std::string> fetched{};  ///< the columns that none of these records has set
   };
-
-  /// At most once a minute for each topic.
-  void warn(std::string topic, const std::string& text) {
-    const auto now = std::chrono::steady_clock::now();
-    std::erase_if(warned_at_, [now](const auto& each) { return now - each.second > std::chrono::minutes(1); });
-    if (warn_ && warned_at_.try_emplace(std::move(topic), now).second) warn_(name_ + ": " + text);
-  }
 
   core::Error named(core::Error error) const {
     error.message = name_ + ": " + error.message;
@@ -155,8 +147,10 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     for (const auto& [index, ids] : ids_by_index) {
       FLEXI_TRY(const auto found, find_rolled_documents(server_, index, ids, since));
       if (!found.is_complete)
-        warn("rollover", "a batch is retried after a rollover of " + std::string(index) +
-                             ", and may be stored twice: allow the login to read its indexes");
+        diagnostics().report("rollover-may-duplicate"_code,
+                             "a batch is retried after a rollover of " + std::string(index) +
+                                 ", and may be stored twice",
+                             "allow the login to read its indexes");
       for (const auto& entry : entries)
         entry.outgoing->stored |= entry.operation.kind == Kind::create && found.ids.contains(entry.operation.id);
     }
@@ -176,10 +170,11 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     for (std::size_t i = 0; auto* operation : partial) {
       reader_.complete(*operation, documents[i++]);
       if (operation->unchanged.empty()) continue;
-      warn("missing column",
-           "the document " + std::string(operation->id) + " is stored without \"" + operation->unchanged.front() +
-               "\", which neither its update nor the index has; others may be too. Unless the row was since deleted, "
-               "take a new snapshot");
+      diagnostics().report("document-incomplete"_code,
+                           "the document " + std::string(operation->id) + " is stored without \"" +
+                               operation->unchanged.front() +
+                               "\", which neither its update nor the index has; others may be too",
+                           "Unless the row was since deleted, take a new snapshot");
     }
     return core::ok();
   }
@@ -222,18 +217,20 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   void check_documents(std::span<const Entry> entries) {
     for (const auto& [operation, outgoing, superseded, fetched] : entries) {
       if (outgoing->rejection && !history_.note_refused(operation, outgoing->offset, fetched))
-        warn("refusals", "many changes were refused, so later updates may keep outdated large columns: correct the "
-                         "cause, and take a new snapshot");
+        diagnostics().report("document-outdated"_code,
+                             "many changes were refused, so later updates may keep outdated large columns",
+                             "correct the cause, and take a new snapshot");
       if (const auto column = outgoing->stored ? history_.note_stored(operation, outgoing->offset, fetched) : "";
-          !column.empty() && warn_)
-        warn_(name_ + ": the document " +
-              std::string(operation.index)
-                  .append("/")
-                  .append(operation.id)
-                  .append(" may have an outdated \"")
-                  .append(column) +
-              "\": the change that set it was refused, and later updates omit it. Set that column again in the source, "
-              "or take a new snapshot");
+          !column.empty())
+        diagnostics().report("document-outdated"_code,
+                             "the document " +
+                                 std::string(operation.index)
+                                     .append("/")
+                                     .append(operation.id)
+                                     .append(" may have an outdated \"")
+                                     .append(column) +
+                                 "\": the change that set it was refused, and later updates omit it",
+                             "Set that column again in the source, or take a new snapshot");
     }
   }
 
@@ -245,14 +242,16 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     for (const auto name : indexes) {
       const std::string index(name);
       const auto settings = server_.get(runtime::percent_encode(index) + "/_settings/index.uuid");
-      if (settings && history_.is_recreated(index, parse_uuid(settings.value(), index)) && warn_)
-        warn_(name_ + ": the index " + index +
-              " was deleted or replaced, and may lack the earlier rows. To take a new snapshot, use `copy --restart` "
-              "or `sources reset`");
+      if (settings && history_.is_recreated(index, parse_uuid(settings.value(), index)))
+        diagnostics().report("mirror-restored"_code,
+                             "the index " + index + " was deleted or replaced, and may lack the earlier rows",
+                             "To take a new snapshot, use `copy --restart` or `sources reset`");
       if (settings || settings.error().status == 404) continue;
       may_read_settings_ = settings.error().status != 403;
-      return warn("settings", "the settings of " + index +
-                                  " cannot be read, so a deleted index may go unnoticed: " + settings.error().message);
+      return diagnostics().report("restore-undetectable"_code,
+                                  "the settings of " + index +
+                                      " cannot be read, so a deleted index may go unnoticed: " +
+                                      settings.error().message);
     }
   }
 
@@ -284,8 +283,8 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
       FLEXI_TRY(const auto hits, server_.list_some(entry.operation.index));
       entry.outgoing->stored = hits.empty();
       if (hits.empty()) return core::ok();
-      warn("truncate " + index,
-           "a truncate is deleting all documents of " + index + " (if other sources share an index, add truncate=no)");
+      diagnostics().report("index-truncated"_code, "a truncate is deleting all documents of " + index,
+                           "if other sources share an index, add truncate=no");
       std::string body;
       for (const auto& hit : hits)
         Operation{.kind = Kind::remove, .index = hit.index, .id = hit.id, .routing = hit.routing}.append_to(body,
@@ -305,8 +304,6 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   OperationReader reader_;
   IndexHistory history_;
   bool may_read_settings_ = true;
-  Warn warn_;
-  std::map<std::string, std::chrono::steady_clock::time_point> warned_at_;
   std::int64_t version_ = 0;
   /// An earlier attempt may have stored this many of the next records, if they were accepted by that time.
   std::size_t doubtful_records_ = max_batch_records();

@@ -49,7 +49,7 @@ class OtlpSource final : public core::Source {
 
   Result<void> run(core::Intake& intake) override {
     Exchanges exchanges(options_, intake);
-    SourceServer server(address_, [&intake](std::string_view text) { intake.report_notice(text); });
+    SourceServer server(address_, intake.diagnostics());
     FLEXI_TRY(server.listen([&exchanges](SourceServer::Connection&
                                              connection) { return serve_connection(exchanges, connection); },
                             "h2,http/1.1"));

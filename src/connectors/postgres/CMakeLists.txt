@@ -14,6 +14,6 @@ target_sources(flexi_connector_postgres PRIVATE definition.cpp pending_changes.c
 target_sources(flexi_connector_postgres PRIVATE changes/debezium_table.cpp changes/debezium_type.cpp)
 flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)
-target_sources(flexi_connector_postgres PRIVATE database_reader.cpp insert_warnings.cpp)
+target_sources(flexi_connector_postgres PRIVATE database_reader.cpp insert_loss_detector.cpp)
 target_sources(flexi_connector_postgres PRIVATE shared_connection.cpp shared_listener.cpp source_connection.cpp)
 target_sources(flexi_connector_postgres PRIVATE changes/replication_connection.cpp)

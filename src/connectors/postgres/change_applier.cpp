@@ -43,7 +43,7 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
   obstacle_ = {};
   last_mirror_ = nullptr;
   checked_snapshots_.clear();
-  warnings_.samples().begin(cursor_ && !triggers_.fires_any() && options_.clear.own != "no");
+  divergence_.samples().begin(cursor_ && !triggers_.fires_any() && options_.clear.own != "no");
   // A column may have been altered, and a cast to its former type would change values.
   if (start > described_at_ + kDefinitionLifetime) {
     mirrors_.clear();
@@ -71,12 +71,12 @@ Result<std::size_t> ChangeApplier::apply(std::span<const core::Outgoing> records
 
 Result<void> ChangeApplier::check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing,
                                           SampleKind kind) {
-  if (!warnings_.samples().note(mirror.name, change, outgoing)) return core::ok();
-  return warnings_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kind, kStatementTimeout));
+  if (!divergence_.samples().note(mirror.name, change, outgoing)) return core::ok();
+  return divergence_.samples().check(mirror.name, sample_reader(*home_.connection, mirror, kind, kStatementTimeout));
 }
 
 Result<void> ChangeApplier::take_samples() {
-  for (const auto* outgoing : warnings_.samples().last_changes()) {
+  for (const auto* outgoing : divergence_.samples().last_changes()) {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
     FLEXI_TRY(const auto* mirror, mirror_of(parsed.any_event()));
     FLEXI_TRY(parsed.keyless ? core::ok() : converter_.convert(*parsed.event, *mirror));
@@ -85,7 +85,7 @@ Result<void> ChangeApplier::take_samples() {
                                 : sample_query(mirror->scope, change.target, change.row);
     const auto reader = sample_reader(*home_.connection, *mirror, parsed.keyless ? SampleKind::count : SampleKind::row,
                                       kStatementTimeout);
-    FLEXI_TRY(warnings_.samples().take(mirror->name, reader, std::move(query)));
+    FLEXI_TRY(divergence_.samples().take(mirror->name, reader, std::move(query)));
   }
   return core::ok();
 }
@@ -114,7 +114,7 @@ Result<bool> ChangeApplier::add(const core::Outgoing& outgoing) {
 
 Result<bool> ChangeApplier::truncate(const Mirror& mirror) {
   obstacle_.table = mirror.name;
-  warnings_.samples().forget(mirror.name);
+  divergence_.samples().forget(mirror.name);
   if (options_.create) return false;  // the migrator knows who owns it
   FLEXI_TRY(flush(mirror));
   if (!mirror.is_referenced || triggers_.fires_all()) {
@@ -145,7 +145,7 @@ Result<void> ChangeApplier::check_source(const Mirror& mirror, SourceMark mark) 
     FLEXI_TRY(const auto rows, execute(mirror, {}, "SELECT FROM " + mirror.scope + " LIMIT 1", {}));
     return rows.size() > 0;
   };
-  FLEXI_TRY(const auto next, warnings_.check_source(mirror.address.table, stored, mark, has_rows));
+  FLEXI_TRY(const auto next, divergence_.check_source(mirror.address.table, stored, mark, has_rows));
   if (!next) return core::ok();
   const auto sql = "INSERT INTO " + cursor_->table() +
                    " VALUES ($1::text, $2::bigint, $3::bigint) ON CONFLICT (writer) DO UPDATE SET last_offset = $2, "

@@ -21,9 +21,9 @@ class ChangeApplier {
   /// @param address without a table, each event goes to the table of its own name
   /// @param cursor null without a journal
   ChangeApplier(const TableAddress& address, Table& home, const WriteOptions& options, TriggerPolicy& triggers,
-                const CursorRow* cursor, drivers::changes::ChangeWarnings& warnings)
-      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor), warnings_(warnings),
-        parser_(options.events), converter_(options, warnings) {}
+                const CursorRow* cursor, drivers::changes::DivergenceDetector& divergence)
+      : address_(address), home_(home), options_(options), triggers_(triggers), cursor_(cursor),
+        divergence_(divergence), parser_(options.events), converter_(options, divergence) {}
 
   /// Within a transaction, applies the first records.
   /// @return how many, or 0 if the first is a truncate that is not finished; invalid_argument if one of them is
@@ -38,7 +38,6 @@ class ChangeApplier {
   const Obstacle& obstacle() const { return obstacle_; }
   /// The oids of the tables that it has written lately.
   std::vector<std::int64_t> tables() const;
-  std::set<std::string> take_warnings() { return converter_.take_warnings(); }
   void forget_definitions() { described_at_ = {}; }
   void note_rollback() { checked_sources_.clear(); }
 
@@ -82,7 +81,7 @@ class ChangeApplier {
   const WriteOptions& options_;
   TriggerPolicy& triggers_;
   const CursorRow* const cursor_;
-  drivers::changes::ChangeWarnings& warnings_;
+  drivers::changes::DivergenceDetector& divergence_;
   drivers::changes::ChangeParser parser_;
   ChangeConverter converter_;
   std::map<std::pair<std::string, std::string>, Mirror> mirrors_;  ///< by the events' schema and table

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
 #include "tables/document_key.hpp"
@@ -69,7 +70,7 @@ Result<void> ChangeConverter::convert(const ChangeEvent& event, const Mirror& mi
   row.cells.clear();
   reset.clear();
   texts_.clear();
-  change_warnings_.note(event);
+  divergence_.note(event);
   document_column_ = document_option_.empty() ? mirror.document : document_option_;
   FLEXI_TRY(add_key(event, mirror));
   if (event.kind == ChangeEvent::Kind::remove) return check_limits(event, mirror);
@@ -92,7 +93,7 @@ Result<void> ChangeConverter::add_key(const ChangeEvent& event, const Mirror& mi
     change_.target.key.push_back(column);
     const bool is_document_key = event.is_document && !mirror.document.empty() && column->is_string();
     if (event.is_document && event.key.size() == 1 && !is_document_key && !is_json_column(*column))
-      change_warnings_.note_id(mirror.address.table, field);
+      divergence_.note_id(mirror.address.table, field);
     FLEXI_TRY(is_document_key ? add_cell(*column, keep(tables::document_key(field)))
                               : add_value(event, field, *column));
   }
@@ -106,18 +107,21 @@ Result<void> ChangeConverter::check_limits(const ChangeEvent& event, const Mirro
     const auto& column = *row.columns[i];
     const auto& cell = row.cells[i];
     if (cell && !may_round_ && column.base_type.starts_with("jsonb") && runtime::has_repeated_name(*cell))
-      warnings_.insert("a value repeats a member's name, and the column " + pg::quoted_name(column.name) + " of " +
-                       mirror.address.table +
-                       " keeps only the last (use json instead of jsonb, or accept this with ?round=yes)");
+      divergence_.diagnostics().report("json-member-dropped"_code,
+                                       "a value repeats a member's name, and the column " +
+                                           pg::quoted_name(column.name) + " of " + mirror.address.table +
+                                           " keeps only the last",
+                                       "use json instead of jsonb, or accept this with ?round=yes");
     const auto limit = mirror.limits.find(column.name);
     if (!cell || limit == mirror.limits.end() || (may_round_ && limit->second.kind != ValueLimit::Kind::label))
       continue;
     const auto value = limit->second.find_misfit(*cell, column);
     if (value && !event.is_document) return narrow_column(mirror, column, limit->second, *value);
     if (value && limit->second.kind != ValueLimit::Kind::label)
-      warnings_.insert("the column " + pg::quoted_name(column.name) + " of " + mirror.address.table + " is " +
-                       column.declared_type +
-                       ", which rounds some values (use a wider type, or accept this with ?round=yes)");
+      divergence_.diagnostics().report("value-rounded"_code,
+                                       "the column " + pg::quoted_name(column.name) + " of " + mirror.address.table +
+                                           " is " + column.declared_type + ", which rounds some values",
+                                       "use a wider type, or accept this with ?round=yes");
   }
   return core::ok();
 }

@@ -2,13 +2,12 @@
 #pragma once
 
 #include <deque>
-#include <set>
 #include <utility>
 
 #include "connectors/postgres/mirror.hpp"
 #include "connectors/postgres/row_converter.hpp"
 #include "drivers/changes/change_event.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 #include "drivers/changes/foreign_values.hpp"
 #include "tables/extended_json.hpp"
 
@@ -24,16 +23,14 @@ struct RowChange {
 /// Lifetime/threads: one thread
 class ChangeConverter {
  public:
-  ChangeConverter(const WriteOptions& options, drivers::changes::ChangeWarnings& warnings)
-      : change_warnings_(warnings), document_option_(options.document), may_round_(options.round) {}
+  ChangeConverter(const WriteOptions& options, drivers::changes::DivergenceDetector& divergence)
+      : divergence_(divergence), document_option_(options.document), may_round_(options.round) {}
 
   /// For an upsert or a delete. @return not_found, with the remedy, if the mirror lacks a column or its type is too
   /// narrow; invalid_argument for a wrong value
   core::Result<void> convert(const drivers::changes::ChangeEvent& event, const Mirror& mirror);
   /// Valid until the next call, and while the event is.
   const RowChange& change() const { return change_; }
-  /// About documents that their tables cannot hold exactly.
-  std::set<std::string> take_warnings() { return std::exchange(warnings_, {}); }
 
  private:
   using Cell = std::optional<std::string_view>;
@@ -48,7 +45,7 @@ class ChangeConverter {
   Cell cell_of(const runtime::JsonMember& field, const Column& column);
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
 
-  drivers::changes::ChangeWarnings& change_warnings_;
+  drivers::changes::DivergenceDetector& divergence_;
   const std::string document_option_;
   std::string_view document_column_;  ///< of the current mirror
   const bool may_round_;
@@ -56,7 +53,6 @@ class ChangeConverter {
   drivers::changes::ForeignValues foreign_values_;
   std::deque<std::string> texts_;
   RowChange change_;
-  std::set<std::string> warnings_;
 };
 
 }  // namespace flexi::connectors::postgres

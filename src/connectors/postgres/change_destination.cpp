@@ -16,6 +16,7 @@
 #include "connectors/postgres/shared_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "tables/mirror_checkpoint.hpp"
 
@@ -29,27 +30,22 @@ constexpr const char* kSelectHomeSchema = R"(
 SELECT coalesce((SELECT nspname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text)),
                 (parse_ident($1))[cardinality(parse_ident($1)) - 1], current_schema()::text, 'public'))";
 
-class ChangeDestination final
-    : public core::Destination,
-      public core::RecordDiagnosis,
-      public drivers::FirstRunProbe,
-      public drivers::WarningReporter {
+class ChangeDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::FirstRunProbe {
  public:
   ChangeDestination(TableAddress address, WriteOptions options)
-      : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers) {}
+      : address_(std::move(address)), options_(std::move(options)), triggers_(options_.triggers, diagnostics()) {}
 
   ~ChangeDestination() override { is_closing_ = true; }
 
   bool takes_control_events() const override { return options_.create; }
-  void report_warnings_to(Warn sink) override { triggers_.report_warnings_to(warn_ = std::move(sink)); }
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
-    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
+    divergence_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
-  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
+  std::string checkpoint() const override { return applied_.str(divergence_.samples().str()); }
 
   Result<void> deliver(const core::Delivery& delivery) override {
     suspects_record_ = false;
@@ -87,14 +83,6 @@ class ChangeDestination final
  private:
   static constexpr auto kTimeLimit = ChangeApplier::kStatementTimeout;
 
-  void warn(const std::string& warning) {
-    if (warn_ && std::exchange(last_warning_, warning) != warning) warn_(address_.name + ": " + warning);
-  }
-
-  void warn_once(const std::string& warning) {
-    if (given_warnings_.insert(warning).second) warn(warning);
-  }
-
   Result<void> write(const core::Delivery& delivery) {
     context_.action = delivery.action;
     if (auto opened = open(delivery.writer); !opened) {
@@ -102,11 +90,12 @@ class ChangeDestination final
       return opened;
     }
     FLEXI_TRY(store(delivery.records));
-    for (const auto& warning : applier_->take_warnings()) warn_once(warning);
     const auto is_replay = [](auto& record) { return record.stored && record.by_id && !record.id_from_caller; };
     if (cursor_ && std::ranges::any_of(delivery.records, is_replay))
-      warn("a change that is replayed overwrites later changes of its row, and can bring back a deleted one. After a "
-           "replay, run `flexiconnect verify`");
+      diagnostics()
+          .report("replay-overwrites"_code,
+                  "a change that is replayed overwrites later changes of its row, and can bring back a deleted one",
+                  "After a replay, run `flexiconnect verify`");
     if (!options_.create)
       for (const auto table : applier_->tables()) registration_.note(*home_.connection, table, delivery.label);
     return core::ok();
@@ -135,7 +124,7 @@ class ChangeDestination final
     FLEXI_TRY(describe_home());
     context_.schema = home_.schema;
     if (auto prepared = prepare(writer); !prepared) return about(address_, std::move(prepared).error());
-    applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr, change_warnings_);
+    applier_.emplace(address_, home_, options_, triggers_, cursor_ ? &*cursor_ : nullptr, divergence_);
     return core::ok();
   }
 
@@ -166,13 +155,13 @@ class ChangeDestination final
 
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
   Result<void> store(std::span<core::Outgoing> records) {
-    if (cursor_ && !records.empty() && cursor_->covers(records.front())) change_warnings_.samples().clear();
+    if (cursor_ && !records.empty() && cursor_->covers(records.front())) divergence_.samples().clear();
     for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1))
       mark_stored(records.front());
     if (!records.empty() && records.front().is_control) {
       FLEXI_TRY(auto event, tables::ControlEvent::of(records.front()));
       if (event.kind != tables::ControlEvent::Kind::settled)
-        change_warnings_.samples().forget(context_.quoted_name_of(event.definition));
+        divergence_.samples().forget(context_.quoted_name_of(event.definition));
       return start_migration(&records.front(), [event = std::move(event)](Migrator& migrator) {
         return migrator.apply(event);
       });
@@ -215,7 +204,7 @@ class ChangeDestination final
   }
 
   using Work = std::function<Result<void>(Migrator&)>;
-  using Warnings = std::vector<std::string>;
+  using Findings = std::vector<core::Diagnostic>;
 
   /// @param finished the record that is stored once it commits; null: none
   Result<void> start_migration(const core::Outgoing* finished, Work work) {
@@ -228,7 +217,7 @@ class ChangeDestination final
     return core::ok();
   }
 
-  Result<Warnings> migrate(const Work& work) {
+  Result<Findings> migrate(const Work& work) {
     DdlSession session(*home_.connection);
     FLEXI_TRY(home_.connection->run(DdlSession::kSettings, kTimeLimit));
     FLEXI_TRY(context_.ignores_foreign_keys,
@@ -237,17 +226,17 @@ class ChangeDestination final
     Migrator migrator(session, std::move(registry), context_);
     FLEXI_TRY(work(migrator));
     FLEXI_TRY(session.run("COMMIT"));
-    return std::move(session.warnings);
+    return std::move(session.findings);
   }
 
   Result<void> await_migration(std::span<core::Outgoing> records) {
     if (migration_.wait_for(std::chrono::seconds(1)) == std::future_status::timeout) return core::ok();
-    auto warnings = migration_.get();
-    if (!warnings) {
+    auto findings = migration_.get();
+    if (!findings) {
       context_.refused_statements.clear();  // they have not been reported
-      return about(address_, std::move(warnings).error());
+      return about(address_, std::move(findings).error());
     }
-    for (const auto& warning : warnings.value()) warn(warning);
+    for (const auto& finding : findings.value()) diagnostics().report(finding);
     if (const auto finished =
             std::ranges::find_if(records, [this](auto& each) { return each.offset == migrated_offset_; });
         finished != records.end())
@@ -288,14 +277,13 @@ class ChangeDestination final
     if (!connection.is_broken()) {
       FLEXI_TRY(connection.run(applied ? "COMMIT" : "ROLLBACK", kTimeLimit));
     }
-    if (applied) change_warnings_.samples().commit();
+    if (applied) divergence_.samples().commit();
     return applied;
   }
 
   const TableAddress address_;
   const WriteOptions options_;
-  std::set<std::string> given_warnings_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) { warn_once(warning); }};
+  drivers::changes::DivergenceDetector divergence_{diagnostics()};
   TriggerPolicy triggers_;
   tables::MirrorCheckpoint applied_;
   bool suspects_record_ = false;
@@ -306,13 +294,11 @@ class ChangeDestination final
   std::optional<ChangeApplier> applier_;
   std::size_t transaction_records_ = 1024;
   WriterRegistration registration_;
-  Warn warn_;
-  std::string last_warning_;
 
   Migrator::Context context_{.table = address_.plain, .clear = options_.clear};
   std::optional<std::uint64_t> migrated_offset_;
   std::atomic<bool> is_closing_ = false;
-  std::future<Result<Warnings>> migration_;  ///< while it is valid, its thread has the connection and the context
+  std::future<Result<Findings>> migration_;  ///< while it is valid, its thread has the connection and the context
 };
 
 }  // namespace

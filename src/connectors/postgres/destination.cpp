@@ -18,7 +18,6 @@
 #include "connectors/postgres/shared_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/destination_traits.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "drivers/endpoint/first_run.hpp"
 
 namespace flexi::connectors::postgres {
@@ -30,11 +29,7 @@ namespace {
 /// No transaction is started after this much of a delivery, and a transaction that takes longer does not grow.
 constexpr std::chrono::milliseconds kTimeSlice{1'000};
 
-class TableDestination final
-    : public core::Destination,
-      public core::RecordDiagnosis,
-      public drivers::DestinationWarnings,
-      public drivers::FirstRunProbe {
+class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::FirstRunProbe {
  public:
   TableDestination(TableAddress address, WriteOptions options, TableBuilder::Roles roles)
       : address_(std::move(address)), options_(std::move(options)), roles_(roles) {}
@@ -160,8 +155,8 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   Result<void> prepare() {
     inserter_.reset();
     FLEXI_TRY(auto target, Target::of(table_, address_, options_));
-    if (auto prepared = warnings_.prepare(table_); !prepared) return about(address_, std::move(prepared).error());
-    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr, warnings_)
+    if (auto prepared = losses_.prepare(table_); !prepared) return about(address_, std::move(prepared).error());
+    return inserter_.emplace(address_, options_, table_, std::move(target), fence_ ? &*fence_ : nullptr, losses_)
         .check_table();
   }
 
@@ -227,7 +222,7 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
       if (inserted) {
         for (auto& outgoing : part.first(inserted.value())) outgoing.stored = true;
         skipped_records_ += inserter_->skipped();
-        for (const auto& warning : warnings_.take(table_, address_)) warning_sink()(warning);
+        losses_.report(table_, address_, diagnostics());
         rest = rest.subspan(inserted.value());
         if (!slow) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
         continue;
@@ -265,7 +260,7 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   std::optional<TableBuilder> builder_;
   WriterRegistration registration_;
   std::optional<Fence> fence_;
-  InsertWarnings warnings_{options_.round};
+  InsertLossDetector losses_{options_.round};
   bool is_claimed_ = false, suspects_record_ = false, has_timed_out_ = false;
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;

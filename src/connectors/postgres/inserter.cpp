@@ -47,7 +47,7 @@ Result<void> Inserter::check_table() {
 Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor, const DefinitionGuard* guard) {
   for (is_retry_ = false;; is_retry_ = true) {
     skipped_ = 0;
-    warnings_.discard();
+    losses_.discard();
     is_outdated_ = false;
     const auto converted = converter_.convert(records.front());
     refused_first_ = !converted;
@@ -133,7 +133,7 @@ Result<std::size_t> Inserter::copy_run(Records records) {
   has_copied_ = true;
   const auto next_chunk = [&]() -> std::string_view {
     for (buffer_.clear(); more && buffer_.size() < kChunkBytes; more = convert_next(records, ++count, first)) {
-      warnings_.note(converter_.row());
+      losses_.note(converter_.row());
       for (const auto& cell : converter_.row().cells) {
         if (cell) append_copy_field(buffer_, *cell, '\t');
         else buffer_ += "\\N\t";
@@ -144,7 +144,7 @@ Result<std::size_t> Inserter::copy_run(Records records) {
   };
   auto copied = table_.connection->copy_in(copy_statement(address_, first.columns), next_chunk, kStatementTimeout);
   if (!copied) return explain(std::move(copied).error());
-  if (copied.value() < count && warnings_.watches_dropped_rows(table_)) warnings_.note_dropped_row();
+  if (copied.value() < count && losses_.watches_dropped_rows(table_)) losses_.note_dropped_row();
   return count;
 }
 
@@ -157,7 +157,7 @@ Result<std::size_t> Inserter::write_run(Records records) {
   std::size_t count = 0;
   for (bool more = has_new_key(); more; more = convert_next(records, ++count, first) && has_new_key()) {
     arrays.add(converter_.row());
-    warnings_.note(converter_.row());
+    losses_.note(converter_.row());
     if (count + 1 != copy_from) continue;
     FLEXI_TRY(send_queued());
     FLEXI_TRY(converter_.convert(records.front()));
@@ -190,7 +190,7 @@ Result<void> Inserter::send_queued() {
 }
 
 Result<void> Inserter::check_dropped(const QueuedRun& run, const std::vector<pg::Value>& values) {
-  if (!warnings_.watches_dropped_rows(table_)) return core::ok();
+  if (!losses_.watches_dropped_rows(table_)) return core::ok();
   if (!target_.needs_cursor()) {  // the rows may have been duplicates
     if (!has_before_trigger_.has_value()) {
       FLEXI_TRY(const auto triggers, execute(kSelectBeforeTriggers, {pg::text(address_.table)}));
@@ -200,7 +200,7 @@ Result<void> Inserter::check_dropped(const QueuedRun& run, const std::vector<pg:
     FLEXI_TRY(const auto missing, execute(missing_query(address_, target_, run.columns), values));
     if (missing.size() == 0) return core::ok();
   }
-  warnings_.note_dropped_row();
+  losses_.note_dropped_row();
   return core::ok();
 }
 

@@ -9,7 +9,7 @@
 
 #include "connectors/postgres/cursor_row.hpp"
 #include "connectors/postgres/fence.hpp"
-#include "connectors/postgres/insert_warnings.hpp"
+#include "connectors/postgres/insert_loss_detector.hpp"
 #include "connectors/postgres/row_converter.hpp"
 
 namespace flexi::connectors::postgres {
@@ -28,8 +28,8 @@ class Inserter {
 
   /// @param fence null outside a cluster
   Inserter(const TableAddress& address, const WriteOptions& options, Table& table, Target target, const Fence* fence,
-           InsertWarnings& warnings)
-      : address_(address), table_(table), fence_(fence), warnings_(warnings), target_(std::move(target)),
+           InsertLossDetector& losses)
+      : address_(address), table_(table), fence_(fence), losses_(losses), target_(std::move(target)),
         converter_(table, target_, options) {}
 
   const Target& target() const { return target_; }
@@ -80,7 +80,7 @@ class Inserter {
   const TableAddress& address_;
   Table& table_;
   const Fence* const fence_;
-  InsertWarnings& warnings_;
+  InsertLossDetector& losses_;
   const Target target_;
   RowConverter converter_;
   std::string sqlstate_, buffer_;

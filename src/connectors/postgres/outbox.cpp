@@ -2,6 +2,7 @@
 #include "connectors/postgres/outbox.hpp"
 
 #include <boost/endian/conversion.hpp>
+#include <optional>
 #include <set>
 
 #include "connectors/postgres/row_converter.hpp"
@@ -37,29 +38,32 @@ std::string literal(std::string_view text) {
 }
 
 /// Whether a message is one column or the whole row depends on the table, which the address may not have meant.
-std::string payload_warning(const Table& table, const SourceColumns& columns) {
+std::optional<core::Diagnostic> check_payload_column(const Table& table, const SourceColumns& columns) {
   const bool has_payload = table.find(columns.payload) != nullptr;
   if (!has_payload && columns.is_payload_given && columns.payload != "none")
-    return "it has no column " + quoted_name(columns.payload) +
-           ", so whole rows are read (to confirm that, write ?payload=none)";
+    return core::Diagnostic{"payload-column-guessed"_code,
+                            "it has no column " + quoted_name(columns.payload) + ", so whole rows are read",
+                            "to confirm that, write ?payload=none"};
   if (!has_payload || columns.is_payload_given) return {};
   for (const auto& [name, column] : table.columns)
     if (name != columns.payload && name != columns.cursor && name != WriteOptions::kDefaultId)
-      return "only its column \"payload\" is read, not " + quoted_name(name) +
-             " (add ?payload=none for whole rows, or ?payload=payload to confirm)";
+      return core::Diagnostic{"payload-column-guessed"_code,
+                              "only its column \"payload\" is read, not " + quoted_name(name),
+                              "add ?payload=none for whole rows, or ?payload=payload to confirm"};
   return {};
 }
 
 /// In a row's JSON, an element that is a JSON array looks like a further dimension.
-std::vector<std::string> json_array_warnings(const Table& table, const SourceColumns& columns) {
+std::vector<core::Diagnostic> check_json_arrays(const Table& table, const SourceColumns& columns) {
   if (table.find(columns.payload)) return {};
-  std::vector<std::string> warnings;
+  std::vector<core::Diagnostic> findings;
   for (const auto& [name, column] : table.columns)
     if (column.base_type == "json[]" || column.base_type == "jsonb[]")
-      warnings.push_back("its column " + quoted_name(name) + " is " + column.base_type +
-                         ", so another table stores elements that are JSON arrays as a further dimension (to keep "
-                         "them, read a view that casts the column to text)");
-  return warnings;
+      findings.push_back({"array-changed"_code,
+                          "its column " + quoted_name(name) + " is " + column.base_type +
+                              ", so another table stores elements that are JSON arrays as a further dimension",
+                          "to keep them, read a view that casts the column to text"});
+  return findings;
 }
 
 /// SQL that puts '1' before the message if an array has explicit bounds, and otherwise '0'. Empty: there are no arrays.
@@ -88,9 +92,8 @@ Result<Outbox> Outbox::open(const TableAddress& address, Table table, const Sour
   Outbox outbox(address, std::move(table));
   FLEXI_TRY(outbox.prepare(columns));
   FLEXI_TRY(outbox.check_sequence());
-  if (auto warning = payload_warning(outbox.table_, columns); !warning.empty())
-    outbox.warnings_.push_back(std::move(warning));
-  for (auto& warning : json_array_warnings(outbox.table_, columns)) outbox.warnings_.push_back(std::move(warning));
+  if (auto finding = check_payload_column(outbox.table_, columns)) outbox.findings_.push_back(std::move(*finding));
+  for (auto& finding : check_json_arrays(outbox.table_, columns)) outbox.findings_.push_back(std::move(finding));
   FLEXI_TRY(outbox.check_dependencies());
   // Also finds a missing privilege.
   FLEXI_TRY(const auto unnumbered, outbox.query(outbox.select() + " IS NULL LIMIT 1"));
@@ -148,11 +151,14 @@ Result<void> Outbox::check_sequence() {
   FLEXI_TRY(const auto found, query(kSelect, {pg::text(address_->table), pg::text(cursor_name_)}));
   if (found.size() == 0) return core::ok();
   if (found.integer(0, 0) != 0) return unsuitable_cursor("has a descending sequence");
-  const auto alter = ". To fix it: ALTER SEQUENCE " + std::string(found.text(0, 3));
+  const auto alter = "To fix it: ALTER SEQUENCE " + std::string(found.text(0, 3));
   if (found.integer(0, 1) != 0)
-    warnings_.push_back("its sequence has a cache, so rows of concurrent sessions can be skipped" + alter + " CACHE 1");
+    findings_.push_back({"sequence-unordered"_code,
+                         "its sequence has a cache, so rows of concurrent sessions can be skipped",
+                         alter + " CACHE 1"});
   if (found.integer(0, 2) != 0)
-    warnings_.push_back("its sequence cycles, so rows can be skipped or repeated once it wraps" + alter + " NO CYCLE");
+    findings_.push_back({"sequence-unordered"_code,
+                         "its sequence cycles, so rows can be skipped or repeated once it wraps", alter + " NO CYCLE"});
   return core::ok();
 }
 

@@ -10,6 +10,7 @@
 #include "connectors/postgres/progress.hpp"
 #include "connectors/postgres/rows/row_schema.hpp"
 #include "connectors/postgres/table.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -44,7 +45,7 @@ class Outbox {
   /// The transaction that wrote that row. 0: it is hidden, as in a view.
   std::uint32_t xmin() const { return xmin_; }
   /// Why rows or columns may be left out or changed. Empty: none will be.
-  const std::vector<std::string>& warnings() const { return warnings_; }
+  const std::vector<core::Diagnostic>& findings() const { return findings_; }
   /// Whether a row that was read had an array that does not begin at 1.
   bool has_lost_bounds() const { return has_lost_bounds_; }
   core::Result<State> state();
@@ -85,7 +86,7 @@ class Outbox {
   Table table_;
   std::string cursor_, message_, sequence_;  ///< SQL fragments
   std::string cursor_name_;
-  std::vector<std::string> warnings_;
+  std::vector<core::Diagnostic> findings_;
   RowSchema schema_;
   std::string json_nulls_;
   std::uint32_t xmin_ = 0;

@@ -14,9 +14,10 @@
 #include "connectors/postgres/source_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/checkpoint_lineage.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/text/hex.hpp"
-#include "tables/cursor_warnings.hpp"
+#include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -99,8 +100,8 @@ class TableReader {
     }
     if (!restored) {
       if (progress_.last() != Progress::kBeforeAll)
-        intake_.report_notice("warning: " + outbox_.name() +
-                              ": the table or view was replaced, so all its rows are read");
+        intake_.diagnostics().report("table-read-again"_code,
+                                     "the table or view was replaced, so all its rows are read");
       progress_ = {};
       progress_.table = outbox_.oid();
     }
@@ -135,7 +136,7 @@ class TableReader {
     if (truncated || *state.sequence < progress_.sequence) {
       FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
       if (position < progress_.last()) progress_.rewind(position);
-      warnings_.forget();
+      refills_.forget();
       changed_ = true;
     } else {
       FLEXI_TRY(progress_.table_file != 0 && new_table_file ? check_rebuilt_table(state.table_file)
@@ -152,12 +153,12 @@ class TableReader {
   /// @param horizon rows that are older than this are no refill; 0: any may be
   Result<void> check_highest_number(std::int64_t horizon) {
     const auto now = std::chrono::steady_clock::now();
-    if (warnings_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll ||
+    if (refills_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll ||
         now < next_number_check_)
       return core::ok();
     next_number_check_ = now + kHighestNumberPoll;
     FLEXI_TRY(const auto highest, outbox_.highest_row(std::numeric_limits<std::int64_t>::max(), horizon));
-    if (highest && highest->number < progress_.last() && highest->may_be_new) warnings_.row_gone(progress_.last());
+    if (highest && highest->number < progress_.last() && highest->may_be_new) refills_.row_gone(progress_.last());
     return core::ok();
   }
 
@@ -168,8 +169,8 @@ class TableReader {
     if (!highest || !highest->may_be_new) return core::ok();
     progress_.last_xmin = 0;
     FLEXI_TRY(const bool is_same, has_last_row());  // otherwise reading reports it
-    if (is_same) warnings_.table_rebuilt(progress_.last(), static_cast<std::uint64_t>(file));
-    else if (highest->number < progress_.last()) warnings_.row_gone(progress_.last());
+    if (is_same) refills_.table_rebuilt(progress_.last(), static_cast<std::uint64_t>(file));
+    else if (highest->number < progress_.last()) refills_.row_gone(progress_.last());
     return core::ok();
   }
 
@@ -222,17 +223,17 @@ class TableReader {
     const bool is_rewritten = former_xmin != 0 && outbox_.xmin() != 0 && former_xmin != outbox_.xmin();
     changed_ |= is_rewritten;
     if (checksum != progress_.last_checksum)
-      warnings_.row_changed(progress_.last(), checksum, tables::CursorWarnings::kContinues,
-                            ". To follow updates, use a timestamp cursor or ?changes=");
-    else if (is_rewritten) warnings_.row_rewritten(progress_.last(), outbox_.xmin());
+      refills_.row_changed(progress_.last(), checksum, tables::RefillDetector::kContinues,
+                           ". To follow updates, use a timestamp cursor or ?changes=");
+    else if (is_rewritten) refills_.row_rewritten(progress_.last(), outbox_.xmin());
   }
 
   /// Pushes the page and sizes the next one. @return whether the page was full
   bool end_page() {
     const bool full = page_rows_ >= page_limit_;
-    if (outbox_.has_lost_bounds() && !std::exchange(has_warned_of_bounds_, true))
-      intake_.report_notice("warning: an array that does not begin at 1 loses its bounds (to keep them, read a view "
-                            "that casts the column to text)");
+    if (outbox_.has_lost_bounds())
+      intake_.diagnostics().report("array-changed"_code, "an array that does not begin at 1 loses its bounds",
+                                   "to keep them, read a view that casts the column to text");
     push();
     if (page_rows_ > 0)
       page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
@@ -306,8 +307,8 @@ class TableReader {
   std::int64_t read_horizon_ = progress_.horizon;      ///< from before the last read
   std::int64_t last_row_horizon_ = progress_.horizon;  ///< from before the highest row was read
   std::chrono::steady_clock::time_point next_number_check_{};
-  tables::CursorWarnings warnings_{intake_, outbox_.name()};
-  bool changed_ = false, has_warned_of_bounds_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
+  tables::RefillDetector refills_{intake_.diagnostics()};
+  bool changed_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 
 class TableSource final : public core::Source, public core::CheckpointLineage {
@@ -341,19 +342,21 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
       RowScanner scanner(address_, std::move(table), options_.query);
       FLEXI_TRY(scanner.begin());
       FLEXI_TRY(mode == Mode::by_time ? check_time_cursor(scanner, options_.columns.cursor) : core::ok());
-      return mode == Mode::once_by_default ? std::string("but ") + kReadOnceWarning : "";
+      if (mode == Mode::once_by_default) diagnostics().report(lacks_cursor());
+      return std::string();
     }
     FLEXI_TRY(const auto outbox, Outbox::open(address_, std::move(table), options_.columns));
-    std::string caveats;
-    for (const auto& warning : outbox.warnings()) caveats += (caveats.empty() ? "but " : "; and ") + warning;
-    return caveats;
+    for (const auto& finding : outbox.findings()) diagnostics().report(finding);
+    return std::string();
   }
 
  private:
   enum class Mode { by_number, by_time, once, once_by_default };
-  static constexpr const char* kReadOnceWarning =
-      "it has no integer column \"id\", so it is read only once (to follow "
-      "it, add ?cursor= with an integer or timestamp column)";
+
+  static core::Diagnostic lacks_cursor() {
+    return {"table-read-once"_code, "it has no integer column \"id\", so it is read only once",
+            "to follow it, add ?cursor= with an integer or timestamp column"};
+  }
 
   Result<void> describe(Table& table) const {
     const auto described = options_.query.empty() ? table.describe(address_) : core::ok();
@@ -390,7 +393,7 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
       FLEXI_TRY(read_relation(std::move(table), connection, intake, progress));
       return false;
     }
-    if (mode == Mode::once_by_default) intake.report_notice("warning: " + address_.name + ": " + kReadOnceWarning);
+    if (mode == Mode::once_by_default) intake.diagnostics().report(lacks_cursor());
     RowScanner scanner(address_, std::move(table), options_.query);
     const TimeCursor cursor{
         .column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
@@ -405,7 +408,7 @@ class TableSource final : public core::Source, public core::CheckpointLineage {
     FLEXI_TRY(auto outbox, Outbox::open(address_, std::move(table), options_.columns));
     FLEXI_TRY(connection.listen(outbox.table(), channel()));
     intake.report_connected();
-    for (const auto& warning : outbox.warnings()) intake.report_notice("warning: " + address_.name + ": " + warning);
+    for (const auto& finding : outbox.findings()) intake.diagnostics().report(finding);
     return TableReader(outbox, connection, intake, progress, options_.poll).run();
   }
 

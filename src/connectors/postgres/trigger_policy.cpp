@@ -80,15 +80,19 @@ Result<std::string> TriggerPolicy::probe(pg::BlockingConnection& connection) con
                            "WHERE current_setting('session_replication_role') <> 'replica'",
                            {}, kPolicyTimeout));
   if (role.size() == 0) return std::string();
-  return "but the mirror's role cannot write tables that have foreign keys or triggers, and so copies no foreign keys "
-         "from PostgreSQL. If you need either, have a superuser run on the destination: " +
-         replica_role_grant(std::string(role.text(0, 0)), role.integer(0, 1) != 0);
+  diagnostics_
+      .report("replica-role-denied"_code,
+              "the mirror's role cannot write tables that have foreign keys or triggers, and so copies no foreign keys "
+              "from PostgreSQL",
+              "If you need either, have a superuser run on the destination: " +
+                  replica_role_grant(std::string(role.text(0, 0)), role.integer(0, 1) != 0));
+  return std::string();
 }
 
 std::string_view TriggerPolicy::statement() const { return sets_role_ ? kSetReplicaRole : ""; }
 
 Result<void> TriggerPolicy::check(const Mirror& mirror, pg::BlockingConnection& connection) {
-  if (option_ == "all" || (fires_all_ && warned_tables_.contains(mirror.address.table))) return core::ok();
+  if (option_ == "all" || (fires_all_ && firing_tables_.contains(mirror.address.table))) return core::ok();
   const auto found = connection.ask(kSelectFiring, {pg::number(mirror.definition.oid), pg::truth(option_ == "replica")},
                                     kPolicyTimeout);
   if (!found) return core::unavailable("the table's triggers cannot be read", found.error().detail);
@@ -99,11 +103,10 @@ Result<void> TriggerPolicy::check(const Mirror& mirror, pg::BlockingConnection& 
   if (!fires_all_)
     return core::unavailable(subject + " would act on the changes, and could make the mirror differ from its source. " +
                              trigger_remedy(firing));
-  warned_tables_.insert(mirror.address.table);
-  if (warn_)
-    warn_(mirror.address.name + ": " + subject +
-          " acts on the changes, and can make the mirror differ from its source. Add ?triggers=none, or ?triggers=all "
-          "to keep it");
+  firing_tables_.insert(mirror.address.table);
+  diagnostics_.about(mirror.address.name)
+      .report("trigger-fires"_code, subject + " acts on the changes, and can make the mirror differ from its source",
+              "Add ?triggers=none, or ?triggers=all to keep it");
   return core::ok();
 }
 

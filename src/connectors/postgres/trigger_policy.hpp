@@ -10,7 +10,7 @@
 
 #include "connectors/postgres/cursor_row.hpp"
 #include "connectors/postgres/mirror.hpp"
-#include "drivers/endpoint/warning_reporter.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -18,13 +18,13 @@ namespace flexi::connectors::postgres {
 class TriggerPolicy {
  public:
   /// @param option WriteOptions::triggers
-  explicit TriggerPolicy(std::string option) : option_(std::move(option)) {}
-
-  void report_warnings_to(drivers::WarningReporter::Warn warn) { warn_ = std::move(warn); }
+  /// @param diagnostics outlives it
+  TriggerPolicy(std::string option, const core::Diagnostics& diagnostics)
+      : option_(std::move(option)), diagnostics_(diagnostics) {}
   /// For each connection, outside a transaction. @param cursor null without a journal @param earlier_writer the writer
   /// before a restore, or empty
   core::Result<void> prepare(Table& home, const CursorRow* cursor, const std::string& earlier_writer);
-  /// For Destination::probe(). Empty: the role has the privilege that it needs.
+  /// For Destination::probe(). Reports if the role lacks the privilege that it needs.
   core::Result<std::string> probe(pg::BlockingConnection& connection) const;
   /// What each transaction must run first; possibly empty.
   std::string_view statement() const;
@@ -37,8 +37,8 @@ class TriggerPolicy {
   static core::Result<bool> is_legacy(Table& home, const CursorRow& cursor, const std::string& earlier_writer);
 
   const std::string option_;
-  drivers::WarningReporter::Warn warn_;
-  std::set<std::string> warned_tables_;
+  const core::Diagnostics& diagnostics_;
+  std::set<std::string> firing_tables_;
   bool fires_all_ = false, sets_role_ = false;
 };
 

@@ -48,7 +48,7 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
 
   void set_fence(std::string_view, std::uint64_t token) override { command_.set_fence(token); }
   std::uint64_t skipped_records() const override { return skipped_records_; }
-  Result<std::string> probe() override { return session_.probe(); }
+  Result<std::string> probe() override { return session_.probe(diagnostics()); }
   void release() override { session_.close(); }
   bool suspects_record() const override { return suspects_record_; }
 

@@ -6,6 +6,7 @@
 
 #include "connectors/redis/session.hpp"
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "core/source.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 
@@ -35,17 +36,18 @@ inline core::Result<void> check_stream_exists(Session& session, Clock::time_poin
   return core::not_found(session.server().name + ": there is no such stream" + suggestion);
 }
 
-inline core::Result<void> warn_of_missing_stream(Session& session, core::Intake& intake, Clock::time_point deadline) {
+inline core::Result<void> report_missing_stream(Session& session, core::Intake& intake, Clock::time_point deadline) {
   auto checked = check_stream_exists(session, deadline);
   if (checked || checked.error().kind != core::ErrorKind::not_found) return checked;
-  intake.report_notice("warning: " + checked.error().message + "; it is read as an empty one");
+  intake.diagnostics().about("").report("source-missing"_code,
+                                        checked.error().message + "; it is read as an empty one");
   return core::ok();
 }
 
 inline core::Result<std::string> probe_existing_stream(Server server) {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   Session session(std::move(server));
-  FLEXI_TRY(session.probe());  // also finds the stream's node in a cluster
+  FLEXI_TRY(session.probe({}));  // also finds the stream's node in a cluster
   FLEXI_TRY(session.open(deadline));
   FLEXI_TRY(check_stream_exists(session, deadline));
   return std::string();

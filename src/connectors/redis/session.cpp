@@ -114,7 +114,7 @@ Result<Reply> Session::call(std::initializer_list<std::string_view> words, Clock
   return read(deadline);
 }
 
-Result<std::string> Session::probe() {
+Result<std::string> Session::probe(const core::Diagnostics& diagnostics) {
   const auto deadline = Clock::now() + core::Destination::kTimeout;
   FLEXI_TRY(open(deadline));
   if (!server_.stream.empty()) {
@@ -137,11 +137,15 @@ Result<std::string> Session::probe() {
              policy = setting("maxmemory-policy");
   close();
   if (memory != "0" && !policy.empty() && policy != "noeviction")
-    return "but it deletes keys when its memory is full: maxmemory-policy is " + policy + ", not noeviction";
+    diagnostics.report("server-not-durable"_code,
+                       "it deletes keys when its memory is full: maxmemory-policy is " + policy + ", not noeviction");
   if (append_only == "no")
-    return std::string("but it loses unsaved entries if it is killed: set appendonly yes and appendfsync always");
-  if (sync.empty() || sync == "always") return std::string();
-  return "but it may lose recent entries if its machine fails: appendfsync is " + sync + ", not always";
+    diagnostics.report("server-not-durable"_code, "it loses unsaved entries if it is killed",
+                       "set appendonly yes and appendfsync always");
+  else if (!sync.empty() && sync != "always")
+    diagnostics.report("server-not-durable"_code,
+                       "it may lose recent entries if its machine fails: appendfsync is " + sync + ", not always");
+  return std::string();
 }
 
 void Session::redirect(std::string_view host) {

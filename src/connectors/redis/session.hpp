@@ -10,6 +10,7 @@
 
 #include "connectors/redis/resp.hpp"
 #include "connectors/redis/server.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/tcp/buffered_socket.hpp"
 
 namespace flexi::connectors::redis {
@@ -41,8 +42,8 @@ class Session {
   core::Result<Reply> read(Clock::time_point deadline, Extent extent = Extent::value);
   core::Result<Reply> call(std::initializer_list<std::string_view> words, Clock::time_point deadline);
 
-  /// @return a warning if the server's persistence settings can lose confirmed writes
-  core::Result<std::string> probe();
+  /// Reports if the server's persistence settings can lose confirmed writes.
+  core::Result<std::string> probe(const core::Diagnostics& diagnostics);
 
   /// Converts an error reply. A redirection also selects the host for the next open().
   core::Error classify(std::string_view reply);

@@ -20,6 +20,7 @@
 #include "connectors/redis/missing_stream.hpp"
 #include "connectors/redis/redis.hpp"
 #include "connectors/redis/session.hpp"
+#include "core/diagnostics.hpp"
 #include "core/message_id.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "drivers/tcp/decimal.hpp"
@@ -117,15 +118,15 @@ class GroupReader {
   /// @return not_found if the stream or the group has been deleted
   Result<void> run(bool resumes) {
     FLEXI_TRY(session_.open(deadline(), [this] { return intake_.stopping(); }));
-    FLEXI_TRY(resumes ? core::ok() : warn_of_missing_stream(session_, intake_, deadline()));
+    FLEXI_TRY(resumes ? core::ok() : report_missing_stream(session_, intake_, deadline()));
     const auto candidate = "flexiconnect-stream:" + core::MessageId::generate().str();
     FLEXI_TRY(const auto identity,
               session_.call({"EVAL", kOpenGroupScript, "1", stream_, options_.group, candidate}, deadline()));
     identity_ = identity.front().text;
     if (resumes && identity_ == candidate)
-      intake_.report_notice(
-          "warning: the consumer group " + options_.group +
-          " is new or has been lost. If the stream still has entries that were delivered, they are delivered again");
+      intake_.diagnostics().report("records-repeat"_code, "the consumer group " + options_.group +
+                                                              " is new or has been lost. If the stream still has "
+                                                              "entries that were delivered, they are delivered again");
     intake_.report_connected();
     while (!intake_.stopping()) {
       auto stepped = step();
@@ -324,7 +325,7 @@ class RedisPeek final : public core::Source, public drivers::FirstRunProbe {
   Result<void> read(core::Intake& intake) {
     constexpr std::size_t kMaxPeekEntries = 256;
     FLEXI_TRY(session_.open(Clock::now() + kReplyTimeout, [&intake] { return intake.stopping(); }));
-    FLEXI_TRY(warn_of_missing_stream(session_, intake, Clock::now() + kReplyTimeout));
+    FLEXI_TRY(report_missing_stream(session_, intake, Clock::now() + kReplyTimeout));
     intake.report_connected();
     std::string last = intake.checkpoint(), buffer;
     while (!intake.stopping()) {
@@ -376,7 +377,7 @@ class RedisSource final : public core::Source, public drivers::QueueReader, publ
   }
 
   bool redelivers() const override { return true; }
-  Result<std::string> probe() override { return session_.probe(); }
+  Result<std::string> probe() override { return session_.probe(diagnostics()); }
   Result<std::string> probe_first_run() override { return probe_existing_stream(session_.server()); }
   Result<bool> can_start_later() override { return true; }
 

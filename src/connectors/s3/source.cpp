@@ -16,6 +16,7 @@
 #include "connectors/s3/bucket.hpp"
 #include "connectors/s3/read_state.hpp"
 #include "connectors/s3/s3.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/objects/object_reader.hpp"
 
@@ -209,7 +210,8 @@ class SourceRun {
     if (!is_gone &&
         read.error().kind != (response.ok() ? core::ErrorKind::invalid_argument : core::ErrorKind::permission_denied))
       return read.error();
-    if (is_gone) intake_.report_notice("warning: " + name + " was replaced or deleted before it was read");
+    if (is_gone)
+      intake_.diagnostics().report("file-unfinished"_code, name + " was replaced or deleted before it was read");
     failures_[fingerprint] = {.reason = read.error().message, .retry_at = Clock::now() + kFailedObjectRetry};
     return !is_gone;
   }

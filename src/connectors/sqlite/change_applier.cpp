@@ -29,15 +29,16 @@ namespace {
 
 class ChangeApplier final : public Applier {
  public:
-  ChangeApplier(Session& session, const WriteOptions& options, drivers::changes::ChangeWarnings& warnings)
-      : session_(session), options_(options), warnings_(warnings), converter_(options.round), parser_(options.events) {}
+  ChangeApplier(Session& session, const WriteOptions& options, drivers::changes::DivergenceDetector& divergence)
+      : session_(session), options_(options), divergence_(divergence), converter_(options.round),
+        parser_(options.events) {}
 
   Result<void> begin(const core::Delivery& delivery) override {
     action_ = delivery.action;
     label_ = delivery.label;
     writer_name_ = delivery.writer;
     mirrors_.clear();  // another flow may have changed who owns or writes them
-    warnings_.samples().begin(!writer_name_.empty() && options_.clear.own != "no");
+    divergence_.samples().begin(!writer_name_.empty() && options_.clear.own != "no");
     return core::ok();
   }
 
@@ -53,12 +54,12 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> finish() override {
-    for (const auto* outgoing : warnings_.samples().last_changes()) {
+    for (const auto* outgoing : divergence_.samples().last_changes()) {
       FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
       FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event(), *outgoing));
       FLEXI_TRY(auto query, sample_query(parsed, *mirror));
-      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()),
-                                         std::move(query)));
+      FLEXI_TRY(divergence_.samples().take(table_name_, sample_reader(session_, mirror->writer.table()),
+                                           std::move(query)));
     }
     return core::ok();
   }
@@ -86,9 +87,9 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(const auto event, tables::ControlEvent::of(outgoing));
     if (event.kind == tables::ControlEvent::Kind::settled) return core::ok();
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
-    warnings_.samples().forget(table_name_);
+    divergence_.samples().forget(table_name_);
     mirrors_.clear();
-    return fit_table_to_source(session_, options_, table_name_, event, action_, warnings_);
+    return fit_table_to_source(session_, options_, table_name_, event, action_, divergence_);
   }
 
   Result<Mirror*> mirror_of(const ChangeEvent& event, const core::Outgoing& outgoing) {
@@ -119,8 +120,8 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing) {
-    if (!warnings_.samples().note(table_name_, change, outgoing)) return core::ok();
-    return warnings_.samples().check(table_name_, sample_reader(session_, mirror.writer.table()));
+    if (!divergence_.samples().note(table_name_, change, outgoing)) return core::ok();
+    return divergence_.samples().check(table_name_, sample_reader(session_, mirror.writer.table()));
   }
 
   Result<void> apply_change(const core::Outgoing& outgoing) {
@@ -150,7 +151,7 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(stored.snapshot,
               session_.run("SELECT accepted_until FROM flexiconnect_cursors WHERE writer = ?", {text_value(name)}));
     FLEXI_TRY(const auto next,
-              warnings_.check_source(table_name_, stored, mark, [this] { return has_rows(session_, table_name_); }));
+              divergence_.check_source(table_name_, stored, mark, [this] { return has_rows(session_, table_name_); }));
     if (!next) return core::ok();
     FLEXI_TRY(session_.run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)",
                            {text_value(name), integer_value(next->source), integer_value(next->snapshot)}));
@@ -159,7 +160,7 @@ class ChangeApplier final : public Applier {
 
   Result<void> truncate(Mirror& mirror) {
     if (options_.clear.never_clears()) return core::ok();
-    warnings_.samples().forget(table_name_);
+    divergence_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, has_rows(session_, table_name_));
       FLEXI_TRY(tables::claim_table("it", tables::owner_name(action_, mirror.entry.definition), !is_filled,
@@ -212,7 +213,7 @@ class ChangeApplier final : public Applier {
     converter_.begin_row({.schema = mirror.source, .is_document = event.is_document});
     mirror.writer.begin_row();
     key_.clear();
-    warnings_.note(event);
+    divergence_.note(event);
     for (auto field : event.key) {
       const auto* column = table.find_similar(field.name);
       if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
@@ -222,7 +223,7 @@ class ChangeApplier final : public Applier {
                  .kind = JsonMember::Kind::string,
                  .text = converter_.keep(tables::document_key(field))};
       else if (event.is_document && event.key.size() == 1 && column->affinity != Affinity::none)
-        warnings_.note_id(table_name_, field);
+        divergence_.note_id(table_name_, field);
       FLEXI_TRY(set_field(event, field, *column, mirror.writer));
       key_.push_back(column);
     }
@@ -264,7 +265,7 @@ class ChangeApplier final : public Applier {
 
   Session& session_;
   const WriteOptions& options_;
-  drivers::changes::ChangeWarnings& warnings_;
+  drivers::changes::DivergenceDetector& divergence_;
   Converter converter_;
   drivers::changes::ChangeParser parser_;
   drivers::changes::ForeignValues foreign_values_;
@@ -276,8 +277,8 @@ class ChangeApplier final : public Applier {
 }  // namespace
 
 std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options,
-                                             drivers::changes::ChangeWarnings& warnings) {
-  return std::make_unique<ChangeApplier>(session, options, warnings);
+                                             drivers::changes::DivergenceDetector& divergence) {
+  return std::make_unique<ChangeApplier>(session, options, divergence);
 }
 
 }  // namespace flexi::connectors::sqlite

@@ -13,7 +13,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "drivers/endpoint/destination_warnings.hpp"
+#include "core/diagnostics.hpp"
 #include "tables/mirror_checkpoint.hpp"
 #include "tables/writer_cursor.hpp"
 
@@ -23,7 +23,7 @@ using core::Result;
 
 namespace {
 
-class DatabaseDestination final : public core::Destination, public drivers::DestinationWarnings {
+class DatabaseDestination final : public core::Destination {
  public:
   DatabaseDestination(Address address, WriteOptions options)
       : address_(std::move(address)), options_(std::move(options)) {}
@@ -31,11 +31,11 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
+  std::string checkpoint() const override { return applied_.str(divergence_.samples().str()); }
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
-    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
+    divergence_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
@@ -121,14 +121,14 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     const auto deadline = std::chrono::steady_clock::now() + kTimeSlice;
     std::size_t count = 0, duplicates = 0;
     while (count < records.size() && cursor.covers(records[count])) ++count;
-    if (count > 0) change_warnings_.samples().clear();
+    if (count > 0) divergence_.samples().clear();
     for (; count < records.size() && (count == 0 || std::chrono::steady_clock::now() < deadline); ++count) {
       auto outcome = applier_->apply(records[count]);
       if (!outcome) return std::optional(Failure{.index = count, .error = std::move(outcome).error()});
       duplicates += outcome.value() == Applier::Outcome::duplicate;
       if (outcome.value() == Applier::Outcome::dropped)
-        warn_once(address_.name + ": a trigger or constraint has dropped a row, which counts as delivered (to get a "
-                                  "dead letter, replace IGNORE with ABORT)");
+        diagnostics().report("row-dropped"_code, "a trigger or constraint has dropped a row, which counts as delivered",
+                             "to get a dead letter, replace IGNORE with ABORT");
       cursor.pass(records[count]);
     }
     FLEXI_TRY(applier_->finish());
@@ -137,7 +137,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
       committed.error().sent = core::Sent::maybe;
       return committed.error();
     }
-    change_warnings_.samples().commit();
+    divergence_.samples().commit();
     for (auto& outgoing : records.first(count)) outgoing.stored = true;
     skipped_records_ += duplicates;
     applied_.offset = cursor.last_offset;
@@ -149,7 +149,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
     FLEXI_TRY(session_->execute("BEGIN IMMEDIATE"));
     FLEXI_TRY(const auto version, session_->run("PRAGMA data_version"));
     if (std::exchange(data_version_, version) != version || !applier_)
-      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, change_warnings_)
+      applier_ = options_.is_mirror() ? make_change_applier(*session_, options_, divergence_)
                                       : make_row_applier(*session_, options_);
     FLEXI_TRY(applier_->begin(delivery));
     if (delivery.writer.empty()) return Cursor();
@@ -187,9 +187,7 @@ class DatabaseDestination final : public core::Destination, public drivers::Dest
 
   const Address address_;
   const WriteOptions options_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
-    warn_once(address_.name + ": " + warning);
-  }};
+  drivers::changes::DivergenceDetector divergence_{diagnostics()};
   std::unique_ptr<Session> session_;
   std::unique_ptr<Applier> applier_;
   std::optional<std::int64_t> fence_;

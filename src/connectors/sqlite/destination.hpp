@@ -8,7 +8,7 @@
 #include "connectors/sqlite/address.hpp"
 #include "connectors/sqlite/session.hpp"
 #include "core/destination.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 #include "tables/control_event.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -33,7 +33,7 @@ class Applier {
 
 std::unique_ptr<Applier> make_row_applier(Session& session, const WriteOptions& options);
 std::unique_ptr<Applier> make_change_applier(Session& session, const WriteOptions& options,
-                                             drivers::changes::ChangeWarnings& warnings);
+                                             drivers::changes::DivergenceDetector& divergence);
 
 /// Creates or widens the table of `options`, so that it takes these rows. @return whether it has changed
 core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& options,
@@ -41,6 +41,6 @@ core::Result<bool> fit_table_to_rows(Session& session, const WriteOptions& optio
 /// Applies a `snapshot` or `alter` event to a mirror's table.
 core::Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name,
                                        const tables::ControlEvent& event, std::string_view action,
-                                       const drivers::changes::ChangeWarnings& warnings);
+                                       const drivers::changes::DivergenceDetector& divergence);
 
 }  // namespace flexi::connectors::sqlite

@@ -68,7 +68,7 @@ Result<bool> claim_for_snapshot(Session& session, const Table& table, const Sche
 
 Result<void> fit_table_to_source(Session& session, const WriteOptions& options, const std::string& name,
                                  const tables::ControlEvent& event, std::string_view action,
-                                 const drivers::changes::ChangeWarnings& warnings) {
+                                 const drivers::changes::DivergenceDetector& divergence) {
   const auto& source = event.definition;
   const auto flow = tables::owner_name(action, source);
   FLEXI_TRY(auto table, Table::describe(session, name));
@@ -92,9 +92,9 @@ Result<void> fit_table_to_source(Session& session, const WriteOptions& options, 
   FLEXI_TRY(migrate_table(session, std::move(wanted)));
   for (const auto& column : entry.definition.columns)
     if (is_same_source && column.number != -1 && !source.find(column.name) && table.find(column.name))
-      warnings.note_dropped_column(name, column.name);
+      divergence.note_dropped_column(name, column.name);
   for (const auto& column : source.columns)
-    if (!column.generated.empty() && !table.find(column.name)) warnings.note_omitted_column(name, column.name);
+    if (!column.generated.empty() && !table.find(column.name)) divergence.note_omitted_column(name, column.name);
   if (leads) entry.definition = tables::with_dropped_columns(source, entry.definition);
   return entry.save(session, name);
 }

@@ -14,7 +14,8 @@
 
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
-#include "tables/cursor_warnings.hpp"
+#include "core/diagnostics.hpp"
+#include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -78,7 +79,7 @@ class CursorReader {
 
   void start_again() {
     position_ = {.file = position_.file, .restarts = position_.restarts + 1};
-    warnings_.forget();
+    refills_.forget();
   }
 
   Result<Statement> select(Session& session, const std::string& comparison) {
@@ -130,15 +131,16 @@ class CursorReader {
     FLEXI_TRY(const bool is_unchanged, has_same_ties(session));
     if (is_unchanged) return core::ok();
     if (!is_same_file) {
-      intake_.report_notice("warning: " + address_.path +
-                            " was replaced by a file without the last row read, so all its rows are read");
+      intake_.diagnostics().report("table-read-again"_code,
+                                   address_.path +
+                                       " was replaced by a file without the last row read, so all its rows are read");
       start_again();
     } else if (is_key() && position_.storage == Value::Class::integer) {
       return check_numbers(session);
     } else if (!knows_each_tie()) {
-      intake_.report_notice("warning: some of the " + std::to_string(position_.ties.rows) +
-                            " rows at the cursor value " + position_.value +
-                            " have changed, so all of them are read again");
+      intake_.diagnostics().report("rows-read-again"_code,
+                                   "some of the " + std::to_string(position_.ties.rows) + " rows at the cursor value " +
+                                       position_.value + " have changed, so all of them are read again");
       position_.ties = {};
       position_.hashes.clear();
     } else if (position_.storage == Value::Class::integer) {
@@ -153,12 +155,12 @@ class CursorReader {
     FLEXI_TRY(const bool has_reached, rows.step());
     if (has_reached) {
       if (is_tie(rows.row()[cursor_index_]))
-        warnings_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
+        refills_.row_changed(position_.last().integer, row_hash(rows.row()), consequence);
       return core::ok();
     }
     FLEXI_TRY(auto earlier, select(session, " < "));
     FLEXI_TRY(const bool has_earlier, earlier.step());
-    if (has_earlier) warnings_.row_gone(position_.last().integer);
+    if (has_earlier) refills_.row_gone(position_.last().integer);
     return core::ok();
   }
 
@@ -169,7 +171,7 @@ class CursorReader {
     const auto issued =
         session.run("SELECT seq FROM sqlite_sequence WHERE name = ?1", {text_value(relation_->table().name)});
     if (issued && issued.value() > 0 && issued.value() >= last)
-      return check_last_row(session, tables::CursorWarnings::kContinues);
+      return check_last_row(session, tables::RefillDetector::kContinues);
     FLEXI_TRY(auto highest, session.prepare("SELECT * FROM " + relation_->from() + " WHERE " + column_ +
                                                 " <= ?1 ORDER BY " + column_ + " DESC",
                                             {position_.last()}));
@@ -195,12 +197,12 @@ class CursorReader {
 
   void check_time_format(std::string_view time) {
     const auto format = time_format_of(time), last_format = time_format_of(position_.value);
-    if (format.empty() || last_format.empty() || format == last_format || std::exchange(has_mixed_formats_, true))
-      return;
-    intake_.report_notice("warning: the cursor " + column_ + " has times in several formats or zones, such as " +
-                          position_.value + " and " + std::string(time) +
-                          ". They are compared as text, so rows can be missed: use a ?query= that selects julianday(" +
-                          column_ + ") as its cursor");
+    if (format.empty() || last_format.empty() || format == last_format) return;
+    intake_.diagnostics().report("cursor-formats-mixed"_code,
+                                 "the cursor " + column_ + " has times in several formats or zones, such as " +
+                                     position_.value + " and " + std::string(time) +
+                                     ". They are compared as text, so rows can be missed",
+                                 "use a ?query= that selects julianday(" + column_ + ") as its cursor");
   }
 
   void advance(const Value& value, std::uint64_t hash) {
@@ -258,8 +260,7 @@ class CursorReader {
   CursorPosition position_;
   std::optional<Relation> relation_;
   std::size_t cursor_index_ = 0;
-  tables::CursorWarnings warnings_{intake_};
-  bool has_mixed_formats_ = false;
+  tables::RefillDetector refills_{intake_.diagnostics()};
 };
 
 }  // namespace

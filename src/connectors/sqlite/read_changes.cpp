@@ -16,6 +16,7 @@
 
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/text/json.hpp"
 #include "tables/control_event.hpp"
 #include "tables/selection.hpp"
@@ -64,8 +65,9 @@ class ChangeReader {
     if (names.empty()) return core::not_found("no table matches changes=" + options_.changes);
     for (auto& [name, sent] : position_.tables)
       if (!std::ranges::binary_search(names, name) && std::exchange(sent.definition, 0) != 0) {
-        intake_.report_notice("warning: the table " + name +
-                              " was dropped, renamed or excluded; a mirror keeps its rows");
+        intake_.diagnostics().report("table-no-longer-read"_code,
+                                     "the table " + name +
+                                         " was dropped, renamed or excluded; a mirror keeps its rows");
         progress_.erase(name);
       }
     for (const auto& name : names) progress_[name].name = name;

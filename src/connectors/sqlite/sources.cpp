@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/sqlite/sources.hpp"
 
+#include "core/diagnostics.hpp"
 #include "drivers/wire/content.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -83,9 +84,10 @@ Result<void> watch_database(const Address& address, const ReadOptions& options, 
       FLEXI_TRY(live, Session::open(address.path, Session::Mode::read_only, stop_of(intake)));
       FLEXI_TRY(const bool has_wal, live->is_wal());
       if (!has_wal && !intake.is_draining())
-        intake.report_notice("warning: " + address.path +
-                             " is not in WAL mode, so a writer without a busy timeout can fail while it is read. " +
-                             "To fix it: PRAGMA journal_mode = WAL");
+        intake.diagnostics()
+            .report("sqlite-not-wal"_code,
+                    address.path + " is not in WAL mode, so a writer without a busy timeout can fail while it is read",
+                    "To fix it: PRAGMA journal_mode = WAL");
     }
     FLEXI_TRY(const auto version, live->run("PRAGMA data_version"));
     if (std::exchange(read_version, version) != version) {

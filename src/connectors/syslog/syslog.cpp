@@ -9,9 +9,9 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstring>
-#include <map>
 
 #include "connectors/syslog/framing.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/tcp/source_server.hpp"
 #include "formats/logs/log_text.hpp"
 #include "formats/logs/syslog_line.hpp"
@@ -45,7 +45,7 @@ class Receiver {
  public:
   Receiver(const ListenAddress& address, const Options& options, core::Intake& intake)
       : address_(address), options_(options), intake_(intake), parses_(options.format == "json"),
-        server_(address, [&intake](std::string_view text) { intake.report_notice(text); }) {}
+        server_(address, intake.diagnostics()) {}
 
   Result<void> run() {
     FLEXI_TRY(listen());
@@ -117,13 +117,8 @@ class Receiver {
     }
   }
 
-  /// Each problem is reported at most once a minute.
-  void warn(std::string_view sender, std::string_view problem) {
-    auto& last = warned_at_[problem];
-    if (std::chrono::abs(now_ - last) < 1min) return;
-    last = now_;
-    intake_.report_notice("warning: " + address_.name + ": a message from " + std::string(sender) + " " +
-                          std::string(problem));
+  void report(core::Code code, std::string_view sender, const char* problem, const char* remedy = "") const {
+    intake_.diagnostics().report(code, "a message from " + std::string(sender) + " " + problem, remedy);
   }
 
   void add(const Frame& received, std::string_view sender) {
@@ -133,10 +128,11 @@ class Receiver {
                     ? formats::logs::SyslogLine::parse(formats::logs::as_log_text(frame, text_), now_)
                     : std::nullopt;
     if (line && line->may_be_prose) line.reset();
-    if (received.is_cut) warn(sender, "is incomplete, because its connection was closed");
-    else if (received.is_continuation) warn(sender, "has more than 256 KiB, and is divided");
+    if (received.is_cut) report("syslog-incomplete"_code, sender, "is incomplete, because its connection was closed");
+    else if (received.is_continuation) report("syslog-divided"_code, sender, "has more than 256 KiB, and is divided");
     else if (parses_ && !line)
-      warn(sender, "is not syslog, and is kept as text (if that is expected, add ?format=text)");
+      report("syslog-unparsed"_code, sender, "is not syslog, and is kept as text",
+             "if that is expected, add ?format=text");
     if (line) line->append_json(json_.erase());
     const bool was_stopping = intake_.stopping();
     if (intake_.add({.value = line ? json_ : frame}, {.sender = sender})) return;
@@ -164,7 +160,6 @@ class Receiver {
   int datagram_socket_ = -1;
   std::uint32_t drops_ = 0;
   core::Timestamp now_{};
-  std::map<std::string_view, core::Timestamp> warned_at_;
   std::string text_, json_;
   SourceServer server_;  ///< last, because its connections use the others
 };

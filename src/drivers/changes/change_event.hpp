@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/event_format.hpp"
@@ -20,10 +21,10 @@ struct ConnectType;
 
 /// What is known of the values of another program's event.
 struct ForeignOrigin {
-  const ConnectType* row_type = nullptr;  ///< the schema by which they were converted; null: it had none
-  bool is_debezium = false;               ///< by its source or the option
-  bool is_declared = false;               ///< by events=debezium
-  std::string_view loss{};                ///< a warning, if the event shows that a setting of Debezium changes values
+  const ConnectType* row_type = nullptr;   ///< the schema by which they were converted; null: it had none
+  bool is_debezium = false;                ///< by its source or the option
+  bool is_declared = false;                ///< by events=debezium
+  const core::Diagnostic* loss = nullptr;  ///< if the event shows that a setting of Debezium changes values
 };
 
 /// Where a change comes from, as positive digests, which destinations store.

@@ -63,9 +63,9 @@ core::Result<void> RowSamples::check(const std::string& table, const Reader& rea
     FLEXI_TRY(const auto row, read(table, reader, sample.query));
     if (row.value_or(sample.row) != sample.row) {
       samples_.erase(table);
-      if (const auto times = mismatches_[table].count())
-        warn_(table + " was restored, emptied or written by another program" + *times +
-              ", and may lack earlier changes. Compare it with `flexiconnect verify`");
+      diagnostics_.report("mirror-restored"_code,
+                          table + " was restored, emptied or written by another program, and may lack earlier changes",
+                          "Compare it with `flexiconnect verify`");
       break;
     }
     if (sample.row != 0) break;

@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/change_event.hpp"
-#include "runtime/telemetry/warning_counter.hpp"
 
 namespace flexi::drivers::changes {
 
@@ -41,7 +41,8 @@ class RowSamples {
     std::function<core::Result<std::optional<std::uint64_t>>(const std::string& query)> read{};
   };
 
-  explicit RowSamples(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
+  /// @param diagnostics outlives it
+  explicit RowSamples(const core::Diagnostics& diagnostics) : diagnostics_(diagnostics) {}
 
   /// Starts a transaction. @param is_only_writer otherwise nothing is sampled
   void begin(bool is_only_writer);
@@ -90,10 +91,9 @@ class RowSamples {
   core::Result<void> keep_earlier(const std::string& table, const Reader& reader, std::vector<Sample>& taken);
   static const core::Outgoing* best_evidence(const std::vector<RowChange>& changes);
 
-  const std::function<void(const std::string&)> warn_;
+  const core::Diagnostics& diagnostics_;
   std::map<std::string, TableSamples> samples_;
   std::map<std::string, TableChanges> changes_;  ///< of the current transaction
-  std::map<std::string, runtime::WarningCounter> mismatches_;
   std::int64_t sequence_ = 0;
   bool is_enabled_ = false;
 };

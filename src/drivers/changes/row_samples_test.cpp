@@ -3,7 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <random>
+
+#include "core/diagnostics.hpp"
+#include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::drivers::changes {
 namespace {
@@ -24,7 +28,8 @@ struct RowSamplesTest : testing::Test {
 
   core::Outgoing outgoing{};
   int warnings = 0;
-  RowSamples samples{[this](const std::string&) { ++warnings; }};
+  core::Diagnostics diagnostics{std::make_shared<runtime::DiagnosticLog>([this](auto&) { ++warnings; })};
+  RowSamples samples{diagnostics};
 };
 
 TEST_F(RowSamplesTest, KeepsItsStoredFormat) {
@@ -105,7 +110,8 @@ struct SampledTable {
   std::map<std::string, std::uint64_t> rows;
   std::uint64_t version = 0;
   int reads = 0, warnings = 0;
-  RowSamples samples{[this](const std::string&) { ++warnings; }};
+  core::Diagnostics diagnostics{std::make_shared<runtime::DiagnosticLog>([this](auto&) { ++warnings; })};
+  RowSamples samples{diagnostics};
 };
 
 TEST(RowSamples, OwnChangesCauseNoWarningAndFewReads) {

@@ -107,8 +107,8 @@ asio::awaitable<void> SourceServer::accept() {
         continue;
       }
     }
-    warn(error ? "connections cannot be accepted: " + error.message()
-               : "max_connections is reached, and further connections wait");
+    diagnostics_.report("connections-wait"_code, error ? "connections cannot be accepted: " + error.message()
+                                                       : "max_connections is reached, and further connections wait");
     pause.expires_after(50ms);
     co_await pause.async_wait(asio::use_awaitable);
   }
@@ -119,16 +119,10 @@ asio::awaitable<void> SourceServer::serve(std::list<Connection>::iterator connec
   if (tls_) {
     connection->deadline = Clock::now() + 10s;
     if (const auto failure = co_await connection->stream.accept(tls_); !failure.empty())
-      co_return warn("a TLS handshake has failed: " + failure);
+      co_return diagnostics_.report("tls-handshake-failed"_code, "a TLS handshake has failed: " + failure);
     connection->deadline = Clock::time_point::max();
   }
   co_await serve_(*connection);
-}
-
-void SourceServer::warn(const std::string& text) {
-  if (warned_at_ != Clock::time_point() && Clock::now() < warned_at_ + 1min) return;
-  warned_at_ = Clock::now();
-  notice_("warning: " + address_.name + ": " + text);
 }
 
 bool SourceServer::run(std::chrono::milliseconds timeout) {

@@ -5,6 +5,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <list>
 
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "runtime/async/task_scope.hpp"
 #include "runtime/net/stream.hpp"
@@ -53,9 +54,8 @@ class SourceServer {
   /// Returns a coroutine, and must not be one with captures.
   using Serve = std::function<boost::asio::awaitable<void>(Connection&)>;
 
-  /// @param notice receives a warning about a refused connection, at most once a minute
-  SourceServer(ListenAddress address, std::function<void(std::string_view)> notice)
-      : address_(std::move(address)), notice_(std::move(notice)) {}
+  SourceServer(ListenAddress address, core::Diagnostics diagnostics)
+      : address_(std::move(address)), diagnostics_(std::move(diagnostics)) {}
   ~SourceServer();
 
   /// @param protocol offered by ALPN
@@ -68,17 +68,16 @@ class SourceServer {
  private:
   boost::asio::awaitable<void> accept();
   boost::asio::awaitable<void> serve(std::list<Connection>::iterator connection);
-  void warn(const std::string& text);
 
   const ListenAddress address_;
-  const std::function<void(std::string_view)> notice_;
+  const core::Diagnostics diagnostics_;
   boost::asio::io_context context_{1};
   boost::asio::ip::tcp::acceptor acceptor_{context_};
   std::shared_ptr<const runtime::net::Tls> tls_;
   Serve serve_;
   std::list<Connection> connections_;
   runtime::TaskScope tasks_{context_.get_executor(), "a listening source", runtime::LogSink::none()};
-  Clock::time_point swept_at_{}, warned_at_{};
+  Clock::time_point swept_at_{};
 };
 
 }  // namespace flexi::drivers::tcp

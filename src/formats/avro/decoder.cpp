@@ -59,7 +59,7 @@ std::map<const Type*, std::uint64_t> value_digests(const Schema& schema) {
   return digests;
 }
 
-std::string union_warning(const Schema& schema) {
+std::optional<core::Diagnostic> find_ambiguous_union(const Schema& schema) {
   const auto digests = value_digests(schema);
   for (const auto& type : schema.types()) {
     std::map<std::uint64_t, const Type*> by_digest;
@@ -68,9 +68,12 @@ std::string union_warning(const Schema& schema) {
       const auto [twin, is_new] = by_digest.emplace(digests.at(branch), branch);
       if (is_new) continue;
       const bool is_record = branch->kind == Kind::record;
-      return (is_record ? "the records " : "the types ") + twin->second->name + " and " + branch->name +
-             " of a union " + (is_record ? "have the same fields" : "may have equal values") +
-             ", and messages do not name their branch: add a field that distinguishes them";
+      return core::Diagnostic{
+          "avro-union-ambiguous"_code,
+          (is_record ? "the records " : "the types ") + twin->second->name + " and " + branch->name + " of a union " +
+              (is_record ? "have the same fields" : "may have equal values") +
+              ", and messages do not name their branch",
+          "add a field that distinguishes them"};
     }
   }
   return {};
@@ -81,7 +84,7 @@ std::string union_warning(const Schema& schema) {
 Decoder::Decoder(SchemaPtr writer, SchemaPtr reader)
     : writer_(std::move(writer)),
       reader_(reader && (reader->text() != writer_->text() || reader->has_references()) ? std::move(reader) : writer_),
-      table_schema_(table_schema_of(*reader_)), warning_(union_warning(*reader_)) {}
+      table_schema_(table_schema_of(*reader_)), ambiguity_(find_ambiguous_union(*reader_)) {}
 
 core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::string& json) {
   input_ = input;
@@ -101,9 +104,10 @@ core::Result<ContainerRecord> Decoder::decode(std::string_view& input, std::stri
   const auto bytes = input.substr(0, input.size() - input_.size());
   input = input_;
   if (!defect_.empty()) return ContainerRecord{.value = bytes, .defect = defect_};
+  const bool is_first = std::exchange(is_first_record_, false);
   return ContainerRecord{.value = json,
                          .schema = json.starts_with('{') ? std::string_view(table_schema_) : "",
-                         .warning = std::exchange(has_warned_, true) ? "" : std::string_view(warning_)};
+                         .diagnostic = is_first && ambiguity_ ? &*ambiguity_ : nullptr};
 }
 
 void Decoder::set_defect(const std::string& problem) {

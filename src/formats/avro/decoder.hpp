@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "formats/avro/schema.hpp"
 #include "formats/container_reader.hpp"
@@ -45,8 +46,9 @@ class Decoder {
   void set_defect(const std::string& problem);
 
   SchemaPtr writer_, reader_;
-  std::string table_schema_, warning_;
-  bool has_warned_ = false;
+  std::string table_schema_;
+  std::optional<core::Diagnostic> ambiguity_;
+  bool is_first_record_ = true;
   std::map<std::pair<const Type*, const Type*>, std::vector<std::optional<std::size_t>>> field_targets_;
 
   std::string_view input_, field_;

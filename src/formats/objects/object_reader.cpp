@@ -107,8 +107,7 @@ class ObjectReader {
       FLEXI_TRY(const auto record, reader->next());
       if (!record) return core::ok();
       if (number == 0) input_.folders.check(input_.name, record->schema, intake_);
-      if (!record->warning.empty())
-        intake_.report_notice(std::string(input_.name).append(": warning: ").append(record->warning));
+      if (record->diagnostic) intake_.diagnostics().about(std::string(input_.name)).report(*record->diagnostic);
       origin_.schema = record->schema;
       FLEXI_TRY(advance(number + 1, add({.value = record->value}, record->defect, number, number + 1)));
     }
@@ -120,8 +119,8 @@ class ObjectReader {
     FLEXI_TRY(const auto choice,
               choose_parser(text().substr(0, kHeadBytes), more(), format, options_, input_.name, false));
     if (!choice.parser) return core::ok();  // it has only blank lines
-    if (!choice.notice.empty() && input_.position == 0)
-      intake_.report_notice(std::string(input_.name) + ": " + choice.notice);
+    if (choice.guess && input_.position == 0)
+      intake_.diagnostics().about(std::string(input_.name)).report(*choice.guess);
     origin_.is_csv_row = is_table(format);
     origin_.cell_format = choice.cell_format;
     const auto header = text().substr(0, choice.data_begin);

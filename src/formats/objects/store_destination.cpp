@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "drivers/endpoint/warning_reporter.hpp"
+#include "core/diagnostics.hpp"
 #include "formats/file_writer.hpp"
 #include "formats/objects/manifest.hpp"
 #include "formats/objects/object_layout.hpp"
@@ -54,7 +54,7 @@ Result<void> run_concurrently(std::size_t count, const std::function<Result<void
   return core::ok();
 }
 
-class StoreDestination final : public core::ObjectDestination, public drivers::WarningReporter {
+class StoreDestination final : public core::ObjectDestination {
  public:
   StoreDestination(std::unique_ptr<ObjectStore> store, ObjectLayout layout)
       : store_(std::move(store)), layout_(std::move(layout)) {}
@@ -65,7 +65,6 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
   std::string manifest() const override { return manifest_.encode(); }
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
   Result<std::string> probe() override { return store_->probe(); }
-  void report_warnings_to(Warn warn) override { warn_ = std::move(warn); }
 
   Result<std::vector<State>> begin(std::string_view manifest) override {
     discard();
@@ -112,7 +111,7 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     if (content.is_spooled) {
       FLEXI_TRY(content.records, encode_spooled(sealed_, reject));
     }
-    if (content.records > 0) warn_of_content(content, manifest_.objects[sealed_].name.key);
+    if (content.records > 0) check_content(content, manifest_.objects[sealed_].name.key);
     if (content.is_spooled) content.close();
     if (content.records > 0 && !content.preferred_key.empty()) {
       FLEXI_TRY(claim(content.preferred_key, manifest_.objects[sealed_].name));
@@ -171,14 +170,11 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
     return by_schema[std::string(schema)] = static_cast<Index>(contents_.size() - 1);
   }
 
-  void warn_of_content(const Content& content, const std::string& key) {
+  void check_content(const Content& content, const std::string& key) {
     const auto folder = key.substr(0, key.rfind('/') + 1);
-    const auto warning = drift_.check(content.preferred_key.empty() ? folder : content.preferred_key,
-                                      !layout_.names_object(), content.writer->columns());
-    if (!warning.empty() && warn_) warn_(warning);
-    if (const auto loss = content.writer->warning();
-        !loss.empty() && warn_ && !std::exchange(has_warned_of_values_, true))
-      warn_(key + ": " + loss);
+    drift_.check(content.preferred_key.empty() ? folder : content.preferred_key, !layout_.names_object(),
+                 content.writer->columns(), diagnostics());
+    if (const auto loss = content.writer->loss()) diagnostics().report(*loss);
   }
 
   Result<void> claim(const std::string& key, ObjectName& name) {
@@ -187,9 +183,10 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
         std::ranges::any_of(manifest_.objects, [&key](auto& object) { return object.name.key == key; });
     FLEXI_TRY(const auto found, is_planned ? Result<Found>(Found::foreign) : store_->find(preferred));
     if (found == Found::nothing) name = std::move(preferred);
-    else if (warn_ && !std::exchange(has_warned_of_name_, true))
-      warn_(key + (found == Found::unknown ? " may exist" : " exists") +
-            " and is never replaced, so further messages get names such as " + name.key);
+    else
+      diagnostics().report("object-exists"_code,
+                           key + (found == Found::unknown ? " may exist" : " exists") +
+                               " and is never replaced, so further messages get names such as " + name.key);
     return core::ok();
   }
 
@@ -252,8 +249,6 @@ class StoreDestination final : public core::ObjectDestination, public drivers::W
 
   const std::unique_ptr<ObjectStore> store_;
   const ObjectLayout layout_;
-  Warn warn_;
-  bool has_warned_of_name_ = false, has_warned_of_values_ = false;
   TypeDrift drift_;
   std::atomic<std::uint64_t> escaped_cells_ = 0;
 

@@ -6,7 +6,8 @@
 
 namespace flexi::formats {
 
-std::string TypeDrift::check(std::string_view target, bool is_folder, std::span<const FileColumn> columns) {
+void TypeDrift::check(std::string_view target, bool is_folder, std::span<const FileColumn> columns,
+                      const core::Diagnostics& diagnostics) {
   constexpr std::size_t kMaxTrackedColumns = 4096;
   const auto dataset = target.substr(0, target.find('='));  // partitions such as day=1/ are read together
   std::string changed, inferred;
@@ -27,11 +28,12 @@ std::string TypeDrift::check(std::string_view target, bool is_folder, std::span<
     seen.dataset = dataset;
     seen.type = type;
   }
-  if (changed.empty() && inferred.empty()) return {};
-  return std::string(target) + ": " +
-         (changed.empty() ? "column types follow each file's values, and can differ between files; " : changed) +
-         "some readers cast all files to the types of the first. Set the option types" +
-         (inferred.empty() ? "" : ", as in types=" + inferred);
+  if (changed.empty() && inferred.empty()) return;
+  diagnostics.about(std::string(target))
+      .report("column-types-vary"_code,
+              (changed.empty() ? "column types follow each file's values, and can differ between files; " : changed) +
+                  "some readers cast all files to the types of the first",
+              "Set the option types" + (inferred.empty() ? "" : ", as in types=" + inferred));
 }
 
 }  // namespace flexi::formats

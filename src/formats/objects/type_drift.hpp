@@ -6,17 +6,19 @@
 #include <string>
 #include <string_view>
 
+#include "core/diagnostics.hpp"
 #include "formats/file_writer.hpp"
 
 namespace flexi::formats {
 
-/// Warns of files whose columns differ in type, because some readers of a folder cast them all to the types of the
+/// Finds files whose columns differ in type, because some readers of a folder cast them all to the types of the
 /// first. It does not know the files of other runs, so it also names the types that depend on a file's values. Each
-/// column gets each warning once.
+/// column is named once for each of the two.
 class TypeDrift {
  public:
-  /// @param target the folder, or the object that the address names @return the warning for this file, or empty
-  std::string check(std::string_view target, bool is_folder, std::span<const FileColumn> columns);
+  /// @param target the folder, or the object that the address names
+  void check(std::string_view target, bool is_folder, std::span<const FileColumn> columns,
+             const core::Diagnostics& diagnostics);
 
  private:
   struct Seen {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <atomic>
 
+#include "core/diagnostics.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "transports/client_shards.hpp"
 #include "transports/driver_names.hpp"
@@ -199,10 +200,12 @@ core::Result<std::unique_ptr<core::Client>> connect_foreign(HttpClientOptions op
 
 core::Result<std::unique_ptr<core::Client>> connect_webhook(HttpClientOptions options, Process process, std::string url, const WebhookOptions& webhook, runtime::net::Trust trust) {
   PeerHeader peer{.webhook = true, .method = webhook.method, .headers = webhook.headers, .access_token = webhook.access_token};
-  peer.on_dropped_header = [&log = process.log, warned = std::make_shared<std::atomic<bool>>()](std::string_view action, std::string_view name) {
-    if (!warned->exchange(true))
-      log.warning("a webhook does not get a header that is reserved, or has characters that HTTP forbids: rename or encode it with a step",
-                  {{"action", action}, {"header", name}});
+  peer.on_dropped_header = [diagnostics = webhook.diagnostics](std::string_view label, std::string_view name) {
+    diagnostics.report({.code = "header-dropped"_code,
+                        .problem = "a webhook does not get a header that is reserved, or has characters that HTTP "
+                                   "forbids: " + std::string(name),
+                        .remedy = "rename or encode it with a step",
+                        .action = std::string(label.substr(0, label.find('@')))});
   };
   if (!webhook.secret_file.empty()) {
     FLEXI_TRY(peer.secrets, Secrets::open(webhook.secret_file, Secrets::Form::standard));

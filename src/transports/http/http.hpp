@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/transport.hpp"
 #include "drivers/wire/ingress.hpp"
 #include "runtime/net/tls.hpp"
@@ -61,6 +62,7 @@ struct WebhookOptions {
   std::string method = "POST";
   std::vector<std::pair<std::string, std::string>> headers{};  ///< as check_webhook_header() allows
   std::function<std::string()> access_token{};                 ///< sent as a bearer token; any thread
+  core::Diagnostics diagnostics{};
 };
 
 /// A client of a destination's URL: each request is `POST <path>` with the message itself, its bytes, type and headers, signed by Standard Webhooks.

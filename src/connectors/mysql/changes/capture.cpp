@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
 
 namespace flexi::connectors::mysql::changes {
@@ -36,7 +37,8 @@ Result<void> Capture::choose_tables() {
   for (auto& [name, table] : position.tables) {
     if (table.state == State::waiting || (selection.contains("", name) && !choice.refusals.contains(name))) continue;
     table.state = State::waiting;
-    writer.warn_once(name + " is no longer read; destinations keep the rows that they have");
+    intake.diagnostics().report("table-no-longer-read"_code,
+                                name + " is no longer read; destinations keep the rows that they have");
   }
   if (options.snapshot) return core::ok();
   begin_at(in_choice);
@@ -83,7 +85,7 @@ void Capture::mark_missing(const binlog::TableName& name, const binlog::Gtid& tr
   }
   const auto subject = named ? *named : "every table";
   if (is_affected && options.snapshot)
-    intake.report_notice("warning: " + subject + " needs a new snapshot, because " + reason);
+    intake.diagnostics().report("snapshot-repeated"_code, subject + " needs a new snapshot, because " + reason);
   else if (is_affected) intake.report_lost(0, subject + " may lack changes, because " + reason);
   mark_dependents(name, transaction);
 }
@@ -91,8 +93,10 @@ void Capture::mark_missing(const binlog::TableName& name, const binlog::Gtid& tr
 void Capture::mark_cascade(const std::string& table, const binlog::Gtid& transaction) {
   const auto found = position.tables.find(table);
   if (options.cascades == "ignore" || found == position.tables.end() || !found->second.takes(transaction)) return;
-  writer.warn_once("a foreign key's action may have changed rows of " + table + ", which the binary log omits" +
-                   (options.snapshot ? "; each time, a new snapshot follows" : ""));
+  intake.diagnostics().report("cascade-not-logged"_code,
+                              "a foreign key's action may have changed rows of " + table +
+                                  ", which the binary log omits" +
+                                  (options.snapshot ? "; each time, a new snapshot follows" : ""));
   // Without a key, later changes would not find their rows.
   if (options.snapshot) found->second.state = found->second.definition().key.empty() ? State::waiting : State::outdated;
 }

@@ -19,13 +19,9 @@ void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::s
       out += std::exchange(separator, ',');
       out.append(layout.quoted_names[i]).push_back(':');
       if (append_json_value(out, layout.columns[i], row[i])) continue;
-      warn_once(invalid_text_warning(layout.table_name, layout.columns[i]));
+      intake_.diagnostics().report(invalid_text(layout.table_name, layout.columns[i]));
     }
   out += separator == '{' ? "null" : "}";
-}
-
-void EventWriter::warn_once(const std::string& text) {
-  if (warnings_.insert(text).second) intake_.report_notice("warning: " + text);
 }
 
 RowLayout::RowLayout(const std::string& database, const Table& table)

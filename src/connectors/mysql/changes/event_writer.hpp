@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -42,7 +41,6 @@ class EventWriter {
   bool add(const RowLayout& layout, const RowEvent& event);
   /// Adds nothing unless the intake needs it. @param table of the position; empty for `settled`
   void add_control_event(tables::ControlEvent::Kind kind, const std::string& table);
-  void warn_once(const std::string& text);
 
  private:
   bool add_record(const core::Record& record, std::string_view definition = {});
@@ -53,7 +51,6 @@ class EventWriter {
   core::Intake& intake_;
   Position& position_;
   std::string partition_, stamp_, value_, key_, dedup_key_;
-  std::set<std::string> warnings_;
 };
 
 }  // namespace flexi::connectors::mysql::changes

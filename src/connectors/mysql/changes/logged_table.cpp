@@ -96,7 +96,7 @@ Result<std::span<const Cell>> LoggedTable::convert(Capture& capture, const binlo
       const auto question_marks = std::ranges::count(text, '?');
       FLEXI_TRY(capture.charsets.to_utf8(*charset, text));
       if (std::ranges::count(text, '?') > question_marks)
-        capture.writer.warn_once(lossy_text_warning(layout_.table_name, logged.name));
+        capture.intake.diagnostics().report(lossy_text(layout_.table_name, logged.name));
     } else if (const auto& column = layout_.columns[i]; column.family == Family::text && logged.padded_size > 0 &&
                                                         logged.collation == binlog::kBinaryCollation) {
       text = column.data_type == "uuid" ? binlog::uuid_text(text) : address_text(text);

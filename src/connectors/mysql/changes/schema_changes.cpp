@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/mysql/changes/migration.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mysql::changes {
 
@@ -23,9 +24,13 @@ Result<void> migrate_table(Capture& capture, const std::string& name, const Stat
     capture.writer.add_control_event(tables::ControlEvent::Kind::alter, name);
     return core::ok();
   }
-  if (!current) capture.writer.warn_once(name + " was dropped or renamed; destinations keep the rows that they have");
+  if (!current)
+    capture.intake.diagnostics().report("table-no-longer-read"_code,
+                                        name + " was dropped or renamed; destinations keep the rows that they have");
   else if (capture.options.snapshot) capture.intake.report_notice(name + " needs a new snapshot after its migration");
-  else capture.intake.report_notice("warning: a migration may have changed rows of " + name + " without events");
+  else
+    capture.intake.diagnostics().report("migration-without-events"_code,
+                                        "a migration may have changed rows of " + name + " without events");
   if (!capture.options.snapshot) return capture.adopt(name);
   own.state = Capture::State::waiting;
   return core::ok();

@@ -72,7 +72,7 @@ Result<void> copy_table(Capture& capture, Connection& connection, const Table& t
   const auto add_row = [&](std::span<const Cell> row) {
     ++copied_rows;
     if (row.size() > table.columns.size() && row.back())
-      capture.writer.warn_once(lossy_text_warning(table.name, row.back().value_or("")));
+      capture.intake.diagnostics().report(lossy_text(table.name, row.back().value_or("")));
     if (capture.writer.add(layout, {.after = row})) return true;
     own.last_key.clear();
     if (is_ordered)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "connectors/mysql/changes/schema_changes.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/text/search_terms.hpp"
 
 namespace flexi::connectors::mysql::changes {
@@ -121,9 +122,11 @@ void TransactionReader::note_statement_write(const Event& event, const std::stri
       })) {
     // Hosted servers log their heartbeats there.
     if (default_database != "mysql" && normal_text.find(" mysql.") == std::string::npos)
-      capture_.writer.warn_once("a session in another database logged a statement instead of its rows (see its "
-                                "binlog_format). If it wrote to " +
-                                server.database() + " through a trigger, view or function, those changes are missing");
+      capture_.intake.diagnostics()
+          .report("statement-logged"_code,
+                  "a session in another database logged a statement instead of its rows (see its "
+                  "binlog_format). If it wrote to " +
+                      server.database() + " through a trigger, view or function, those changes are missing");
     return;
   }
   writes_.tables.emplace();

@@ -10,9 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/murmur.hpp"
-#include "tables/cursor_warnings.hpp"
+#include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -196,16 +197,16 @@ class IntegerCursorReader {
     FLEXI_TRY(const bool is_emptied, hash == 0 && is_rebuilt ? has_no_earlier_row() : false);
     if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
-      warnings_.forget();
-      intake_.report_notice("warning: " + scanner_.name() +
-                            ": the table was truncated, replaced or restored, so all its rows are read");
+      refills_.forget();
+      intake_.diagnostics().report("table-read-again"_code,
+                                   "the table was truncated, replaced or restored, so all its rows are read");
     } else if (hash != 0 && has_changed) {
-      warnings_.row_changed(position_.last, hash);
+      refills_.row_changed(position_.last, hash);
     } else if (hash != 0 && is_rebuilt) {
-      warnings_.table_rebuilt(position_.last, storage);
+      refills_.table_rebuilt(position_.last, storage);
     } else if (has_changed && is_rebuilt) {
-      warnings_.row_gone(position_.last);
-    } else if (hash == 0 && !warnings_.has_reported_gone(position_.last)) {
+      refills_.row_gone(position_.last);
+    } else if (hash == 0 && !refills_.has_reported_gone(position_.last)) {
       return check_highest_number();
     }
     return core::ok();
@@ -223,7 +224,7 @@ class IntegerCursorReader {
     const auto last = std::to_string(position_.last);
     FLEXI_TRY(const auto is_lower,
               scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
-    if (is_lower.at(0)[0] == "1") warnings_.row_gone(position_.last);
+    if (is_lower.at(0)[0] == "1") refills_.row_gone(position_.last);
     return core::ok();
   }
 
@@ -234,7 +235,7 @@ class IntegerCursorReader {
   NumberPosition position_;
   std::optional<Clock::time_point> checked_at_;
   std::size_t unpushed_bytes_ = 0;
-  tables::CursorWarnings warnings_{intake_, scanner_.name()};
+  tables::RefillDetector refills_{intake_.diagnostics()};
 };
 
 }  // namespace

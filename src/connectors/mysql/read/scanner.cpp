@@ -166,13 +166,10 @@ void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {
 bool Scanner::add_row(core::Intake& intake, std::string_view partition, std::uint64_t sequence) {
   const auto dedup_key = intake.needs_dedup_keys() ? std::string(partition) + " " + std::to_string(sequence) : "";
   core::Origin origin{.partition = partition, .sequence = sequence, .dedup_key = dedup_key};
-  if (lossy_column_ && invalid_columns_.emplace(*lossy_column_).second)
-    intake.report_notice("warning: " + lossy_text_warning(name(), *lossy_column_));
+  if (lossy_column_) intake.diagnostics().report(lossy_text(name(), *lossy_column_));
   if (payload_) return add_payload(intake, origin);
   json_.clear();
-  for (const auto* column : format_.append(json_, row_))
-    if (invalid_columns_.insert(column->name).second)
-      intake.report_notice("warning: " + invalid_text_warning(name(), *column));
+  for (const auto* column : format_.append(json_, row_)) intake.diagnostics().report(invalid_text(name(), *column));
   origin.schema = schema_of_row();
   return intake.add({.value = json_}, origin);
 }

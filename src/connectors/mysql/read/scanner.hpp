@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <memory>
-#include <set>
 #include <span>
 #include <string>
 
@@ -72,7 +71,6 @@ class Scanner final : public tables::RowScan {
   Table table_;
   const Column* payload_ = nullptr;
   RowJson format_{{}};
-  std::set<std::string> invalid_columns_;  ///< that have been reported
   std::span<const Cell> row_;
   std::string query_lossy_column_;                ///< select_lossy_column() of the query
   Cell lossy_column_;                             ///< of `row_`

@@ -4,6 +4,7 @@
 #include "connectors/mysql/mysql.hpp"
 #include "connectors/mysql/read/integer_cursor.hpp"
 #include "connectors/mysql/read/time_cursor.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -61,9 +62,8 @@ class TableSource final : public core::Source {
                                                : follow_time_cursor(scanner, cursor->name, intake);
     }
     if (options_.cursor.empty() && options_.query.empty())
-      intake.report_notice(
-          "warning: " + scanner.name() +
-          " has no integer column id, so it is read once. Add ?cursor=COLUMN to follow it, or ?cursor=none");
+      intake.diagnostics().report("table-read-once"_code, "it has no integer column id, so it is read once",
+                                  "Add ?cursor=COLUMN to follow it, or ?cursor=none");
     return tables::read_all(scanner, intake, scanner.name(), [&scanner] {
       return tables::SingleRead{.order = scanner.key_order(),
                                 .identity = scanner.order_identity(),

@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "core/diagnostics.hpp"
+
 namespace flexi::connectors::mysql {
 
 using core::Result;
@@ -42,8 +44,6 @@ class TimeCursorReader {
   static constexpr std::size_t kMaxIdleRowsAhead = 100;
   static constexpr std::chrono::seconds kWaitWorthReporting{10}, kTransactionCheckInterval{1};
 
-  void warn(const std::string& text) { intake_.report_notice("warning: " + scanner_.name() + ": " + text); }
-
   /// innodb_trx is a cache that is refreshed only after 100 ms without a reader, so it counts only if it shows this
   /// very statement.
   Result<void> find_oldest_transaction() {
@@ -52,9 +52,11 @@ class TimeCursorReader {
     next_check_ = Clock::now() + kTransactionCheckInterval +
                   Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
     FLEXI_TRY(const auto now, scanner_.query("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF')"));
-    if (now.at(0)[1] == "1" && !std::exchange(has_warned_of_replica_, true))
-      warn("the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time: read "
-           "the primary, or use ?changes=");
+    if (now.at(0)[1] == "1")
+      intake_.diagnostics()
+          .report("cursor-misses-late-rows"_code,
+                  "the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time",
+                  "read the primary, or use ?changes=");
     FLEXI_TRY(scanner_.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
     FLEXI_TRY(scanner_.query("START TRANSACTION WITH CONSISTENT SNAPSHOT"));
     const auto age =
@@ -65,7 +67,9 @@ class TimeCursorReader {
                        "connection_id() OR trx_rows_modified > 0 OR (trx_query IS NOT NULL AND NOT trx_is_read_only)");
     if (!age && age.error().kind != core::ErrorKind::permission_denied) return age.error();
     if (!age && oldest_seconds_ == 0)
-      warn("without the PROCESS privilege, a row is missed if it commits more than `lag` after its time");
+      intake_.diagnostics()
+          .report("cursor-misses-late-rows"_code,
+                  "without the PROCESS privilege, a row is missed if it commits more than `lag` after its time");
     if (const auto seconds = age ? age.value().at(0)[0] : "0"; !seconds.empty())
       oldest_seconds_ =
           std::strtoll(now.at(0)[0].c_str(), nullptr, 10) - std::strtoll(seconds.c_str(), nullptr, 10) - 1;
@@ -84,7 +88,8 @@ class TimeCursorReader {
     if (const auto identity = scanner_.order_identity();
         std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
       position_.last.resize(1);
-      warn("its columns have changed, so the rows of " + position_.last.front() + " are read again");
+      intake_.diagnostics().report("rows-read-again"_code, "its columns have changed, so the rows of " +
+                                                               position_.last.front() + " are read again");
     }
     return order;
   }
@@ -118,8 +123,11 @@ class TimeCursorReader {
     }
     const bool is_late = Clock::now() - caught_up_at_ > scanner_.options().lag + kWaitWorthReporting;
     if (!std::exchange(was_late_, is_late) && is_late)
-      warn("more than 2,000 rows are too recent to be final, and wait until their time has passed and older "
-           "transactions have ended (see information_schema.innodb_trx)");
+      intake_.diagnostics()
+          .report("cursor-waits"_code,
+                  "more than 2,000 rows are too recent to be final, and wait until their time has passed and older "
+                  "transactions have ended",
+                  "see information_schema.innodb_trx");
   }
 
   Scanner& scanner_;
@@ -129,7 +137,7 @@ class TimeCursorReader {
   tables::ScanPosition position_;
   std::int64_t oldest_seconds_ = 0;  ///< Unix time, by the server's clock
   Clock::time_point next_check_, caught_up_at_ = Clock::now();
-  bool was_late_ = false, has_warned_of_replica_ = false;
+  bool was_late_ = false;
 };
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include "connectors/mysql/options.hpp"
 #include "connectors/mysql/write/session.hpp"
 #include "core/destination.hpp"
-#include "drivers/changes/change_warnings.hpp"
+#include "drivers/changes/divergence_detector.hpp"
 #include "tables/control_event.hpp"
 
 namespace flexi::connectors::mysql {
@@ -36,7 +36,7 @@ std::unique_ptr<Applier> make_row_applier(WriteSession& session, const WriteOpti
                                           const core::Delivery& delivery);
 std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options,
                                              const core::Delivery& delivery,
-                                             drivers::changes::ChangeWarnings& warnings);
+                                             drivers::changes::DivergenceDetector& divergence);
 
 /// Creates or widens the table, and updates its description. @param id the column for ids in a new table; empty: none
 /// @return as Applier::prepare()
@@ -45,6 +45,6 @@ core::Result<std::size_t> fit_table_to_rows(WriteSession& session, const WriteOp
 /// Applies a `snapshot` or `alter` event to a mirror's table.
 core::Result<void> fit_table_to_source(WriteSession& session, const WriteOptions& options, const std::string& name,
                                        const tables::ControlEvent& event, std::string_view action,
-                                       const drivers::changes::ChangeWarnings& warnings);
+                                       const drivers::changes::DivergenceDetector& divergence);
 
 }  // namespace flexi::connectors::mysql

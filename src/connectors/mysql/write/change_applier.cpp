@@ -31,8 +31,8 @@ namespace {
 class ChangeApplier final : public Applier {
  public:
   ChangeApplier(WriteSession& session, const WriteOptions& options, const core::Delivery& delivery,
-                drivers::changes::ChangeWarnings& warnings)
-      : session_(session), options_(options), delivery_(delivery), warnings_(warnings),
+                drivers::changes::DivergenceDetector& divergence)
+      : session_(session), options_(options), delivery_(delivery), divergence_(divergence),
         converter_{.may_round = options.round, .has_binary_json = !session.connection().is_mariadb()},
         parser_(options.events) {}
 
@@ -44,7 +44,7 @@ class ChangeApplier final : public Applier {
 
   Result<std::size_t> prepare(std::span<const core::Outgoing> records) override {
     mirrors_.clear();
-    warnings_.samples().begin(!delivery_.writer.empty() && options_.triggers != "all" && options_.clear.own != "no");
+    divergence_.samples().begin(!delivery_.writer.empty() && options_.triggers != "all" && options_.clear.own != "no");
     return records.size();
   }
 
@@ -91,8 +91,8 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(const auto event, tables::ControlEvent::of(outgoing));
     if (event.kind == tables::ControlEvent::Kind::settled) return Outcome::queued;
     FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
-    warnings_.samples().forget(table_name_);
-    FLEXI_TRY(fit_table_to_source(session_, options_, table_name_, event, delivery_.action, warnings_));
+    divergence_.samples().forget(table_name_);
+    FLEXI_TRY(fit_table_to_source(session_, options_, table_name_, event, delivery_.action, divergence_));
     return Outcome::committed;
   }
 
@@ -138,19 +138,19 @@ class ChangeApplier final : public Applier {
   }
 
   Result<void> check_samples(const Mirror& mirror, const auto& change, const core::Outgoing& outgoing) {
-    if (!warnings_.samples().note(table_name_, change, outgoing)) return core::ok();
+    if (!divergence_.samples().note(table_name_, change, outgoing)) return core::ok();
     FLEXI_TRY(session_.finish_write());
-    return warnings_.samples().check(table_name_, sample_reader(session_, mirror.table));
+    return divergence_.samples().check(table_name_, sample_reader(session_, mirror.table));
   }
 
   Result<void> take_samples() {
-    for (const auto* outgoing : warnings_.samples().last_changes()) {
+    for (const auto* outgoing : divergence_.samples().last_changes()) {
       FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing->record));
       FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event()));
       FLEXI_TRY(parsed.keyless ? core::ok() : convert(*parsed.event, *mirror));
       auto query = parsed.keyless ? drivers::changes::RowSamples::count_query(quoted_name(table_name_))
                                   : mirror->writer.sample_query(row_);
-      FLEXI_TRY(warnings_.samples().take(table_name_, sample_reader(session_, mirror->table), std::move(query)));
+      FLEXI_TRY(divergence_.samples().take(table_name_, sample_reader(session_, mirror->table), std::move(query)));
     }
     return core::ok();
   }
@@ -167,14 +167,14 @@ class ChangeApplier final : public Applier {
       FLEXI_TRY(mirror.writer.flush());
       return session_.has_rows(table_name_);
     };
-    FLEXI_TRY(const auto next, warnings_.check_source(table_name_, stored, mark, has_rows));
+    FLEXI_TRY(const auto next, divergence_.check_source(table_name_, stored, mark, has_rows));
     return next ? save_cursor(session_, name, {.last_offset = next->source, .accepted_until = next->snapshot})
                 : core::ok();
   }
 
   Result<Outcome> truncate(Mirror& mirror) {
     if (options_.clear.never_clears()) return Outcome::queued;
-    warnings_.samples().forget(table_name_);
+    divergence_.samples().forget(table_name_);
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, session_.has_rows(table_name_));
       FLEXI_TRY(tables::claim_table("it", tables::owner_name(delivery_.action, mirror.entry.definition), !is_filled,
@@ -230,7 +230,7 @@ class ChangeApplier final : public Applier {
     const auto& source = mirror.entry.definition;
     converter_.schema = &source;
     row_.clear();
-    warnings_.note(event);
+    divergence_.note(event);
     for (const auto& field : event.key) {
       const auto* column = table.find_similar(field.name);
       if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
@@ -238,7 +238,7 @@ class ChangeApplier final : public Applier {
       if (event.is_document && !source.document.empty()) {
         row_.add(*column, literal(tables::document_key(field)));
       } else {
-        if (event.is_document && event.key.size() == 1) warnings_.note_id(table_name_, field);
+        if (event.is_document && event.key.size() == 1) divergence_.note_id(table_name_, field);
         FLEXI_TRY(add_field(event, field, *column));
       }
     }
@@ -289,7 +289,7 @@ class ChangeApplier final : public Applier {
   WriteSession& session_;
   const WriteOptions& options_;
   const core::Delivery delivery_;
-  drivers::changes::ChangeWarnings& warnings_;
+  drivers::changes::DivergenceDetector& divergence_;
   Converter converter_;
   drivers::changes::ChangeParser parser_;
   drivers::changes::ForeignValues foreign_values_;
@@ -303,8 +303,8 @@ class ChangeApplier final : public Applier {
 
 std::unique_ptr<Applier> make_change_applier(WriteSession& session, const WriteOptions& options,
                                              const core::Delivery& delivery,
-                                             drivers::changes::ChangeWarnings& warnings) {
-  return std::make_unique<ChangeApplier>(session, options, delivery, warnings);
+                                             drivers::changes::DivergenceDetector& divergence) {
+  return std::make_unique<ChangeApplier>(session, options, delivery, divergence);
 }
 
 }  // namespace flexi::connectors::mysql

@@ -9,8 +9,8 @@
 #include "connectors/mysql/mysql.hpp"
 #include "connectors/mysql/write/applier.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
+#include "core/diagnostics.hpp"
 #include "drivers/endpoint/connection_pool.hpp"
-#include "drivers/endpoint/destination_warnings.hpp"
 #include "tables/mirror_checkpoint.hpp"
 
 namespace flexi::connectors::mysql {
@@ -24,7 +24,7 @@ std::string pool_key_of(const drivers::mysql::Login& login) {
                                   login.sslcert, login.sslkey});
 }
 
-class TableDestination final : public core::Destination, public drivers::DestinationWarnings {
+class TableDestination final : public core::Destination {
  public:
   explicit TableDestination(WriteOptions options)
       : options_(std::move(options)),
@@ -34,11 +34,11 @@ class TableDestination final : public core::Destination, public drivers::Destina
   std::size_t max_batch_records() const override { return 65'536; }  // each delivery begins with about ten queries
   std::uint64_t skipped_records() const override { return skipped_records_; }
   void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_.str(change_warnings_.samples().str()); }
+  std::string checkpoint() const override { return applied_.str(divergence_.samples().str()); }
 
   Result<void> resume(std::string_view checkpoint) override {
     applied_ = tables::MirrorCheckpoint::parse(checkpoint);
-    change_warnings_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
+    divergence_.samples().resume(tables::MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
@@ -66,15 +66,15 @@ class TableDestination final : public core::Destination, public drivers::Destina
   bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
 
   std::unique_ptr<Applier> make_applier(WriteSession& session, const core::Delivery& delivery) {
-    return options_.is_mirror() ? make_change_applier(session, options_, delivery, change_warnings_)
+    return options_.is_mirror() ? make_change_applier(session, options_, delivery, divergence_)
                                 : make_row_applier(session, options_, delivery);
   }
 
   Result<void> check_durability(WriteSession& session) {
     FLEXI_TRY(const auto setting, session.query("SELECT @@innodb_flush_log_at_trx_commit IN (0, 2)"));
     if (setting.at(0)[0] == "1")
-      warn_once(address().login.host + ": a crash of this MySQL server can lose delivered rows. To prevent that: SET "
-                                       "GLOBAL innodb_flush_log_at_trx_commit = 1");
+      diagnostics().report("server-not-durable"_code, "a crash of this MySQL server can lose delivered rows",
+                           "To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
     return core::ok();
   }
 
@@ -86,8 +86,9 @@ class TableDestination final : public core::Destination, public drivers::Destina
       return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON ");
     };
     if (std::ranges::none_of(grants, shows_triggers))
-      warn_once(address().name + ": the user cannot see triggers, which could repeat effects that arrive as changes. "
-                                 "Grant it TRIGGER, or add ?triggers=all");
+      diagnostics().report("triggers-hidden"_code,
+                           "the user cannot see triggers, which could repeat effects that arrive as changes",
+                           "Grant it TRIGGER, or add ?triggers=all");
     return core::ok();
   }
 
@@ -112,7 +113,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
       return core::unavailable(tables::MirrorCheckpoint::lost_changes_message("its database was restored or replaced",
                                                                               applied_.replace_statement()));
     auto records = delivery.records;
-    if (!records.empty() && cursor_.covers(records.front())) change_warnings_.samples().clear();
+    if (!records.empty() && cursor_.covers(records.front())) divergence_.samples().clear();
     for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1))
       records.front().stored = true;
     FLEXI_TRY(store(session, *applier, records));
@@ -181,7 +182,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
     for (const auto& outgoing : records) cursor_.pass(outgoing);
     FLEXI_TRY(writer_.empty() ? core::ok() : save_cursor(session, writer_, cursor_));
     FLEXI_TRY(session.execute("COMMIT"));
-    change_warnings_.samples().commit();
+    divergence_.samples().commit();
     for (auto& outgoing : records) outgoing.stored = true;
     skipped_records_ += session.take_skipped_rows();
     applied_.offset = cursor_.last_offset;
@@ -191,9 +192,7 @@ class TableDestination final : public core::Destination, public drivers::Destina
 
   const WriteOptions options_;
   drivers::ConnectionPool<Connection> pool_;
-  drivers::changes::ChangeWarnings change_warnings_{[this](const std::string& warning) {
-    warn_once(address().name + ": " + warning);
-  }};
+  drivers::changes::DivergenceDetector divergence_{diagnostics()};
   bool is_server_checked_ = false;
   std::optional<std::int64_t> fence_;
   std::string writer_;

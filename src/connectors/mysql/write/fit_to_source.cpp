@@ -22,7 +22,7 @@ class MirrorMigration {
       : session_(session), options_(options), source_(source) {}
 
   Result<void> run(const std::string& name, bool is_snapshot, std::string_view action,
-                   const drivers::changes::ChangeWarnings& warnings) {
+                   const drivers::changes::DivergenceDetector& divergence) {
     FLEXI_TRY(lock_definition(session_, name));
     FLEXI_TRY(table_, session_.describe(name));
     const bool exists = !table_.columns.empty();
@@ -40,10 +40,10 @@ class MirrorMigration {
     FLEXI_TRY(list.empty() ? core::ok() : session_.run_ddl(table_statement(table_, list)));
     for (const auto& column : entry_.definition.columns)
       if (is_same_source && column.number != -1 && !source_.find(column.name) && table_.find(column.name))
-        warnings.note_dropped_column(name, column.name);
+        divergence.note_dropped_column(name, column.name);
     for (const auto& column : source_.columns)
       if (!column.generated.empty() && !table_.find_similar(column.name))
-        warnings.note_omitted_column(name, column.name);
+        divergence.note_omitted_column(name, column.name);
     if (leads) {
       // So that dropped ones are also remembered for a source without numbers.
       for (auto& column : entry_.definition.columns) column.number = -1;
@@ -139,9 +139,9 @@ class MirrorMigration {
 
 Result<void> fit_table_to_source(WriteSession& session, const WriteOptions& options, const std::string& name,
                                  const tables::ControlEvent& event, std::string_view action,
-                                 const drivers::changes::ChangeWarnings& warnings) {
+                                 const drivers::changes::DivergenceDetector& divergence) {
   return MirrorMigration(session, options, event.definition)
-      .run(name, event.kind == tables::ControlEvent::Kind::snapshot, action, warnings);
+      .run(name, event.kind == tables::ControlEvent::Kind::snapshot, action, divergence);
 }
 
 }  // namespace flexi::connectors::mysql

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/changes/capture.hpp"
 
+#include "core/diagnostics.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -73,8 +75,8 @@ void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& publi
     if (oid == 0 || (table != tables.end() && table->oid == oid && published.contains(oid))) continue;
     oid = 0;
     if (table == tables.end())
-      capture.intake.report_notice("warning: " + name +
-                                   " is no longer read; destinations keep the rows that they have");
+      capture.intake.diagnostics().report("table-no-longer-read"_code,
+                                          name + " is no longer read; destinations keep the rows that they have");
     else if (capture.intake.needs_control_events() && capture.takes_snapshots)
       capture.intake.report_notice(name + " was replaced, or had left the publication");
     else

@@ -10,6 +10,7 @@
 #include "connectors/postgres/changes/replication_connection.hpp"
 #include "connectors/postgres/changes/table_state.hpp"
 #include "core/destination.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/mirror_reader.hpp"
@@ -152,17 +153,20 @@ class ChangeSource final : public core::Source {
     FLEXI_TRY(const auto published, catalog.published_tables(publication));
     FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication,
                                     published));
-    FLEXI_TRY(const auto warning, publication_warning(catalog, publication, tables));
-    return warning.empty() ? warning : "but " + warning;
+    FLEXI_TRY(check_generated_columns(catalog, publication, tables, diagnostics()));
+    return std::string();
   }
 
-  static Result<std::string> publication_warning(Catalog& catalog, const std::string& publication,
-                                                 const std::vector<CapturedTable>& tables) {
+  static Result<void> check_generated_columns(Catalog& catalog, const std::string& publication,
+                                              const std::vector<CapturedTable>& tables,
+                                              const core::Diagnostics& diagnostics) {
     FLEXI_TRY(const auto sql, generated_columns_statement(catalog, publication, tables));
-    return sql.empty() ? sql
-                       : "the publication omits generated columns of a replica identity, so the application's UPDATEs "
-                         "and DELETEs fail. To fix it: " +
-                             sql;
+    if (!sql.empty())
+      diagnostics.report("publication-blocks-writes"_code,
+                         "the publication omits generated columns of a replica identity, so the application's UPDATEs "
+                         "and DELETEs fail",
+                         "To fix it: " + sql);
+    return core::ok();
   }
 
   Result<void> peek(core::Intake& intake) {
@@ -291,8 +295,8 @@ class ChangeSource final : public core::Source {
     if (!published && position.lsn != 0)
       return changes_missed("the publication " + capture.publication + " no longer exists");
     FLEXI_TRY(const auto sql, publication_statement(capture.catalog, capture.tables, capture.publication, published));
-    FLEXI_TRY(const auto warning, publication_warning(capture.catalog, capture.publication, capture.tables));
-    if (!warning.empty()) capture.intake.report_notice("warning: " + warning);
+    FLEXI_TRY(check_generated_columns(capture.catalog, capture.publication, capture.tables,
+                                      capture.intake.diagnostics()));
     mark_outdated_tables(capture, published.value_or(std::set<std::uint32_t>()));
     // Once the publication is altered, nothing else tells that a table had left it.
     if (position.lsn != 0 && !(capture.intake.push(position.str()) && capture.intake.flush(std::chrono::seconds(30))))

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "connectors/postgres/changes/debezium_table.hpp"
+#include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
@@ -93,12 +94,13 @@ bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
 }
 
 void EventWriter::check_json_spacing(const RowLayout& layout, const Tuple& row) {
-  for (std::size_t i = 0; i < layout.fields.size() && !has_warned_of_spacing_; ++i) {
-    has_warned_of_spacing_ = layout.fields[i].type.kind == ValueType::Kind::json &&
-                             runtime::trimmed(row[i].text).size() != row[i].text.size();
-    if (has_warned_of_spacing_)
-      intake_.report_notice("warning: the column " + layout.fields[i].quoted_name +
-                            " has white space around a JSON value, which the mirror does not keep");
+  for (std::size_t i = 0; i < layout.fields.size() && !has_found_spacing_; ++i) {
+    has_found_spacing_ = layout.fields[i].type.kind == ValueType::Kind::json &&
+                         runtime::trimmed(row[i].text).size() != row[i].text.size();
+    if (has_found_spacing_)
+      intake_.diagnostics().report("json-spacing-lost"_code,
+                                   "the column " + layout.fields[i].quoted_name +
+                                       " has white space around a JSON value, which the mirror does not keep");
   }
 }
 

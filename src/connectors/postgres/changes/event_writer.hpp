@@ -64,7 +64,7 @@ class EventWriter {
   core::Intake& intake_;
   ChangePosition& position_;
   const std::string partition_;
-  bool has_warned_of_spacing_ = false;
+  bool has_found_spacing_ = false;
   std::string value_, key_, dedup_key_;
   RowEvent stamped_;
   std::string stamp_;  ///< the members of "source" that the snapshot or transaction of `stamped_` determines

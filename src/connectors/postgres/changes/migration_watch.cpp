@@ -5,6 +5,7 @@
 
 #include "connectors/postgres/changes/sequences.hpp"
 #include "connectors/postgres/definition.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -70,9 +71,9 @@ Result<tables::Schema> read_published_definition(Capture& capture, const Capture
 void MigrationWatch::report_silent_change(const CapturedTable& table, std::string_view cause) {
   const auto subject = table.display_name() + ": " + std::string(cause);
   if (!capture_.intake.needs_control_events() || !capture_.takes_snapshots)
-    return capture_.intake
-        .report_notice("warning: " + subject +
-                       ". That sends no events for existing rows, so compare any mirror with `flexiconnect verify`");
+    return capture_.intake.diagnostics().report("migration-without-events"_code,
+                                                subject + ". That sends no events for existing rows",
+                                                "compare any mirror with `flexiconnect verify`");
   if (std::exchange(capture_.position.tables[table.quoted()], 0) != 0)
     capture_.intake.report_notice(subject + ", so a new snapshot follows");
   must_restart_ = true;

@@ -3,6 +3,7 @@
 
 #include "connectors/postgres/changes/capture.hpp"
 #include "connectors/postgres/changes/migration_watch.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -111,9 +112,10 @@ class TableSnapshot {
     if (is_first) return;
     // Destinations still have earlier rows under this name.
     if (!capture_.intake.needs_control_events())
-      capture_.intake
-          .report_notice("warning: the snapshot of " + name +
-                         " replaces an earlier one; mirrors first empty that table, including rows from other sources");
+      capture_.intake.diagnostics()
+          .report("snapshot-repeated"_code,
+                  "the snapshot of " + name +
+                      " replaces an earlier one; mirrors first empty that table, including rows from other sources");
     writer_.add(layout_, {.op = 't', .lsn = event_.lsn, .time = event_.time});
     capture_.intake.push_in_snapshot(position_.str(), core::Resumable::no);
   }

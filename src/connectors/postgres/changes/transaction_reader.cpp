@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
 
 namespace flexi::connectors::postgres {
@@ -116,8 +117,9 @@ Result<void> TransactionReader::resolve(Relation& relation) {
   FLEXI_TRY(const auto key, resolve_key(relation));
   FLEXI_TRY(relation.layout, RowLayout::of(capture_.catalog, capture_.database, table, columns, key, capture_.events));
   if (!feeds_mirror && !has_known_columns(columns))
-    capture_.intake.report_notice("warning: the columns of " + table.quoted() +
-                                  " have changed; ALTER TABLE sends no events for the rows that it has");
+    capture_.intake.diagnostics().report("migration-without-events"_code,
+                                         "the columns of " + table.quoted() +
+                                             " have changed; ALTER TABLE sends no events for the rows that it has");
   table.columns = std::move(columns);
   relation.is_resolved = true;
   if (!feeds_mirror || must_restart()) return core::ok();
@@ -159,9 +161,10 @@ Result<std::vector<std::string>> TransactionReader::resolve_key(const Relation& 
     capture_.position.tables[name] = 0;
     must_restart_ = true;
   } else {
-    capture_.intake
-        .report_notice("warning: the key of " + name +
-                       " has changed; its unread changes get the new key, even those from before it was unique");
+    capture_.intake.diagnostics()
+        .report("key-changed"_code,
+                "the key of " + name +
+                    " has changed; its unread changes get the new key, even those from before it was unique");
   }
   return key;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "connectors/postgres/definition.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -28,7 +29,7 @@ class DdlSession {
   /// None: there is no such table.
   core::Result<std::optional<tables::Schema>> describe(const std::string& table);
 
-  std::vector<std::string> warnings;
+  std::vector<core::Diagnostic> findings;  ///< reported once the transaction has committed
 
  private:
   pg::BlockingConnection& connection_;

@@ -5,6 +5,7 @@
 
 #include "connectors/postgres/column_types.hpp"
 #include "connectors/postgres/migrations/detach_partition.hpp"
+#include "core/diagnostics.hpp"
 #include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::postgres {
@@ -202,9 +203,10 @@ Result<void> Migrator::define(const ControlEvent& event) {
           " has rows, which a new snapshot without a key would duplicate. Changes wait until you run: TRUNCATE " +
           migration.scope());
     if (has_rows)
-      session_.warnings
-          .push_back(table.name +
-                     " is not cleared for its new snapshot, so it may keep rows that the source has deleted");
+      session_.findings
+          .push_back({"table-not-empty"_code,
+                      table.name +
+                          " is not cleared for its new snapshot, so it may keep rows that the source has deleted"});
   }
   FLEXI_TRY(actual ? migration.migrate(wanted, rows, context_.action) : core::ok());
   // An index is built faster after the rows are there. Only PostgreSQL's snapshots have each key once.
@@ -244,9 +246,10 @@ Result<void> Migrator::repair(const std::string& name, const std::string& sqlsta
            (!(names_one || kind.names_column) || is_named(object));
   }));
   if (has_dropped) {
-    session_.warnings.push_back(name +
-                                " lacks a constraint until the mirror has caught up, because it refused a change (" +
-                                refusal.detail + ")");
+    session_.findings
+        .push_back({"constraint-deferred"_code,
+                    name + " lacks a constraint until the mirror has caught up, because it refused a change (" +
+                        refusal.detail + ")"});
     return core::ok();
   }
   const auto remedy = refusal_remedy(table, *actual, sqlstate, refusal.detail);
@@ -276,8 +279,9 @@ Result<void> Migrator::create_missing(MirroredTable& table, const Schema& actual
       // It has come with a parent, or with another table of its domain.
       if (reason.empty() || reason.starts_with("PostgreSQL 42710")) continue;
       context_.refused_statements.insert(sql);
-      session_.warnings.push_back(table.name + " lacks part of its definition (" + reason +
-                                  "). To add it before a cut-over, run: " + sql);
+      session_.findings.push_back({"definition-incomplete"_code,
+                                   table.name + " lacks part of its definition (" + reason + ")",
+                                   "To add it before a cut-over, run: " + sql});
     }
     table.is_settled = false;
   }

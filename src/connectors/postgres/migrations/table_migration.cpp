@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/migrations/detach_partition.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -127,8 +128,8 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
   }
   for (const auto& column : earlier.columns) {
     if (wanted.find(column.name) || !actual_.find(column.name)) continue;
-    session_.warnings.push_back("the source no longer has the column " + quoted_name(column.name) + "; " + table_.name +
-                                " keeps it until you drop it");
+    session_.findings.push_back({"column-kept"_code, "the source no longer has the column " + quoted_name(column.name) +
+                                                         "; " + table_.name + " keeps it until you drop it"});
     FLEXI_TRY(column.generated.ends_with("STORED")
                   ? alter("ALTER " + quoted_name(column.name) + " DROP EXPRESSION IF EXISTS")
                   : core::ok());
@@ -187,8 +188,8 @@ Result<void> TableMigration::rename_column_aside(const std::string& name) {
   FLEXI_TRY(actual_.find(name)->generated.ends_with("STORED") ? alter("ALTER " + quoted_name(name) + " DROP EXPRESSION")
                                                               : core::ok());
   FLEXI_TRY(alter("RENAME " + quoted_name(name) + " TO " + aside));
-  session_.warnings.push_back("the source has another column " + quoted_name(name) + "; " + table_.name +
-                              " keeps the former one as " + aside);
+  session_.findings.push_back({"column-kept"_code, "the source has another column " + quoted_name(name) + "; " +
+                                                       table_.name + " keeps the former one as " + aside});
   return refresh();
 }
 
@@ -280,7 +281,8 @@ Result<void> TableMigration::rename_table_aside(const std::string& name) {
     FLEXI_TRY(rename_relation_aside(session_, schema, indexes.text(row, 0)));
   }
   FLEXI_TRY(const auto aside, rename_relation_aside(session_, schema, found.text(0, 0)));
-  session_.warnings.push_back("the source has another table " + name + "; the mirror keeps the former one as " + aside);
+  session_.findings.push_back({"table-kept"_code, "the source has another table " + name +
+                                                      "; the mirror keeps the former one as " + aside});
   return registry_.forget(schema + quoted_name(found.text(0, 0)));
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/changes/json_values.hpp"
+#include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -80,8 +81,8 @@ Result<void> create_prerequisite(DdlSession& session, const NativeObject& object
   if (kind == "extension") {
     FLEXI_TRY(const auto reason, session.attempt(definition));
     if (!reason.empty())
-      session.warnings.push_back("the mirror lacks an extension (" + reason +
-                                 "). To add it, have a superuser run: " + definition);
+      session.findings.push_back({"definition-incomplete"_code, "the mirror lacks an extension (" + reason + ")",
+                                  "To add it, have a superuser run: " + definition});
   } else if (kind == "sequence") {
     // A sequence's present value may be outside its new bounds until it is set.
     FLEXI_TRY(session.attempt("CREATE SEQUENCE IF NOT EXISTS " + name + " " + definition + "; ALTER SEQUENCE " + name +
@@ -134,9 +135,9 @@ Result<void> set_sequences(DdlSession& session, const std::string& registry, con
                            bool never_lowers) {
   for (const auto& [kind, name, definition] : settled.objects) {
     if (kind == "unreadable")
-      session.warnings.push_back("the sequence " + name +
-                                 " is not set, because the source's role may not read it. On the source, run: " +
-                                 definition);
+      session.findings.push_back({"sequence-behind"_code,
+                                  "the sequence " + name + " is not set, because the source's role may not read it",
+                                  "On the source, run: " + definition});
     if (kind != "value") continue;
     const auto sequence = name + "::regclass", last = "pg_sequence_last_value(" + sequence + ")";
     const auto was_used = "EXISTS (SELECT FROM " + registry + " WHERE name = " + sequence +
@@ -150,7 +151,8 @@ Result<void> set_sequences(DdlSession& session, const std::string& registry, con
         is_ahead + " AND " + (never_lowers ? "true" : was_used) +
         ") IS NOT TRUE ON CONFLICT (name, flow) DO UPDATE SET omitted = EXCLUDED.omitted";
     FLEXI_TRY(const auto reason, session.attempt(sql));
-    if (!reason.empty()) session.warnings.push_back("the sequence " + name + " is not set (" + reason + ")");
+    if (!reason.empty())
+      session.findings.push_back({"sequence-behind"_code, "the sequence " + name + " is not set (" + reason + ")"});
   }
   return core::ok();
 }

@@ -5,6 +5,8 @@
 #include <map>
 #include <utility>
 
+#include "core/diagnostics.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -98,8 +100,8 @@ class TimeCursorReader {
     order.insert(order.begin(), column_);
     if (std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
       position_.last.resize(1);
-      intake_.report_notice("warning: " + name() + ": its columns have changed, so the rows of " +
-                            position_.last.front() + " are read again");
+      intake_.diagnostics().report("rows-read-again"_code, "its columns have changed, so the rows of " +
+                                                               position_.last.front() + " are read again");
     }
     return order;
   }
@@ -129,9 +131,11 @@ class TimeCursorReader {
     const bool is_late = transactions_.now_ms - waiting_since_ms_ > cursor_.lag.count() + kWaitWorthReportingMs;
     if (!std::exchange(was_late_, is_late) && is_late) {
       const bool is_blocked = transactions_.now_ms - transactions_.oldest_ms > kWaitWorthReportingMs;
-      intake_.report_notice("warning: " + name() + ": more than 2,000 rows are too recent to be final, and wait " +
-                            (is_blocked ? "for the end of " + transactions_.oldest
-                                        : "until their time has passed on the server, in the zone " + zone_));
+      intake_.diagnostics().report("cursor-waits"_code,
+                                   "more than 2,000 rows are too recent to be final, and wait " +
+                                       (is_blocked
+                                            ? "for the end of " + transactions_.oldest
+                                            : "until their time has passed on the server, in the zone " + zone_));
     }
   }
 

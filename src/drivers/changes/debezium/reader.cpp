@@ -51,17 +51,21 @@ Result<void> read_legacy_document(std::string_view text, bool is_ours, runtime::
 
 }  // namespace
 
-std::string_view find_postgres_loss(const ConnectType& row_type, const Members& row) {
+const core::Diagnostic* find_postgres_loss(const ConnectType& row_type, const Members& row) {
   constexpr std::int64_t kSecondsPerMonth = 30 * kSecondsPerDay;
+  static const core::Diagnostic kTimes{"debezium-lossy"_code, "Debezium truncates times to milliseconds",
+                                       "set its time.precision.mode to adaptive"};
+  static const core::Diagnostic kMonths{"debezium-lossy"_code,
+                                        "Debezium sends an interval's months as 730.5 hours each",
+                                        "set its interval.handling.mode to string"};
   for (const auto& type : row_type.children) {
     if (type.per_second == 0) continue;
-    if (type.name.starts_with("org.apache.kafka.connect."))
-      return "Debezium truncates times to milliseconds: set its time.precision.mode to adaptive";
+    if (type.name.starts_with("org.apache.kafka.connect.")) return &kTimes;
     if (type.kind == ConnectType::Kind::duration &&
         parse_int64(member_text(row, type.field)).value_or(0) / type.per_second / kSecondsPerMonth != 0)
-      return "Debezium sends an interval's months as 730.5 hours each: set its interval.handling.mode to string";
+      return &kMonths;
   }
-  return {};
+  return nullptr;
 }
 
 void DebeziumReader::reset() {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/debezium/connect_type.hpp"
 #include "drivers/changes/event_json.hpp"
@@ -12,7 +13,7 @@
 namespace flexi::drivers::changes {
 
 /// @param row of Debezium's PostgreSQL connector, not yet converted @return ForeignOrigin::loss
-std::string_view find_postgres_loss(const ConnectType& row_type, const Members& row);
+const core::Diagnostic* find_postgres_loss(const ConnectType& row_type, const Members& row);
 
 /// Converts the rows of another program's event to the forms of our own, as far as its schemas tell.
 /// Lifetime/threads: one thread; all results are valid until reset()

@@ -3,17 +3,19 @@
 
 #include <atomic>
 
+#include "core/diagnostics.hpp"
 #include "expressions/expression.hpp"
-#include "pipeline/shape.hpp"
 
 namespace flexi::pipeline {
 
-/// `when` and `shape` keep their released results, also where those lose data. This warns of such results, once for
-/// each kind. Lifetime/threads: any thread
-class ShapeWarnings {
+/// `when` and `shape` keep their released results, also where those lose data. This finds the first such result of
+/// each kind.
+/// Lifetime/threads: any thread
+class ShapeLossDetector {
  public:
-  /// Warns of what the text alone shows. Either expression may be null.
-  ShapeWarnings(const expressions::Expression* when, const expressions::Expression* shape, Shape::Warn warn);
+  /// Reports what the text alone shows. Either expression may be null.
+  ShapeLossDetector(const expressions::Expression* when, const expressions::Expression* shape,
+                    core::Diagnostics diagnostics);
 
   /// Before `when`. @return whether this record is among those that are checked thoroughly
   bool check_input(expressions::Document& document);
@@ -29,16 +31,14 @@ class ShapeWarnings {
   };
 
   void inspect_shape(const expressions::Expression& shape);
-  void warn_once(std::atomic<bool>& warned, const std::string& warning) const;
 
-  const Shape::Warn warn_;
+  const core::Diagnostics diagnostics_;
   std::shared_ptr<const expressions::Expression> text_operand_;
   std::vector<Extraction> extractions_;
   std::vector<expressions::Path> fields_;
   std::vector<std::string> ambiguous_names_;
   std::atomic<std::uint64_t> evaluations_ = 0;
-  std::atomic<bool> warned_of_operand_ = false, warned_of_text_ = false, warned_of_null_ = false,
-                    warned_of_rounding_ = false;
+  std::atomic<bool> found_operand_ = false, found_text_ = false, found_null_ = false, found_rounding_ = false;
 };
 
 }  // namespace flexi::pipeline

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/change_event.hpp"
 #include "drivers/changes/row_samples.hpp"
@@ -29,28 +30,29 @@ std::string mark_name(std::string_view table);
 std::string with_restart_advice(const std::string& problem);
 
 /// For a generated column of the source, whose values no change event has.
-std::string omitted_column_warning(const std::string& table, const std::string& column);
-std::string dropped_column_warning(const std::string& table, const std::string& column);
+core::Diagnostic omitted_column(const std::string& table, const std::string& column);
+core::Diagnostic dropped_column(const std::string& table, const std::string& column);
 /// Follows "it has no column NAME".
 inline constexpr const char* kIfRestored = " (if the table was restored, run `flexiconnect verify` afterwards)";
 
 /// Lifetime/threads: the destination's
-class ChangeWarnings {
+class DivergenceDetector {
  public:
-  /// @param warn is given the same text repeatedly
-  explicit ChangeWarnings(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
+  /// @param diagnostics outlives it
+  explicit DivergenceDetector(const core::Diagnostics& diagnostics) : diagnostics_(diagnostics) {}
+  const core::Diagnostics& diagnostics() const { return diagnostics_; }
 
   /// For every event.
   void note(const ChangeEvent& event) const {
-    if (event.foreign && !event.foreign->loss.empty()) warn_(std::string(event.foreign->loss));
+    if (event.foreign && event.foreign->loss) diagnostics_.report(*event.foreign->loss);
   }
   /// For a document's id, if its column does not keep the type.
   void note_id(const std::string& table, const runtime::JsonMember& id);
   void note_dropped_column(const std::string& table, const std::string& column) const {
-    warn_(dropped_column_warning(table, column));
+    diagnostics_.report(dropped_column(table, column));
   }
   void note_omitted_column(const std::string& table, const std::string& column) const {
-    warn_(omitted_column_warning(table, column));
+    diagnostics_.report(omitted_column(table, column));
   }
   /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none:
   /// it stays
@@ -60,10 +62,9 @@ class ChangeWarnings {
   const RowSamples& samples() const { return samples_; }
 
  private:
-  const std::function<void(const std::string&)> warn_;
+  const core::Diagnostics& diagnostics_;
   std::map<std::string, bool> has_text_ids_;  ///< by table, of its first document
-  std::set<std::string> mixed_tables_;
-  RowSamples samples_{warn_};
+  RowSamples samples_{diagnostics_};
 };
 
 }  // namespace flexi::drivers::changes

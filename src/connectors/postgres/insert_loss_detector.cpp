@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "connectors/postgres/insert_warnings.hpp"
+#include "connectors/postgres/insert_loss_detector.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -37,7 +37,7 @@ bool names_other_zone(std::string_view time) {
 
 }  // namespace
 
-core::Result<void> InsertWarnings::prepare(Table& table) {
+core::Result<void> InsertLossDetector::prepare(Table& table) {
   row_columns_.clear();
   row_states_.clear();
   if (std::exchange(table_oid_, table.oid) != table.oid) states_.clear();
@@ -63,7 +63,7 @@ core::Result<void> InsertWarnings::prepare(Table& table) {
   return core::ok();
 }
 
-void InsertWarnings::note(const Row& row) {
+void InsertLossDetector::note(const Row& row) {
   if (row.columns != row_columns_) {
     row_columns_ = row.columns;
     row_states_.clear();
@@ -72,55 +72,54 @@ void InsertWarnings::note(const Row& row) {
   for (std::size_t i = 0; i < row.columns.size(); ++i) {
     auto& state = *row_states_[i];
     const auto& cell = row.cells[i];
-    if (!cell || state.has_warned || !state.problem.empty()) continue;
+    if (!cell || state.is_reported || state.finding) continue;
     const auto& column = *row.columns[i];
     if (std::int64_t number = 0; state.may_have_sequence) {
       std::from_chars(cell->data(), cell->data() + cell->size(), number);
       state.highest = std::max(state.highest, number);
     } else if (state.drops_zone && names_other_zone(*cell)) {
-      state.problem = runtime::cell_problem(
-          column.name, *cell,
-          "was stored without its time zone (use a type with a time zone, or accept this with ?round=yes)");
+      state.finding = {"time-zone-dropped"_code,
+                       runtime::cell_problem(column.name, *cell, "was stored without its time zone"),
+                       "use a type with a time zone, or accept this with ?round=yes"};
     } else if (state.drops_members && runtime::has_repeated_name(*cell)) {
-      state.problem = runtime::cell_problem(
-          column.name, *cell,
-          "repeats a member's name, and jsonb has kept only the last (use json, or accept this with ?round=yes)");
+      state.finding = {"json-member-dropped"_code,
+                       runtime::cell_problem(column.name, *cell,
+                                             "repeats a member's name, and jsonb has kept only the last"),
+                       "use json, or accept this with ?round=yes"};
     } else if (const auto value = state.limit ? state.limit->find_misfit(*cell, column) : std::nullopt) {
-      state.problem = runtime::cell_problem(column.name, *value,
-                                            "was rounded to " + column.declared_type +
-                                                " (use a wider type, or accept this with ?round=yes)");
+      state.finding = {"value-rounded"_code,
+                       runtime::cell_problem(column.name, *value, "was rounded to " + column.declared_type),
+                       "use a wider type, or accept this with ?round=yes"};
     }
   }
 }
 
-void InsertWarnings::discard() {
+void InsertLossDetector::discard() {
   has_dropped_row_ = false;
   for (auto& [name, state] : states_) {
     state.highest = 0;
-    state.problem.clear();
+    state.finding.reset();
   }
 }
 
-std::vector<std::string> InsertWarnings::take(Table& table, const TableAddress& address) {
-  std::vector<std::string> warnings;
+void InsertLossDetector::report(Table& table, const TableAddress& address, const core::Diagnostics& diagnostics) {
   for (auto& [name, state] : states_) {
     if (state.highest > std::max<std::int64_t>(state.issued, 0))
-      state.problem = check_sequence(table, address, name, state);
-    if (state.problem.empty()) continue;
-    warnings.push_back(address.name + ": " + state.problem);
-    state.has_warned = true;
+      state.finding = check_sequence(table, address, name, state);
+    if (!state.finding) continue;
+    diagnostics.report(*state.finding);
+    state.is_reported = true;
   }
   if (has_dropped_row_) {
-    warnings.push_back(address.name + ": a trigger or rule has dropped a row, which counts as delivered (to get a dead "
-                                      "letter, let it raise an exception)");
-    has_warned_of_dropped_row_ = true;
+    diagnostics.report("row-dropped"_code, "a trigger or rule has dropped a row, which counts as delivered",
+                       "to get a dead letter, let it raise an exception");
+    is_known_to_drop_rows_ = true;
   }
   discard();
-  return warnings;
 }
 
-std::string InsertWarnings::check_sequence(Table& table, const TableAddress& address, const std::string& name,
-                                           ColumnState& state) {
+std::optional<core::Diagnostic> InsertLossDetector::check_sequence(Table& table, const TableAddress& address,
+                                                                   const std::string& name, ColumnState& state) {
   const auto rows =
       table.connection->ask(kSelectIssuedNumber, {pg::text(address.table), pg::text(name)}, kSequenceCheckTimeout);
   if (!rows) return {};  // the rows are stored, and the next ones ask again
@@ -129,10 +128,11 @@ std::string InsertWarnings::check_sequence(Table& table, const TableAddress& add
   state.issued = rows.value().integer(0, 1);
   if (state.highest <= state.issued) return {};
   const auto column = pg::quoted_name(name);
-  return "column " + column +
-         ": the given numbers do not advance its sequence, which may issue them again. When all rows are stored, run: "
-         "SELECT setval(" +
-         quoted_literal(rows.value().text(0, 0)) + ", max(" + column + ")) FROM " + address.table;
+  return core::Diagnostic{"sequence-behind"_code,
+                          "column " + column +
+                              ": the given numbers do not advance its sequence, which may issue them again",
+                          "When all rows are stored, run: SELECT setval(" + quoted_literal(rows.value().text(0, 0)) +
+                              ", max(" + column + ")) FROM " + address.table};
 }
 
 }  // namespace flexi::connectors::postgres

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "pipeline/shape_warnings.hpp"
+#include "pipeline/shape_loss_detector.hpp"
 
 #include <regex>
 
@@ -30,15 +30,16 @@ std::string find_text_operand(const std::string& when) {
 }
 
 /// In `"total" > 100`, SQLite takes the unknown name for a string, and so selects every message.
-void warn_of_quoted_name(const std::string& when, const Shape::Warn& warn) {
+void detect_quoted_name(const std::string& when, const core::Diagnostics& diagnostics) {
   const std::regex pattern(R"re((?:^|\(|\b(?:and|or|not)\b)\s*(["'])([^"']*)\1\s*(?:[<>]=?|[=!]=|=|<>)\s*[-+.]*\d)re",
                            std::regex::icase);
   std::smatch match;
   if (!std::regex_search(when, match, pattern) ||
       (match[1] == '"' && std::ranges::count(expressions::kColumns, match[2].str()) > 0))
     return;
-  warn("when compares text with a number: \"" + match[2].str() +
-       "\" is a constant (a field is written payload ->> '$." + match[2].str() + "')");
+  diagnostics.report("text-compared-with-number"_code,
+                     "when compares text with a number: \"" + match[2].str() + "\" is a constant",
+                     "a field is written payload ->> '$." + match[2].str() + "'");
 }
 
 /// Whether a subquery that is used as a value may have several rows, of which SQLite takes the first. @param tokens
@@ -75,12 +76,12 @@ bool has_long_number(std::string_view json) {
 
 }  // namespace
 
-ShapeWarnings::ShapeWarnings(const expressions::Expression* when, const expressions::Expression* shape,
-                             Shape::Warn warn)
-    : warn_(std::move(warn)) {
+ShapeLossDetector::ShapeLossDetector(const expressions::Expression* when, const expressions::Expression* shape,
+                                     core::Diagnostics diagnostics)
+    : diagnostics_(std::move(diagnostics)) {
   if (when) fields_.assign(when->fields().begin(), when->fields().end());
   if (when && !when->is_strict()) {
-    warn_of_quoted_name(when->text(), warn_);
+    detect_quoted_name(when->text(), diagnostics_);
     // The match may have been inside a string.
     if (auto operand = expressions::Expression::compile(find_text_operand(when->text()), expressions::Use::value,
                                                         expressions::Expression::Dialect::compatible))
@@ -90,16 +91,15 @@ ShapeWarnings::ShapeWarnings(const expressions::Expression* when, const expressi
   ambiguous_names_ = expressions::ambiguous_names((when ? when->text() : "") + "\n" + (shape ? shape->text() : ""));
 }
 
-void ShapeWarnings::inspect_shape(const expressions::Expression& shape) {
+void ShapeLossDetector::inspect_shape(const expressions::Expression& shape) {
   const auto tokens = expressions::tokenize(shape.text()).value();
   for (const auto& field : shape.fields()) extractions_.push_back({field});
-  std::atomic<bool> warned_of_rows = false;
   for (std::size_t i = 0; i + 2 < tokens.size(); ++i) {
-    if (tokens[i].is("json_quote")) warned_of_text_ = true;
+    if (tokens[i].is("json_quote")) found_text_ = true;
     if (tokens[i].is("select") && !(i >= 2 && tokens[i - 2].is_any({"exists", "in", "from", "join"})) &&
         may_drop_rows(std::span(tokens).subspan(i)))
-      warn_once(warned_of_rows, "shape takes only the first row of its SELECT: for one message per element, use the "
-                                "step `split` (or add LIMIT 1)");
+      diagnostics_.report("shape-drops-rows"_code, "shape takes only the first row of its SELECT",
+                          "For one message per element, use the step `split` (or add LIMIT 1)");
     if (!tokens[i].is("payload")) continue;
     const bool is_extracted = i >= 2 && tokens[i - 2].is("json_extract");
     std::string path = "$";
@@ -117,53 +117,55 @@ void ShapeWarnings::inspect_shape(const expressions::Expression& shape) {
   }
 }
 
-void ShapeWarnings::warn_once(std::atomic<bool>& warned, const std::string& warning) const {
-  if (!warned.exchange(true)) warn_(warning);
-}
-
-bool ShapeWarnings::check_input(expressions::Document& document) {
+bool ShapeLossDetector::check_input(expressions::Document& document) {
   constexpr std::uint64_t kAlwaysChecked = 16, kSampleInterval = 1024;
   const auto count = evaluations_.fetch_add(1, std::memory_order_relaxed);
   if (count >= kAlwaysChecked && count % kSampleInterval != 0) return false;
-  if (count == 0)
-    for (const auto& warning : expressions::ambiguity_warnings(ambiguous_names_, document))
-      warn_("in when or shape, " + warning);
-  if (!text_operand_ || warned_of_operand_) return true;
+  if (count == 0) expressions::report_ambiguous_names(ambiguous_names_, document, diagnostics_.about("when or shape"));
+  if (!text_operand_ || found_operand_) return true;
   const auto json = text_operand_->evaluate(document);
   const auto operand = json ? parse_json(json.value().text, document.arena()) : json;
   if (!operand || operand.value().is_null()) return true;
   const std::string text(operand.value().text);
-  warn_once(warned_of_operand_,
-            "when compares text with a number: " + text + " is text, which is greater than any number. Write CAST(" +
-                text + " AS REAL), or add ?types=COLUMN:number to a CSV source");
+  found_operand_ = true;
+  diagnostics_.report("text-compared-with-number"_code,
+                      "when compares text with a number: " + text + " is text, which is greater than any number",
+                      "Write CAST(" + text + " AS REAL), or add ?types=COLUMN:number to a CSV source");
   return true;
 }
 
-void ShapeWarnings::check_fields() {
-  for (const auto& field : fields_)
-    if (const auto warning = field.take_warning(); !warning.empty()) warn_("when finds that " + warning);
+void ShapeLossDetector::check_fields() {
+  for (const auto& field : fields_) field.report_if_never_found(diagnostics_.about("when"));
 }
 
-void ShapeWarnings::check_result(expressions::Document& document, std::string_view json, bool is_sampled) {
-  if (json.starts_with('"') && !warned_of_text_)
-    warn_once(warned_of_text_,
-              "shape yields text, which is delivered in quotes, as JSON: for bare text, use the step `text`");
-  const bool may_lack = !warned_of_null_ && json.find("null") != json.npos;
-  const bool may_round = !warned_of_rounding_ && std::ranges::any_of(extractions_, &Extraction::converts) &&
+void ShapeLossDetector::check_result(expressions::Document& document, std::string_view json, bool is_sampled) {
+  if (json.starts_with('"') && !found_text_) {
+    found_text_ = true;
+    diagnostics_.report("shape-quotes-text"_code, "shape yields text, which is delivered in quotes, as JSON",
+                        "for bare text, use the step `text`");
+  }
+  const bool may_lack = !found_null_ && json.find("null") != json.npos;
+  const bool may_round = !found_rounding_ && std::ranges::any_of(extractions_, &Extraction::converts) &&
                          (is_sampled || has_long_number(document.record().value_bytes()));
   if (extractions_.empty() || (!may_lack && !may_round)) return;
   const auto root = document.root();
   if (!root) return;
   for (const auto& [path, converts] : extractions_) {
     const auto* value = path.find(root.value());
-    if (!value && may_lack)
-      warn_once(warned_of_null_,
-                "shape turns the missing field " + path.text + " into null: the step `select` leaves it out");
+    if (!value && may_lack && !found_null_) {
+      found_null_ = true;
+      diagnostics_.report("shape-adds-null"_code, "shape turns the missing field " + path.text + " into null",
+                          "the step `select` leaves it out");
+    }
     if (!value || !converts || value->to_integer() || json.find(value->text) != json.npos) continue;
-    if (value->kind == expressions::Value::Kind::number || value->kind == expressions::Value::Kind::boolean)
-      warn_once(warned_of_rounding_, "shape changes " + path.text +
-                                         ", because ->> and json_extract() round numbers and make booleans 1 or 0: the "
-                                         "step `select` keeps values exactly");
+    const bool is_changed =
+        value->kind == expressions::Value::Kind::number || value->kind == expressions::Value::Kind::boolean;
+    if (!is_changed || found_rounding_) continue;
+    found_rounding_ = true;
+    diagnostics_.report("shape-changes-value"_code,
+                        "shape changes " + path.text +
+                            ", because ->> and json_extract() round numbers and make booleans 1 or 0",
+                        "the step `select` keeps values exactly");
   }
 }
 

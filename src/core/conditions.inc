@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+// Every code that can be reported, in alphabetical order: the fields of core::Condition. After a change, run
+// `make reference`. A released code is never removed or renamed, because users' settings name it.
+
+FLEXI_CONDITION("array-changed", warning, per_problem,
+  "A PostgreSQL array loses its bounds, or its JSON elements look like a further dimension.",
+  "Read a view that casts the column to text.")
+FLEXI_CONDITION("avro-union-ambiguous", warning, per_problem,
+  "Two branches of an Avro union give the same JSON.",
+  "Add a field that distinguishes them.")
+FLEXI_CONDITION("cascade-not-logged", warning, per_problem,
+  "A MySQL foreign key may have changed rows, which the binary log omits.",
+  "Leave snapshots on, so that the table is read again, or make these changes in the application.")
+FLEXI_CONDITION("column-kept", warning, per_problem,
+  "The source has dropped or replaced a column, and the mirror keeps the former one.",
+  "Drop it from the mirror when you no longer need it.")
+FLEXI_CONDITION("column-not-copied", warning, per_problem,
+  "A generated column is not copied to another kind of database.",
+  "Compute it there from the other columns.")
+FLEXI_CONDITION("column-types-vary", warning, per_problem,
+  "The files of a folder can have different types for one column.",
+  "Set the option `types`.")
+FLEXI_CONDITION("connections-wait", warning, per_problem,
+  "A listening source cannot accept further connections.",
+  "Raise `max_connections` or `ulimit -n`.")
+FLEXI_CONDITION("constraint-deferred", warning, per_problem,
+  "A mirror lacks a constraint or unique index until it has caught up.",
+  "Let the mirror catch up before a cut-over.")
+FLEXI_CONDITION("copy-holds-messages", warning, per_problem,
+  "Another saved copy holds undelivered messages of this source.",
+  "Finish or remove that copy, or continue it with `--take-over`.")
+FLEXI_CONDITION("copy-options-changed", warning, per_problem,
+  "A copy resumes with other steps or format options, which apply only to new messages.",
+  "To apply them to all messages, remove the output and add `--restart`.")
+FLEXI_CONDITION("csv-header-doubtful", warning, per_problem,
+  "The line that was taken for the CSV header may be a comment or data.",
+  "Set `skip` or `delimiter`.")
+FLEXI_CONDITION("csv-header-guessed", note, per_problem,
+  "The CSV header contains a number, or lines above it were skipped.",
+  "If the guess is wrong, set `header=no` or `skip`.")
+FLEXI_CONDITION("csv-null-ambiguous", warning, per_problem,
+  "A column has both null and empty text, which become the same CSV cell.",
+  "Write JSON Lines to keep them apart.")
+FLEXI_CONDITION("cursor-formats-mixed", warning, per_subject,
+  "A SQLite cursor column has times in several formats, so rows can be missed.",
+  "Use a `query` whose cursor is `julianday()` of the column.")
+FLEXI_CONDITION("cursor-misses-late-rows", warning, per_problem,
+  "A MySQL time cursor cannot see open transactions, so it misses rows that are later than `lag`.",
+  "Read the primary with the `PROCESS` privilege, or use `changes`.")
+FLEXI_CONDITION("cursor-row-changed", warning, frequent,
+  "The last row that an integer cursor read has changed or is gone. Rows with reused numbers are skipped.",
+  "If the table was restored or refilled, use `copy --restart` or `sources reset`.")
+FLEXI_CONDITION("cursor-waits", warning, frequent,
+  "Many rows wait because their time is too recent, or an older transaction is open.",
+  "End that transaction, and check the column's time zone.")
+FLEXI_CONDITION("debezium-lossy", warning, per_problem,
+  "A setting of Debezium has changed times or intervals in its events.",
+  "Set `time.precision.mode=adaptive` and `interval.handling.mode=string` there.")
+FLEXI_CONDITION("definition-incomplete", warning, per_problem,
+  "A mirror could not create an extension, index or constraint of its source.",
+  "Run the statement in the warning before a cut-over.")
+FLEXI_CONDITION("document-incomplete", warning, per_subject,
+  "An OpenSearch document lacks a large column that its update did not include.",
+  "Take a new snapshot.")
+FLEXI_CONDITION("document-outdated", warning, per_problem,
+  "After a refused change, an OpenSearch document may keep an old value of a large column.",
+  "Correct the cause, and set the column again or take a new snapshot.")
+FLEXI_CONDITION("expression-overridden", warning, per_problem,
+  "A destination's own `when` or `shape` replaces that of its action.",
+  "Use steps for what applies to all destinations.")
+FLEXI_CONDITION("extension-unknown", warning, per_problem,
+  "A file's extension looks mistyped, and selects no format.",
+  "Correct the name, or set `format`.")
+FLEXI_CONDITION("field-never-found", warning, per_problem,
+  "An expression reads a field that no message has had so far.",
+  "Check its spelling and case.")
+FLEXI_CONDITION("file-names-collide", warning, per_problem,
+  "The file system ignores case, so different values of a template share a file.",
+  "If that is intended, use `lower()` in the template.")
+FLEXI_CONDITION("file-not-written", warning, per_problem,
+  "A Parquet or Avro file was not written, because messages are still waiting.",
+  "Run the copy again.")
+FLEXI_CONDITION("file-unfinished", warning, per_event,
+  "A file or object was moved, replaced or deleted, possibly before all of it was read.",
+  "Keep rotated files in their folder until they are read.")
+FLEXI_CONDITION("file-unreadable", warning, per_problem,
+  "One file of a source cannot be read. The others are read.",
+  "Correct the file or its permissions.")
+FLEXI_CONDITION("format-doubtful", warning, per_problem,
+  "A file looks like CSV or JSON, but is read line by line.",
+  "Set `format`.")
+FLEXI_CONDITION("header-dropped", warning, per_subject,
+  "A webhook does not get a header that is reserved, or has characters that HTTP forbids.",
+  "Rename or encode the header with a step.")
+FLEXI_CONDITION("header-not-utf8", warning, per_subject,
+  "Bytes within a nested RabbitMQ header are not UTF-8, and are replaced.",
+  "Publish them outside a table or array.")
+FLEXI_CONDITION("id-in-two-shards", warning, per_subject,
+  "Two MongoDB shards have a document with the same `_id`.",
+  "Change one of them, and reset the source.")
+FLEXI_CONDITION("id-reused", warning, per_problem,
+  "A destination skipped a new message because it already had that id.",
+  "Use unique ids, or raise `queue.keep_ids`.")
+FLEXI_CONDITION("id-types-mixed", warning, per_problem,
+  "Documents whose ids differ only in type, such as `1` and `\"1\"`, would share a row.",
+  "Use `flexiconnect mirror`, which keeps them apart.")
+FLEXI_CONDITION("index-truncated", warning, per_problem,
+  "A truncate deletes all documents of an OpenSearch index.",
+  "If other sources share the index, add `truncate=no`.")
+FLEXI_CONDITION("json-member-dropped", warning, per_problem,
+  "A JSON value repeats a member's name, and `jsonb` keeps only the last.",
+  "Use a `json` column, or accept this with `round=yes`.")
+FLEXI_CONDITION("json-spacing-lost", warning, per_problem,
+  "A mirror does not keep the white space around a `json` value.",
+  "If the exact text matters, use a `text` column.")
+FLEXI_CONDITION("key-changed", warning, per_event,
+  "A table's key has changed, and its unread changes get the new key.",
+  "Compare any mirror with `flexiconnect verify`.")
+FLEXI_CONDITION("lease-expired", warning, per_event,
+  "A process lost its lease during a delivery, which may have overwritten later changes.",
+  "Compare any mirror with `flexiconnect verify`.")
+FLEXI_CONDITION("line-read-again", warning, per_problem,
+  "The last line of a file was read while incomplete, and is now read again in full.",
+  "Remove the partial message from the destination, and use `follow=yes` for files that grow.")
+FLEXI_CONDITION("log-entries-expired", warning, per_problem,
+  "`log:` gets entries that are older than its retention, which will remove them.",
+  "Raise `logs.retention_age` or `mongo.retention`.")
+FLEXI_CONDITION("lookup-empty", warning, per_problem,
+  "The file of a `lookup` step has no rows.",
+  "Check the file and its format.")
+FLEXI_CONDITION("lookup-replaces-field", warning, per_problem,
+  "A `lookup` step overwrites a field of the message.",
+  "To keep both, write `as $.name`.")
+FLEXI_CONDITION("messages-loop", warning, per_problem,
+  "An action's source also reads what its destination writes.",
+  "Narrow the source, or filter those messages out.")
+FLEXI_CONDITION("migration-without-events", warning, per_event,
+  "A migration may have changed rows without change events.",
+  "Run `flexiconnect verify`, and take a new snapshot of a table that differs.")
+FLEXI_CONDITION("mirror-restored", warning, per_event,
+  "A mirror's table, collection or index was restored, emptied or written by another program.",
+  "Run `flexiconnect verify`, or take a new snapshot.")
+FLEXI_CONDITION("mqtt-queue-full", warning, per_event,
+  "Exactly 1,000 messages were waiting, so mosquitto may have dropped later ones.",
+  "Raise its `max_queued_messages`.")
+FLEXI_CONDITION("mqtt-refusals-hidden", warning, per_problem,
+  "With MQTT 3.1.1, a message that the server's access rules drop counts as delivered.",
+  "Check those rules, or use `version=5`.")
+FLEXI_CONDITION("mqtt-session-reused", warning, per_subject,
+  "An MQTT session has an earlier subscription, whose messages are skipped.",
+  "Use one `client_id` for each topic.")
+FLEXI_CONDITION("name-ambiguous", warning, per_problem,
+  "An expression uses a built-in name, such as `id`, and the message has a field of that name.",
+  "For the field, write `$.id`.")
+FLEXI_CONDITION("nats-consumer-unsafe", warning, per_problem,
+  "An existing JetStream consumer can lose messages, or deliver other subjects.",
+  "Correct its `max_deliver` or `filter_subject`, or choose another `group`.")
+FLEXI_CONDITION("nats-core", warning, per_problem,
+  "With core NATS, disconnected subscribers miss messages.",
+  "Use a JetStream stream if every message matters.")
+FLEXI_CONDITION("nats-stream-optional", warning, per_problem,
+  "A NATS address falls back to core NATS if no stream has its subject.",
+  "Add `stream=NAME`.")
+FLEXI_CONDITION("object-exists", warning, per_subject,
+  "The object that an address names exists, so further messages get other names.",
+  "Name a folder instead, or remove the object first.")
+FLEXI_CONDITION("open-files-limit", warning, per_problem,
+  "Not all followed files can be kept open, so one that is deleted may lose its last lines.",
+  "Raise `ulimit -n`.")
+FLEXI_CONDITION("option-in-query", warning, per_problem,
+  "An option of an HTTP source is in the query, and is sent to the API.",
+  "Write options after a `#`.")
+FLEXI_CONDITION("order-changed", warning, per_problem,
+  "Later messages have overtaken one that a queue or stream refused.",
+  "Check the server's limits. For RabbitMQ, `max_in_flight=1` keeps the order.")
+FLEXI_CONDITION("origin-not-kept", warning, per_problem,
+  "`origin()` is null for messages that arrived before an expression used it.",
+  "Read their source again.")
+FLEXI_CONDITION("pages-missed", warning, per_problem,
+  "An HTTP source may not read all pages of its API.",
+  "Set the paging option that the warning names.")
+FLEXI_CONDITION("partition-values-missing", warning, per_subject,
+  "Rows lack the values in their folder names, such as `day=2026-01-01`.",
+  "Add the step that the warning shows.")
+FLEXI_CONDITION("pattern-unmatched", warning, per_problem,
+  "A pattern of `--include` or `--exclude` matches no table.",
+  "Check its spelling and case.")
+FLEXI_CONDITION("payload-column-guessed", warning, per_problem,
+  "A PostgreSQL source reads one column where whole rows may be meant, or the reverse.",
+  "Set `payload` to a column, or to `none`.")
+FLEXI_CONDITION("preview-shortened", note, per_problem,
+  "A server's preview shows only the first outputs.",
+  "Run `flexiconnect try` on a file to see all.")
+FLEXI_CONDITION("publication-blocks-writes", warning, per_problem,
+  "A publication omits generated columns of a replica identity, so updates and deletes fail on the source.",
+  "Run the statement in the warning.")
+FLEXI_CONDITION("records-lost", warning, per_event,
+  "A source has or may have lost records before they were read.",
+  "Remove the cause that the warning names. It is often the server's retention.")
+FLEXI_CONDITION("records-repeat", warning, per_problem,
+  "A source may read records a second time.",
+  "Set `id` to a unique field, so that duplicates are dropped.")
+FLEXI_CONDITION("replay-overwrites", warning, per_problem,
+  "A replayed message overwrites later changes of its key.",
+  "Send the current values again, or run `flexiconnect verify`.")
+FLEXI_CONDITION("replica-role-denied", warning, per_problem,
+  "The role of a PostgreSQL mirror cannot write tables that have foreign keys or triggers.",
+  "Have a superuser run the statement in the warning.")
+FLEXI_CONDITION("restore-undetectable", warning, per_subject,
+  "A restore of the destination would go unnoticed, usually for lack of a permission.",
+  "Give the login access to what the warning names.")
+FLEXI_CONDITION("rollover-may-duplicate", warning, per_problem,
+  "A batch that is retried after an OpenSearch rollover may be stored twice.",
+  "Allow the login to read the indexes.")
+FLEXI_CONDITION("row-dropped", warning, per_problem,
+  "A trigger, rule or constraint has dropped a row, which counts as delivered.",
+  "To get a dead letter, let it raise an error.")
+FLEXI_CONDITION("rows-mailed", warning, per_problem,
+  "A source begins with a table's existing rows, and each causes a mail.",
+  "To mail only new rows, read `changes=TABLE&snapshot=no`.")
+FLEXI_CONDITION("rows-read-again", warning, frequent,
+  "The rows that share the last cursor value are read again.",
+  "Write with `upsert`, so that they are not doubled.")
+FLEXI_CONDITION("sequence-behind", warning, per_problem,
+  "A sequence of the destination may issue numbers that copied rows already have.",
+  "Set the sequence before an application writes there.")
+FLEXI_CONDITION("sequence-unordered", warning, per_problem,
+  "A cursor's sequence has a cache or cycles, so rows can be skipped.",
+  "Alter it to `CACHE 1 NO CYCLE`.")
+FLEXI_CONDITION("server-not-durable", warning, per_problem,
+  "A server's settings let it lose writes that it has confirmed.",
+  "Change the setting that the warning names.")
+FLEXI_CONDITION("setting-access", warning, per_problem,
+  "A setting exposes a password, or does not give the access that seems intended.",
+  "Change the setting as the warning says.")
+FLEXI_CONDITION("setting-doubtful", warning, per_problem,
+  "A setting is ignored, or may not mean what was intended.",
+  "Change the setting as the warning says.")
+FLEXI_CONDITION("shape-adds-null", warning, per_problem,
+  "`shape` turns a missing field into null.",
+  "Use the step `select`.")
+FLEXI_CONDITION("shape-changes-value", warning, per_problem,
+  "In `shape`, `->>` and `json_extract()` round numbers and turn booleans into 1 or 0.",
+  "Use the step `select`.")
+FLEXI_CONDITION("shape-drops-rows", warning, per_problem,
+  "`shape` takes only the first row of its `SELECT`.",
+  "Use the step `split`, or add `LIMIT 1`.")
+FLEXI_CONDITION("shape-quotes-text", warning, per_problem,
+  "`shape` yields text, which is delivered in quotes.",
+  "Use the step `text`.")
+FLEXI_CONDITION("single-reader-needed", warning, per_problem,
+  "With RabbitMQ as the buffer, each broker reads this source, which doubles its messages.",
+  "Run one broker, or set `journal.url`.")
+FLEXI_CONDITION("snapshot-repeated", warning, per_event,
+  "A table gets a new snapshot, and its mirrors are emptied first.",
+  "If other sources write the same table, add `own=no` to the destination.")
+FLEXI_CONDITION("source-missing", warning, per_problem,
+  "A stream or collection does not exist, and is read as an empty one.",
+  "Check its name.")
+FLEXI_CONDITION("sqlite-not-wal", warning, per_problem,
+  "A followed SQLite file is not in WAL mode, so its writers can fail while it is read.",
+  "Run `PRAGMA journal_mode = WAL`.")
+FLEXI_CONDITION("statement-logged", warning, per_problem,
+  "A MySQL session logged a statement instead of its rows, so changes may be missing.",
+  "Use `binlog_format=ROW` in all sessions, and run `flexiconnect verify`.")
+FLEXI_CONDITION("syslog-divided", warning, per_subject,
+  "A syslog message has more than 256 KiB, and is divided.",
+  "Send shorter messages.")
+FLEXI_CONDITION("syslog-incomplete", warning, per_subject,
+  "A connection was closed in the middle of a syslog message.",
+  "Check the sender and its framing.")
+FLEXI_CONDITION("syslog-unparsed", warning, per_subject,
+  "A message is not syslog, and is kept as text.",
+  "If that is expected, add `format=text`.")
+FLEXI_CONDITION("table-kept", warning, per_problem,
+  "The source has replaced a table, and the mirror keeps the former one under another name.",
+  "Drop it when you no longer need it.")
+FLEXI_CONDITION("table-no-longer-read", warning, per_problem,
+  "A table was dropped, renamed or excluded. Destinations keep its rows.",
+  "Drop it there when you no longer need it.")
+FLEXI_CONDITION("table-not-empty", warning, per_problem,
+  "A snapshot begins in a table that has rows, so it keeps those that the source has deleted.",
+  "Empty the table, and reset the source.")
+FLEXI_CONDITION("table-read-again", warning, per_event,
+  "A source's table was replaced or restored, so all its rows are read.",
+  "Check the destination for duplicates, or write with `upsert`.")
+FLEXI_CONDITION("table-read-once", warning, per_problem,
+  "A table has no integer column `id`, so it is read once and not followed.",
+  "Set `cursor` to a column, or to `none`.")
+FLEXI_CONDITION("table-shared", warning, per_problem,
+  "Several sources write one table, so a truncate or migration of one cannot apply to its own rows alone.",
+  "Give each source its own table. `own=no` skips truncates.")
+FLEXI_CONDITION("text-compared-with-number", warning, per_problem,
+  "`when` compares text with a number, and text is always greater.",
+  "Use the step `where`, or cast the field.")
+FLEXI_CONDITION("text-not-unicode", warning, per_problem,
+  "A MySQL column has text that cannot be converted to Unicode, and is changed.",
+  "Correct its values or its character set.")
+FLEXI_CONDITION("time-zone-dropped", warning, per_problem,
+  "A time was stored without its time zone.",
+  "Use a type with a time zone, or accept this with `round=yes`.")
+FLEXI_CONDITION("time-zone-unknown", warning, per_problem,
+  "A schedule runs in UTC, because the zone in `TZ` is unknown.",
+  "Correct `TZ`, and install the package tzdata.")
+FLEXI_CONDITION("timestamp-replaced", warning, per_problem,
+  "A Kafka topic refuses a message's timestamp, so messages get the current time.",
+  "Raise the topic's `message.timestamp` limits, or add `timestamp=now`.")
+FLEXI_CONDITION("tls-handshake-failed", warning, per_problem,
+  "A client of a listening source has failed the TLS handshake.",
+  "Check that the client uses TLS, and that each side trusts the other's certificate.")
+FLEXI_CONDITION("too-many-topics", warning, per_problem,
+  "Messages alternate among more Kafka topics than are kept open, which is slow.",
+  "Raise `max_topics`.")
+FLEXI_CONDITION("topics-not-checked", note, per_problem,
+  "The topics of a Kafka template depend on the messages, so they were not checked.",
+  "Make sure that they exist, or that the server creates them.")
+FLEXI_CONDITION("trigger-fires", warning, per_problem,
+  "A trigger, rule or foreign key of a mirror acts on the changes.",
+  "Add `triggers=none`, or `triggers=all` to keep it.")
+FLEXI_CONDITION("triggers-hidden", warning, per_problem,
+  "A MySQL user cannot see a mirror's triggers, which could repeat effects that arrive as changes.",
+  "Grant it `TRIGGER`, or add `triggers=all`.")
+FLEXI_CONDITION("upgrade-pending", warning, per_problem,
+  "A source's `decimal`, `dates` and `null` do not apply while older processes share the journal.",
+  "Upgrade all processes, or add these options to the destination too.")
+FLEXI_CONDITION("value-rounded", warning, per_problem,
+  "A destination has rounded a number or a time.",
+  "Use a wider type. In PostgreSQL, `round=yes` accepts the rounding.")
