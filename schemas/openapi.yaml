@@ -2664,6 +2664,7 @@ components:
             production: {type: boolean}
             open: {type: array, items: {type: string}, description: "Actions, hooks and sources that other machines can use without a credential"}
             actions: {type: array, items: {$ref: "#/components/schemas/ActionAccess"}}
+        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         quotas:
           type: array
           description: Each action's largest backlog in the journal, including dead letters; parked backlogs do not count
@@ -2813,6 +2814,7 @@ components:
       properties:
         action: {type: string}
         full: {type: boolean, description: Its quota is full}
+        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
         refusing: {type: boolean, description: It refused one in the last 10 minutes}
         last_refusal: {type: string}
@@ -2820,6 +2822,22 @@ components:
         sources: {$ref: "#/components/schemas/Sources"}
         destinations: {$ref: "#/components/schemas/Destinations"}
       additionalProperties: false
+    Diagnostics:
+      type: array
+      description: The latest warnings and notes (docs/reference/warnings.md)
+      items:
+        type: object
+        required: [code, severity, action, subject, problem, remedy, count]
+        properties:
+          code: {type: string}
+          severity: {enum: [note, warning]}
+          action: {type: string, description: Empty for a setting of the process}
+          subject: {type: string, description: "An address, file or step; may be empty"}
+          problem: {type: string}
+          remedy: {type: string, description: May be empty}
+          count: {type: integer, minimum: 1, description: "How often it was found, which is no count of messages"}
+          last_at: {type: string, format: date-time, description: Absent in a preview}
+        additionalProperties: false
     FlowMinute:
       type: object
       required: [at, accepted, delivered, dead_lettered, backlog]
@@ -2861,7 +2879,8 @@ components:
       properties:
         steps: {type: array, items: {type: string}}
         error: {$ref: "#/components/schemas/StepError"}
-        warnings: {type: array, items: {type: string}}
+        warnings: {type: array, items: {type: string}, description: The texts of `diagnostics`}
+        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         inputs:
           type: array
           items:

@@ -394,8 +394,12 @@ void SourceReader::report_partial_failure(std::string_view reason) {
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
   const auto& source = spec_.identity.display;
-  const auto removed = count == 0 ? "" : "records were removed before they were read (" + std::to_string(count) + "): ";
-  diagnostics().report("records-lost"_code, removed + std::string(reason));
+  diagnostics().report("records-lost"_code, (count == 0 ? "" : "records are lost: ") + std::string(reason));
+  // Unlike a warning, this account is never shortened or silenced, so that its numbers add up.
+  if (count > 0)
+    environment_.log
+        .warning("records were removed before they were read",
+                 {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
   environment_.metrics
       .counter("flexi_source_lost_total",
                "Records that a server removed before they were read; an unknown number counts as one",

@@ -412,8 +412,7 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
         with copying(tmp_path, url, to) as copy:
             eventually(
                 lambda: any(
-                    "127.0.0.1" in line and not line.startswith("warning: this copy")
-                    for line in copy.said().splitlines()
+                    "127.0.0.1" in line and not line.startswith("warning: [nats-") for line in copy.said().splitlines()
                 ),
                 "the failure names the server",
                 seconds=15,

@@ -139,7 +139,7 @@ def test_core_nats_is_warned_of(options, warned, tmp_path):
     )
     assert run.returncode == 0
     assert (
-        ("warning: actions.orders.from has nats://localhost/orders, which " in run.stderr and warned in run.stderr)
+        ("] actions.orders: nats://localhost/orders: it " in run.stderr and warned in run.stderr)
         if warned
         else run.stderr == ""
     )

@@ -92,13 +92,12 @@ def test_a_server_that_may_forget_is_told_of(server, tmp_path):
 
     def said():
         command = [BINARY, "--config", config, "check-config", "--connect"]
-        return subprocess.run(command, env=clean_environment({}), capture_output=True, text=True, timeout=20).stdout
+        done = subprocess.run(command, env=clean_environment({}), capture_output=True, text=True, timeout=20)
+        return done.stdout + done.stderr
 
     assert said().endswith("/orders is there\n")
     server.client.config_set("appendfsync", "everysec")
-    assert (
-        "is there, but it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
-    )
+    assert "/orders: it may lose recent entries if its machine fails: appendfsync is everysec, not always" in said()
     server.client.config_set("appendfsync", "always")
     server.client.config_set("maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
     assert "maxmemory-policy is allkeys-lru, not noeviction" in said()

@@ -239,7 +239,7 @@ def test_a_pattern_that_matches_no_table_is_warned_of(tmp_path):
             database.executescript("CREATE TABLE orders (id int); CREATE TABLE audit (id int)")
     done = run(tmp_path, "verify", "a.db", "b.db", "--json", "--include=ord*,Aud*", "--exclude=audit,audits")
     assert [line.split(" (")[0] for line in done.stderr.splitlines()] == [
-        "warning: no table matches Aud*",
-        "warning: no table matches audits",
+        "warning: [pattern-unmatched] no table matches Aud*",
+        "warning: [pattern-unmatched] no table matches audits",
     ]
     assert json.loads(done.stdout)["result"] == "equal"

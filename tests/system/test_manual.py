@@ -82,7 +82,7 @@ def test_each_guarantee_names_a_unit_test_that_exists():
 
 def test_the_generated_reference_is_current(tmp_path):
     subprocess.run([sys.executable, ROOT / "tools/reference", BINARY, tmp_path], check=True, timeout=180)
-    for name in ("cli.md", "connector-guarantees.md", "functions.md", "metrics.md"):
+    for name in ("cli.md", "connector-guarantees.md", "functions.md", "metrics.md", "warnings.md"):
         assert (tmp_path / name).read_text() == (ROOT / "docs/reference" / name).read_text(), "run `make reference`"
 
 

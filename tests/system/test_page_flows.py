@@ -260,3 +260,12 @@ def test_steps_are_previewed_while_one_types(serve, visit, tmp_path):
     page.check_harmless()
     page.check_accessible()
     expect_lines(tmp_path / "out", outputs)
+
+
+def test_a_flow_shows_its_warnings(serve, visit, tmp_path):
+    append(tmp_path / "in", ['{"<b>note":null}', '{"<b>note":""}'])
+    server = serve(action(sources=["file:in?follow=yes"], to=["file:out.csv?format=csv"]))
+    page = visit(server, "#/flows/flow/orders")
+    [text] = until(lambda: page.texts(".diagnostic"), "the warning is shown")
+    assert text.startswith('warning: [csv-null-ambiguous] file:out.csv: the column "<b>note" has both')
+    page.check_accessible()

@@ -264,7 +264,7 @@ def test_a_destinations_own_shape_is_shown_and_warned_of(tried, tmp_path):
     )
     assert tried(flow, stdin='{"password":1}') == '{"all":{"password":1}}\n'
     done = run_cli("check-config", cwd=tmp_path)
-    assert "whose own shape replaces the action's" in done.stdout + done.stderr
+    assert "its own shape replaces the action's" in done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(

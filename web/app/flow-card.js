@@ -2,6 +2,7 @@
 // One flow's sources and destinations, with their controls.
 
 import { administer } from "./api.js";
+import { diagnosticNotice } from "./diagnostics.js";
 import { bytes, h, jointed, notify, time } from "./dom.js";
 import { replayDialog } from "./flow-replay.js";
 import { tones } from "./flow-trouble.js";
@@ -112,6 +113,7 @@ export function flowCard({ action }, controls) {
   const full = h("span", { className: "pill", "data-tone": "bad" }, words.full);
   const refusing = h("span", { className: "pill", "data-tone": "warn" });
   const refused = h("p", { className: "notice slim refused" });
+  const diagnostics = h("div", {});
   const element = h(
     "section",
     { className: "card flow", "data-action": action, "aria-label": action },
@@ -128,11 +130,15 @@ export function flowCard({ action }, controls) {
       h("a", { href: `#/flows/messages?${new URLSearchParams({ action })}` }, words.messagesOf(action)),
     ),
     refused,
+    diagnostics,
     h("div", { className: "flow-ends" }, h("div", {}, sources, callers), icon("arrow"), middle, destinations),
   );
   return {
     element,
     show(flow) {
+      const notices = h("div", {}, ...(flow.diagnostics ?? []).map(diagnosticNotice));
+      // Replacing equal text would clear the user's selection.
+      if (notices.textContent !== diagnostics.textContent) diagnostics.replaceChildren(...notices.children);
       showSources(flow.sources);
       showSteps(flow.destinations.filter(isSteps));
       showDestinations(flow.destinations.filter((/** @type {Row} */ row) => !isSteps(row)));

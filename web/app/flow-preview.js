@@ -2,6 +2,7 @@
 // Runs an action's steps on one message while the user edits them. `#/flows/preview?action=…&id=…` starts with a retained message.
 
 import { administer } from "./api.js";
+import { diagnosticNotice } from "./diagnostics.js";
 import { debounce, h, notify } from "./dom.js";
 import { inputParts, stepError } from "./flow-preview-results.js";
 import { texts } from "./texts.js";
@@ -77,7 +78,7 @@ export function flowPreview(go, failed) {
     steps.setAttribute("aria-invalid", String(Boolean(data.error)));
     problem.replaceChildren(
       error ? stepError(error, data.steps, () => moveCaret(error)) : "",
-      ...(data.warnings ?? []).map((/** @type {string} */ text) => h("p", { className: "notice slim" }, text)),
+      ...(data.diagnostics ?? []).map(diagnosticNotice),
     );
     notify(status, data.error ? words.invalid : inputs.length ? "" : words.noMessage);
     results.replaceChildren(

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "pipeline/reports.hpp"
+
+#include <gtest/gtest.h>
+
+namespace flexi::pipeline {
+namespace {
+
+TEST(Reports, KeepTheStoredFormatOfDiagnostics) {
+  const std::string without_diagnostics(3, '\0');
+  const auto stored = without_diagnostics + "\1\15\1c\1\1a\1s\1p\1r\2\7";
+  core::Members members;
+  for (const auto& report : {stored, without_diagnostics}) {
+    auto& node = members.nodes.emplace_back();
+    node.id = 2;
+    node.report = report;
+  }
+  Status status;
+  merge_reports(status, members, {});
+  ASSERT_EQ(status.diagnostics.size(), 1U);
+  EXPECT_EQ(status.diagnostics[0].line(), "warning: [c] s: p (r)");
+  EXPECT_EQ(encode_report(status), stored);
+
+  merge_reports(status, members, {});
+  EXPECT_EQ(status.diagnostics[0].count, 4U);
+}
+
+}  // namespace
+}  // namespace flexi::pipeline
