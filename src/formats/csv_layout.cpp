@@ -194,7 +194,7 @@ Result<void> read_header(CsvLayout& layout, const SampleRow& row, const TextForm
   if (row.syntax.problem == CsvRows::Row::Problem::encoding)
     return core::invalid_argument("in " + where + ", " + form.encoding_problem());
   if (row.syntax.problem == CsvRows::Row::Problem::escaped_quote)
-    return core::invalid_argument("in " + where + ", " + std::string(kEscapedQuoteProblem));
+    return core::invalid_argument("in " + where + ", " + kEscapedQuoteProblem + " (" + kEscapedQuoteAdvice + ")");
   layout.header = row.cells;
   layout.syntax.padded =
       row.cells.size() > 1 &&

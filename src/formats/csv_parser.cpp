@@ -7,6 +7,7 @@
 #include <array>
 #include <cctype>
 
+#include "core/error_codes.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
@@ -23,9 +24,7 @@ constexpr std::pair<std::string_view, CellType> kCellTypes[] = {
     {"boolean", CellType::boolean}, {"bool", CellType::boolean},    {"date", CellType::date},
     {"json", CellType::json}};
 
-constexpr std::string_view kReorderedHeader =
-    "the row is a header with the columns in another order (read each export as a file of its own; if it is data, add "
-    "?header=no&skip=1&columns=NAMES)";
+constexpr std::string_view kReorderedHeader = "reordered-header";
 
 constexpr auto kNeedsEscape = [] {
   std::array<bool, 256> table{};
@@ -76,8 +75,11 @@ class CsvParser final : public RecordParser {
     if (const auto converted = convert(row); !converted) {
       const auto raw = text.substr(0, row.bytes);
       parsed.value = form_.without_line_end(form_.decode(raw, scratch_).value_or(raw));
-      parsed.defect = defect_ = converted.error().message;
-      parsed.is_fatal = defect_ == kReorderedHeader;
+      const auto& error = converted.error();
+      defect_ = error.detail.empty() ? error.message : error.message + " (" + error.detail + ")";
+      parsed.defect = defect_;
+      parsed.problem = parsed.defect.substr(0, error.message.size());
+      parsed.is_fatal = error.code == kReorderedHeader;
     } else {
       parsed.value = {json_.data(), size_};
     }
@@ -92,15 +94,22 @@ class CsvParser final : public RecordParser {
     return filled_width(rows_.cells()) == 0 && (keys_.size() > 1 || form_.unit_at(text, 0) != '"');
   }
 
+  /// An error's detail is its advice.
   Result<void> check(const CsvRows::Row& row) const {
     if (row.problem == CsvRows::Row::Problem::unclosed_quote)
-      return core::invalid_argument("a quote is not closed (if cells are never quoted, add ?quotes=no; if backslashes "
-                                    "escape quotes, add ?escape=backslash)");
+      return core::invalid_argument("a quote is not closed",
+                                    "if cells are never quoted, add ?quotes=no; if backslashes "
+                                    "escape quotes, add ?escape=backslash");
     if (row.problem == CsvRows::Row::Problem::encoding) return core::invalid_argument(form_.encoding_problem());
     if (row.problem == CsvRows::Row::Problem::escaped_quote)
-      return core::invalid_argument(std::string(kEscapedQuoteProblem));
+      return core::invalid_argument(kEscapedQuoteProblem, kEscapedQuoteAdvice);
     const auto& cells = rows_.cells();
-    if (reorders_header(cells)) return core::invalid_argument(std::string(kReorderedHeader));
+    if (reorders_header(cells))
+      return core::with_code(
+          kReorderedHeader,
+          core::invalid_argument(
+              "the row is a header with the columns in another order",
+              "read each export as a file of its own; if it is data, add ?header=no&skip=1&columns=NAMES"));
     if (cells.size() < layout_.required_cells || (cells.size() > keys_.size() && filled_width(cells) > keys_.size()))
       return core::invalid_argument("the row has " + std::to_string(cells.size()) +
                                     (cells.size() == 1 ? " cell" : " cells") + " instead of " +

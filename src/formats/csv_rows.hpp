@@ -69,8 +69,9 @@ class CsvRows {
   std::vector<std::string_view> cells_;
 };
 
-inline constexpr std::string_view kEscapedQuoteProblem =
-    "a quote follows a backslash (if that escapes it, add ?escape=backslash; otherwise add ?escape=none)";
+inline constexpr const char* kEscapedQuoteProblem = "a quote follows a backslash";
+inline constexpr const char* kEscapedQuoteAdvice =
+    "if that escapes it, add ?escape=backslash; otherwise add ?escape=none";
 
 bool is_blank_cell(std::string_view cell);
 /// The number of cells without the blank ones at the end.

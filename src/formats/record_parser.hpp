@@ -39,7 +39,8 @@ struct Parsed {
   bool is_fatal = false;        ///< the defect makes the rest of the text unreadable too
   /// Records before `value` whose lines interleave with it, so that no position lies between them.
   std::span<const JoinedRecord> earlier{};
-  std::uint64_t line = 0;  ///< the line ends before `value`
+  std::uint64_t line = 0;      ///< the line ends before `value`
+  std::string_view problem{};  ///< of a CSV row: `defect` without the advice on a file's options
 };
 
 /// Splits a text into records.

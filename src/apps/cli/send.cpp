@@ -26,6 +26,7 @@ void tell_nearest_action(const Target& target, const std::string& typed) {
   if (!system) return;
   std::set<std::string> known;
   for (auto& entry : list(system.value(), "actions")) known.insert(text(entry.as_object(), "action"));
+  if (known.empty() || known.contains(typed)) return;
   std::string all;
   for (auto& name : known) all += (all.empty() ? "" : ", ") + name;
   if (const auto* nearest = runtime::nearest_name(typed, known))
@@ -41,7 +42,7 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
     const int code = refused(envelope);
     if (const auto rest = drivers::wire::other_members(envelope.answer.body, {"error", "message"}); !rest.empty())
       std::cerr << printable(rest) << "\n";
-    if (envelope.message() == "unknown action") tell_nearest_action(target, action);
+    if (envelope.answer.status == 400) tell_nearest_action(target, action);
     return code;
   }
   // Whatever takes a message names it.

@@ -15,6 +15,7 @@
 #include "apps/server/alerting.hpp"
 #include "apps/server/all_transports.hpp"
 #include "apps/server/services.hpp"
+#include "core/error_codes.hpp"
 #include "runtime/config/service_links.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/address.hpp"
@@ -394,7 +395,7 @@ void read_file(const std::string& file, bool asked_for, runtime::ConfigSources& 
     return;
   }
   const auto& error = text.error();
-  const std::string why(runtime::trimmed(std::string_view(error.message).substr(error.message.find_first_of(" ,", runtime::expand_home(file).size()) + 1)));
+  const std::string why(core::without_subject(core::without_subject(error.message, runtime::expand_home(file)), file));
   // Who named none may stand in a folder where another's lies.
   if (asked_for || error.kind != core::ErrorKind::unavailable) loaded.problems.push_back({file, why});
   else loaded.settings.warnings.push_back({file, why + ". It is ignored"});

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/flows/table_progress.hpp"
+#include "core/error_codes.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 
@@ -12,15 +13,6 @@ namespace flexi::apps {
 using runtime::JsonWriter;
 
 namespace {
-
-/// Connectors begin their errors with the address, which the row already shows.
-std::string_view without_address(std::string_view failure, std::string_view address) {
-  if (!failure.starts_with(address)) return failure;
-  const auto rest = failure.substr(address.size());
-  // The name "redis" and the address "redis://…"
-  if (!rest.starts_with(": ") && !rest.starts_with(' ')) return failure;
-  return rest.substr(std::min(rest.find_first_not_of(": "), rest.size()));
-}
 
 const char* source_state_name(pipeline::SourceStatus::State state) {
   using State = pipeline::SourceStatus::State;
@@ -41,7 +33,7 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   json.field("taken", source.committed)
       .field("duplicates", source.duplicates)
       .field("state", source_state_name(source.state));
-  if (!source.reason.empty()) json.field("because", without_address(source.reason, source.source));
+  if (!source.reason.empty()) json.field("because", core::without_subject(source.reason, source.source));
   if (!source.last_loss.empty())
     json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
   if (!source.position.empty()) json.field("position", source.position);
@@ -67,10 +59,10 @@ void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatu
     json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
   else if (!row.paused.empty()) json.field("state", "paused").field("because", row.paused);
   else if (!row.failure.empty())
-    json.field("state", "failing").field("because", without_address(row.failure, row.destination));
+    json.field("state", "failing").field("because", core::without_subject(row.failure, row.destination));
   else json.field("state", "ok");
   if (!row.last_error.empty())
-    json.field("last_error", without_address(row.last_error, row.destination))
+    json.field("last_error", core::without_subject(row.last_error, row.destination))
         .field("last_error_at", core::to_rfc3339(row.last_error_at));
   if (!row.owner.empty()) json.field("owner", row.owner);
   if (row.held_until != core::Timestamp{}) json.field("held_until", core::to_rfc3339(row.held_until));

@@ -7,6 +7,7 @@
 #include "apps/flows/webhook_client.hpp"
 #include "apps/server/services.hpp"
 #include "core/diagnostics.hpp"
+#include "core/error_codes.hpp"
 #include "core/random.hpp"
 #include "runtime/text/hex.hpp"
 #include "services/frontend/frontend.hpp"
@@ -159,7 +160,7 @@ Result<void> AllTransports::serve(const Served& served, std::vector<Listening>& 
     };
     if (!done || transport.listen().empty()) return;
     done = serve_it();
-    if (!done && done.error().message.starts_with("can't listen on "))
+    if (!done && done.error().code == core::kCannotListen)
       done.error().message += " (choose another address with --" + std::string(core::to_string(transport.via())) + "-listen)";
   });
   return done;

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "core/error_codes.hpp"
 #include "core/handler.hpp"
 
 namespace flexi::apps {
@@ -36,8 +37,7 @@ class ConfiguredActions final : public core::Handler {
     if (contains(name)) {
       auto result = co_await listener_->handle(std::move(request), std::move(context));
       // A reload replaces the listener's routes just before these names.
-      if (result || result.error().answered || result.error().message != "no service handles action " + name)
-        co_return result;
+      if (result || result.error().answered || result.error().code != core::kNoService) co_return result;
     }
     co_return core::unavailable(name + " is not configured; its messages wait until it is added again");
   }

@@ -33,7 +33,7 @@ Found knock(const Endpoint& service, const runtime::net::TlsFiles& files, millis
     FLEXI_TRY(const auto tls, Tls::make(Tls::End::client, files, {}, runtime::LogSink::none()));
     connected = socket.start_tls(tls, deadline);
   }
-  if (!connected) return core::unavailable(service.name + " can't be reached: " + connected.error().message);
+  if (!connected) return drivers::unreachable(service.name, connected.error().message);
   return std::string();
 }
 
@@ -42,6 +42,7 @@ Found knock_without_secrets(const std::string& url, const runtime::net::TlsFiles
   FLEXI_TRY(const auto address, ServiceAddress::of(url));
   auto found = knock(service, files, patience);
   if (!found) found.error().message = address.secrets.hide(found.error().message);
+  if (!found) found.error().detail = address.secrets.hide(found.error().detail);
   return found;
 }
 

@@ -2,6 +2,7 @@
 #include "connectors/http/page_client.hpp"
 
 #include "connectors/http/links.hpp"
+#include "core/error_codes.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/url/query.hpp"
 #include "runtime/url/url_parts.hpp"
@@ -42,8 +43,8 @@ Result<Response> PageClient::get(core::Intake& intake, const std::string& url, c
                  .decompress = true,
                  .cancelled = [&intake] { return intake.stopping(); }});
   if (response) not_before_ = Clock::now() + response.value().retry_after().value_or(std::chrono::milliseconds());
-  else if (auto& message = response.error().message; message.starts_with("the response is larger"))
-    message += " (ask for smaller pages, or raise max_page_bytes)";
+  else if (response.error().code == core::kResponseTooLarge)
+    response.error().message += " (ask for smaller pages, or raise max_page_bytes)";
   return response;
 }
 

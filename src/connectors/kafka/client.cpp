@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/error_codes.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 
 namespace flexi::connectors::kafka {
@@ -114,7 +115,7 @@ Result<std::string> Client::probe(const Address& address, rd_kafka_type_t type) 
   auto found = client.partition_count(Clock::now() + kTopicCreation);
   // Waiting longer does not help with a certificate.
   if (!found && found.error().kind == core::ErrorKind::unavailable &&
-      found.error().detail.find("certificate") == std::string::npos)
+      client.events_->last_reason.find("certificate") == std::string::npos)
     found = client.partition_count(deadline);
   FLEXI_TRY(const auto count, std::move(found));
   return std::to_string(count) + (count == 1 ? " partition" : " partitions");
@@ -238,14 +239,17 @@ core::Error Client::error_of(rd_kafka_resp_err_t code) const {
     case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
     case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
     case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
-      return core::permission_denied(
-          name + " denies access: grant this login the topic and, for a source, its consumer group", detail);
+      return core::with_code(code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ? kTopicRefused : "",
+                             core::permission_denied(
+                                 name +
+                                     " denies access: grant this login the topic and, for a source, its consumer group",
+                                 detail));
     case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
     case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
       return core::not_found(name + ": there is no such topic; create it with kafka-topics.sh --create", detail);
     case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION:
-      return core::invalid_argument(name + ": the topic name is not valid", detail);
+      return core::with_code(kTopicRefused, core::invalid_argument(name + ": the topic name is not valid", detail));
     case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
       return core::invalid_argument(name + " does not accept a message of this size: see the topic's max.message.bytes",

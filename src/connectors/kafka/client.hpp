@@ -68,6 +68,8 @@ class Client {
   core::Result<Offsets> offsets_of(const rd_kafka_topic_partition_list_t& list) const;
   /// A timeout is attributed to a refused login, if there was one.
   core::Error error_of(rd_kafka_resp_err_t code) const;
+  /// Error::code if the topic's name is invalid, or the login may not use it.
+  static constexpr std::string_view kTopicRefused = "topic-refused";
 
  private:
   struct Events;

@@ -26,13 +26,8 @@ namespace {
 
 constexpr std::size_t kMaxRefusedTopics = 4'096, kMaxIdsOfOtherTopics = 800'000;
 
-bool has_code(const core::Error& error, rd_kafka_resp_err_t code) {
-  return error.detail.starts_with(rd_kafka_err2str(code));
-}
-
 bool concerns_topic(const core::Error& error) {
-  return error.kind == core::ErrorKind::not_found || has_code(error, RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION) ||
-         has_code(error, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
+  return error.kind == core::ErrorKind::not_found || error.code == Client::kTopicRefused;
 }
 
 class TemplatedDestination final : public core::Destination, public core::RecordDiagnosis, public core::IdleResources {

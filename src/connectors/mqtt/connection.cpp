@@ -15,7 +15,9 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/error_codes.hpp"
 #include "core/message_id.hpp"
+#include "drivers/endpoint/certificate_errors.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/net/dial.hpp"
 
@@ -95,13 +97,10 @@ Result<std::unique_ptr<Connection>> Connection::open(const Server& server, std::
     const auto begun = connection->begin(host, keep, until);
     if (begun) return connection;
     if (begun.error().kind != core::ErrorKind::unavailable) return begun.error();
-    const std::string_view why = begun.error().message;
-    const bool named = why.starts_with(server.name);
-    reasons.append(reasons.empty() ? "" : "; ")
-        .append(named ? host : "")
-        .append(why.substr(named ? server.name.size() : 0));
+    const auto cause = core::without_subject(begun.error().message, server.name);
+    reasons.append(reasons.empty() ? "" : "; ").append(host).append(": ").append(cause);
   }
-  return core::unavailable(server.name + " can't be reached: " + reasons);
+  return drivers::unreachable(server.name, reasons);
 }
 
 Result<std::string> Connection::probe(Server server) {

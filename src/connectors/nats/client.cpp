@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "connectors/nats/credentials.hpp"
+#include "core/error_codes.hpp"
 #include "core/message_id.hpp"
+#include "drivers/endpoint/certificate_errors.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::nats {
@@ -25,11 +27,10 @@ Result<void> Client::connect(Clock::time_point deadline, const std::function<boo
     const auto now = Clock::now();
     auto connected = handshake(host, now + (deadline - now) / untried--);
     if (connected || connected.error().kind != core::ErrorKind::unavailable) return connected;
-    std::string_view cause = connected.error().message;
-    if (cause.starts_with(server_.name + ": ")) cause.remove_prefix(server_.name.size() + 2);
+    const auto cause = core::without_subject(connected.error().message, server_.name);
     causes.append(causes.empty() ? "" : "; ").append(host).append(": ").append(cause);
   }
-  return core::unavailable(server_.name + " can't be reached: " + causes);
+  return drivers::unreachable(server_.name, causes);
 }
 
 Result<void> Client::handshake(const std::string& host, Clock::time_point deadline) {

@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 
 #include "core/destination.hpp"
+#include "core/error_codes.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/tcp/decimal.hpp"
 
@@ -67,6 +68,8 @@ Result<std::uint64_t> parse_unix_nanoseconds(std::string text) {
          drivers::tcp::parse_decimal(fraction).value_or(0);
 }
 
+constexpr std::string_view kWorkQueueConflict = "work-queue-conflict";
+
 /// @return unimplemented if JetStream is not enabled
 Result<json::value> call_api(Client& client, const std::string& operation, const json::object& body,
                              Clock::time_point deadline) {
@@ -79,7 +82,10 @@ Result<json::value> call_api(Client& client, const std::string& operation, const
     return core::unimplemented(name + ": JetStream is not enabled for this login");
   if (!reply.is_object()) return client.failure("the reply to " + operation + " is not a JSON object");
   if (status == 0) return Result<json::value>(BOOST_OUTCOME_V2_NAMESPACE::success(std::move(reply)));
-  const auto message = name + ": " + operation + ": " + text_at(reply, "/error/description");
+  const auto description = text_at(reply, "/error/description");
+  const auto message = name + ": " + operation + ": " + description;
+  if (description.find("workqueue") != description.npos)
+    return core::with_code(kWorkQueueConflict, core::invalid_argument(message));
   return status == 404   ? core::not_found(message)
          : status == 503 ? core::unavailable(message)
                          : core::invalid_argument(message);
@@ -184,7 +190,7 @@ Result<ConsumerInfo> JetStreamApi::open_consumer(const std::string& stream, cons
   if (consumer || consumer.error().kind != core::ErrorKind::invalid_argument) return consumer;
   config.erase("max_ack_pending");  // the default respects the limits of the server, the account and the stream
   consumer = save(config);
-  if (!consumer && consumer.error().message.find("workqueue") != std::string::npos)
+  if (!consumer && consumer.error().code == kWorkQueueConflict)
     consumer.error().message +=
         " (a work queue allows one consumer per subject: name the existing one with ?group=, or delete it)";
   return consumer;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/opensearch/opensearch.hpp"
+#include "core/error_codes.hpp"
 #include "drivers/changes/event_json.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -11,6 +12,8 @@
 namespace flexi::connectors::opensearch {
 
 using core::Result;
+
+constexpr std::string_view kIndexNotFound = "index_not_found_exception";
 using runtime::percent_encode;
 
 Server::Server(const drivers::Endpoint& endpoint, const Options& options)
@@ -42,10 +45,14 @@ Result<std::string> Server::call(const char* method, const std::string& target, 
                      .max_response_bytes = kMaxResponseBytes});
   if (response && response.value().ok()) return std::move(response.value().body);
   std::ranges::rotate(urls_, urls_.begin() + 1);
-  if (response) return response.value().error(parse_failure(response.value().body).reason);
-  if (auto& message = response.error().message;
-      message.starts_with("Empty reply") && urls_.front().starts_with("http:"))
-    message += " (if it requires TLS, write opensearchs:// or elasticsearchs://)";
+  if (response) {
+    const auto failure = parse_failure(response.value().body);
+    auto error = response.value().error(failure.reason);
+    if (failure.type == kIndexNotFound) error.code = kIndexNotFound;
+    return error;
+  }
+  if (response.error().code == core::kEmptyResponse && urls_.front().starts_with("http:"))
+    response.error().message += " (if it requires TLS, write opensearchs:// or elasticsearchs://)";
   return response.error();
 }
 
@@ -80,8 +87,7 @@ Result<std::vector<std::string>> Server::read_documents(std::span<Operation* con
 
 Result<std::vector<Hit>> Server::list_some(std::string_view index) {
   const auto refreshed = call("POST", percent_encode(index) + "/_refresh");
-  if (!refreshed && refreshed.error().status == 404 &&
-      refreshed.error().message.find("index_not_found_exception") != std::string::npos)
+  if (!refreshed && refreshed.error().status == 404 && refreshed.error().code == kIndexNotFound)
     return std::vector<Hit>();
   FLEXI_TRY(refreshed ? parse_hits(refreshed.value()) : refreshed.error());
   FLEXI_TRY(const auto found, call("POST", percent_encode(index) + "/_search?allow_partial_search_results=false",

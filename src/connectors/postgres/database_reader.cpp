@@ -10,6 +10,7 @@
 #include "connectors/postgres/column_types.hpp"
 #include "connectors/postgres/driver_options.hpp"
 #include "connectors/postgres/table.hpp"
+#include "drivers/postgres/errors.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
@@ -172,9 +173,8 @@ class DatabaseReader final : public tables::Database {
     if (std::exchange(is_abandoned_, false) || done) return core::ok();
     const auto& error = done.error();
     if (error.message.starts_with(address_.name)) return core::unavailable(error.message, error.detail);
-    if (!error.detail.starts_with("PostgreSQL "))
-      return about(address_, core::unavailable(error.message, error.detail));
-    const bool is_denied = error.detail.starts_with("PostgreSQL 42501");
+    if (!pg::is_from_server(error)) return about(address_, core::unavailable(error.message, error.detail));
+    const bool is_denied = error.code == pg::kPrivilegeMissing;
     return about(address_,
                  core::unavailable(error.detail +
                                    (is_denied ? ". The role needs SELECT, and BYPASSRLS for row-level security" : "")));

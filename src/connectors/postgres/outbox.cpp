@@ -7,6 +7,7 @@
 
 #include "connectors/postgres/row_converter.hpp"
 #include "drivers/endpoint/suggestion.hpp"
+#include "drivers/postgres/errors.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -318,7 +319,7 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
   auto copied =
       table_.connection->copy_out("COPY (" + sql + ") TO STDOUT (FORMAT binary)" + (reads_rows_ ? "; COMMIT" : ""),
                                   on_row, kQueryTimeout);
-  if (!copied && copied.error().detail.starts_with("PostgreSQL 22021"))  // a SQL_ASCII database stores any bytes
+  if (!copied && copied.error().code == pg::kInvalidText)  // a SQL_ASCII database stores any bytes
     copied.error().message =
         (rows > 0 ? "the row after " + cursor_name_ + " " + std::to_string(number) : "the next row") +
         " is not valid UTF-8 (reading resumes once it is corrected)";

@@ -68,8 +68,7 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
   Result<void> append_to_target(const std::string& stream, const core::Delivery& delivery, Clock::time_point deadline) {
     auto result = append_or_close(delivery, deadline);
     // In a Redis cluster, the previous stream may be on another node.
-    if (!result && result.error().message.starts_with(session_.server().name + ": MOVED ") &&
-        !delivery.records.front().finished())
+    if (!result && result.error().code == Session::kMoved && !delivery.records.front().finished())
       result = append_or_close(delivery, deadline);
     if (result || !reached_script_) return result;
     result.error().message += " (stream " + stream + ")";
@@ -82,8 +81,7 @@ class RedisDestination final : public core::Destination, public core::RecordDiag
     reached_script_ = false;
     auto result = append(delivery, deadline);
     suspects_record_ = !result && reached_script_ &&
-                       (result.error().sent == core::Sent::maybe ||
-                        result.error().message.find("Protocol error") != std::string::npos);
+                       (result.error().sent == core::Sent::maybe || result.error().code == Session::kProtocolError);
     if (!result) session_.close();
     return result;
   }

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/destination.hpp"
+#include "core/error_codes.hpp"
+#include "drivers/endpoint/certificate_errors.hpp"
 #include "runtime/net/address.hpp"
 
 namespace flexi::connectors::redis {
@@ -45,11 +47,10 @@ Result<void> Session::open(Clock::time_point deadline, const std::function<bool(
     }
     close();  // after a refused login, the server would run our commands as its default user
     if (connected.error().kind != core::ErrorKind::unavailable) return connected;
-    std::string_view cause = connected.error().message;
-    if (cause.starts_with(server_.name + ": ")) cause.remove_prefix(server_.name.size() + 2);
+    const auto cause = core::without_subject(connected.error().message, server_.name);
     causes.append(causes.empty() ? "" : "; ").append(server_.hosts[index]).append(": ").append(cause);
   }
-  return core::unavailable(server_.name + " can't be reached: " + causes);
+  return drivers::unreachable(server_.name, causes);
 }
 
 Result<void> Session::connect(const std::string& host, Clock::time_point deadline, std::string& primary) {
@@ -125,7 +126,7 @@ Result<std::string> Session::probe(const core::Diagnostics& diagnostics) {
       type = call({"TYPE", server_.stream}, deadline);
     }
     // A login can work without it.
-    if (!type && type.error().message.find("'type' command") == std::string::npos) return type.error();
+    if (!type && type.error().code != kTypeDenied) return type.error();
     if (type && type.value().front().text != "stream" && type.value().front().text != "none")
       return not_a_stream(server_.name);
   }
@@ -169,6 +170,9 @@ core::Error Session::classify(std::string_view reply) {
       reply.find("can't access") != reply.npos)
     message +=
         " (docs/connectors/redis.md lists the commands that the user needs, on the stream and on flexiconnect:*)";
+  if (code == "MOVED") return core::with_code(kMoved, core::unavailable(message));
+  if (reply.find("Protocol error") != reply.npos) return core::with_code(kProtocolError, core::unavailable(message));
+  if (reply.find("'type' command") != reply.npos) return core::with_code(kTypeDenied, core::permission_denied(message));
   if (code == "NOAUTH" || code == "WRONGPASS" || code == "NOPERM") return core::permission_denied(message);
   if (code == "WRONGTYPE") return not_a_stream(server_.name);
   if (code == "NOGROUP" || code == "UNBLOCKED") return core::not_found(message);

@@ -25,6 +25,9 @@ using Reply = std::span<const Token>;
 /// Lifetime/threads: one thread, which it blocks
 class Session {
  public:
+  // Error::code of replies.
+  static constexpr std::string_view kMoved = "moved", kProtocolError = "protocol-error", kTypeDenied = "type-denied";
+
   explicit Session(Server server) : server_(std::move(server)) {}
 
   const Server& server() const { return server_; }

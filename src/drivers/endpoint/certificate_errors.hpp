@@ -9,9 +9,8 @@
 
 namespace flexi::drivers {
 
-/// Rewords a failure to connect whose cause is a certificate. Client libraries report that cause only as text.
-/// @param name of the address
-inline core::Error explain_certificate_error(const std::string& name, core::Error error) {
+/// Client libraries report that cause only in their own words.
+inline bool is_about_certificate(const std::string& words) {
   // OpenSSL, then the host name checks of libpq, libmosquitto and libcurl.
   constexpr std::string_view kSigns[] = {
       "certificate verify failed",
@@ -29,18 +28,21 @@ inline core::Error explain_certificate_error(const std::string& name, core::Erro
       "server certificate for",
       "host name verification failed",
       "certificate subject name"};
-  const auto is_about_certificate = [&](const std::string& text) {
-    return std::ranges::any_of(kSigns, [&](auto sign) { return text.find(sign) != text.npos; });
-  };
-  constexpr std::string_view kUnreachable = "can't be reached: ";
-  auto cause = error.detail;
-  if (const auto at = error.message.find(kUnreachable); at != std::string::npos && is_about_certificate(error.message))
-    cause = error.message.substr(at + kUnreachable.size());
-  if (is_about_certificate(cause))
+  return std::ranges::any_of(kSigns, [&](auto sign) { return words.find(sign) != words.npos; });
+}
+
+/// A failure to connect that explain_certificate_error() understands. @param cause in the library's words
+inline core::Error unreachable(const std::string& name, const std::string& cause) {
+  return core::unavailable(name + " can't be reached: " + cause, is_about_certificate(cause) ? cause : "");
+}
+
+/// Rewords a failure to connect whose cause is a certificate. @param name of the address
+inline core::Error explain_certificate_error(const std::string& name, core::Error error) {
+  if (is_about_certificate(error.detail))
     error.message = name +
                     " answers, but a TLS certificate is not accepted (check the CA file, the host name, the expiry "
                     "date and any client certificate): " +
-                    cause;
+                    error.detail;
   return error;
 }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "core/error_codes.hpp"
 #include "drivers/http/libcurl.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
@@ -49,6 +50,7 @@ core::Error transfer_error(CURLcode code, std::string reason) {
     return core::unavailable("a certificate file cannot be used: " + reason);
   if (code == CURLE_SSL_CONNECT_ERROR)
     return core::unavailable("the TLS handshake failed: " + reason + " (does the server use TLS on this port?)");
+  if (code == CURLE_GOT_NOTHING) return core::with_code(core::kEmptyResponse, core::unavailable(reason));
   if (code == CURLE_URL_MALFORMAT) return core::invalid_argument("the address is not a valid URL");
   return core::unavailable(reason);
 }
@@ -264,6 +266,7 @@ class Client::Transfer {
     if (!self.is_streaming() && self.state_.received.size() + size > self.request_.max_response_bytes) {
       self.state_.failure = core::invalid_argument("the response is larger than " +
                                                    std::to_string(self.request_.max_response_bytes) + " bytes");
+      self.state_.failure->code = core::kResponseTooLarge;
       return 0;
     }
     self.state_.received.append(data, size);

@@ -5,6 +5,8 @@
 #include <cctype>
 #include <chrono>
 
+#include "core/error_codes.hpp"
+
 namespace flexi::drivers::postgres {
 
 namespace {
@@ -15,9 +17,15 @@ core::Error later(std::string message, std::string detail) {
   return error;
 }
 
-}  // namespace
+std::string_view code_of_sqlstate(std::string_view state) {
+  if (state.empty()) return {};
+  if (state.starts_with("08")) return kConnectionLost;
+  if (state == "57P01" || state == "57P02") return kSessionEnded;
+  if (state == "42501") return kPrivilegeMissing;
+  return state == "22021" ? kInvalidText : kOtherSqlstate;
+}
 
-core::Error to_error(std::string_view state, std::string_view words) {
+core::Error describe_sqlstate(std::string_view state, std::string_view words) {
   const std::string detail = "PostgreSQL" + (state.empty() ? std::string() : " " + std::string(state)) + ": " + std::string(words);
   const auto kind = state.substr(0, 2);
   if (state.empty()) return later("the database can't be reached", detail);
@@ -41,6 +49,17 @@ core::Error to_error(std::string_view state, std::string_view words) {
   if (state == "23503") return core::invalid_argument("the change violates a foreign key constraint", detail);
   if (kind == "23" || kind == "44") return core::invalid_argument("a value violates a database constraint", detail);
   return core::internal("internal error", detail);
+}
+
+}  // namespace
+
+core::Error to_error(std::string_view state, std::string_view words) {
+  return core::with_code(code_of_sqlstate(state), describe_sqlstate(state, words));
+}
+
+bool is_from_server(const core::Error& error) {
+  const auto code = error.code;
+  return code == kSessionEnded || code == kPrivilegeMissing || code == kInvalidText || code == kOtherSqlstate;
 }
 
 std::string sqlstate_in(std::string_view words) {

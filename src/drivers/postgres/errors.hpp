@@ -8,6 +8,13 @@
 
 namespace flexi::drivers::postgres {
 
+// Error::code of to_error(), for SQLSTATE 08…, 57P01 and 57P02, 42501, 22021 and all others. Without one, it is empty.
+inline constexpr std::string_view kConnectionLost = "connection-lost", kSessionEnded = "session-ended",
+                                  kPrivilegeMissing = "privilege-missing", kInvalidText = "invalid-text",
+                                  kOtherSqlstate = "other-sqlstate";
+/// Whether the server has reported it, so that its detail has the server's words.
+bool is_from_server(const core::Error& error);
+
 /// PostgreSQL's SQLSTATE as an Error: what the caller can do. Source: PostgreSQL manual, appendix A
 /// @param words PostgreSQL's own, for the log
 core::Error to_error(std::string_view sqlstate, std::string_view words);

@@ -6,6 +6,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "core/error_codes.hpp"
 #include "core/random.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/migrator.hpp"
@@ -29,7 +30,7 @@ bool leaves_choice(const std::string& dsn) {
   return info && info.value().session.empty();
 }
 
-constexpr const char* kHeldUp = "held up by a call that nobody waits for any more";
+constexpr const char* kHeldUp = "held-up";
 
 }  // namespace
 
@@ -239,7 +240,7 @@ void Database::Impl::on_lost(Slot& slot, const std::optional<core::Error>& why) 
   if (slot.number != 0) slot.wanted = false;
   const auto session = std::move(slot.session);
   const bool retired = session->is_retired();
-  const bool held_up = why && why->detail.ends_with(kHeldUp);
+  const bool held_up = why && why->code == kHeldUp;
   for (auto& call : session->take_unfinished()) {
     if (!call->is_wanted()) continue;
     if (!stopping_ && !call->failure && (call->aborted || (held_up && !call->write))) {  // nothing of it was done, or it is harmless twice
@@ -391,7 +392,8 @@ void Database::Impl::watch_over(Lane& lane, Clock::time_point now) {
       slot->session->break_off(to_error("08006", "no response for " + std::to_string(std::chrono::duration_cast<milliseconds>(silence).count()) + " ms"));
     else if (silence > kAbandoned && (&lane == &reads_ ? slot->session->is_held_up() : !slot->session->is_wanted_by_anyone()))
       // A write behind another might yet be done by the old connection's process: only reads may go to a new one.
-      slot->session->break_off(to_error("08006", kHeldUp));
+      slot->session->break_off(
+          core::with_code(kHeldUp, to_error("08006", "held up by a call that nobody waits for any more")));
   }
 }
 

@@ -4,6 +4,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "core/random.hpp"
+#include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/migrator.hpp"
 
 namespace flexi::drivers::postgres {
@@ -151,7 +152,7 @@ core::awaitable<Result<void>> make(PlainConnection& connection, ConcurrentIndex 
   }
 }
 
-bool is_lost(const core::Error& error) { return error.message == "the connection to the database was lost"; }
+bool is_lost(const core::Error& error) { return error.code == kConnectionLost || error.code == kSessionEnded; }
 
 }  // namespace
 

@@ -17,10 +17,7 @@ class CsvFields final : public FieldParser {
     if (!runtime::is_utf8(text)) return core::invalid_argument("is not valid UTF-8");
     rows_->reset();
     const auto row = rows_->parse(text, More::none);
-    // The advice in parentheses names options of files.
-    if (!row.defect.empty())
-      return core::invalid_argument("does not fit the CSV header: " +
-                                    std::string(row.defect.substr(0, row.defect.find(" ("))));
+    if (!row.defect.empty()) return core::invalid_argument("does not fit the CSV header: " + std::string(row.problem));
     if (row.bytes < text.size()) return core::invalid_argument("has several rows: split it into lines first");
     if (row.value.empty()) return core::invalid_argument("is a blank row");
     json = row.value;

@@ -9,6 +9,8 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "core/error_codes.hpp"
+
 namespace flexi::runtime::net {
 
 using boost::asio::ip::tcp;
@@ -80,7 +82,9 @@ core::Result<std::vector<HandedSocket>> handed_sockets(const Handing& handing) {
 }
 
 core::Result<Acceptors> listen(const Shards& shards, tcp::endpoint endpoint, const std::string& name, const Handing& handing) {
-  const auto failed = [&](const error_code& ec) { return core::unavailable("can't listen on " + name + ": " + ec.message()); };
+  const auto failed = [&](const error_code& ec) {
+    return core::with_code(core::kCannotListen, core::unavailable("can't listen on " + name + ": " + ec.message()));
+  };
   FLEXI_TRY(auto handed, handed_sockets(handing));
   const HandedSocket* socket = nullptr;
   for (auto& each : handed)

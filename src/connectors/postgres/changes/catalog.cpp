@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "drivers/postgres/errors.hpp"
+
 namespace flexi::connectors::postgres {
 
 using core::Result;
@@ -123,8 +125,7 @@ Result<void> configure_for_changes(pg::BlockingConnection& connection, std::chro
 }
 
 core::Error with_server_words(core::Error error) {
-  if (error.detail.starts_with("PostgreSQL ") && !error.detail.starts_with("PostgreSQL 08"))
-    error = core::unavailable(error.detail);
+  if (pg::is_from_server(error)) error = core::unavailable(error.detail);
   return error;
 }
 
