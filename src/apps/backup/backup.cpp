@@ -8,7 +8,7 @@
 #include <mutex>
 #include <thread>
 
-#include "apps/backup/journal_restore.hpp"
+#include "apps/flows/journal_restore.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "queues/embedded/parking.hpp"
 #include "runtime/new_file.hpp"

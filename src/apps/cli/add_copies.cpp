@@ -3,8 +3,8 @@
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/copy_report.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/mirror_commands.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/copy/saved_copies.hpp"
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/screen.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 

@@ -3,8 +3,8 @@
 #include <iostream>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 

@@ -5,9 +5,9 @@
 #include <set>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/local_commands.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/config/access_settings.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/config/typed_values.hpp"

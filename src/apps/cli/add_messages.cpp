@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/moment.hpp"

@@ -2,9 +2,9 @@
 #include <iostream>
 
 #include "apps/cli/copy_report.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/mirror_commands.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/copy/copy_folder.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "runtime/text/json.hpp"

@@ -3,13 +3,13 @@
 #include <iostream>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/try_input.hpp"
 #include "apps/cli/try_report.hpp"
-#include "apps/flows/called_services.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/flows/handler_target.hpp"
 #include "apps/flows/preview.hpp"
 #include "apps/flows/step_settings.hpp"
+#include "apps/server/called_services.hpp"
 #include "expressions/functions.hpp"
 
 namespace flexi::apps::cli {

@@ -7,8 +7,8 @@
 #include <iostream>
 #include <optional>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/exchange.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 

@@ -5,7 +5,7 @@
 
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/net/tls.hpp"

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/cli/client_commands.hpp"
+#include "apps/client/client_commands.hpp"
 #include "apps/config/settings.hpp"
 
 namespace flexi::apps::cli {

@@ -10,8 +10,8 @@
 #include <iostream>
 #include <utility>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/exchange.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/flows/table_progress.hpp"
 #include "runtime/text/json.hpp"
 

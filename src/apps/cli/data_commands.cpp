@@ -8,11 +8,11 @@
 #include <optional>
 
 #include "apps/backup/backup.hpp"
-#include "apps/backup/journal_restore.hpp"
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/progress.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/copy/saved_copies.hpp"
+#include "apps/flows/journal_restore.hpp"
 
 namespace flexi::apps::cli {
 

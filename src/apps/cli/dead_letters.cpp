@@ -5,9 +5,9 @@
 #include <charconv>
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
 #include "apps/cli/table.hpp"
+#include "apps/client/exchange.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
 

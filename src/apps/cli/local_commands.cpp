@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <iostream>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/secret.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/secret.hpp"
 #include "apps/server/storage.hpp"
 #include "runtime/text/json.hpp"
 #include "services/authentication/authentication_service.hpp"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/cli/secret.hpp"
+#include "apps/client/secret.hpp"
 #include "core/request.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_fault.hpp"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "apps/cli/client_commands.hpp"
+#include "apps/client/client_commands.hpp"
 #include "core/result.hpp"
 
 namespace flexi::apps::cli {

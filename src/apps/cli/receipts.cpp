@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 

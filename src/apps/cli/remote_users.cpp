@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/local_commands.hpp"
-#include "apps/cli/secret.hpp"
+#include "apps/client/exchange.hpp"
+#include "apps/client/secret.hpp"
 
 namespace flexi::apps::cli {
 

@@ -5,8 +5,8 @@
 #include <iostream>
 #include <set>
 
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/payload.hpp"
+#include "apps/client/exchange.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "runtime/config/spelling.hpp"
 

@@ -2,7 +2,7 @@
 #include <boost/json/serialize.hpp>
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 

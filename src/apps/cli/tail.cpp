@@ -7,8 +7,8 @@
 #include <thread>
 #include <unordered_set>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/exchange.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/exchange.hpp"
 #include "core/request.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/moment.hpp"

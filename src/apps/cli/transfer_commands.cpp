@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <iostream>
 
-#include "apps/cli/client_commands.hpp"
 #include "apps/cli/progress.hpp"
+#include "apps/client/client_commands.hpp"
 #include "apps/transfer/places.hpp"
 
 namespace flexi::apps::cli {

@@ -8,9 +8,9 @@
 #include <iostream>
 #include <sstream>
 
-#include "apps/cli/exchange.hpp"
-#include "apps/copy/copy_addresses.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/plain_paths.hpp"
 #include "apps/flows/read_source.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/origin_names.hpp"

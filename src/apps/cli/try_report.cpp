@@ -6,7 +6,7 @@
 #include <iostream>
 #include <sstream>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 #include "drivers/wire/content.hpp"
 #include "expressions/json_parser.hpp"
 #include "runtime/text/base64.hpp"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/config/service_list.hpp"
 #include "apps/flows/endpoint_settings.hpp"
-#include "apps/server/services.hpp"
 
 namespace flexi::apps {
 

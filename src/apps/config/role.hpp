@@ -39,7 +39,7 @@ struct RoleTraits {
   std::string rpc_listen(Profile profile) const { return profile == Profile::container && !rpc.empty() ? "0.0.0.0:5001" : rpc; }
 };
 
-/// Those of the services come from their list, in services.cpp.
+/// Those of the services come from their list, in service_list.cpp.
 const std::vector<RoleTraits>& all_roles();
 const RoleTraits& traits_of(Role role);
 

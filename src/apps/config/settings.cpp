@@ -8,12 +8,11 @@
 #include <set>
 
 #include "apps/config/access_settings.hpp"
+#include "apps/config/alert_settings.hpp"
 #include "apps/config/as_meant.hpp"
+#include "apps/config/service_list.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/step_settings.hpp"
-#include "apps/server/alerting.hpp"
-#include "apps/server/all_transports.hpp"
-#include "apps/server/services.hpp"
 #include "runtime/config/service_links.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/address.hpp"

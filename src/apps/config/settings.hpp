@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "apps/config/network_transports.hpp"
 #include "apps/config/role.hpp"
-#include "apps/server/network_transports.hpp"
 #include "drivers/amqp/options.hpp"
 #include "mailers/mailbox/mailbox.hpp"
 #include "mailers/smtp/smtp_mailer.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "apps/copy/copy_addresses.hpp"
+#include "apps/flows/plain_paths.hpp"
 #include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {

@@ -10,9 +10,6 @@
 
 namespace flexi::apps {
 
-/// An address as it is; for a plain path, that of the file, with its format chosen by its name.
-std::string address_of_argument(const std::string& text);
-
 /// The endpoints of a copy, checked.
 struct CopyAddresses {
   services::broker::CustomActionOptions action{};

@@ -6,11 +6,11 @@
 
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/chained_actions.hpp"
+#include "apps/flows/events_source.hpp"
 #include "apps/flows/http_source.hpp"
 #include "apps/flows/log_destination.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/flows/service_address.hpp"
-#include "apps/server/events_source.hpp"
 #include "connectors/amqp/amqp.hpp"
 #include "connectors/cron/cron.hpp"
 #include "connectors/file/file.hpp"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/step_settings.hpp"
 
-#include "apps/copy/copy_addresses.hpp"
 #include "apps/flows/chained_actions.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/plain_paths.hpp"
 #include "apps/flows/read_source.hpp"
 #include "pipeline/shape.hpp"
 #include "pipeline/spec.hpp"

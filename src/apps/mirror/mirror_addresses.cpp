@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
-#include "apps/copy/copy_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/plain_paths.hpp"
 #include "runtime/url/address_secrets.hpp"
 #include "runtime/url/percent_coding.hpp"
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "apps/flows/flow_service.hpp"
-#include "apps/flows/flows.hpp"
 #include "apps/server/custom_actions.hpp"
 #include "apps/server/deliveries.hpp"
+#include "apps/server/flows.hpp"
 #include "apps/server/process.hpp"
 #include "apps/server/queueing.hpp"
 #include "runtime/async/task_scope.hpp"

@@ -6,7 +6,7 @@
 #include <array>
 #include <filesystem>
 
-#include "apps/flows/address_template.hpp"
+#include "apps/config/alert_settings.hpp"
 #include "runtime/config/references.hpp"
 #include "services/alerts/alert_form.hpp"
 
@@ -16,8 +16,6 @@ namespace alerts = services::alerts;
 using core::Result;
 
 namespace {
-
-constexpr std::string_view kMailto = "mailto:";
 
 std::string host_name() {
   std::array<char, 256> name{};
@@ -94,24 +92,6 @@ Result<void> Alerting::open(const ConnectForeign& connect, core::Handler* mail, 
 core::awaitable<void> Alerting::stop(const StopTime& time) {
   if (started_) co_await service_.stop();
   for (auto& client : clients_) co_await client->stop(time.left());
-}
-
-runtime::Problems check_alerts(const alerts::AlertOptions& options) {
-  runtime::Problems problems;
-  for (auto& url : options.to) {
-    if (url.starts_with(kMailto)) {
-      if (url.find('@') == url.npos)
-        problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
-    } else if (is_own_service(url)) {
-      problems.push_back({"to", "action:, log: and mail: are destinations of actions: write mailto:you@example.com, or "
-                                "give an action the source events:"});
-    } else if (auto plain = refuse_template(url); !plain) {
-      problems.push_back({"to", plain.error().message});
-    } else if (auto checked = check_destination(url); !checked) {
-      problems.push_back({"to", checked.error().message});
-    }
-  }
-  return problems;
 }
 
 }  // namespace flexi::apps

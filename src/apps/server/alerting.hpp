@@ -34,7 +34,4 @@ class Alerting {
   bool started_ = false;
 };
 
-/// Every `alerts.to` that can't be.
-runtime::Problems check_alerts(const services::alerts::AlertOptions& options);
-
 }  // namespace flexi::apps

@@ -12,16 +12,16 @@
 #include <iostream>
 #include <thread>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/secret.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/secret.hpp"
 #include "apps/config/access_settings.hpp"
-#include "apps/config/reload.hpp"
 #include "apps/flows/mail_client.hpp"
 #include "apps/server/actions.hpp"
 #include "apps/server/alerting.hpp"
 #include "apps/server/example_user.hpp"
 #include "apps/server/messages.hpp"
 #include "apps/server/queueing.hpp"
+#include "apps/server/reload.hpp"
 #include "apps/server/replicas.hpp"
 #include "apps/server/services.hpp"
 #include "apps/server/stop_time.hpp"

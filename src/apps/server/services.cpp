@@ -2,7 +2,6 @@
 #include "apps/server/services.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 
 #include "apps/server/letter_rules.hpp"
 #include "mailers/once/once_mailer.hpp"
@@ -10,7 +9,6 @@
 
 namespace flexi::apps {
 
-namespace actions = core::actions;
 using core::Result;
 
 namespace {
@@ -78,65 +76,15 @@ Result<void> make_mail(const ServiceParts& parts, RunningService& running) {
   return core::ok();
 }
 
-std::vector<RoleTraits> make_roles() {
-  RoleTraits all{.what = "Serve everything in this process", .http = "127.0.0.1:8080", .grpc = "127.0.0.1:50001", .rpc = "127.0.0.1:5001", .broker = true, .listener = true, .page = true};
-  for (auto& service : kServices) all.services.insert(service.name), all.keeps |= service.keeps;
-  std::vector<RoleTraits> roles{all, {.command = "broker", .what = "Serve the broker alone", .http = all.http, .grpc = all.grpc, .rpc = all.rpc, .broker = true}};
-  for (auto name : all.services) {
-    const auto& service = *find_service(name);
-    const std::string ports(service.ports);
-    roles.push_back({.command = name, .what = "Serve the " + std::string(name) + " service alone", .http = "127.0.0.1:80" + ports, .grpc = "127.0.0.1:500" + ports,
-                     .rpc = "127.0.0.1:50" + ports, .services = {name}, .keeps = service.keeps});
-  }
-  roles.push_back({.command = "listener", .what = "Consume RabbitMQ's queues and call the services", .http = "127.0.0.1:8085", .listener = true});
-  roles.push_back({.command = "front-end", .what = "Serve the page alone", .http = "127.0.0.1:8081", .page = true});
-  return roles;
+/// Fills in `running` as it goes, so that whatever has started is stopped even if this fails.
+Result<void> make_service(std::string_view name, const ServiceParts& parts, RunningService& running) {
+  if (name == kLogger) return make_logger(parts, running);
+  if (name == kAuthentication) return make_authentication(parts, running);
+  if (name == "mail") return make_mail(parts, running);
+  return core::internal("the service " + std::string(name) + " has no factory: add one to make_service()");
 }
 
 }  // namespace
-
-const std::vector<Service> kServices = {
-    {.name = kLogger, .ports = "83", .peers_doc = "Addresses of the logger service, one per transport; used if it does not run in this process", .actions = {actions::kLog}, .administers = {"logs."}, .keeps = stores::kLogs,
-     .get = actions::kLogsGet, .known = actions::kLogsKnown, .check = services::logger::check_log, .make = make_logger},
-    {.name = kAuthentication, .ports = "82",
-     .peers_doc = "Addresses of the authentication service, one per transport; used if it does not run in this process",
-     .actions = {actions::kAuth}, .administers = {"users.", "me.", "keys."}, .keeps = stores::kUsers, .make = make_authentication},
-    {.name = "mail", .ports = "84", .peers_doc = "Addresses of the mail service, one per transport; empty: this process never calls it", .actions = {actions::kMail}, .administers = {"mails."}, .keeps = stores::kSentMails,
-     .get = actions::kMailsGet, .known = actions::kMailsKnown, .check = services::mail::check_mail, .idempotent = runtime::policies::Idempotent::no, .make = make_mail}};
-
-const Service* find_service(std::string_view name) {
-  for (auto& service : kServices)
-    if (service.name == name) return &service;
-  return nullptr;
-}
-
-const Service* owner_of(std::string_view action) {
-  for (auto& service : kServices)
-    if (std::find(service.actions.begin(), service.actions.end(), action) != service.actions.end()) return &service;
-  return nullptr;
-}
-
-const std::vector<std::string>& added_actions() {
-  static const auto kAdded = [] {
-    std::vector<std::string> names;
-    for (auto& service : kServices)
-      for (auto action : service.actions)
-        if (!core::find_action(action)) names.emplace_back(action);
-    return names;
-  }();
-  return kAdded;
-}
-
-const std::vector<RoleTraits>& all_roles() {
-  static const auto kRoles = make_roles();
-  return kRoles;
-}
-
-const RoleTraits& traits_of(Role role) {
-  for (auto& traits : all_roles())
-    if (traits.command == role.command) return traits;
-  throw std::invalid_argument("there is no role named " + std::string(role.command));
-}
 
 Result<void> Services::open(ServiceParts parts, const RoleTraits& role, core::DeadLetters* queue_letters, core::Handler& system) {
   std::vector<runtime::policies::ActionRoute> routes;
@@ -144,7 +92,7 @@ Result<void> Services::open(ServiceParts parts, const RoleTraits& role, core::De
   for (auto& service : kServices) {
     if (!role.runs(service.name)) continue;
     auto& made = running.emplace_back();
-    FLEXI_TRY(service.make(parts, made));
+    FLEXI_TRY(make_service(service.name, parts, made));
     for (auto& action : service.actions) routes.push_back({std::string(action), *made.handler});
     for (auto& prefix : service.administers) routes.push_back({std::string(prefix), *made.handler});
     if (service.name == kLogger) parts.entries = made.handler.get();

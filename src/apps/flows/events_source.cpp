@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/server/events_source.hpp"
+#include "apps/flows/events_source.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
 #include <cstdlib>
 
-#include "apps/cli/exchange.hpp"
-#include "apps/config/settings.hpp"
+#include "apps/client/exchange.hpp"
 #include "core/timestamp.hpp"
+#include "transports/http/options.hpp"
 
 namespace flexi::apps {
 
@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::chrono::seconds kEventsPollInterval(2);
 
-struct Options {
+struct EventsOptions {
   std::string token_file{};
   void describe(runtime::OptionVisitor& v) {
     v.field("token_file", token_file, "File with the server's administrator's token");
@@ -61,7 +61,7 @@ class EventsSource final : public core::Source {
 }  // namespace
 
 Result<std::unique_ptr<core::Source>> make_events_source(const drivers::Endpoint& from) {
-  Options options;
+  EventsOptions options;
   FLEXI_TRY(from.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (!from.path.empty() || from.hosts.size() > 1)
     return from.wrong("write events: for the server on this machine, or events://host:port");
@@ -69,7 +69,7 @@ Result<std::unique_ptr<core::Source>> make_events_source(const drivers::Endpoint
   cli::Target target;
   target.url = !from.hosts.empty() ? "http://" + from.hosts_or("", 8080).front()
                : url && *url       ? url
-                                   : Settings().local_url();
+                                   : "http://" + transports::http::HttpServerOptions().listen;
   target.token_file = options.token_file;
   return std::unique_ptr<core::Source>(std::make_unique<EventsSource>(std::move(target)));
 }

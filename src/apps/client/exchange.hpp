@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/cli/client_commands.hpp"
-#include "apps/cli/http_call.hpp"
+#include "apps/client/client_commands.hpp"
+#include "apps/client/http_call.hpp"
 #include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps::cli {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/cli/secret.hpp"
+#include "apps/client/secret.hpp"
 
 #include <termios.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/backup/journal_restore.hpp"
+#include "apps/flows/journal_restore.hpp"
 
 #include <fstream>
 

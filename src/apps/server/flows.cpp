@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/flows/flows.hpp"
+#include "apps/server/flows.hpp"
 
 #include <unistd.h>
 

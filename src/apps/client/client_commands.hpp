@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/cli/http_call.hpp"
+#include "apps/client/http_call.hpp"
 
 namespace flexi::apps::cli {
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 
 #include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
 #include <iostream>
 
-#include "apps/cli/secret.hpp"
+#include "apps/client/secret.hpp"
 
 namespace flexi::apps::cli {
 

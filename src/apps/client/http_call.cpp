@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/cli/http_call.hpp"
+#include "apps/client/http_call.hpp"
 
 #include <cstdlib>
 #include <memory>

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: Apache-2.0
+flexi_library(flexi_apps_cli
+  SOURCES add_access.cpp add_connectors.cpp add_copies.cpp add_dead_letters.cpp add_flow_control.cpp add_flows.cpp
+          add_journal.cpp add_keys.cpp add_messages.cpp add_mirror.cpp add_requests.cpp add_settings.cpp add_slots.cpp
+          add_transfers.cpp add_try.cpp add_users.cpp add_verify.cpp bench.cpp command_line.cpp commands.cpp
+          completion.cpp copy_report.cpp data_commands.cpp dead_letters.cpp local_commands.cpp payload.cpp
+          progress.cpp receipts.cpp remote_users.cpp screen.cpp send.cpp server_commands.cpp status.cpp table.cpp
+          tail.cpp transfer_commands.cpp try_input.cpp try_report.cpp
+  LINKS flexi_apps_backup flexi_apps_copy flexi_apps_mirror flexi_apps_transfer
+  PRIVATE_LINKS flexi_build_info CLI11::CLI11)
+target_compile_definitions(flexi_apps_cli PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "connectors/connector.hpp"
+
+namespace flexi::apps {
+
+/// An unknown scheme is a mistake unless such a file exists, or the text cannot be a scheme.
+bool is_plain_path(const std::string& text);
+
+/// The connector whose database this path names, or null.
+const connectors::Connector* connector_claiming(const std::string& path);
+
+/// An address as it is; for a plain path, that of the file, with its format chosen by its name.
+std::string address_of_argument(const std::string& text);
+
+}  // namespace flexi::apps
