@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-test duckdb build quick run run-services test test-changed test-programs test-packages test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-essential deps-test duckdb build quick run run-services test test-changed test-programs test-packages test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -20,7 +20,10 @@ help: ## list the targets
 deps: ## install the packages for building and running (apt, as root or with sudo)
 	@tools/deps build
 
-deps-test: ## also install the packages for the tests
+deps-essential: # the packages for `make test`
+	@tools/deps build essential
+
+deps-test: ## also install the packages for all tests and the linters
 	@tools/deps build test
 
 duckdb: ## fetch DuckDB's library, which Parquet requires, for the builds and for `make install`
@@ -42,8 +45,8 @@ run: quick ## build without optimisation and start everything in one process (fl
 run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, RabbitMQ and a mail catcher, in temporary folders, until Ctrl-C
 	@exec tools/run-services $(QUICK)/flexiconnect $(ARGS)
 
-test: deps-test $(QUICK)/build.ninja ## build everything and run the tests, with SLOW=yes also the slow ones; the last line counts them
-	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--fast) $(ARGS)
+test: $(if $(filter yes,$(SLOW)),deps-test,deps-essential) $(QUICK)/build.ninja ## run the essential tests, or with SLOW=yes all of them; the last line counts them
+	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--essential) $(ARGS)
 
 test-changed: deps-test $(QUICK)/build.ninja ## lint and test what differs from the main branch, or from the commit BASE
 	@tools/test-changed --build $(QUICK) $(if $(BASE),--base $(BASE)) $(ARGS)

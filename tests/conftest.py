@@ -14,15 +14,15 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent / "support"))
 
+import case_markers  # noqa: E402
 import gate as gates  # noqa: E402
 import mongodb as mongo  # noqa: E402
 import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
 import selection  # noqa: E402
-from extended_tests import is_extended  # noqa: E402
 from waiting import eventually  # noqa: E402
 
-# `make test` leaves these out unless SLOW=yes, and the browser tests too. Each is the start of a test's id.
+# CI leaves these out unless they are essential, and the browser tests too. Each is the start of a test's id.
 SLOW = (
     "chaos/test_destinations.py",
     "chaos/test_kills.py",
@@ -68,9 +68,11 @@ def pytest_configure():
 
 
 def pytest_itemcollected(item):
+    if case_markers.applies("essential", item):
+        item.add_marker(pytest.mark.essential)
     if item.nodeid.startswith(SLOW) or item.get_closest_marker("browser"):
         item.add_marker(pytest.mark.slow)
-    elif is_extended(item.nodeid):
+    elif case_markers.applies("extended", item):
         item.add_marker(pytest.mark.slow)
         item.add_marker(pytest.mark.extended)
 

@@ -2,9 +2,12 @@
 """Maps a changed path to the tests that cover it most directly. A path without a rule selects everything."""
 
 import dataclasses
+import functools
 import re
 from collections.abc import Iterable
 from pathlib import Path
+
+from link_graph import LinkGraph, includes_of
 
 ROOT = Path(__file__).resolve().parents[1]
 MANUAL = "system/test_manual.py"
@@ -19,6 +22,27 @@ PATTERNS = {
 }
 # Tests of a connector that its pattern does not find.
 FURTHER_TESTS = {"file": {"chaos/test_delivery_kills.py"}, "postgres": {"cluster/test_tables.py"}}
+# The two halves of the program.
+REQUESTS = {"system/", "chaos/", "deploy/", "released/test_released.py"}
+FLOWS = {
+    "endpoints/",
+    "cluster/",
+    "released/",
+    "chaos/test_delivery_kills.py",
+    "chaos/test_power_cuts.py",
+    r"system/@flow|steps|hook|deliveries|\bserve\b|\bcopy\b",
+    MANUAL,
+}
+FLOW_FOLDERS = ("src/pipeline", "src/stores/journal", "src/apps/flows", "src/apps/copy")
+REQUEST_FOLDERS = ("src/transports", "src/queues", "src/stores", "src/services", "src/apps")
+# Parts of the request half that flows use outside tests/system.
+FLOW_TESTS_OF = {
+    "src/transports/http": {"endpoints/@http|hook"},
+    "src/queues/rabbitmq": {"endpoints/@rabbitmq|vhost"},
+    "src/apps/server": {"cluster/", "released/", "endpoints/test_copy_command.py"},
+    "src/apps/config": {"endpoints/test_addresses.py", "cluster/test_deployed_settings.py"},
+    "src/apps/cli": {"cluster/test_operations.py"},
+}
 
 
 @dataclasses.dataclass
@@ -27,6 +51,11 @@ class Selection:
     python: set[str] = dataclasses.field(default_factory=set)  # in the syntax of tests/support/selection.py
     benchmarks: bool = False
     unknown_paths: list[str] = dataclasses.field(default_factory=list)
+
+    def add(self, other: "Selection") -> None:
+        self.cpp_folders |= other.cpp_folders
+        self.python |= other.python
+        self.benchmarks |= other.benchmarks
 
 
 def python_modules() -> dict[str, str]:
@@ -66,36 +95,58 @@ def cmake_folder(path: str) -> str:
     return next(str(folder) for folder in Path(path).parents if (ROOT / folder / "CMakeLists.txt").exists())
 
 
+def component_of(folder: str) -> str:
+    """A nested CMake folder is built and tested with its component."""
+    return "src/apps" if folder.startswith("src/apps/") else "/".join(folder.split("/")[:3])
+
+
+@functools.cache
+def link_graph() -> LinkGraph:
+    return LinkGraph(ROOT)
+
+
+def select_library(folder: str) -> Selection:
+    """The tests outside a library's folder that run it. A lower layer is tested through the libraries above it."""
+    _, layer, name, *_ = f"{folder}/".split("/")
+    everywhere = ("system/", "chaos/", "endpoints/", "released/")
+    if folder in FLOW_FOLDERS:
+        return Selection({"src/apps", "tests/simulation", "tests/released", "tests/conformance/stores"}, set(FLOWS))
+    if layer == "steps":
+        return Selection({"tests/simulation"}, tests_about("step|preview", *everywhere))
+    if folder == "src/apps/mirror" or layer == "tables":
+        return Selection(python=tests_about("mirror|verify", "endpoints/", "released/"))
+    if layer == "connectors":
+        places = ("endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/")
+        about = tests_about(name, *places) | FURTHER_TESTS.get(name, set())
+        return Selection(python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py"})
+    if layer in ("transports", "stores") and name not in ("http", "inproc", "sqlite", ""):
+        return Selection({f"tests/conformance/{layer}"}, tests_about(name, *everywhere) | {"system/test_matrix.py"})
+    if layer == "mailers" or folder == "src/services/mail":
+        about = tests_about("(?<!e)mail|smtp", *everywhere)
+        return Selection({"tests/conformance/mailers", "tests/conformance/stores"}, about)
+    if folder.startswith(REQUEST_FOLDERS):
+        return Selection({"src/apps", "tests/conformance"}, REQUESTS | FLOW_TESTS_OF.get(folder, set()))
+    return Selection()
+
+
+def is_flow_command(path: str) -> bool:
+    """The command line links both halves, so the includes of a command tell which half it belongs to."""
+    included = [name for suffix in (".cpp", ".hpp") for name in includes_of((ROOT / path).with_suffix(suffix))]
+    return any(name.startswith((*FLOW_FOLDERS, "src/apps/mirror", "src/connectors")) for name in included)
+
+
 def select_source(path: str) -> Selection | None:
-    folder = "/".join(cmake_folder(path).split("/")[:3])  # a nested CMake folder is built and tested with its component
     if re.search(r"(test|_fuzz)\.cpp$|/corpus/", path):
-        return Selection(cpp_folders={folder})
-    if folder == "src/steps":
-        return Selection(cpp_folders={folder}, python=tests_about("steps|preview", "system/") | {MANUAL})
-    if layer_and_name := re.fullmatch(r"src/(\w+)/(\w+)", folder):
-        layer, name = layer_and_name.groups()
-        if layer == "connectors":
-            about = tests_about(
-                name, "endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/"
-            )
-            about |= FURTHER_TESTS.get(name, set())
-            return Selection(
-                cpp_folders={folder}, python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py", MANUAL}
-            )
-        everywhere = ("system/", "chaos/", "endpoints/", "released/")
-        if (layer == "transports" and name not in ("http", "inproc")) or (
-            layer == "stores" and name not in ("sqlite", "journal")
-        ):
-            about = tests_about(name, *everywhere)
-            return Selection(
-                cpp_folders={folder, f"tests/conformance/{layer}"}, python=about | {"system/test_matrix.py", MANUAL}
-            )
-        if layer == "mailers" or folder == "src/services/mail":
-            about = tests_about("(?<!e)mail|smtp", *everywhere)
-            return Selection(
-                cpp_folders={folder, "tests/conformance/mailers", "tests/conformance/stores"}, python=about | {MANUAL}
-            )
-    return None
+        return Selection(cpp_folders={component_of(cmake_folder(path))})
+    folders = link_graph().affected_folders(path)
+    if not folders or path.startswith(("src/core/", "src/runtime/")):
+        return None
+    if folders == {"src/apps/cli"} and is_flow_command(path):
+        folders = {"src/apps/flows"}
+    total = Selection({component_of(folder) for folder in folders}, {MANUAL})
+    for folder in folders:
+        total.add(select_library(folder))
+    return total
 
 
 def select_path(path: str) -> Selection | None:
@@ -105,7 +156,7 @@ def select_path(path: str) -> Selection | None:
         return Selection(benchmarks=True, python=tests_naming(path))
     if path.startswith("src/"):
         return select_source(path)
-    if path in ("tools/test-changed", "tools/changed_tests.py", "tools/test-all"):
+    if path in ("tools/test-changed", "tools/changed_tests.py", "tools/link_graph.py", "tools/test-all"):
         return Selection(python={"tools/"})
     if path.startswith("web/"):
         return Selection(
@@ -115,6 +166,10 @@ def select_path(path: str) -> Selection | None:
         return Selection(python={"deploy/", MANUAL})
     if path.startswith(("tests/conformance/", "tests/simulation/")):
         return Selection(cpp_folders={cmake_folder(path)})
+    if path.startswith("tests/released/") and not path.endswith(".py"):
+        return Selection(cpp_folders={"tests/released"}, python={"released/"})
+    if path.startswith("schemas/") and path.endswith(".yaml"):
+        return Selection(python=set(REQUESTS))
     # running.py finds these without importing them by name.
     if system := re.fullmatch(r"tests/(endpoints/(\w+)_system\.py)", path):
         return Selection(python=tests_about(system[2], "endpoints/", "cluster/") | tests_using([system[1]]))
@@ -127,9 +182,10 @@ def select(paths: Iterable[str]) -> Selection:
     total = Selection(python={"layers/"})
     for path in paths:
         if one := select_path(path):
-            total.cpp_folders |= one.cpp_folders
-            total.python |= one.python
-            total.benchmarks |= one.benchmarks
+            total.add(one)
         else:
             total.unknown_paths.append(path)
+    # ctest would run the tests of a nested folder twice.
+    parents = tuple(f"{folder}/" for folder in total.cpp_folders)
+    total.cpp_folders = {folder for folder in total.cpp_folders if not folder.startswith(parents)}
     return total

@@ -39,6 +39,7 @@ def kill_and_resume(run, folder, point, options=""):
 
 @in_modes("copy", "embedded", "rabbitmq")
 @pytest.mark.parametrize("point", POINTS)
+@pytest.mark.extended_if(run=["rabbitmq"], point=["first-batch-written", "first-batch-synced", "third-batch-written"])
 def test_an_uncommitted_delivery_is_not_repeated(run, tmp_path, point):
     delivered, sent = kill_and_resume(run, tmp_path, point)
     assert delivered == sent

@@ -198,6 +198,8 @@ OUTPUTS = {
 
 @pytest.mark.parametrize("torn", [False, True], ids=["clean", "torn"])
 @pytest.mark.parametrize("output", OUTPUTS)
+@pytest.mark.extended_if(output=["out.parquet", "parts/out.parquet?max_bytes=100KB"])
+@pytest.mark.extended_if(output=["out.json", "out.jsonl.gz", "out.csv"], torn=[False])
 def test_a_copy_loses_power_at_each_sync(tmp_path, output, torn):
     """The copy runs again, and its output is exact. The last round cuts the power after the copy has succeeded."""
     rows = [{"n": str(number), "text": random.Random(number).randbytes(500).hex()} for number in range(150)]

@@ -75,6 +75,7 @@ def test_a_respelled_host_delivers_once(cluster):
 
 
 @pytest.mark.parametrize("is_link", [False, True])
+@pytest.mark.extended
 def test_a_file_has_its_own_position_unless_it_is_the_same_file(cluster, tmp_path, is_link):
     if is_link:
         (tmp_path / "b").symlink_to("a")
@@ -86,6 +87,7 @@ def test_a_file_has_its_own_position_unless_it_is_the_same_file(cluster, tmp_pat
         node.expect_ledger(accepted=number + 1)
 
 
+@pytest.mark.extended
 def test_old_steps_do_not_return_with_a_restart(cluster, tmp_path):
     old, new = (action(to=[f"file:{tmp_path}/out"], steps=[f"set $.v = {version}"]) for version in (1, 2))
     first, second = cluster.start(old, count=2)
@@ -95,6 +97,7 @@ def test_old_steps_do_not_return_with_a_restart(cluster, tmp_path):
     expect_lines(tmp_path / "out", ['{"v":2}'])
 
 
+@pytest.mark.extended
 def test_the_stored_formats_of_generations_and_addresses(cluster, tmp_path):
     [node] = cluster.start(action(to=named(out=f"file:{tmp_path}/a")), count=1)
     node.reload(action(to=named(out=f"file:{tmp_path}/b")))

@@ -13,6 +13,7 @@ from waiting import eventually
 
 
 @pytest.mark.skipif(bool(mysql_server.why_not()), reason=mysql_server.why_not())
+@pytest.mark.extended
 def test_an_owner_that_freezes_within_a_transaction_is_fenced(cluster):
     with mysql_server.Server() as server, server.connect(None) as blocker:
 

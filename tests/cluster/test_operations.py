@@ -5,7 +5,7 @@ import json
 import time
 
 from cluster_support import cluster, database_url, named  # noqa: F401, isort: skip
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -17,7 +17,7 @@ from flow_support import (
     numbered,
     received,
     until,
-)  # noqa: F401
+)
 from program import run_cli
 
 

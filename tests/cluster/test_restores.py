@@ -31,6 +31,7 @@ def send(node, number, name="orders"):
 
 
 @pytest.mark.parametrize("how", ["running", "stopped", "in_sections", "unmarked"])
+@pytest.mark.extended_unless(how=["running"])
 def test_nothing_later_is_lost(cluster, how):
     nodes = start_copying(cluster)
     nodes[0].cli("flows", "pause", "orders@out")
@@ -70,6 +71,7 @@ def test_nothing_later_is_lost(cluster, how):
     assert how == "stopped" or any("the journal was rewound" in node.log_files[-1].read_text() for node in nodes)
 
 
+@pytest.mark.extended
 def test_flows_and_destinations_that_the_backup_lacks_are_added_again(cluster, tmp_path):
     def flow(name, *files):
         return action(name, to=[f"file:{tmp_path}/{file}" for file in files])
@@ -90,6 +92,7 @@ def test_flows_and_destinations_that_the_backup_lacks_are_added_again(cluster, t
 
 
 @pytest.mark.parametrize("is_stopped", [False, True])
+@pytest.mark.extended
 def test_a_physical_backup_reuses_no_offset(own_cluster, pg_database, is_stopped):
     """A replayed dead letter keeps its time of acceptance, so at a used offset the table would skip it."""
     primary, table = own_cluster.server, f"{database_url(pg_database.server.port, pg_database.name)}/plain"
@@ -128,6 +131,7 @@ def test_a_physical_backup_reuses_no_offset(own_cluster, pg_database, is_stopped
         assert sql("SELECT n FROM plain ORDER BY place") == [(1,), (2,), (0,)]
 
 
+@pytest.mark.extended
 def test_keys_outlive_the_gap_in_the_offsets(cluster, tmp_path):
     [node] = cluster.start(action(to=[f"file:{tmp_path}/out"], retention="0s"), count=1)
     send(node, 0)
@@ -140,6 +144,7 @@ def test_keys_outlive_the_gap_in_the_offsets(cluster, tmp_path):
     assert node.state_of("key-0") == node.state_of("key-2") == "stored"
 
 
+@pytest.mark.extended
 def test_rows_that_go_back_under_the_same_marker_are_noticed(cluster, tmp_path):
     [node] = cluster.start(action(to=[f"file:{tmp_path}/out"]), count=1)
     send(node, 0)
@@ -164,5 +169,6 @@ def restore_under_load(cluster, renews_backup):
     assert list(dict.fromkeys(delivered_up_to(cluster, rows.count - 1))) == list(range(rows.count))
 
 
+@pytest.mark.extended
 def test_restores_under_load(cluster):
     restore_under_load(cluster, [False, True, False])

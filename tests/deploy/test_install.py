@@ -85,6 +85,7 @@ def test_a_strict_umask_does_not_hide_the_installation_from_other_users(tmp_path
     assert {path.stat().st_mode & 0o777 for path in (prefix, *prefix.rglob("*"))} == {0o755, 0o644}
 
 
+@pytest.mark.extended
 def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     if os.geteuid() != 0:
         pytest.skip("chroot needs root")

@@ -196,6 +196,7 @@ def firing(client):
     return {(alert["labels"]["alertname"], alert["labels"].get("service")) for alert in client.get("/api/v1/alerts").json()["data"]["alerts"] if alert["state"] == "firing"}
 
 
+@pytest.mark.extended
 def test_a_real_prometheus_reads_the_product_and_fires(prometheus, whole, tmp_path):
     use(whole)
     flow = {"FLEXI_ACTIONS_TICKS_FROM": "cron:0 7 24 12 *", "FLEXI_ACTIONS_TICKS_TO": f"file:{tmp_path}/ticks"}

@@ -25,6 +25,10 @@ def systems():
         )
 
 
+def all_systems_except(*names):
+    return {kind.__name__.lower() for kind in systems()} - set(names)
+
+
 @contextlib.contextmanager
 def started(kind, folder):
     if missing := kind.missing():

@@ -45,6 +45,7 @@ def types_of(schema):
 @pytest.mark.parametrize(
     "codec, option", [("null", "none"), ("deflate", "deflate"), ("snappy", "snappy"), ("zstandard", "zstd")]
 )
+@pytest.mark.extended_if(codec=["null"])
 def test_generated_records_keep_their_values_and_schema(tmp_path, codec, option):
     cases = Cases(codec)
     schema = cases.wide_record()
@@ -135,6 +136,7 @@ def test_cells_get_their_types(tmp_path):
     assert rows == [[1, "12345", Decimal("1.50"), datetime.date(2026, 4, 3), True], [None, "01234", 2, None, False]]
 
 
+@pytest.mark.extended
 def test_a_table_keeps_its_types_through_a_file(server, tmp_path):  # noqa: F811
     server.run("""CREATE TABLE typed (id bigint PRIMARY KEY, total numeric, ratio float8, data bytea, day date, clock time, moment timestamptz,
                                       plain timestamp, uid uuid, tags text[], doc json, code text, unused date);
@@ -224,6 +226,7 @@ DAMAGED = {
 
 
 @pytest.mark.parametrize("case", DAMAGED)
+@pytest.mark.extended_if(case=["nulls", "bomb"])
 def test_a_damaged_file_is_reported(tmp_path, case):
     content, message = DAMAGED[case]
     (tmp_path / "in.avro").write_bytes(content())

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import pytest
-from running import running, system  # noqa: F401, I001  fixtures, and where the next ones are
+from running import all_systems_except, running, system  # noqa: F401, I001  fixtures, and where the next ones are
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from modes import FULL_MATRIX, in_modes, run  # noqa: F401
 from program import BINARY, clean_environment
@@ -22,6 +22,9 @@ from waiting import OUTAGE_SECONDS, eventually
 KILLS = int(os.environ.get("FLEXI_TEST_KILLS", 4))  # `make soak` has more
 KILL_DELAYS_SECONDS = (0.002, 0, 0.005, 0.015, 0.001, 0.04)
 
+pytestmark = pytest.mark.extended_if(running=["s3"], run=["embedded", "rabbitmq"])
+# The servers of MongoDB and OpenSearch are large downloads.
+essential = pytest.mark.essential_if(run=["copy"], running=all_systems_except("mongodb", "opensearch"))
 every_mode = in_modes("copy", "embedded", "rabbitmq")
 every_mode_in_soak = in_modes("copy", in_soak=("embedded", "rabbitmq"))
 
@@ -132,6 +135,7 @@ def wait_for_subscriber(system, messages):
 
 
 @every_mode_in_soak
+@essential
 def test_comes_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     messages, before = numbered(300), 200 if system.resumes else 0
@@ -159,6 +163,7 @@ def test_a_record_has_its_origin(system, tmp_path):
 
 
 @every_mode_in_soak
+@essential
 def test_goes_out(system, run, tmp_path):
     url, messages = destination_of(system), numbered(300)
     with run(tmp_path, write_lines(tmp_path, messages), url) as flow:
@@ -183,6 +188,8 @@ def test_is_taken_up_where_it_stopped(system, run, tmp_path):
 
 
 @every_mode
+@pytest.mark.extended_if(run=["rabbitmq"], running=all_systems_except("file", "kafka"))
+@essential
 def test_a_message_comes_through_whole(system, run, tmp_path):
     url, behind = source_of(system), f"{system.name}-2"
     to = destination_of(system, behind)
@@ -202,6 +209,7 @@ def test_a_message_comes_through_whole(system, run, tmp_path):
 
 
 @every_mode_in_soak
+@pytest.mark.extended_unless(running=["file", "kafka", "postgres", "sqlite"])
 def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
     """Its numbers begin again, and its messages are no duplicates."""
     url, out = source_of(system), tmp_path / "out.jsonl"
@@ -223,6 +231,7 @@ def test_a_source_made_anew_brings_new_messages(system, run, tmp_path):
 
 
 @every_mode
+@essential
 def test_our_process_is_killed_while_messages_come_in(system, run, tmp_path):
     url, out = source_of(system), tmp_path / "out.jsonl"
     if not system.resumes:
@@ -265,6 +274,7 @@ def test_what_a_reset_source_reads_again_is_skipped(system, run, tmp_path):
 
 
 @in_modes("rabbitmq")
+@pytest.mark.extended_unless(running=["file", "kafka"])
 def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tmp_path):
     """The data folder is set back, as if the process had died between RabbitMQ's confirmation and saving the source's
     position."""
@@ -295,6 +305,9 @@ def test_what_a_source_queues_again_after_a_crash_is_stored_once(system, run, tm
 
 
 @in_modes("copy", "embedded")  # with RabbitMQ as the queue there is no journal
+@pytest.mark.extended_if(running=["mqttold"])
+@pytest.mark.extended_if(run=["embedded"], running=all_systems_except("file", "postgres"))
+@essential
 def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_path):
     messages = numbered(4000)
     kill_behind_a_delivery(tmp_path, destination_of(system), bodies(messages), run)
@@ -303,6 +316,7 @@ def test_our_process_is_killed_between_a_delivery_and_its_note(system, run, tmp_
 
 
 @in_modes("copy", in_soak=("embedded",))
+@pytest.mark.extended_unless(running=["file", "kafka", "postgres", "sqlite"])
 def test_split_and_routed(system, run, tmp_path):
     """The outputs of one input share a position. The process is killed between a delivery and its commit."""
     if not system.is_destination:
@@ -379,6 +393,7 @@ def test_order_is_kept_through_an_outage(system, run, tmp_path):
     check_delivered(system, bodies(system.read(system.name)), messages)
 
 
+@pytest.mark.extended_unless(running=["file", "kafka", "postgres", "sqlite"])
 def test_a_copy_peeks_limits_drains_and_restarts(system, tmp_path):
     if not system.resumes:
         pytest.skip("it has no position")
@@ -402,6 +417,7 @@ def test_a_copy_peeks_limits_drains_and_restarts(system, tmp_path):
         assert read("--drain", "--restart") == bodies(messages)
 
 
+@pytest.mark.extended_if(running=["amqp", "mongodb"])
 def test_a_server_that_is_away_is_named(system, tmp_path):
     if not system.has_server:
         pytest.skip("it has no server")
@@ -423,6 +439,7 @@ def test_a_server_that_is_away_is_named(system, tmp_path):
         system.start()
 
 
+@pytest.mark.extended_if(running=["amqp", "mongodb"])
 def test_check_config_says_whether_it_is_there(system, tmp_path):
     source = f'from = ["{source_of(system)}"]\n' if system.is_source else ""
     (tmp_path / "flexiconnect.toml").write_text(

@@ -76,6 +76,7 @@ def tls_port(files, request_bytes=0, greeting=b""):
 
 
 @pytest.mark.parametrize("fault", ["authority", "name", "expired"])
+@pytest.mark.extended_unless(fault=["authority"])
 def test_a_certificate_error_is_not_an_unreachable_server(tmp_path, fault):
     authority = Authority(tmp_path / "tls")
     files = authority.sign(

@@ -105,6 +105,7 @@ def test_a_mistyped_table_leaves_the_queue_untouched(queue, channel, shop, pg_da
 @pytest.mark.parametrize(
     "running", [Redis, Kafka, Nats, NatsCore, Mqtt], indirect=True, ids=lambda kind: kind.__name__.lower()
 )
+@pytest.mark.extended_if(running=["kafka", "mqtt"])
 def test_only_a_source_that_holds_messages_waits(system, redis, tmp_path):
     holds = type(system) not in (NatsCore, Mqtt)
     redis.client.set("out", "not a stream")
@@ -117,6 +118,7 @@ def test_only_a_source_that_holds_messages_waits(system, redis, tmp_path):
         until(lambda: [each.body for each in redis.read("out")] == BODIES, "it continues by itself")
 
 
+@pytest.mark.extended
 def test_a_stream_that_is_read_from_its_end_starts_at_once(channel, vhost, shop, tmp_path):
     channel.queue_declare("events", durable=True, arguments={"x-queue-type": "stream"})
     with copying(tmp_path, f"{vhost.url}?queue=events", f"{shop}/ordrs") as first:
@@ -312,6 +314,7 @@ def test_mistakes_in_rabbitmq_end_a_first_copy(vhost, tmp_path):
     expect_exits(tmp_path, [("in", f"{vhost.url}?queue=ordrs", "there is no queue")])
 
 
+@pytest.mark.extended
 def test_mistakes_in_kafka_end_a_first_copy(kafka, tmp_path):
     kafka.create("orders")
     kafka.keep_missing("ordrs")
@@ -319,6 +322,7 @@ def test_mistakes_in_kafka_end_a_first_copy(kafka, tmp_path):
 
 
 @pytest.mark.parametrize("running", [Mongodb], indirect=True, ids=["mongodb"])
+@pytest.mark.extended
 def test_mistakes_in_mongodb_end_a_first_copy(system, tmp_path):
     system.database["suppliers"].insert_one({})
     url = system.url("suppliers")
@@ -331,6 +335,7 @@ def test_mistakes_in_mongodb_end_a_first_copy(system, tmp_path):
 
 
 @pytest.mark.parametrize("running", [Mysql], indirect=True, ids=["mysql"])
+@pytest.mark.extended
 def test_mistakes_in_mysql_end_a_first_copy(system, tmp_path):
     system.server.run("shop", "CREATE TABLE suppliers (n int PRIMARY KEY)")
     url = system.server.url

@@ -132,6 +132,7 @@ def test_rows_of_others_are_cleared_only_on_request(mirror, option, expected):
 
 
 @pytest.mark.parametrize("writer", ["mirror", "changes", "rows"])
+@pytest.mark.extended_unless(writer=["mirror"])
 def test_a_table_that_another_flow_writes_is_not_cleared(mirror, writer):
     mirror.source.sql(f"{TABLE}; {ROWS}")
     mirror.sync()
@@ -152,6 +153,7 @@ def test_a_table_that_another_flow_writes_is_not_cleared(mirror, writer):
 
 
 @pytest.mark.parametrize("column", ["n smallint", "n int CHECK (n < 9)", "n int UNIQUE", "n int NOT NULL"])
+@pytest.mark.extended_unless(column=["n smallint"])
 def test_a_change_that_the_mirror_refuses_waits_and_names_the_statement(mirror, column):
     mirror.source.sql(f"{TABLE}; INSERT INTO t VALUES (1, 70000), (2, 70000), (3, NULL)")
     mirror.target.sql(f"CREATE TABLE t (id int PRIMARY KEY, {column})")

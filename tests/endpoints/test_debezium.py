@@ -5,6 +5,7 @@ import contextlib
 import json
 import sqlite3
 
+import pytest
 from change_support import drain, logical_server, mongo, pair, shop  # noqa: F401, I001  first: it extends the import path
 from copying import run_copy
 from debezium_cases import COMMON, DOCUMENT, HARD, LARGE, TYPES, apply, definition, insert, large_definition, raw
@@ -139,6 +140,7 @@ def test_sqlite_converts_by_the_schema_and_refuses_without_it(shop, tmp_path):
         assert mirror.execute("SELECT * FROM t").fetchall() == [(1, b"a", 1.5, "2026-01-02")]
 
 
+@pytest.mark.extended
 def test_documents_pass_through_a_file(mongo, tmp_path):
     source, url = mongo.database["original"], mongo.url("original", "events=debezium")
     source.insert_many([DOCUMENT, {"_id": "1"}, {"_id": 1}])

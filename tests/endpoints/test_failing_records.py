@@ -123,6 +123,7 @@ def test_kafka_closes_the_connection_on_a_large_record(tmp_path):
         check_oversized_record(system, tmp_path)
 
 
+@pytest.mark.extended
 def test_a_document_that_an_index_cannot_hold_is_set_aside(tmp_path):
     with started(Mongodb, tmp_path) as system:
         system.database.hashed.create_index([("n", "hashed")])
@@ -133,6 +134,7 @@ def test_a_document_that_an_index_cannot_hold_is_set_aside(tmp_path):
 
 
 @pytest.mark.parametrize("kind", [Mongodb, Postgres, Redis])
+@pytest.mark.extended
 def test_batches_shrink_for_a_slow_link(kind, tmp_path):
     def throttle(chunk):
         time.sleep(len(chunk) / 500_000)

@@ -93,6 +93,9 @@ def test_the_example_is_killed_and_loses_and_doubles_nothing(make_api, tmp_path)
 
 @pytest.mark.parametrize("style", STYLES)
 @pytest.mark.parametrize("poll", ["first", "last"])
+@pytest.mark.extended_unless(style=["link", "cursor", "page"])
+@pytest.mark.extended_if(poll=["first"], style=["cursor", "page"])
+@pytest.mark.extended_if(poll=["last"], style=["link"])
 def test_a_poll_brings_only_what_is_new(make_api, tmp_path, style, poll):
     items = orders(0, 7)
     api = make_api(paged(items, style))
@@ -147,6 +150,7 @@ def test_equal_records_are_counted_and_may_move(make_api, tmp_path):
     assert read(tmp_path, f"{url}&every=1h") == [3, 1]
 
 
+@pytest.mark.extended
 def test_a_page_larger_than_the_memory_of_records(make_api, tmp_path):
     items = list(range(50_000))
     url = f"{make_api(lambda _: items).url}#every=1h"

@@ -177,6 +177,7 @@ def test_keys_headers_and_tombstones_pass(topic, kafka, registry, tmp_path):
     assert ("h", b"1") in copied[0].headers()
 
 
+@pytest.mark.extended
 def test_each_topic_of_a_template_has_its_subject(kafka, registry, tmp_path):
     north, south = (Topic(kafka, registry, f"region.{name}", tmp_path) for name in ("north", "south"))
     (tmp_path / "in.csv").write_text("to,n\nnorth,1\nsouth,007\n")
@@ -195,6 +196,7 @@ def test_a_kill_repeats_nothing(topic, tmp_path):
     [(503, "answered 503"), (404, "does not answer like"), (200, "does not answer like")],
     ids=["503", "404", "200"],
 )
+@pytest.mark.extended_unless(status=[404])
 def test_a_destination_waits_for_the_registry(kafka, tmp_path, status, message):
     with contextlib.closing(Mock()) as mock:
         topic, mock.failure = Topic(kafka, mock, f"waiting-{status}", tmp_path), (status, "a proxy's page")
@@ -206,6 +208,7 @@ def test_a_destination_waits_for_the_registry(kafka, tmp_path, status, message):
         assert topic.data() == [{"n": 1}, {"n": 2}]
 
 
+@pytest.mark.extended
 def test_a_source_waits_for_the_registry_and_survives_a_kill(kafka, tmp_path):
     with contextlib.closing(Mock()) as mock:
         topic, out = Topic(kafka, mock, "outage", tmp_path), tmp_path / "out.jsonl"

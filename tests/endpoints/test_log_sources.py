@@ -167,6 +167,8 @@ def test_a_flood_is_slowed_down_on_tcp_and_counted_on_udp(serve, tmp_path):
     "protocol, compression, secure",
     [("http", "gzip", False), ("grpc", "gzip", False), ("grpc", "", True), ("http", "", True)],
 )
+@pytest.mark.extended_if(protocol=["grpc"], secure=[False])
+@pytest.mark.extended_if(protocol=["http"], secure=[True])
 def test_the_opentelemetry_sdk_reaches_the_log(serve, tmp_path, protocol, compression, secure):
     if not (packages := pypi.folder_of(SDK)):
         pytest.skip(f"{SDK} can't be installed from PyPI")
@@ -297,6 +299,7 @@ def post_logs(port, body, encoding="json"):
     ).status_code
 
 
+@pytest.mark.extended
 def test_otlp_refuses_masses_of_empty_parts_in_bounded_memory(tmp_path):
     port = PORTS.take()
     with copying(tmp_path, f"otlp://127.0.0.1:{port}", "file:out") as copy:

@@ -96,6 +96,7 @@ def test_more_flows_than_the_server_has_connections(database, tmp_path):
         eventually(lambda: threads(instance) <= 50 + 2 * os.cpu_count(), "idle flows hold no threads")
 
 
+@pytest.mark.extended
 def test_a_frozen_server_and_a_locked_table_hold_up_no_other_flow(database, tmp_path):
     database.run("CREATE TABLE locked (flow int); CREATE TABLE free (flow int)")
     with (

@@ -101,6 +101,7 @@ def random_changes(rng, count):
 
 @pytest.mark.long
 @pytest.mark.parametrize("kinds", ["postgres-postgres", "postgres-mongodb", "mongodb-postgres", "mongodb-mongodb"])
+@pytest.mark.extended_unless(kinds=["postgres-postgres"])
 def test_source_and_mirror_end_equal(kinds, request, make_gate, tmp_path):
     def side(kind, fixture):
         made = request.getfixturevalue(fixture if kind == "postgres" else "mongo")

@@ -6,6 +6,7 @@ import json
 import sqlite3
 
 import bson
+import pytest
 from change_support import drain, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
 from mongodb_support import databases  # noqa: F401
 
@@ -62,6 +63,7 @@ def test_verify_finds_a_difference_that_a_new_snapshot_removes(databases):
     databases.command("verify", *urls)
 
 
+@pytest.mark.extended
 def test_sqlite_is_mirrored_in_both_directions(databases, tmp_path):
     databases.source.t.insert_many([{"_id": 1}, {"_id": "1", "ref": bson.ObjectId()}])
     with contextlib.closing(sqlite3.connect(tmp_path / "in.db")) as file:
@@ -74,6 +76,7 @@ def test_sqlite_is_mirrored_in_both_directions(databases, tmp_path):
     assert list(databases.mirror.log.find({}, {"_id": 0})) == [{"n": 1}] * 2
 
 
+@pytest.mark.extended
 def test_other_destinations_get_only_change_events(databases, tmp_path):
     def events(exclude):
         return [

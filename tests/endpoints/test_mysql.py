@@ -121,6 +121,7 @@ def test_values_are_read_copied_and_verified_exactly(db, tmp_path):
     assert [row[f"c{i}"] is None for i in range(11, 15)] == [True, True, False, True]
 
 
+@pytest.mark.extended
 def test_verify_sees_the_last_digit_of_a_float_and_the_case_of_a_key(db, tmp_path):
     other = Database(db.server)
     for side, number, key in ((db, 1.2345678, "a"), (other, 1.2345679, "A")):
@@ -173,6 +174,7 @@ def test_nothing_is_truncated_or_rounded_in_silence(db, tmp_path):
     assert stored == [(each[3],) for each in CONVERSIONS]
 
 
+@pytest.mark.extended
 def test_rounding_on_request(db, tmp_path):
     db.sql("CREATE TABLE t (n decimal(4,2), at datetime)")
     load(tmp_path, db.url("/t?round=yes"), [{"n": 1.005, "at": "2026-01-01 10:00:00.9"}])
@@ -199,6 +201,7 @@ def test_an_upsert_never_overwrites_the_row_of_another_key(db, tmp_path):
     assert db.sql("SELECT * FROM t") == [("a", 1, 2)]
 
 
+@pytest.mark.extended
 def test_a_cursor_row_stores_once(db, tmp_path):
     db.sql("CREATE TABLE t (n int)")
     kill_behind_a_delivery(tmp_path, db.url("/t"), [b'{"n":%d}' % n for n in range(90)])
@@ -243,6 +246,7 @@ def test_an_integer_cursor_waits_for_late_commits_and_notices_a_truncate(db, tmp
 @pytest.mark.parametrize(
     ("kind", "source"), [("timestamp", "/t?"), ("datetime", "?query=SELECT * FROM t&")], ids=["table", "query"]
 )
+@pytest.mark.extended_if(kind=["datetime"])
 def test_a_time_cursor_reads_updates_and_late_commits(db, tmp_path, kind, source):
     db.sql(
         f"CREATE TABLE t (id int PRIMARY KEY, n int, at {kind}(6) DEFAULT now(6) ON UPDATE now(6)); INSERT INTO t VALUES (0, 0, '2020-01-01'), (9, 9, 0)"
@@ -266,6 +270,7 @@ def test_a_time_cursor_reads_updates_and_late_commits(db, tmp_path, kind, source
 
 
 @pytest.mark.parametrize("kind", ["varchar(5)", "varbinary(5)", "enum('c','B','a')"])
+@pytest.mark.extended_unless(kind=["varchar(5)"])
 def test_a_single_read_resumes(db, tmp_path, kind):
     db.sql(f"CREATE TABLE t (k {kind}, big bigint, n int, PRIMARY KEY (k, big))")
     db.sql("INSERT INTO t VALUES " + ",".join(f"('{'aBc'[n // 3]}', {2**62 + n}, {n})" for n in range(9)))
@@ -302,6 +307,7 @@ def test_mistakes_are_named(db, tmp_path):
     )
 
 
+@pytest.mark.extended
 def test_a_user_with_a_certificate_and_few_privileges(db, tmp_path):
     db.sql(
         "CREATE TABLE t (id serial, j json, at timestamp DEFAULT now()); CREATE USER few REQUIRE X509; GRANT SELECT, INSERT ON t TO few"
@@ -318,6 +324,7 @@ def test_a_user_with_a_certificate_and_few_privileges(db, tmp_path):
     assert "PROCESS" in run_copy(tmp_path, url + "&cursor=at", "out.jsonl", "--drain").said
 
 
+@pytest.mark.extended
 def test_a_server_without_tls(tmp_path):
     with mysql_server.Server("--skip-ssl" if mysql_server.IS_MARIADB else "--tls-version=") as server:
         with copying(
@@ -328,6 +335,7 @@ def test_a_server_without_tls(tmp_path):
 
 
 @pytest.mark.timing
+@pytest.mark.extended
 def test_a_frozen_server_does_not_hold_up_a_stop(mysql, tmp_path):
     stop_while_frozen(mysql, mysql.server.process, tmp_path)
 
@@ -368,6 +376,7 @@ def test_changes_keep_their_order_and_start_no_cascade_or_trigger(db, tmp_path):
         wait_until_said(copy, "was restored")
 
 
+@pytest.mark.extended
 def test_documents_are_applied(db, tmp_path):
     db.sql("CREATE TABLE t (id varchar(24) PRIMARY KEY, at datetime(3), n bigint DEFAULT 5, whole json)")
     key, source = {"_id": {"$oid": "a" * 24}}, {"connector": "mongodb", "collection": "t", "snapshot": False}
@@ -399,6 +408,7 @@ def test_a_mirror_clears_only_its_own_tables(db, tmp_path):
     ]
 
 
+@pytest.mark.extended
 def test_postgresql_is_mirrored_through_migrations(db, logical_server, tmp_path):
     source = PostgresDatabase(logical_server)
 

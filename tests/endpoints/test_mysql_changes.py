@@ -173,6 +173,7 @@ def test_only_committed_rows_become_events(feed):
     assert brief(feed.drain()) == "t r6 r7"
 
 
+@pytest.mark.extended
 def test_kills_repeat_and_lose_no_event(feed):
     feed.source.sql(
         f"CREATE TABLE t (a char(1), n int, PRIMARY KEY (a, n)); INSERT INTO t SELECT ELT(1 + n % 3, 'a', 'B', 'é'), n FROM {numbers(1, 3000)}"
@@ -186,6 +187,7 @@ def test_kills_repeat_and_lose_no_event(feed):
 
 
 @pytest.mark.parametrize("engine", ["InnoDB", "MyISAM"])
+@pytest.mark.extended
 def test_a_snapshot_of_a_busy_table_meets_its_changes_exactly(feed, engine):
     feed.source.sql(f"CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY) ENGINE = {engine}")
     done = threading.Event()
@@ -207,6 +209,7 @@ def test_a_snapshot_of_a_busy_table_meets_its_changes_exactly(feed, engine):
     )
 
 
+@pytest.mark.extended
 def test_a_snapshot_locks_briefly_while_a_commit_is_pending(feed):
     sql, user = feed.source.sql, feed.source.name
     sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE other (id int); INSERT INTO t VALUES (1)")
@@ -256,6 +259,7 @@ def test_migrations_take_a_snapshot_only_if_rows_may_have_changed(mirror):
     assert snapshots(mirror.sync()) == {t for t, statements in cases.items() if statements in WITH_SNAPSHOT}
 
 
+@pytest.mark.extended
 def test_a_value_that_the_mirror_cannot_store_names_the_remedy(mirror):
     mirror.source.sql(
         "CREATE TABLE t (id int PRIMARY KEY, d date, f float); INSERT INTO t VALUES (1, '0000-00-00', 1.23457e10)"
@@ -268,6 +272,7 @@ def test_a_value_that_the_mirror_cannot_store_names_the_remedy(mirror):
     mirror.sync("--restart")
 
 
+@pytest.mark.extended
 def test_changes_that_are_not_logged_as_rows_reach_the_mirror(mirror):
     sql, other = mirror.source.sql, MysqlDatabase(mirror.source.server)
     other.sql("CREATE TABLE root (id int PRIMARY KEY, n int); INSERT INTO root VALUES (1, 0), (2, 0), (3, 0), (4, 0)")
@@ -294,6 +299,7 @@ def test_changes_that_are_not_logged_as_rows_reach_the_mirror(mirror):
     mirror.sync()
 
 
+@pytest.mark.extended
 def test_large_transactions_that_are_undecided_or_partly_rolled_back(mirror):
     sql = mirror.source.sql
     sql(
@@ -308,6 +314,7 @@ def test_large_transactions_that_are_undecided_or_partly_rolled_back(mirror):
     mirror.sync()
 
 
+@pytest.mark.extended
 def test_a_packet_above_16_mib(feed):
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE large (a longblob, b longblob)")
     feed.url += "&exclude=large"
@@ -319,6 +326,7 @@ def test_a_packet_above_16_mib(feed):
 
 
 @pytest.mark.skipif(IS_MARIADB, reason="only MySQL logs parts of documents")
+@pytest.mark.extended
 def test_a_partial_json_update_takes_a_snapshot(feed):
     feed.source.sql(
         "CREATE TABLE t (id int PRIMARY KEY, j json); INSERT INTO t VALUES (1, JSON_ARRAY(1, REPEAT('x', 99)))"
@@ -328,6 +336,7 @@ def test_a_partial_json_update_takes_a_snapshot(feed):
     assert feed.drain()[-1]["after"]["j"] == [2, "x" * 99]
 
 
+@pytest.mark.extended
 def test_without_snapshots_a_gap_is_reported(feed):
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY, d date); INSERT INTO t VALUES (1, 0)")
     assert '"0000-00-00"' in run(feed.folder, "copy", feed.url, "-", "--peek").stdout
@@ -341,6 +350,7 @@ def test_without_snapshots_a_gap_is_reported(feed):
     assert "binlog_format" in feed.said
 
 
+@pytest.mark.extended
 def test_a_logged_statement_in_another_database_causes_a_warning(feed):
     other, name = MysqlDatabase(feed.source.server), feed.source.name
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY)")
@@ -374,6 +384,7 @@ def test_check_config_prints_what_is_missing(feed):
         sql("SET GLOBAL binlog_row_metadata = FULL, GLOBAL binlog_format = ROW")
 
 
+@pytest.mark.extended
 def test_only_a_purge_of_unread_changes_stops_the_source(feed):
     sql = feed.source.sql
 
@@ -394,6 +405,7 @@ def test_only_a_purge_of_unread_changes_stops_the_source(feed):
     assert feed.drain(status=1) == [] and "purged" in feed.said and "--restart" in feed.said
 
 
+@pytest.mark.extended
 def test_a_restored_server_stays_refused_when_it_has_used_the_gtids_again(feed):
     sql = feed.source.sql
 
@@ -413,6 +425,7 @@ def test_a_restored_server_stays_refused_when_it_has_used_the_gtids_again(feed):
         assert feed.drain(status=1) == [] and "restored" in feed.said
 
 
+@pytest.mark.extended
 def test_invalid_enum_values_are_mirrored_and_excuse_no_other_value(mirror):
     sql, target = mirror.source.sql, MysqlDatabase(mirror.source.server)
     postgres_url, mirror.target_url = mirror.target_url, target.url()
@@ -439,6 +452,7 @@ def test_invalid_enum_values_are_mirrored_and_excuse_no_other_value(mirror):
     mirror.sync()
 
 
+@pytest.mark.extended
 def test_it_resumes_after_the_server_has_crashed(feed):
     feed.source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
     feed.drain()
@@ -453,6 +467,7 @@ def test_it_resumes_after_the_server_has_crashed(feed):
     assert brief(feed.drain()) == "c2 c3"
 
 
+@pytest.mark.extended
 def test_bytes_that_are_not_utf8_stay_distinct_and_cause_a_warning(mirror):
     mirror.source.sql("CREATE TABLE t (id int, e enum('é', 'ü'), fine text, PRIMARY KEY (id, e)) COLLATE latin1_bin")
     # The labels keep their bytes.
@@ -466,6 +481,7 @@ def test_bytes_that_are_not_utf8_stay_distinct_and_cause_a_warning(mirror):
 
 
 @pytest.mark.parametrize(("charset", "known", "unknown"), [("cp1250", "e9", "81"), ("sjis", "82a0", "8740")])
+@pytest.mark.extended
 def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, unknown):
     def named_columns(said):
         return re.findall(r"warning: .*column `(\w+)` has characters that the server cannot convert", said)
@@ -485,6 +501,7 @@ def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, u
 
 
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
+@pytest.mark.extended
 def test_a_generated_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed):
     def has_marker(turn):
         return mirror.target.sql(f"SELECT 1 FROM pg_tables WHERE tablename = 'marker{turn}'")

@@ -112,6 +112,7 @@ def generated_table(pa, rng, leaves):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.extended_unless(seed=[0])
 def test_generated_json_gets_its_exact_types(pa, tmp_path, seed):
     rng = random.Random(seed)
     table = generated_table(pa, rng, inferable_types(pa, rng))
@@ -127,6 +128,7 @@ def test_generated_json_gets_its_exact_types(pa, tmp_path, seed):
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.extended_unless(seed=[0])
 def test_generated_files_keep_their_types_and_values(pa, tmp_path, seed):
     rng = random.Random(seed)
     table = generated_table(pa, rng, inferable_types(pa, rng) + declared_types(pa, rng))

@@ -311,6 +311,7 @@ def test_the_slot_of_quiet_tables_advances(shop, other, tmp_path):
         )
 
 
+@pytest.mark.extended
 def test_back_pressure_keeps_the_connection_and_raises_an_alert(shop, serve, make_webhook, tmp_path):
     shop.sql(ORDERS)
     webhook, reader = (
@@ -339,6 +340,7 @@ def test_back_pressure_keeps_the_connection_and_raises_an_alert(shop, serve, mak
 
 
 @pytest.mark.long
+@pytest.mark.extended
 def test_a_large_transaction_passes_in_bounded_memory_and_survives_a_kill(shop, tmp_path):
     rows, out = 1_000_000, tmp_path / "out"
     shop.sql(f"{ORDERS}; ALTER DATABASE {shop.name} SET wal_sender_timeout = 0")

@@ -99,6 +99,7 @@ LOST_IDENTITIES = {
 
 
 @pytest.mark.parametrize("case, is_running", [*((case, True) for case in LOST_IDENTITIES), ("key", False)])
+@pytest.mark.extended_unless(case=["key"])
 def test_a_table_that_loses_its_identity_leaves_the_publication(pair, case, is_running):
     pair.source.require_version(18 if case == "virtual" else 13)
     definition, migration = LOST_IDENTITIES[case]
@@ -162,6 +163,7 @@ DURING_SNAPSHOT = {
 
 
 @pytest.mark.parametrize("case", DURING_SNAPSHOT)
+@pytest.mark.extended_unless(case=["using", "truncate", "detach"])
 def test_a_table_is_altered_during_the_snapshot_of_another(pair, case):
     definition, migration = DURING_SNAPSHOT[case]
     pair.source.sql(f"{definition}; {ROWS}")
@@ -172,6 +174,7 @@ def test_a_table_is_altered_during_the_snapshot_of_another(pair, case):
 
 
 @pytest.mark.parametrize("case", ["using", "swap", "create again", "constant default"])
+@pytest.mark.extended_unless(case=["using"])
 def test_a_table_is_altered_while_its_snapshot_is_interrupted(pair, case):
     pair.both(TABLE)
     pair.source.sql("INSERT INTO t SELECT n, n FROM generate_series(1, 300) n")
@@ -222,6 +225,8 @@ def test_a_table_that_is_removed_and_added_again_loses_its_deleted_rows(pair, se
 
 @pytest.mark.parametrize("identity", ["DEFAULT", "FULL"])
 @pytest.mark.parametrize("mirror_first", [False, True])
+@pytest.mark.extended_if(mirror_first=[True], identity=["FULL"])
+@pytest.mark.extended_if(mirror_first=[False], identity=["DEFAULT"])
 def test_the_key_changes_while_changes_are_unread(pair, identity, mirror_first):
     new_key = "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)"
     pair.both(TABLE)

@@ -25,6 +25,7 @@ def stock_of_seven(pair, definition):
 @pytest.mark.parametrize(
     "definition", [TRIGGER, RULE, RULE.replace("ON UPDATE", "ON INSERT"), RULE.replace("ON UPDATE", "ON DELETE")]
 )
+@pytest.mark.extended_unless(definition=[TRIGGER])
 def test_triggers_and_rules_do_not_fire(pair, definition):
     stock_of_seven(pair, definition)
     pair.sync()
@@ -49,7 +50,10 @@ def test_foreign_keys_neither_cascade_nor_refuse(pair):
 @pytest.mark.parametrize("mode", ["ALWAYS", "REPLICA"])
 @pytest.mark.parametrize(
     "definition",
-    [TRIGGER + "; ALTER TABLE part ENABLE {} TRIGGER take", RULE + "; ALTER TABLE t ENABLE {} RULE take"],
+    [
+        TRIGGER + "; ALTER TABLE part ENABLE {} TRIGGER take",
+        pytest.param(RULE + "; ALTER TABLE t ENABLE {} RULE take", marks=pytest.mark.extended),
+    ],
     ids=["trigger", "rule"],
 )
 def test_what_is_enabled_for_replicas_makes_changes_wait(pair, definition, mode):
@@ -69,6 +73,7 @@ def test_an_option_keeps_triggers(pair, option, mode, stock):
 @pytest.mark.parametrize(
     "definition", ["", TRIGGER, RULE, "CREATE TABLE child (id int REFERENCES stock ON DELETE CASCADE)"]
 )
+@pytest.mark.extended_if(definition=[RULE])
 def test_without_the_privilege_only_bare_tables_are_written(pair, definition):
     stock_of_seven(pair, definition)
     role = pair.mirror.name
@@ -128,6 +133,7 @@ def test_changes_of_a_parent_leave_its_children_alone(pair):
         ("date", "timestamp", "2026-04-03", "2026-04-03 00:00:01"),
     ],
 )
+@pytest.mark.extended_unless(narrow=["numeric(6,2)", "numeric(6,2)[]"])
 def test_a_value_that_would_be_rounded_waits_for_a_wider_column(pair, narrow, wide, fitting, value):
     pair.both(f"CREATE DOMAIN price AS numeric(6,2); CREATE TABLE t (id int PRIMARY KEY, v {narrow})")
     pair.source.sql(f"ALTER TABLE t ALTER v TYPE {wide}; INSERT INTO t VALUES (1, %s), (2, %s)", fitting, value)
@@ -179,6 +185,7 @@ def test_the_advice_for_a_renamed_column_keeps_its_values(pair, column):
 
 
 @pytest.mark.parametrize("more", ["", ", id int GENERATED ALWAYS AS IDENTITY", ", id serial PRIMARY KEY DEFERRABLE"])
+@pytest.mark.extended_unless(more=[""])
 def test_a_table_without_a_key_is_mirrored(pair, more):
     pair.both(
         f"CREATE TABLE t (n numeric, j json, p point, a int[], body text{more}); ALTER TABLE t REPLICA IDENTITY FULL"
@@ -196,6 +203,7 @@ def test_a_table_without_a_key_is_mirrored(pair, more):
     assert "lacks the row" in pair.run("--drain", status=1)
 
 
+@pytest.mark.extended
 def test_a_repeated_snapshot_without_a_key_duplicates_nothing(pair):
     pair.both("CREATE TABLE t (n int); ALTER TABLE t REPLICA IDENTITY FULL")
     pair.source.sql("INSERT INTO t SELECT n / 2 FROM generate_series(1, 3000) n")

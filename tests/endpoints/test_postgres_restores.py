@@ -77,6 +77,7 @@ def test_a_restored_mirror_makes_changes_wait(pair, is_running):
 @pytest.mark.parametrize(
     "lost, new, seen_early", [(True, True, True), (True, True, False), (True, False, False), (False, True, False)]
 )
+@pytest.mark.extended_unless(lost=[True], new=[True], seen_early=[False])
 def test_a_restored_source_stays_stopped(own_server, shop, tmp_path, lost, new, seen_early):
     pair = Pair(Database(own_server), shop, tmp_path)
     pair.both(TABLE)

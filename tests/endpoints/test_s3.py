@@ -155,6 +155,7 @@ def test_a_damaged_object_holds_up_no_other(mock, tmp_path):
     assert run_copy(tmp_path, mock.url(""), "-", status=1).stdout == b""
 
 
+@pytest.mark.extended
 def test_an_endless_line_is_refused(mock, tmp_path):
     mock.put("bomb.gz", gzip.compress(b"first\n") + gzip.compress(b"x" * (1 << 20)) * 4000)
     assert (
@@ -163,6 +164,7 @@ def test_an_endless_line_is_refused(mock, tmp_path):
     )
 
 
+@pytest.mark.extended
 def test_a_broken_download_resumes(mock, tmp_path):
     body = rows(40_000)
     mock.put("a.jsonl", body)
@@ -172,6 +174,7 @@ def test_a_broken_download_resumes(mock, tmp_path):
 
 
 @pytest.mark.parametrize("may_read", [True, False])
+@pytest.mark.extended_if(may_read=[False])
 def test_a_kill_between_two_objects_and_new_settings(mock, tmp_path, may_read):
     held, killed = threading.Event(), threading.Event()
 
@@ -205,6 +208,7 @@ def test_refusals_and_lost_answers_double_nothing(mock, tmp_path):
     assert mock.read("") == b"another writer's\n" + rows(5)
 
 
+@pytest.mark.extended
 def test_a_frozen_server_does_not_delay_a_stop(mock, tmp_path):
     frozen, released = set(), threading.Event()
 

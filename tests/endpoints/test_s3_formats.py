@@ -47,6 +47,7 @@ def test_binary_objects_are_written_and_resumed(store, read_parquet, tmp_path):
     assert "s3://lake/binary/c.parquet: " in rest.said
 
 
+@pytest.mark.extended
 def test_avro_on_kafka_becomes_parquet_by_day_despite_a_kill(kafka, registry, store, read_parquet, tmp_path):
     """The process is killed after it has stored objects, and before it has committed that."""
     schema = record(

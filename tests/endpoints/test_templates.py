@@ -176,6 +176,7 @@ def test_bad_targets(system, tmp_path):
 
 
 @pytest.mark.long
+@pytest.mark.extended
 def test_more_topics_than_stay_open(system, tmp_path):
     if system.scheme != "kafka":
         pytest.skip("only Kafka has its targets in the checkpoint")

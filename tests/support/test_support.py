@@ -29,6 +29,7 @@ def alive(pid):
 
 @pytest.mark.skipif(rabbit.why_not() is not None, reason=str(rabbit.why_not()))
 @pytest.mark.parametrize("victim", ["parent", "supervisor"])
+@pytest.mark.extended
 def test_a_server_ends_with_whoever_started_it_even_when_killed(victim):
     program = f"""
 import sys; sys.path.insert(0, {str(HERE)!r})
@@ -54,6 +55,7 @@ time.sleep(600)
         shutil.rmtree(words[2], ignore_errors=True)
 
 
+@pytest.mark.extended
 def test_what_was_confirmed_survives_kill_and_stop(own_rabbitmq):
     def channel():
         return pika.BlockingConnection(pika.URLParameters(own_rabbitmq.url)).channel()

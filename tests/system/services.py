@@ -15,6 +15,7 @@ from waiting import eventually
 
 ON = os.environ.get("FLEXI_TEST_ON", "embedded")
 ON_SERVICES = ON in ("services", "containers")
+HAS_MONGODB = os.environ.get("FLEXI_TEST_SCOPE") != "essential"  # Debian has no package of it
 ROLES = ("authentication", "logger", "mail", "listener", "broker", "front-end")
 ALL = ("HTTP", "GRPC", "RPC")
 LISTENERS = {"authentication": ALL, "logger": ALL, "mail": ALL, "broker": ALL, "listener": ("HTTP",), "front-end": ("HTTP",)}
@@ -67,12 +68,16 @@ class Destinations:
         self.rabbitmq = request.getfixturevalue("rabbitmq")
         self.vhost = "test-" + uuid.uuid4().hex
         self.amqp_url = self.rabbitmq.add_vhost(self.vhost)
-        self.postgresql, self.mongodb = request.getfixturevalue("postgresql"), request.getfixturevalue("mongodb")
+        self.postgresql = request.getfixturevalue("postgresql")
+        self.mongodb = request.getfixturevalue("mongodb") if HAS_MONGODB else None
         self.users = self.postgresql.add_database()
         self.dsn = self.postgresql.dsn_of(self.users)
         self.logs = "test-" + uuid.uuid4().hex
         self.smtp = SmtpServer()
-        self.settings = {"authentication": {"DSN": self.dsn}, "logger": {"MONGO_URI": self.mongodb.url, "FLEXI_MONGO_DATABASE": self.logs},
+        logger = {"FLEXI_STORAGE": "embedded"}
+        if self.mongodb:
+            logger = {"MONGO_URI": self.mongodb.url, "FLEXI_MONGO_DATABASE": self.logs}
+        self.settings = {"authentication": {"DSN": self.dsn}, "logger": logger,
                          "mail": {"MAIL_HOST": "127.0.0.1", "MAIL_PORT": self.smtp.port}, "listener": {"AMQP_URI": self.amqp_url}, "broker": {"AMQP_URI": self.amqp_url},
                          "front-end": {}}
 
@@ -80,8 +85,9 @@ class Destinations:
         self.smtp.stop()
         self.rabbitmq.delete_vhost(self.vhost)
         self.postgresql.delete_database(self.users)
-        with contextlib.closing(self.mongodb.client()) as client:
-            client.drop_database(self.logs)
+        if self.mongodb:
+            with contextlib.closing(self.mongodb.client()) as client:
+                client.drop_database(self.logs)
 
 
 class Services:
@@ -205,7 +211,7 @@ LEFT_OUT = {
     "test_security.py::test_the_data_folder_is_private": FILES,
 }
 
-# What real servers can change, in files and beginnings of names. `make test` runs no more than this on them, `make test-services` all.
+# What real servers can change, in files and beginnings of names. `make test SLOW=yes` runs no more than this on them, `make test-services` all.
 CHANGED_BY_SERVERS = (
     "test_contract.py", "test_accounts.py", "test_receipts.py", "test_idempotency.py", "test_dead_letters.py",
     "test_openapi.py::test_every_operation_answers_as_documented",

@@ -9,6 +9,8 @@ import time
 import pytest
 from conftest import DIRECT, EXAMPLE_USER, INPROC, QUEUE_WAY, all_logs, embedded_only, envelope, eventually, post_log, stored_hash
 
+pytestmark = pytest.mark.essential
+
 USER_FIELDS = {"id", "email", "first_name", "last_name", "active", "created_at", "updated_at"}
 MAIL = {"from": "me@example.com", "to": "you@example.com", "subject": "Hello", "message": "Hello world!"}
 

@@ -119,6 +119,7 @@ def dead_letter(client):
 
 
 @LAYOUTS
+@pytest.mark.extended_if(layout=["separate"])
 def test_the_whole_answer_arrives(start, service, layout):
     client, ingresses = start(layout)
     for call in ingresses:
@@ -219,6 +220,7 @@ def test_the_dead_letter_of_a_source_has_the_answer(start, service, tmp_path):
 
 
 @LAYOUTS
+@pytest.mark.extended_if(layout=["separate"])
 def test_a_repeat_gets_the_answer_without_a_second_call(start, service, layout):
     client, ingresses = start(layout)
     for first in VIAS:
@@ -253,6 +255,7 @@ def test_a_repeat_waits_for_the_running_call(start, service):
 
 
 @LAYOUTS
+@pytest.mark.extended_unless(layout=["embedded"])
 def test_equal_keys_of_two_users_are_two_messages(start, service, layout):
     client, ingresses = start(layout)
     ada, bob = log_in(client), log_in(client, "bob@example.com")
@@ -286,6 +289,7 @@ def test_equal_keys_of_two_users_are_two_messages(start, service, layout):
 
 
 @LAYOUTS
+@pytest.mark.extended_if(layout=["rabbitmq"])
 def test_the_service_is_told_who_called(start, service, layout):
     client, ingresses = start(layout)
     ada = log_in(client)
@@ -349,6 +353,8 @@ def resets_at(marker):
 
 @LAYOUTS
 @pytest.mark.parametrize("failure", ["502", "close", "reset"])
+@pytest.mark.extended_if(layout=["separate"])
+@pytest.mark.extended_if(layout=["rabbitmq"], failure=["close", "reset"])
 def test_the_backlog_waits_behind_a_failing_proxy(start, service, layout, failure):
     with Gate(("127.0.0.1", service.port)) as proxy, contextlib.closing(Service()) as alerts:
         client, _ = start(layout, FLEXI_ACTIONS_DO_URL=f"http://127.0.0.1:{proxy.port}/", FLEXI_ALERTS_TO=alerts.url)
@@ -376,6 +382,7 @@ def test_the_backlog_waits_behind_a_failing_proxy(start, service, layout, failur
 
 @pytest.mark.parametrize("layout", ["embedded", "rabbitmq"])
 @pytest.mark.parametrize("setting", ["URL", "TO"])
+@pytest.mark.extended_if(layout=["rabbitmq"], setting=["TO"])
 def test_the_backlog_of_a_grpc_service_waits(start, layout, setting):
     with contextlib.closing(GrpcService()) as grpc, Gate(("127.0.0.1", grpc.port)) as proxy:
         proxy.filter(resets_at(b"the order"))
@@ -387,6 +394,7 @@ def test_the_backlog_of_a_grpc_service_waits(start, layout, setting):
 
 
 @pytest.mark.parametrize(("layout", "default"), [("embedded", 10), ("rabbitmq", 8)])
+@pytest.mark.extended_if(layout=["rabbitmq"])
 def test_other_answers_and_explicit_attempts_count(start, service, layout, default):
     client, _ = start(layout, FLEXI_ACTIONS_FEW_URL=service.url, FLEXI_ACTIONS_FEW_RETRY_ATTEMPTS="3")
     for action, answer, attempts in [

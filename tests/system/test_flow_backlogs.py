@@ -4,7 +4,7 @@
 import subprocess
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -18,7 +18,7 @@ from flow_support import (
     serve,
     suggested_command,
     until,
-)  # noqa: F401
+)
 from program import BINARY, clean_environment, run_cli
 
 UNREACHABLE = "file:missing/out"

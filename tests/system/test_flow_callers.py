@@ -6,7 +6,7 @@ import json
 import time
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -18,7 +18,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 
 FAILED = (500, b"", {})
 

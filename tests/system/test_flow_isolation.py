@@ -4,7 +4,7 @@
 import fcntl
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -15,7 +15,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 
 OTHERS = action("others", to=["file:others"])
 

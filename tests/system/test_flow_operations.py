@@ -5,7 +5,7 @@ import json
 import subprocess
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -17,7 +17,7 @@ from flow_support import (
     numbered,
     serve,
     until,
-)  # noqa: F401
+)
 from program import BINARY, clean_environment, run_cli
 from test_openapi import check
 

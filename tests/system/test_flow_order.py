@@ -5,7 +5,7 @@ import json
 import time
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     UNAVAILABLE,
     action,
     append,
@@ -17,7 +17,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 from waiting import OUTAGE_SECONDS
 
 SOURCE = ["file:in?follow=yes"]

@@ -5,7 +5,7 @@ import datetime
 import os
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     action,
     append,
     copy,
@@ -17,7 +17,7 @@ from flow_support import (
     numbered,
     serve,
     until,
-)  # noqa: F401
+)
 
 NO_KEPT_IDS = {"FLEXI_QUEUE_KEEP_IDS": 0, "FLEXI_QUEUE_MAX_KEPT_IDS": 0}
 

@@ -2,7 +2,7 @@
 """A source keeps its position when it is renamed. If a rename is only suspected, the source waits for a decision."""
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     UNAVAILABLE,
     action,
     append,
@@ -13,7 +13,7 @@ from flow_support import (
     received,
     serve,
     suggested_command,
-)  # noqa: F401
+)
 from program import run_cli
 
 SOURCE, ALIAS = "file:in?follow=yes", "file:alias?follow=yes"

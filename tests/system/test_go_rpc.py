@@ -177,6 +177,7 @@ def test_other_types_than_expected(rpcpeer, logger):
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
+@pytest.mark.extended_unless(protocol=["gob"])
 def test_ten_thousand_calls_at_once_keep_their_answers(rpcpeer, logger, protocol):
     done = subprocess.run(
         [rpcpeer, "many", protocol, logger.rpc, str(MANY)], capture_output=True, text=True, timeout=110

@@ -12,6 +12,7 @@ CONTROL = "\x01" * 170_000  # six bytes each as JSON, and a request may have 1 M
 
 
 @pytest.mark.parametrize("way", ["http", "grpc", "rpc"])
+@pytest.mark.extended_unless(way=["http"])
 def test_a_page_of_escapes_goes_through_the_broker(tmp_path, unique, way):
     token = tmp_path / "token"
     token.write_text("secret-token-of-this-test")

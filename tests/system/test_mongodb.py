@@ -178,6 +178,7 @@ def test_it_starts_before_the_database_and_recovers(make_instance, own_database,
 
 
 @pytest.mark.parametrize("end", ["kill", "stop"])
+@pytest.mark.extended_if(end=["stop"])
 def test_mongodb_is_restarted_under_load(make_instance, own_database, end):
     instance = ready(make_instance(settings=SETTINGS | own_database.settings).start())
     with Load(instance, FAILING) as load:

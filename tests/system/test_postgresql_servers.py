@@ -93,6 +93,7 @@ def with_tables(servers, make_instance):
 
 
 @pytest.mark.parametrize("more", [{}, {"target_session_attrs": "any"}, {"target_session_attrs": "standby"}])
+@pytest.mark.extended_unless(more=[{}])
 def test_a_standby_alone_serves_log_ins(servers, make_instance, more):
     standby = with_tables(servers, make_instance)
     instance = ready(authentication(make_instance, standby.dsn_of("postgres", **more), **QUICK).start())

@@ -7,7 +7,7 @@ import uuid
 
 import pika
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -20,7 +20,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 from gate import Gate
 
 SOURCE = ["file:in.jsonl?follow=yes"]

@@ -107,6 +107,7 @@ def parts_of(instance):
         return answer.status_code, answer.json()["parts"]
 
 
+@pytest.mark.extended
 def test_they_start_in_any_order_while_everything_is_absent(request, tmp_path, own_postgresql, own_mongodb, own_rabbitmq, unique):
     """Each comes up, says in words what it lacks, and is ready as soon as that is there."""
     servers = (own_postgresql, own_mongodb, own_rabbitmq)
@@ -212,6 +213,7 @@ def open_folder():
         yield pathlib.Path(folder)
 
 
+@pytest.mark.extended
 def test_make_run_services_starts_what_the_documentation_shows(open_folder, unique):
     if reason := rabbitmq.why_not():
         pytest.skip(reason)

@@ -449,6 +449,7 @@ def drain(instance, smtp, senders, taken):
 
 
 @pytest.mark.outage
+@pytest.mark.extended
 def test_a_server_that_stops_for_seconds_under_load_loses_and_doubles_nothing(make_sending, smtp):
     instance = make_sending(smtp.port, FLEXI_QUEUE_MAX_ATTEMPTS=100).start()
     taken = []
@@ -489,6 +490,7 @@ def victim(request, make_sending, make_instance, make_gate, smtp):
     return make_instance(settings=peers | QUICK | quick, role="broker").start(), service, lambda: setattr(gate, "target", ("127.0.0.1", service.port))
 
 
+@pytest.mark.extended_if(victim=["a service of its own"])
 def test_kill_9_under_load_sends_nothing_again_that_was_noted(victim, smtp):
     asked, killed, move = victim
     connections = 4  # the default of smtp.connections

@@ -85,6 +85,7 @@ def test_mails_that_wait_for_a_connection_have_made_no_attempt(make_smtp, make_s
 
 
 @pytest.mark.parametrize("transport", ["http", "grpc", "rpc"])
+@pytest.mark.extended_unless(transport=["http"])
 def test_through_rabbitmq_and_services_of_their_own_it_is_the_same(
     make_smtp, make_sending, make_instance, vhost, transport
 ):

@@ -10,7 +10,7 @@ import sys
 import threading
 
 import pytest
-from flow_support import (
+from flow_support import (  # noqa: F401
     REJECTED,
     UNAVAILABLE,
     action,
@@ -22,7 +22,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 from test_custom_targets import GrpcService, RpcService
 from test_openapi import check
 

@@ -90,6 +90,7 @@ def test_only_a_part_moves(own, tmp_path):
     assert refused.returncode == 1 and "holds no logs" in refused.stderr
 
 
+@pytest.mark.extended
 def test_an_import_that_was_killed_goes_on(tmp_path):
     file, folder, entries = tmp_path / "moving.jsonl", tmp_path / "new", 20_000
     write_export(file, entries)

@@ -9,18 +9,15 @@ from tool_tree import ROOT, tree  # noqa: F401
 
 sys.path.append(str(ROOT / "tools"))
 
-from changed_tests import FURTHER_TESTS, select  # noqa: E402
+from changed_tests import FLOW_TESTS_OF, FLOWS, FURTHER_TESTS, REQUESTS, select  # noqa: E402
 
 
 @pytest.mark.parametrize(
     "path",
     [
         "src/core/record.hpp",
-        "src/drivers/endpoint/new.cpp",
         "src/connectors/CMakeLists.txt",
         "src/connectors/deleted/source.cpp",
-        "src/transports/http/server.cpp",
-        "src/stores/journal/new.cpp",
         "tests/conftest.py",
         "tests/support/gate.py",
         "tests/system/data/journal.db.xz",
@@ -84,7 +81,7 @@ def test_committed_moved_and_untracked_files_count(tree):
         tree.fake(f"tools/{tool}", f'[ "$FAIL" != {tool} ]')
     tree.fake("ninja")
     for name in "abcde":
-        tree.write(f"src/connectors/{name}/CMakeLists.txt")
+        tree.write(f"src/connectors/{name}/CMakeLists.txt", f"flexi_library(flexi_{name})")
     tree.write("src/connectors/a/moved.cpp", "int moved;\n")
     tree.commit()
     assert "BASE must be one commit" in tree.run("tools/test-changed", "--base", "typo", status=1)
@@ -93,7 +90,7 @@ def test_committed_moved_and_untracked_files_count(tree):
 
     tree.run("git", "mv", "src/connectors/a/moved.cpp", "src/connectors/b")
     tree.commit()
-    tree.write("src/connectors/c/CMakeLists.txt", "# edited\n")
+    tree.write("src/connectors/c/CMakeLists.txt", "flexi_library(flexi_c)  # edited\n")
     tree.write("src/connectors/d/untracked.hpp")
     assert "failed: tools/check-style" in tree.run("tools/test-changed", status=1, FAIL="check-style")
     style, _, tests = tree.calls()
@@ -107,8 +104,33 @@ def test_committed_moved_and_untracked_files_count(tree):
     assert tree.calls()[-1] == "tools/run-tests build/quick"
 
 
-def test_the_further_tests_of_connectors_exist():
-    assert [path for paths in FURTHER_TESTS.values() for path in paths if not (ROOT / "tests" / path).exists()] == []
+def test_the_named_tests_exist():
+    selectors = FLOWS.union(REQUESTS, *FURTHER_TESTS.values(), *FLOW_TESTS_OF.values())
+    assert [each for each in selectors if not (ROOT / "tests" / each.partition("@")[0]).exists()] == []
+
+
+@pytest.mark.parametrize(
+    ("path", "requests", "flows"),
+    [
+        ("src/transports/http/server.cpp", True, False),
+        ("src/apps/server/serve.cpp", True, False),
+        ("src/apps/cli/send.cpp", True, False),
+        ("src/apps/cli/add_mirror.cpp", False, True),
+        ("src/stores/journal/new.cpp", False, True),
+        ("src/expressions/new.cpp", False, True),
+        ("src/drivers/sqlite/database.cpp", True, True),
+        ("src/drivers/mysql/new.cpp", False, False),
+    ],
+)
+def test_a_library_selects_the_halves_that_link_it(path, requests, flows):
+    selected = select([path]).python
+    assert (selected >= REQUESTS, selected >= FLOWS) == (requests, flows)
+
+
+def test_a_driver_selects_its_database():
+    selection = select(["src/drivers/mysql/new.cpp"])
+    assert selection.cpp_folders == {"src/drivers/mysql", "src/connectors/mysql"}
+    assert "endpoints/@mysql" in selection.python
 
 
 @pytest.mark.parametrize(
@@ -145,7 +167,7 @@ def test_editor_files_and_undecodable_names_do_not_disturb_the_selection(tree):
 
 
 def test_a_named_folder_selects_its_files_and_a_typo_is_refused(tree):
-    tree.write("src/connectors/a/CMakeLists.txt")
+    tree.write("src/connectors/a/CMakeLists.txt", "flexi_library(flexi_a)")
     assert "--only src/connectors/a --select" in tree.run("tools/test-changed", "--list", "src/connectors/a")
     for path in ("tests/system/test_typo.py", ".."):
         assert "is not a file or folder" in tree.run("tools/test-changed", "--list", path, status=1)

@@ -42,7 +42,7 @@ def project(tree):
     [
         ([], "services", "7 passed, 1 failed"),
         (["--once"], "cpp", "4 passed, 1 failed"),
-        (["--fast"], "python", "3 passed, 1 failed"),
+        (["--once"], "python", "4 passed, 1 failed"),
         (["--only", "part"], "alone", "3 passed, 1 failed"),
         (["--only", ""], "cpp", "3 passed, 0 failed"),
     ],
@@ -77,10 +77,27 @@ def test_the_linters_count_and_end_before_the_timing_tests(project, linters, fai
         f"until [ -e $2/reports/pytest.xml ]; do sleep 0.1; done; sleep 1; echo seen: $2/reports/*timing*; exit {linters}",
     )
     output = project.run(
-        "tools/run-tests", "build/some", "--fast", "--lint", status=status, FAIL=failing, OMP_NUM_THREADS="1"
+        "tools/run-tests", "build/some", "--once", "--lint", status=status, FAIL=failing, OMP_NUM_THREADS="1"
     )
     assert "seen: build/some/reports/*timing*" in output
-    assert output.splitlines()[-1].startswith("failed: the linters" if status else "4 passed")
+    assert ("failed: the linters" in output) == bool(status)
+    assert output.splitlines()[-1] == f"5 passed, {status} failed"
+
+
+@pytest.mark.parametrize(("failing", "first", "both"), [("none", 0, 0), ("cpp", 1, 1), ("python", 0, 1)])
+def test_ci_runs_each_test_once_and_counts_both_runs(project, failing, first, both):
+    (project.root / "build/some").rename(project.root / "build/quick")
+    project.write(".ci/run", (ROOT / ".ci/run").read_text())
+    project.fake("make", "tools/run-tests build/quick --essential")
+    project.fake("tools/deps", "touch installed_later.py")
+    project.fake("tools/check-style")
+    project.write("tests/system/test_some.py", "import installed_later" + PYTHON_TESTS)
+    project.write("tests/system/test_contract.py", "import pytest\n@pytest.mark.essential\ndef test_one(): pass")
+    with (project.root / "build/quick/CTestTestfile.cmake").open("a") as file:
+        file.write("add_test(Mongo.One /bin/true)\n")
+    output = project.run("bash", ".ci/run", status=both, FAIL=failing, OMP_NUM_THREADS="1")
+    assert f"{3 - first} passed, {first} failed" in output.splitlines()
+    assert output.splitlines()[-1] == f"{7 - both} passed, {both} failed"
 
 
 def test_no_test_runs_after_a_failed_build(project):
