@@ -13,12 +13,12 @@
 namespace flexi::tests {
 namespace {
 
-using ReleasedAddresses = FolderTest;
+class ReleasedAddresses : public FolderTest, public ::testing::WithParamInterface<std::string> {};
 
-TEST_F(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
+TEST_P(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
   constexpr std::size_t kMaxRecordingBytes = 16 << 20;
   std::ostringstream packed;
-  packed << std::ifstream(FLEXI_RELEASED_FOLDER "/eb534be1/addresses.jsonl.gz", std::ios::binary).rdbuf();
+  packed << std::ifstream(FLEXI_RELEASED_FOLDER "/" + GetParam() + "/addresses.jsonl.gz", std::ios::binary).rdbuf();
   std::istringstream recording(runtime::gunzip(packed.str(), kMaxRecordingBytes).value());
   prepare_for_addresses(folder_);
   int count = 0;
@@ -32,6 +32,8 @@ TEST_F(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
   }
   EXPECT_GT(count, 1000);
 }
+
+INSTANTIATE_TEST_SUITE_P(Versions, ReleasedAddresses, ::testing::Values("eb534be1", "df10e19e"));
 
 }  // namespace
 }  // namespace flexi::tests
