@@ -4,14 +4,14 @@
 #include <memory>
 
 #include "apps/cli/commands.hpp"
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/try_input.hpp"
 #include "apps/cli/try_report.hpp"
 #include "apps/cli/warnings.hpp"
-#include "apps/flows/called_services.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/flows/handler_target.hpp"
 #include "apps/flows/preview.hpp"
 #include "apps/flows/step_settings.hpp"
+#include "apps/server/called_services.hpp"
 #include "core/diagnostics.hpp"
 #include "expressions/functions.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"

@@ -5,7 +5,7 @@
 
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/config/warning_codes.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"

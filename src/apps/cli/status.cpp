@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <iostream>
 
-#include "apps/cli/exchange.hpp"
 #include "apps/cli/warnings.hpp"
+#include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
 
