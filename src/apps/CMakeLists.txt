@@ -45,6 +45,7 @@ target_sources(flexi_apps PRIVATE cli/add_mirror.cpp cli/add_verify.cpp mirror/m
 target_sources(flexi_apps PRIVATE copy/single_files.cpp)
 target_sources(flexi_apps PRIVATE flows/http_source.cpp)
 target_sources(flexi_apps PRIVATE copy/first_run_check.cpp copy/other_copies.cpp config/source_paths.cpp cli/screen.cpp flows/mailed_rows.cpp)
+target_sources(flexi_apps PRIVATE flows/mirror_steps.cpp flows/mirror_trial.cpp)
 
 add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps flexi_allocator)

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "expressions/json_parser.hpp"
+#include "expressions/unknown_values.hpp"
 #include "runtime/text/gzip.hpp"
 
 namespace flexi::expressions {
@@ -73,12 +74,21 @@ core::Result<Value> Document::root() {
   return *root_;
 }
 
+bool Document::tracks_unknown() const { return row_pass_ && !row_pass_->reads_unknown_as_null; }
+
 core::Result<Value> Document::field(const Path& path) {
   if (is_tombstone()) return Value();
   if (!root_) {
     FLEXI_TRY(parse());
   }
-  if (const auto* value = path.find(*root_)) return *value;
+  if (tracks_unknown() && is_unknown_at(*root_, path)) {
+    row_pass_->has_read_unknown = true;
+    return kUnknown;
+  }
+  if (const auto* value = path.find(*root_)) {
+    if (row_pass_ && !path.segments.empty() && contains_unknown(*value)) row_pass_->has_read_unknown = true;
+    return *value;
+  }
   if (root_->kind == (path.segments.front().index ? Value::Kind::array : Value::Kind::object)) return Value();
   return core::invalid_argument("the message is " + describe(*root_) + ", so it has no " + path.text +
                                 (root_->kind == Value::Kind::array
@@ -112,6 +122,10 @@ void Document::set_root(const Value& value) {
 
 core::Result<void> Document::set_field(const Path& path, const Value& value) {
   FLEXI_TRY(const auto old, path.segments.empty() ? Value() : root());
+  if (tracks_unknown() && !path.segments.empty() && is_unknown_at(old, path)) {
+    const Path parent{.segments = {path.segments.begin(), path.segments.end() - 1}};
+    if (is_unknown_at(old, parent)) return core::ok();  // its other parts are still unknown
+  }
   FLEXI_TRY(const auto changed, path.assign(old, value, *arena_));
   set_root(changed);
   return core::ok();

@@ -7,6 +7,8 @@
 
 namespace flexi::expressions {
 
+struct RowPass;
+
 /// A record as expressions see it and steps change it. Its value is parsed, and written again, only when that is
 /// needed. Lifetime/threads: a view of the entry, the action and the arena; copies are independent
 class Document {
@@ -44,6 +46,11 @@ class Document {
   /// Further values are allocated there.
   void use_arena(Arena& arena) { arena_ = &arena; }
   void mark_cells() { has_cells_ = true; }
+  /// Null unless it is a change event on its way to a mirror.
+  RowPass* row_pass() const { return row_pass_; }
+  void set_row_pass(RowPass* pass) { row_pass_ = pass; }
+  /// Whether field() and set_field() tell unknown values from null.
+  bool tracks_unknown() const;
 
  private:
   core::Result<void> parse();
@@ -52,6 +59,7 @@ class Document {
 
   const core::Entry* entry_;
   Arena* arena_;
+  RowPass* row_pass_ = nullptr;
   std::string_view action_;
   core::Record record_;
   std::optional<std::string_view> bytes_;

@@ -143,6 +143,21 @@ core::Result<bool> Expression::test(Document& document) const {
   return value.text == "true";
 }
 
+std::optional<PayloadExtraction> payload_extraction_at(std::span<const Token> tokens, std::size_t index) {
+  if (!tokens[index].is("payload")) return std::nullopt;
+  const bool is_extracted = index >= 2 && tokens[index - 2].is("json_extract");
+  std::string path = "$";
+  auto at = index + 1;
+  for (; tokens[at].is_any({"->", "->>"}) || (is_extracted && at == index + 1); at += 2) {
+    if (tokens[at + 1].kind != Token::Kind::string) break;
+    const auto& part = tokens[at + 1].value;
+    path += part.starts_with('$') ? part.substr(1) : ".\"" + part + "\"";
+  }
+  const auto parsed = tokenize(path);
+  if (at == index + 1 || !parsed || parsed.value().size() != 2) return std::nullopt;
+  return PayloadExtraction{.path = parsed.value().front().path, .end = at};
+}
+
 std::vector<std::string> origin_names(std::string_view text) {
   std::vector<std::string> names;
   const auto tokens = tokenize(text);

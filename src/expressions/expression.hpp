@@ -37,6 +37,14 @@ class Expression {
   mutable std::vector<std::unique_ptr<Statement>> idle_;  ///< as many as have run at once
 };
 
+/// `payload -> 'a' ->> 'b'` or `json_extract(payload, '$.a.b')`.
+struct PayloadExtraction {
+  Path path;
+  std::size_t end = 0;  ///< the token after its last string
+};
+/// @param tokens of a valid expression @return none unless the token at `index` is the `payload` of one
+std::optional<PayloadExtraction> payload_extraction_at(std::span<const Token> tokens, std::size_t index);
+
 /// What the text of an expression or a step passes to origin(), as keys of Entry::origin.
 std::vector<std::string> origin_names(std::string_view text);
 

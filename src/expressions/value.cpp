@@ -46,8 +46,10 @@ class JsonPrinter {
   bool print_members(const Value& value) {
     const bool is_object = value.kind == Value::Kind::object;
     put(is_object ? '{' : '[');
+    const auto begin = size_;
     for (const auto& member : value.members()) {
-      if (&member != value.first) put(',');
+      if (is_object && member.value.presence == Value::Presence::unknown) continue;
+      if (size_ != begin) put(',');
       if (is_object) {
         put(member.literal);
         put(':');
@@ -63,6 +65,26 @@ class JsonPrinter {
 };
 
 }  // namespace
+
+const Value* Value::find(std::string_view name) const {
+  if (kind != Kind::object) return nullptr;
+  for (auto i = size; i > 0; --i)
+    if (first[i - 1].name == name) return &first[i - 1].value;
+  return nullptr;
+}
+
+Value Value::operator[](std::string_view name) const {
+  const auto* member = find(name);
+  return member ? *member : Value();
+}
+
+bool is_same_value(const Value& one, const Value& other) {
+  if (one.kind != other.kind || one.presence != other.presence) return false;
+  if (!one.is_container()) return one.is_null() || one.text == other.text;
+  return std::ranges::equal(one.members(), other.members(), [](const Member& left, const Member& right) {
+    return left.name == right.name && is_same_value(left.value, right.value);
+  });
+}
 
 Value Value::integer(std::int64_t number, Arena& arena) {
   const auto digits = arena.allocate<char>(20);

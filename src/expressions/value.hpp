@@ -18,9 +18,12 @@ struct Value {
   enum class Kind : std::uint8_t { null, boolean, number, string, array, object };
   /// A cell is a string from a format without types. One `from_source` follows the record's cell format.
   enum class Cell : std::uint8_t { no, plain, from_source };
+  /// See unknown_values.hpp. An unknown value is of Kind::null. An object's JSON omits it, unless `unknown_as_null`.
+  enum class Presence : std::uint8_t { known, unknown, unknown_as_null };
 
   Kind kind = Kind::null;
   Cell cell = Cell::no;
+  Presence presence = Presence::known;
   std::uint32_t size = 0;
   const Member* first = nullptr;
   std::string_view text{};     ///< of a scalar; a computed string may be any bytes
@@ -37,8 +40,13 @@ struct Value {
   static Value strings(std::span<const std::string_view> texts, Arena& arena);
 
   bool is_null() const { return kind == Kind::null; }
+  bool is_unknown() const { return presence != Presence::known; }
   bool is_container() const { return kind == Kind::array || kind == Kind::object; }
   std::span<const Member> members() const;
+  /// An object's last member of this name. Null: there is none.
+  const Value* find(std::string_view name) const;
+  /// A missing member is null.
+  Value operator[](std::string_view name) const;
   /// Of a number that is written as a 64-bit integer.
   std::optional<std::int64_t> to_integer() const;
   double to_double() const;
@@ -55,6 +63,9 @@ inline std::span<const Member> Value::members() const { return {first, size}; }
 inline Value Value::container(Kind kind, std::span<const Member> members) {
   return {.kind = kind, .size = static_cast<std::uint32_t>(members.size()), .first = members.data()};
 }
+
+/// Numbers must have the same digits, and members the same order.
+bool is_same_value(const Value& one, const Value& other);
 
 /// Of a record, and of any text that is computed for it.
 inline constexpr std::size_t kMaxValueBytes = 64 << 20;

@@ -88,6 +88,8 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
   // A caller's key is unique only within its action, and two actions may share a destination.
   const auto scope = entry.key_scope.empty() ? action_ : entry.key_scope;
   const bool scoped = entry.id_from_caller && scope.size() + 1 + id.size() <= core::MessageId::kMaxBytes;
+  const bool may_reshape = destination_->shape && destination_->shape->reshapes();
+  const bool keeps_schema = !entry.schema.empty() && (!may_reshape || record.value == entry.record.value);
   records_.push_back({.record = record,
                       .id = scoped ? texts_.emplace_back(scope).append(".").append(id) : id,
                       .offset = offset,
@@ -99,7 +101,7 @@ Result<OutgoingBatch::Added> OutgoingBatch::add(const core::Entry& entry, core::
                       .hops = entry.hops,
                       .cell_format = entry.cell_format,
                       .target = target,
-                      .schema = !entry.schema.empty() && record.value == entry.record.value ? entry.schema : "",
+                      .schema = keeps_schema ? entry.schema : "",
                       .is_control = entry.is_control});
   return Added::yes;
 }

@@ -7,6 +7,8 @@
 #include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
 #include "expressions/escaped_names.hpp"
+#include "expressions/row_changes.hpp"
+#include "expressions/row_expression.hpp"
 #include "pipeline/shape_warnings.hpp"
 #include "runtime/text/json.hpp"
 
@@ -20,6 +22,26 @@ struct Shape::Impl {
   bool quotes_on_purpose = false;
   bool names_label = false;  ///< it was written for 0.2.0, where `action` was the destination's label
   std::optional<ShapeWarnings> warnings;
+  std::optional<expressions::RowExpression> row_filter;  ///< `when`, if it selects the rows of a mirror
+  expressions::MirrorPolicy mirror;
+
+  /// Applies `when`, which may turn an update into a delete or an insert.
+  Result<bool> select(expressions::Document& document) const {
+    if (!row_filter) return when->test(document);
+    static const expressions::RowEffects kEffects{.filters = true, .needs_whole_rows = true};
+    const auto run = [this](expressions::RowChange::Documents& documents) -> Result<void> {
+      FLEXI_TRY(const bool passes, row_filter->passes(documents.front()));
+      if (!passes) documents.clear();
+      return core::ok();
+    };
+    expressions::RowChange::Documents documents{document};
+    expressions::RowChange change(documents.front(), mirror, kEffects);
+    FLEXI_TRY(run(documents));
+    FLEXI_TRY(change.finish(documents, run));
+    if (documents.empty()) return false;
+    document = documents.front();
+    return true;
+  }
 };
 
 namespace {
@@ -68,10 +90,16 @@ bool is_quoted(std::string_view json, std::string_view text) {
 Shape::Shape(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Shape::~Shape() = default;
 
-Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape, Warn warn) {
+Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const std::string& shape, Warn warn,
+                                                 const expressions::MirrorPolicy* mirror) {
   auto impl = std::make_unique<Impl>();
   FLEXI_TRY(impl->when, compile_setting("when", when, expressions::Use::condition));
   FLEXI_TRY(impl->shape, compile_setting("shape", shape, expressions::Use::value));
+  if (mirror && impl->when) {
+    impl->mirror = *mirror;
+    const auto use = impl->row_filter.emplace(impl->when).use();
+    if (!use.names_row || use.tests_operation) impl->row_filter.reset();
+  }
   impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
   impl->names_label = matches_label(when) || matches_label(shape);
   if (warn) impl->warnings.emplace(impl->when.get(), impl->shape.get(), std::move(warn));
@@ -86,23 +114,30 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
   arena.clear();
   expressions::Document document(entry, impl_->names_label ? label : label.substr(0, label.find('@')), arena);
   const auto unreadable = [](const char* name, const core::Error& error) {
+    if (error.code == expressions::kUnmirrorableCode) return error;
     return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + error.message);
   };
   const bool is_sampled = impl_->warnings && impl_->warnings->check_input(document);
   if (impl_->when) {
-    const auto wanted = impl_->when->test(document);
+    const auto wanted = impl_->select(document);
     if (!wanted) return unreadable("when", wanted.error());
     if (is_sampled) impl_->warnings->check_fields();
     if (!wanted.value()) return std::nullopt;
   }
-  if (!impl_->shape || document.is_tombstone()) return std::optional(entry.record);
+  auto selected = entry.record;
+  if (document.is_changed()) {
+    FLEXI_TRY(const auto bytes, document.bytes());
+    selected.value = texts.emplace_back(bytes);
+    selected.headers.encoded = texts.emplace_back(document.record().headers.encoded);
+  }
+  if (!impl_->shape || document.is_tombstone()) return std::optional(selected);
 
   auto json = json_of(*impl_->shape, document);
   if (!json) return unreadable("shape", json.error());
   if (const auto payload = document.bytes();
       payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
       is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
-    return std::optional(entry.record);  // the expression yields the payload itself
+    return std::optional(selected);  // the expression yields the payload itself
   if (impl_->warnings) impl_->warnings->check_result(document, json.value(), is_sampled);
   document.set_root({});  // gives it the type and headers of JSON
   auto record = document.record();

@@ -12,6 +12,10 @@
 #include "core/transport.hpp"
 #include "runtime/telemetry/metrics.hpp"
 
+namespace flexi::expressions {
+struct MirrorPolicy;
+}
+
 namespace flexi::pipeline {
 
 /// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape`
@@ -20,9 +24,11 @@ class Shape {
  public:
   using Warn = std::function<void(const std::string&)>;
   /// @param warn called on any thread; see ShapeWarnings
+  /// @param mirror set if the destination applies changes, so that a `when` on `$.after` selects rows
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape,
-                                                         Warn warn = {});
+                                                         Warn warn = {},
+                                                         const expressions::MirrorPolicy* mirror = nullptr);
   ~Shape();
 
   bool reshapes() const;

@@ -100,20 +100,11 @@ void ShapeWarnings::inspect_shape(const expressions::Expression& shape) {
         may_drop_rows(std::span(tokens).subspan(i)))
       warn_once(warned_of_rows, "shape takes only the first row of its SELECT: for one message per element, use the "
                                 "step `split` (or add LIMIT 1)");
-    if (!tokens[i].is("payload")) continue;
-    const bool is_extracted = i >= 2 && tokens[i - 2].is("json_extract");
-    std::string path = "$";
-    auto at = i + 1;
-    for (; (tokens[at].is_any({"->", "->>"}) || (is_extracted && at == i + 1)) &&
-           tokens[at + 1].kind == Token::Kind::string;
-         at += 2) {
-      const auto& part = tokens[at + 1].value;
-      path += part.starts_with('$') ? part.substr(1) : ".\"" + part + "\"";
-    }
-    if (const auto parsed = expressions::tokenize(path); at > i + 1 && parsed && parsed.value().size() == 2)
-      extractions_.push_back({.path = parsed.value().front().path,
-                              .converts = !tokens[at - 2].is("->") &&
-                                          (tokens[at].is_any({",", ")"}) || at + 1 == tokens.size())});
+    const auto extraction = payload_extraction_at(tokens, i);
+    if (!extraction) continue;
+    const auto at = extraction->end;
+    const bool is_result = tokens[at].is_any({",", ")"}) || at + 1 == tokens.size();
+    extractions_.push_back({.path = extraction->path, .converts = is_result && !tokens[at - 2].is("->")});
   }
 }
 

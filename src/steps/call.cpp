@@ -74,6 +74,7 @@ class CallService final : public Step {
   }
 
   core::Result<void> apply(Document& document, Documents& outputs, const Context& context) override {
+    if (document.row_pass() && document.row_pass()->is_recomputing) return apply_unknown(document, outputs);
     FLEXI_TRY(auto request, request_for(document, context));
     std::unique_lock lock(calls_->mutex);
     const auto* state = context.sink.stopping() ? nullptr : &send(lock, std::move(request), document.entry());
@@ -85,6 +86,10 @@ class CallService final : public Step {
     if (!answer) return core::invalid_argument("the answer of " + action_ + " " + answer.error().message);
     auto& output = outputs.emplace_back(document);
     return answer.value().is_null() && !target_ ? core::ok() : store(output, target_, answer.value());
+  }
+
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    return store(outputs.emplace_back(document), target_, expressions::kUnknown);
   }
 
   void end_run(bool is_complete) override {

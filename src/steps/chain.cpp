@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kMaxSteps = 100, kMaxPrefetchedInputs = 512;
 constexpr std::size_t kMaxRunBytes = 32 << 20, kMaxWorkingBytes = 1 << 30;
+static_assert(kMaxSteps <= expressions::RowPass::kMaxSteps);
 
 SyntaxError unknown_verb(const Token& token) {
   std::set<std::string> names;
@@ -48,6 +49,9 @@ class ColumnCheck final : public Step {
       environment_.warn(StepError{.step = context.step + 1, .message = warning}.text());
     return step_->apply(document, outputs, context);
   }
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    return step_->apply_unknown(document, outputs);
+  }
   core::Result<void> open() override { return step_->open(); }
   bool takes_tombstones() const override { return step_->takes_tombstones(); }
   bool is_parallel() const override { return step_->is_parallel(); }
@@ -61,6 +65,7 @@ class ColumnCheck final : public Step {
 }  // namespace
 
 std::string StepError::text() const {
+  if (step == 0) return message;
   return "step " + std::to_string(step) + (column == 0 ? "" : ", column " + std::to_string(column)) + ": " + message;
 }
 
@@ -98,11 +103,24 @@ Parsed<void> Chain::add(const std::string& text) {
   StepParser parser(text, std::span(tokens).subspan(1), (*verb)->usage);
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
+  note_row_use(*step, parser);
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
   else if (environment_.warn && !parser.read_columns.empty())
     step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
-  links_.push_back({std::move(step), std::move(parser.read_fields), text});
+  links_.push_back({std::move(step), std::move(parser.read_fields), text, parser.event_use.tests_operation});
   return core::ok();
+}
+
+void Chain::note_row_use(const Step& step, const StepParser& parser) {
+  step.add_effects(row_effects_, parser.event_use);
+  names_row_ |= parser.event_use.names_row;
+  for (const auto& path : parser.written_fields) {
+    const auto field = expressions::EventField::of(path);
+    sets_operation_ |= field.member == "op";
+    if (field.member != "after") continue;
+    names_row_ = true;
+    row_effects_.written_columns.emplace(field.column);
+  }
 }
 
 core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
@@ -112,11 +130,15 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
     work_[i].failure.reset();
     work_[i].documents.clear();
     work_[i].documents.emplace_back(inputs[i], environment_.action, arena_);
+    if (feeds_mirror())
+      work_[i].change =
+          std::make_unique<expressions::RowChange>(work_[i].documents.front(), *environment_.mirror, row_effects_);
     if (inputs[i].schema.empty()) continue;
     const auto root = work_[i].documents.front().root();
     work_[i].input = root ? root.value() : Value();
   }
   for (std::size_t step = 0; step < links_.size(); ++step) run_step(step, sink);
+  if (feeds_mirror()) finish_changes(sink);
 
   core::Result<void> result = core::ok();
   std::size_t finished = 0;
@@ -133,17 +155,61 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
   return result;
 }
 
+void Chain::finish_changes(const Sink& sink) {
+  std::size_t step = 0;
+  const expressions::RowChange::Run run_again = [&](Documents& documents) -> core::Result<void> {
+    for (step = 0; step < links_.size(); ++step) {
+      FLEXI_TRY(apply(documents, {.sink = sink, .step = step}));
+    }
+    return core::ok();
+  };
+  for (std::size_t i = 0; i < work_.size(); ++i) {
+    auto& work = work_[i];
+    if (work.failure) continue;
+    step = links_.size();
+    const auto finished = work.change->finish(work.documents, run_again);
+    if (finished) continue;
+    fail(work, step, finished.error());
+    if (finished.error().kind != core::ErrorKind::invalid_argument) work_.resize(i + 1);
+  }
+}
+
+void Chain::enter_step(Document& document, std::size_t step) const {
+  auto* pass = document.row_pass();
+  if (!pass) return;
+  pass->step = step;
+  const bool may_become_row = sets_operation_ && pass->row == expressions::RowPass::Row::none;
+  pass->reads_unknown_as_null = !pass->is_recomputing && (links_[step].tests_operation || may_become_row);
+}
+
+core::Result<void> Chain::apply_to_change(Document& document, const Context& context) {
+  auto& step = *links_[context.step].step;
+  const auto earlier = std::ssize(next_);
+  enter_step(document, context.step);
+  if (auto applied = step.apply(document, next_, context); !applied) {
+    const bool is_unknown = document.row_pass()->absorb(applied.error());
+    if (!is_unknown) return applied;
+    next_.erase(next_.begin() + earlier, next_.end());
+    FLEXI_TRY(step.apply_unknown(document, next_));
+  }
+  std::for_each(next_.begin() + earlier, next_.end(), expressions::RowChange::mark_missing_columns);
+  return core::ok();
+}
+
 void Chain::run_step(std::size_t step, const Sink& sink) {
   if (auto& current = *links_[step].step; current.prefetches())
     for (auto& work : work_)
-      for (std::size_t i = 0; i < work.documents.size(); ++i)
-        if (!work.documents[i].is_tombstone())
-          current.prefetch(work.documents[i], {.sink = sink, .step = step, .index = i});
+      for (std::size_t i = 0; i < work.documents.size(); ++i) {
+        if (work.documents[i].is_tombstone()) continue;
+        enter_step(work.documents[i], step);
+        current.prefetch(work.documents[i], {.sink = sink, .step = step, .index = i});
+      }
   const auto byte_limit = arena_.used() + kMaxRunBytes;
   for (std::size_t i = 0, documents = 0; i < work_.size(); ++i) {
     auto& work = work_[i];
     if (work.documents.empty()) continue;
-    if (const auto applied = apply(work, {.sink = sink, .step = step}); !applied) fail(work, step, applied.error());
+    if (const auto applied = apply(work.documents, {.sink = sink, .step = step}); !applied)
+      fail(work, step, applied.error());
     else if (observer_.applied) observer_.applied(step, work.documents);
     documents += work.documents.size();
     const bool waits = work.failure && work.failure->kind != core::ErrorKind::invalid_argument;
@@ -151,29 +217,31 @@ void Chain::run_step(std::size_t step, const Sink& sink) {
   }
 }
 
-core::Result<void> Chain::apply(Work& work, Context context) {
+core::Result<void> Chain::apply(Documents& documents, Context context) {
   auto& step = *links_[context.step].step;
   next_.clear();
-  for (; context.index < work.documents.size(); ++context.index) {
-    auto& document = work.documents[context.index];
+  for (; context.index < documents.size(); ++context.index) {
+    auto& document = documents[context.index];
     if (document.is_tombstone() && !step.takes_tombstones()) {
       next_.push_back(document);
+    } else if (document.row_pass()) {
+      FLEXI_TRY(apply_to_change(document, context));
     } else if (auto applied = step.apply(document, next_, context); !applied) {
-      if (work.documents.size() > 1 && applied.error().kind == core::ErrorKind::invalid_argument)
+      if (documents.size() > 1 && applied.error().kind == core::ErrorKind::invalid_argument)
         applied.error().message +=
-            " (in part " + std::to_string(context.index + 1) + " of " + std::to_string(work.documents.size()) + ")";
+            " (in part " + std::to_string(context.index + 1) + " of " + std::to_string(documents.size()) + ")";
       return applied;
     }
     if (next_.size() > kMaxOutputs)
       return core::invalid_argument("one message may have at most " + std::to_string(kMaxOutputs) + " outputs");
     if (arena_.used() > kMaxWorkingBytes) return core::invalid_argument("the message needs more than 1 GiB of memory");
   }
-  work.documents.swap(next_);
+  documents.swap(next_);
   return core::ok();
 }
 
 void Chain::fail(Work& work, std::size_t step, core::Error error) {
-  StepError located{.step = step + 1, .message = std::move(error.message)};
+  StepError located{.step = step < links_.size() ? step + 1 : 0, .message = std::move(error.message)};
   if (located.message.starts_with(Argument::kColumnPrefix)) {
     located.column = std::strtoul(located.message.c_str() + Argument::kColumnPrefix.size(), nullptr, 10);
     if (located.column > 0) located.message.erase(0, located.message.find(": ") + 2);
@@ -196,7 +264,10 @@ core::Result<void> Chain::write_outputs(Documents& documents, const Value& input
       return core::invalid_argument(
           "the outputs of one message may have at most 64 MiB (remove large fields before split)");
     if (record.value && &document != &documents.back()) record.value = arena_.keep(*record.value);
-    FLEXI_TRY(const auto schema, kept_types_.schema_of(document, input));
+    auto schema = document.entry().schema;
+    if (row_effects_.edits) {
+      FLEXI_TRY(schema, kept_types_.schema_of(document, input));
+    }
     outputs_.push_back({.record = record, .is_csv_row = document.has_cells(), .schema = schema});
   }
   return core::ok();

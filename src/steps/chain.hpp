@@ -39,24 +39,36 @@ class Chain final : public core::Steps {
   }
   /// Another chain of the same steps, if is_parallel().
   std::unique_ptr<Chain> copy() const;
+  /// Whether a step reads or writes `$.after`.
+  bool names_row() const { return names_row_; }
+  const expressions::RowEffects& row_effects() const { return row_effects_; }
 
  private:
   struct Link {
     std::unique_ptr<Step> step;
     std::vector<Path> read_fields;
     std::string text;
+    bool tests_operation = false;
   };
   /// One input on its way.
   struct Work {
     Documents documents{};
     std::optional<core::Error> failure{};
-    Value input{};  ///< only if it has a schema
+    Value input{};                                     ///< only if it has a schema
+    std::unique_ptr<expressions::RowChange> change{};  ///< only for a mirror
   };
 
   Parsed<void> add(const std::string& text);
   /// Drops the inputs after one that must wait, or that exhausts the memory for a run.
   void run_step(std::size_t step, const Sink& sink);
-  core::Result<void> apply(Work& work, Context context);
+  core::Result<void> apply(Documents& documents, Context context);
+  core::Result<void> apply_to_change(Document& document, const Context& context);
+  void note_row_use(const Step& step, const StepParser& parser);
+  /// Tells a change event which step comes next.
+  void enter_step(Document& document, std::size_t step) const;
+  /// Drops the inputs after one that must wait.
+  void finish_changes(const Sink& sink);
+  bool feeds_mirror() const { return environment_.mirror && names_row_; }
   void fail(Work& work, std::size_t step, core::Error error);
   core::Result<void> write_outputs(Documents& documents, const Value& input);
 
@@ -65,6 +77,8 @@ class Chain final : public core::Steps {
   std::size_t max_inputs_ = 1;
   Observer observer_;
   KeptTypes kept_types_;
+  expressions::RowEffects row_effects_;
+  bool names_row_ = false, sets_operation_ = false;
 
   // Of the current run.
   expressions::Arena arena_{64 << 10};

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "core/call_context.hpp"
 #include "core/reply.hpp"
 #include "core/source.hpp"
+#include "expressions/row_changes.hpp"
 
 namespace flexi::steps {
 
@@ -25,7 +27,8 @@ struct Environment {
 
   std::size_t concurrency = 64;  ///< calls in flight, for each step
   std::chrono::milliseconds timeout{30'000};
-  bool counts_timeouts = false;  ///< a call that times out may be its record's fault
+  bool counts_timeouts = false;                       ///< a call that times out may be its record's fault
+  std::optional<expressions::MirrorPolicy> mirror{};  ///< set if the outputs reach a destination with apply=changes
 };
 
 }  // namespace flexi::steps

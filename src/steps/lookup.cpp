@@ -84,6 +84,10 @@ class Lookup final : public EditStep {
     return core::ok();
   }
 
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    return store(outputs.emplace_back(document), target_, expressions::kUnknown);
+  }
+
   bool is_parallel() const override { return false; }
 
   core::Result<void> open() override {

@@ -19,6 +19,10 @@ class Parse final : public EditStep {
     return core::ok();
   }
 
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    return store(outputs.emplace_back(document), target_, expressions::kUnknown);
+  }
+
  private:
   Parsed<void> choose_format(StepParser& parser) {
     std::string names = "json";

@@ -22,6 +22,13 @@ class Remove final : public EditStep {
     return core::ok();
   }
 
+  void add_effects(expressions::RowEffects& effects, const expressions::EventUse&) const override {
+    effects.edits = true;
+    for (const auto& path : fields_)
+      if (const auto field = expressions::EventField::of(path); field.member == "after" && field.is_whole_column)
+        effects.removed_columns.emplace(field.column);
+  }
+
  private:
   core::Result<void> edit(Document& document) override {
     for (const auto& field : fields_) {

@@ -37,7 +37,7 @@ class Select final : public EditStep {
     const auto members = document.arena().allocate<expressions::Member>(items_.size());
     auto object = Value::container(Value::Kind::object, members.first(0));
     for (const auto& [argument, target] : items_) {
-      FLEXI_TRY(const auto value, argument.evaluate(document));
+      FLEXI_TRY(const auto value, argument.evaluate_or_unknown(document));
       if (argument.is_missing(value, document)) continue;
       if (is_flat_) {
         members[object.size++] = {.name = target.segments[0].name,

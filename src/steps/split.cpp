@@ -36,6 +36,13 @@ class Split final : public Step {
     return core::ok();
   }
 
+  /// Two parts stand for any number.
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    FLEXI_TRY(document.set_field(target_.value_or(Path()), expressions::kUnknown));
+    outputs.insert(outputs.end(), 2, document);
+    return core::ok();
+  }
+
  private:
   core::Result<Value> lines_of(Document& document) const {
     FLEXI_TRY(auto text, source_ ? source_.text(document) : document.bytes());

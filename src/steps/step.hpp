@@ -35,6 +35,18 @@ class Step {
   /// Whether copies of it may run at once: it is small, and fails only because of a record.
   virtual bool is_parallel() const { return !prefetches(); }
 
+  // For change events on their way to a mirror; see expressions/row_changes.hpp.
+  /// Takes the place of apply() if that needs an unknown value. Marks what it would have written as unknown.
+  virtual core::Result<void> apply_unknown(Document& document, Documents& outputs) {
+    outputs.push_back(document);
+    return core::ok();
+  }
+  /// @param use of its expressions
+  virtual void add_effects(expressions::RowEffects& effects, const expressions::EventUse& use) const {
+    effects.edits = true;
+    effects.needs_whole_rows |= use.names_row;
+  }
+
   // For a step that waits. It sees many records in prefetch() before apply() is called for each, and then end_run().
   virtual bool prefetches() const { return false; }
   virtual void prefetch(Document& /*document*/, const Context& /*context*/) {}
@@ -73,6 +85,10 @@ std::span<const Verb* const> all_verbs();
 inline core::Result<void> store(Document& document, const std::optional<Path>& target, const Value& result) {
   if (target) return document.set_field(*target, result);
   FLEXI_TRY(const auto root, document.root());
+  if (result.is_unknown()) {
+    document.set_root(with_unknown_rest(root, document.arena()));
+    return core::ok();
+  }
   if (result.kind != Value::Kind::object)
     return core::invalid_argument("the result is " + describe(result) +
                                   ", which has no fields to add (write `as $.name`)");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "steps/step_parser.hpp"
 
+#include "expressions/unknown_values.hpp"
+
 namespace flexi::steps {
 
 core::Error Argument::error(const std::string& message) const {
@@ -9,21 +11,36 @@ core::Error Argument::error(const std::string& message) const {
 
 core::Result<expressions::Value> Argument::evaluate(expressions::Document& document) const {
   auto value = expression_->evaluate(document);
-  if (!value) value = error(value.error().message);
+  if (!value && value.error().code != expressions::kUnknownValueCode) value = error(value.error().message);
   return value;
+}
+
+core::Result<expressions::Value> Argument::evaluate_or_unknown(expressions::Document& document) const {
+  auto value = evaluate(document);
+  if (value || !document.row_pass()) return value;
+  if (as_field()) return document.field(*as_field());  // it keeps its known parts
+  const bool is_unknown = document.row_pass()->absorb(value.error());
+  if (is_unknown) return expressions::kUnknown;
+  return value;
+}
+
+core::Result<bool> Argument::passes(expressions::Document& document) const {
+  const auto passed = expression_->passes(document);
+  if (!passed) return error(passed.error().message);
+  return passed.value();
 }
 
 core::Result<std::string_view> Argument::text(expressions::Document& document) const {
   FLEXI_TRY(const auto value, evaluate(document));
   if (!value.is_null()) return text_of(value, document.arena());
-  for (const auto& path : expression_->fields())
+  for (const auto& path : expression_->plain().fields())
     if (const auto field = document.field(path); field && field.value().is_null())
       return error(path.text + " is missing or null (give it a default with coalesce())");
   return error("the value is null (give it a default with coalesce())");
 }
 
 bool Argument::is_missing(const expressions::Value& value, expressions::Document& document) const {
-  return value.is_null() && as_field() && !as_field()->find(document.root().value());
+  return value.is_null() && !value.is_unknown() && as_field() && !as_field()->find(document.root().value());
 }
 
 SyntaxError StepParser::expected(std::string_view what) const {
@@ -50,14 +67,15 @@ Parsed<std::string> StepParser::name(std::string_view what) {
 
 Parsed<Path> StepParser::path() {
   if (peek().kind != Token::Kind::field) return expected("a field such as $.name");
-  return take().path;
+  return written_fields.emplace_back(take().path);
 }
 
 Parsed<std::optional<Path>> StepParser::target() {
   if (!accept("as")) return std::nullopt;
-  if (peek().kind == Token::Kind::field) return std::optional(take().path);
+  if (peek().kind == Token::Kind::field) return std::optional(written_fields.emplace_back(take().path));
   FLEXI_TRY(const auto word, name("a name or a field"));
-  return std::optional(Path{.text = "$." + word, .segments = {Path::Segment::named(word)}});
+  return std::optional(written_fields.emplace_back(Path{.text = "$." + word,
+                                                        .segments = {Path::Segment::named(word)}}));
 }
 
 Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use use) {
@@ -72,7 +90,11 @@ Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use u
   std::ranges::copy(expression.value()->fields(), std::back_inserter(read_fields));
   for (const auto& token : before.first(before.size() - tokens_.size()))
     if (token.is_any({"id", "type", "action"})) read_columns.push_back(token.value);
-  return Argument(std::move(expression).value(), expressions::column_at(text_, begin));
+  Argument argument(std::move(expression).value(), expressions::column_at(text_, begin));
+  auto own_use = argument.expression().use();
+  if (argument.as_field()) own_use.tests_operation = false;  // as in `select $.op, …`
+  event_use |= own_use;
+  return argument;
 }
 
 Parsed<Argument> StepParser::source() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "expressions/expression.hpp"
+#include "expressions/row_expression.hpp"
 
 namespace flexi::steps {
 
@@ -17,11 +17,15 @@ class Argument {
 
   Argument() = default;
   Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column)
-      : expression_(std::move(expression)), column_(column) {}
+      : expression_(std::make_shared<expressions::RowExpression>(std::move(expression))), column_(column) {}
 
   explicit operator bool() const { return expression_ != nullptr; }
-  const Path* as_field() const { return expression_->as_field(); }
+  const Path* as_field() const { return expression_->plain().as_field(); }
+  const expressions::RowExpression& expression() const { return *expression_; }
   core::Result<expressions::Value> evaluate(expressions::Document& document) const;
+  /// For a value that is only stored, and may therefore be unknown.
+  core::Result<expressions::Value> evaluate_or_unknown(expressions::Document& document) const;
+  core::Result<bool> passes(expressions::Document& document) const;
   /// @return invalid_argument if the value is null
   core::Result<std::string_view> text(expressions::Document& document) const;
   /// Whether it is only a field reference, and yielded this value because the record lacks that field.
@@ -29,7 +33,7 @@ class Argument {
   core::Error error(const std::string& message) const;
 
  private:
-  std::shared_ptr<const expressions::Expression> expression_;
+  std::shared_ptr<const expressions::RowExpression> expression_;
   std::size_t column_ = 0;
 };
 
@@ -56,6 +60,8 @@ class StepParser {
 
   std::vector<Path> read_fields{};          ///< those that records are expected to have
   std::vector<std::string> read_columns{};  ///< `id`, `type` and `action`, which are also common names of fields
+  expressions::EventUse event_use{};        ///< of its expressions
+  std::vector<Path> written_fields{};
 
  private:
   const Token& take() { return std::exchange(tokens_, tokens_.subspan(1)).front(); }

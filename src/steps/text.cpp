@@ -12,6 +12,11 @@ class Text final : public EditStep {
     return core::ok();
   }
 
+  core::Result<void> apply_unknown(Document& document, Documents& outputs) override {
+    outputs.emplace_back(document).set_root(expressions::kUnknown);
+    return core::ok();
+  }
+
  private:
   core::Result<void> edit(Document& document) override {
     FLEXI_TRY(const auto text, text_.text(document));

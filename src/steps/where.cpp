@@ -13,14 +13,27 @@ class Where final : public Step {
   }
 
   core::Result<void> apply(Document& document, Documents& outputs, const Context&) override {
-    FLEXI_TRY(const auto value, condition_.evaluate(document));
-    if (value.text == "true") outputs.push_back(document);
+    FLEXI_TRY(const bool passes, condition_.passes(document));
+    if (passes) outputs.push_back(document);
     return core::ok();
   }
 
   bool takes_tombstones() const override { return true; }
 
+  void add_effects(expressions::RowEffects& effects, const expressions::EventUse& use) const override {
+    // An earlier step may have copied part of the row into the field that it reads.
+    effects.filters |= !use.tests_operation && (use.names_row || (effects.needs_whole_rows && reads_added_field()));
+    effects.needs_whole_rows |= use.names_row;
+  }
+
  private:
+  bool reads_added_field() const {
+    return std::ranges::any_of(condition_.expression().plain().fields(), [](const Path& path) {
+      const auto member = expressions::EventField::of(path).member;
+      return member != "source" && member != "key";
+    });
+  }
+
   Argument condition_;
 };
 

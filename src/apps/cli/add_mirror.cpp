@@ -6,6 +6,7 @@
 #include "apps/cli/mirror_commands.hpp"
 #include "apps/cli/table.hpp"
 #include "apps/copy/copy_folder.hpp"
+#include "apps/flows/mirror_steps.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "runtime/text/json.hpp"
 
@@ -62,6 +63,15 @@ void print_mirror_warnings(const MirrorAddresses& addresses) {
     for (const auto& warning : warnings.value()) std::cerr << "warning: " << printable(warning) << "\n";
 }
 
+core::Result<void> add_step_problems(MirrorPlan& plan, const CopyAddresses& addresses) {
+  const services::broker::CustomActions actions{{kCopyAction, addresses.action}};
+  const auto trial = MirrorSteps(actions, kCopyAction, [](const std::string&) {}).trial();
+  if (!trial) return core::ok();
+  FLEXI_TRY(const auto problems, trial->run(addresses.from()));
+  plan.source.problems.insert(plan.source.problems.end(), problems.begin(), problems.end());
+  return core::ok();
+}
+
 core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   FLEXI_TRY(const auto addresses, MirrorAddresses::of(options.arguments));
   auto& request = options.request;
@@ -69,7 +79,8 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   request.to = {addresses.destination};
   FLEXI_TRY(const auto checked, CopyAddresses::of(request));
   if (options.dry_run) {
-    FLEXI_TRY(const auto plan, MirrorPlan::of(addresses));
+    FLEXI_TRY(auto plan, MirrorPlan::of(addresses));
+    FLEXI_TRY(add_step_problems(plan, checked));
     (options.json ? print_plan_json : print_plan)(plan);
     print_mirror_warnings(addresses);
     return plan.source.problems.empty() ? exit_ok : exit_refused;

@@ -37,7 +37,7 @@ std::string failure_line(const json::value& error) {
   const steps::StepError located{.step = error.at("step").to_number<std::size_t>(),
                                  .column = error.at("column").to_number<std::size_t>(),
                                  .message = text(error.as_object(), "message")};
-  return "failed: " + (located.step == 0 ? located.message : located.text());
+  return "failed: " + located.text();
 }
 
 void print_input(const json::object& input, std::size_t number) {

@@ -75,8 +75,9 @@ class CopyRun {
     adapt_source(source, record);
     signals.async_wait([interrupted = interrupted_](boost::system::error_code, int) { *interrupted = true; });
     if ((earlier_.delivered == 0 && record.checkpoint.empty()) || !request_.take_over.empty()) {
-      FLEXI_TRY(auto opened, source.open(source.reader(kCopyAction)));
-      FirstRunCheck check(request_, addresses_, std::move(opened));
+      auto opened = source.open(source.reader(kCopyAction));
+      if (!opened) return CopyOutcome{.copied = {}, .has_started = false, .mistake = opened.error()};
+      FirstRunCheck check(request_, addresses_, std::move(opened).value());
       const auto ready = await_destinations(check, process.log);
       if (!ready) return CopyOutcome{.copied = {}, .has_started = false, .mistake = ready.error()};
       if (!ready.value())

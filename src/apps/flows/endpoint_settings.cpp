@@ -132,14 +132,6 @@ core::Result<void> check_entry(const NamedAddress& entry, const services::broker
 }
 
 /// An option's value may be quoted, in any case, or given twice.
-bool applies_changes(const NamedAddress& entry) {
-  const auto to = Endpoint::parse(entry.url);
-  const auto says_so = [](const auto& option) {
-    return option.first == "apply" && runtime::without_case(option.second).find("changes") != std::string::npos;
-  };
-  return to && std::ranges::any_of(to.value().options, says_so);
-}
-
 /// The addresses of the sources for which a predicate of their connector holds.
 std::vector<std::string> sources_where(const services::broker::CustomActionOptions& action,
                                        bool (*connectors::Connector::*predicate)(const Endpoint&)) {
@@ -271,6 +263,14 @@ runtime::Problems endpoint_warnings(const services::broker::CustomActions& actio
     add_loop_warnings(warnings, "actions." + name + ".to", action);
   }
   return warnings;
+}
+
+bool applies_changes(const NamedAddress& entry) {
+  const auto to = Endpoint::parse(entry.url);
+  const auto says_so = [](const auto& option) {
+    return option.first == "apply" && runtime::without_case(option.second).find("changes") != std::string::npos;
+  };
+  return to && std::ranges::any_of(to.value().options, says_so);
 }
 
 bool carries_changes(const services::broker::CustomActionOptions& action) {

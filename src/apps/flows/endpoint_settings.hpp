@@ -18,6 +18,8 @@ void join_hosts(std::vector<std::string>& urls);
 runtime::Problems check_endpoints(const services::broker::CustomActions& actions, Buffer buffer = Buffer::journal);
 /// Valid addresses whose guarantees are weaker than users may expect.
 runtime::Problems endpoint_warnings(const services::broker::CustomActions& actions);
+/// Whether a destination has apply=changes.
+bool applies_changes(const runtime::NamedAddress& entry);
 /// Whether it has a change source, or both a source and a destination with apply=changes.
 bool carries_changes(const services::broker::CustomActionOptions& action);
 /// The addresses of its sources that listen for other machines and ask for no credential.

@@ -204,11 +204,11 @@ Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, c
 
 Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                              const std::string& when, const std::string& expression,
-                                             runtime::Metrics& metrics, runtime::LogSink& log) {
+                                             runtime::Metrics& metrics, runtime::LogSink& log,
+                                             const expressions::MirrorPolicy* mirror) {
   if (when.empty() && expression.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, [&log, action](const std::string& warning) {
-              log.warning(warning, {{"action", action}});
-            }));
+  const auto warn = [&log, action](const std::string& warning) { log.warning(warning, {{"action", action}}); };
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, warn, mirror));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

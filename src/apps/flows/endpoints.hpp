@@ -14,6 +14,10 @@
 #include "pipeline/destination_client.hpp"
 #include "services/broker/custom_action_options.hpp"
 
+namespace flexi::expressions {
+struct MirrorPolicy;
+}
+
 namespace flexi::apps {
 
 class OwnServices;
@@ -58,6 +62,7 @@ open_destination(const std::string& url, const std::string& action, const Connec
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                                    const std::string& when, const std::string& shape,
-                                                   runtime::Metrics& metrics, runtime::LogSink& log);
+                                                   runtime::Metrics& metrics, runtime::LogSink& log,
+                                                   const expressions::MirrorPolicy* mirror = nullptr);
 
 }  // namespace flexi::apps

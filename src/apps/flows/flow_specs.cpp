@@ -11,7 +11,6 @@
 #include "apps/flows/step_settings.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "drivers/endpoint/warning_reporter.hpp"
-#include "drivers/wire/digest_id.hpp"
 #include "expressions/ambiguous_names.hpp"
 #include "expressions/expression.hpp"
 #include "pipeline/shape.hpp"
@@ -141,11 +140,13 @@ pipeline::Limits flow_limits(const QueueOptions& queue) {
 }
 
 Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
-                                 const DestinationOptions& options, std::function<void(const std::string&)> warn) {
+                                 const DestinationOptions& options, std::function<void(const std::string&)> warn,
+                                 const std::optional<expressions::MirrorPolicy>& mirror) {
   spec.origin_names = expressions::Template::origin_names(url);
   for (const auto& text : {options.when, options.shape}) add_origin_names(spec, text);
   if (!options.when.empty() || !options.shape.empty()) {
-    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, warn));
+    const auto* policy = mirror ? &*mirror : nullptr;
+    FLEXI_TRY(spec.shape, pipeline::Shape::make(options.when, options.shape, warn, policy));
   }
   if (!runtime::has_template(url)) return core::ok();
   FLEXI_TRY(const auto address, AddressTemplate::of(url));
@@ -190,13 +191,15 @@ Result<connectors::Connector::Placement> FlowSpecs::place(core::EndpointIdentity
 
 Result<pipeline::DestinationSpec>
 FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity identity,
-                            const runtime::NamedAddress& entry, const CustomActionOptions& inherited) {
+                            const runtime::NamedAddress& entry, const CustomActionOptions& inherited,
+                            const MirrorSteps& mirror) {
   FLEXI_TRY(const auto options, DestinationOptions::of(entry, inherited));
   pipeline::DestinationSpec spec{.identity = std::move(identity),
                                  .renamed_from = canonical_address(entry.renamed_from)};
   // A listener, and the client of a `url`, apply `when` and `shape` themselves.
   if (!writes_through() && !entry.url.empty()) {
-    FLEXI_TRY(compile_expressions(spec, entry.url, options, std::bind_front(ports_.warn, action)));
+    FLEXI_TRY(compile_expressions(spec, entry.url, options, std::bind_front(ports_.warn, action),
+                                  mirror.policy_of(entry)));
   }
   spec.action = chained_action(entry.url);
   if (!spec.action.empty()) return spec;
@@ -223,7 +226,8 @@ FlowSpecs::make_destination(const std::string& action, core::EndpointIdentity id
   return spec;
 }
 
-Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& action, const CustomActionOptions& options) {
+Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& action, const CustomActionOptions& options,
+                                                        const MirrorSteps& mirror) {
   auto environment = step_environment(action, std::bind_front(ports_.warn, action));
   environment.service = [this](const std::string& name) {
     return steps::Environment::Service(std::bind_front(&pipeline::RequestTarget::send,
@@ -232,18 +236,17 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   environment.concurrency = static_cast<std::size_t>(defaults_.concurrency);
   environment.timeout = defaults_.attempt_timeout;
   environment.counts_timeouts = options.retry.attempts > 0;
+  environment.mirror = mirror.steps_policy();
   auto chain = steps::Chain::compile(options.steps, std::move(environment));
   if (!chain) return core::invalid_argument("actions." + action + ".steps: " + chain.error().text());
 
   // In a cluster, only a process with the newest address runs a cursor, so that old and new steps do not take turns.
-  std::string digest;
-  for (const auto& text : options.steps) digest = drivers::wire::digest_id({digest, text});
   const std::string kind(pipeline::kStepsKind);
   pipeline::DestinationSpec spec{
       .identity = {.name = kind,
                    .kind = kind,
-                   .address = kind + ":" + digest,
-                   .base = kind,
+                   .address = address_of_steps(options),
+                   .base = mirror.base_of_steps(),
                    .display = kind,
                    .label = action + "@" + kind},
       .steps = steps::in_parallel(std::move(chain).value())};
@@ -252,7 +255,14 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   return spec;
 }
 
-Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const CustomActionOptions& options) {
+Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const services::broker::CustomActions& actions,
+                                           core::Journal& journal) {
+  const auto& options = actions.at(action);
+  MirrorSteps mirror(actions, action, std::bind_front(ports_.warn, action));
+  if (mirror.names_rows()) {
+    FLEXI_TRY(const auto stored, journal.load());
+    mirror.recall(stored);
+  }
   pipeline::FlowSpec flow{.action = action,
                           .renamed_from = options.renamed_from,
                           .retention = {options.retention, options.retention_max_bytes},
@@ -261,7 +271,9 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
   flow.origin_names = options.origin_names;
   if (reads("host")) flow.origin_host = ports_.origin_host;
   for (std::size_t i = 0; auto& identity : identities_of(action, options.from)) {
-    FLEXI_TRY(auto source, source_spec(options.from[i], std::move(identity), ports_.reader, options.public_only));
+    FLEXI_TRY(auto source, source_spec(mirror.source_address(options.from[i]), std::move(identity), ports_.reader,
+                                       options.public_only));
+    mirror.add_check(source, options.from[i].url);
     FLEXI_TRY(const auto placement, place(source.identity, options.from[i++].url));
     source.has_group = placement == connectors::Connector::Placement::group;
     source.origin = {.file = reads("file"),
@@ -274,7 +286,7 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
 
   for (std::size_t i = 0;
        auto& identity : identities_of(action, options.to, flow.write_through ? Buffer::rabbitmq : Buffer::journal)) {
-    auto destination = make_destination(action, std::move(identity), options.to[i++], options);
+    auto destination = make_destination(action, std::move(identity), options.to[i++], options, mirror);
     if (!destination)
       return core::invalid_argument("actions." + action + ".to: " + destination.error().message,
                                     destination.error().detail);
@@ -284,11 +296,11 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const Cust
     FLEXI_TRY(auto service,
               make_destination(action,
                                {.kind = "url", .address = "url", .base = "url", .display = "url", .label = action}, {},
-                               options));
+                               options, mirror));
     flow.destinations.push_back(std::move(service));
   }
   if (!options.steps.empty()) {
-    FLEXI_TRY(auto steps, make_steps(action, options));
+    FLEXI_TRY(auto steps, make_steps(action, options, mirror));
     flow.destinations.push_back(std::move(steps));
   }
   if (std::ranges::any_of(flow.destinations, [](auto& each) { return each.identity.kind == "mail"; }))

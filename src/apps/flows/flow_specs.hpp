@@ -7,6 +7,7 @@
 #include <string>
 
 #include "apps/flows/handler_target.hpp"
+#include "apps/flows/mirror_steps.hpp"
 #include "connectors/connector.hpp"
 #include "pipeline/spec.hpp"
 #include "queues/embedded/queue_options.hpp"
@@ -26,7 +27,8 @@ pipeline::Limits flow_limits(const queues::embedded::QueueOptions& queue);
 /// Sets its `shape` and `target`.
 core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const std::string& url,
                                        const services::broker::DestinationOptions& options,
-                                       std::function<void(const std::string&)> warn);
+                                       std::function<void(const std::string&)> warn,
+                                       const std::optional<expressions::MirrorPolicy>& mirror);
 
 /// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its
 /// connection. Lifetime/threads: one thread at a time
@@ -48,8 +50,9 @@ class FlowSpecs {
   FlowSpecs(Ports ports, queues::embedded::QueueOptions defaults, HandlerTargets& targets)
       : ports_(std::move(ports)), defaults_(defaults), targets_(targets) {}
 
-  core::Result<pipeline::FlowSpec> make(const std::string& action,
-                                        const services::broker::CustomActionOptions& options);
+  /// @param journal tells how an existing mirror began
+  core::Result<pipeline::FlowSpec> make(const std::string& action, const services::broker::CustomActions& actions,
+                                        core::Journal& journal);
 
  private:
   struct Opened {
@@ -57,11 +60,12 @@ class FlowSpecs {
     std::weak_ptr<pipeline::RequestTarget> requests;
   };
   /// @param entry without a URL: the action's service
-  core::Result<pipeline::DestinationSpec> make_destination(const std::string& action, core::EndpointIdentity identity,
-                                                           const runtime::NamedAddress& entry,
-                                                           const services::broker::CustomActionOptions& inherited);
+  core::Result<pipeline::DestinationSpec>
+  make_destination(const std::string& action, core::EndpointIdentity identity, const runtime::NamedAddress& entry,
+                   const services::broker::CustomActionOptions& inherited, const MirrorSteps& mirror);
   core::Result<pipeline::DestinationSpec> make_steps(const std::string& action,
-                                                     const services::broker::CustomActionOptions& options);
+                                                     const services::broker::CustomActionOptions& options,
+                                                     const MirrorSteps& mirror);
   /// @param to_queue its messages are published to RabbitMQ
   core::Result<void> open(pipeline::DestinationSpec& spec, const runtime::NamedAddress& entry,
                           const services::broker::DestinationOptions& options, bool to_queue);

@@ -25,8 +25,9 @@ pipeline::ClusterOptions cluster_options(const Settings& settings) {
 
 }  // namespace
 
-Flows::Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process)
-    : targets_(process.shards.executor(0), process.log), specs_(std::move(ports), settings.queue, targets_) {}
+Flows::Flows(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process)
+    : journal_(journal), targets_(process.shards.executor(0), process.log),
+      specs_(std::move(ports), settings.queue, targets_) {}
 
 Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports,
                                            Process& process, core::SharedJournal* shared) {
@@ -35,7 +36,7 @@ Result<std::unique_ptr<Flows>> Flows::open(core::Journal& journal, const Setting
   ports.origin_host = settings.journal.host_name();
   if (!ports.warn)
     ports.warn = [&log = process.log](auto& action, auto& warning) { log.warning(warning, {{"action", action}}); };
-  std::unique_ptr<Flows> flows(new Flows(settings, std::move(ports), process));
+  std::unique_ptr<Flows> flows(new Flows(journal, settings, std::move(ports), process));
   FLEXI_TRY(flows->pipeline_,
             pipeline::Pipeline::open({.journal = journal,
                                       .scheduler = *flows->scheduler_,
@@ -55,7 +56,7 @@ Result<std::vector<pipeline::FlowSpec>> Flows::specs_of(const services::broker::
   for (const auto& [name, options] : actions) {
     const bool had_sources = known.contains(name);
     if (options.from.empty() && options.to.empty() && !had_sources) continue;
-    FLEXI_TRY(auto spec, specs_.make(name, options));
+    FLEXI_TRY(auto spec, specs_.make(name, actions, journal_));
     specs.push_back(std::move(spec));
   }
   return specs;

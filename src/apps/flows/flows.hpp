@@ -34,9 +34,10 @@ class Flows final : public core::Handler {
   core::awaitable<void> stop(core::StopOptions options);
 
  private:
-  Flows(const Settings& settings, FlowSpecs::Ports ports, Process& process);
+  Flows(core::Journal& journal, const Settings& settings, FlowSpecs::Ports ports, Process& process);
 
   const char* way_ = "amqp;queue=embedded";
+  core::Journal& journal_;
   HandlerTargets targets_;
   FlowSpecs specs_;
   const std::unique_ptr<pipeline::Scheduler> scheduler_ = pipeline::make_thread_scheduler();

@@ -60,7 +60,8 @@ class Preview final : private core::Steps::Sink {
  public:
   Preview(const services::broker::CustomActions& actions, const PreviewRequest& request)
       : actions_(actions), action_(actions.at(request.action)), request_(request),
-        texts_(request.steps.value_or(action_.steps)) {}
+        texts_(request.steps.value_or(action_.steps)),
+        mirror_(actions, request.action, std::bind_front(&Preview::warn, this)) {}
 
   Result<std::string> run() {
     FLEXI_TRY(compile_destinations());
@@ -94,7 +95,8 @@ class Preview final : private core::Steps::Sink {
       const auto& entry = entries[destinations_.size()];
       FLEXI_TRY(const auto options, services::broker::DestinationOptions::of(entry, action_));
       destinations_.push_back({.identity = std::move(identity)});
-      FLEXI_TRY(compile_expressions(destinations_.back(), entry.url, options, std::bind_front(&Preview::warn, this)));
+      FLEXI_TRY(compile_expressions(destinations_.back(), entry.url, options, std::bind_front(&Preview::warn, this),
+                                    mirror_.policy_of(entry)));
     }
     return core::ok();
   }
@@ -106,6 +108,7 @@ class Preview final : private core::Steps::Sink {
       if (request_.service) return request_.service(name);
       return steps::Environment::Service([this](auto, auto, auto done) { done(supplied_reply(request_.answer)); });
     };
+    environment.mirror = mirror_.steps_policy();
     if (!request_.is_remote) return environment;
     std::set<std::string> allowed;
     const auto allow = [&allowed](const std::string& path, auto&) -> Result<void> {
@@ -185,6 +188,7 @@ class Preview final : private core::Steps::Sink {
   const services::broker::CustomActionOptions& action_;
   const PreviewRequest& request_;
   const std::vector<std::string> texts_;
+  const MirrorSteps mirror_;
   pipeline::DestinationSpec steps_{};
   std::vector<pipeline::DestinationSpec> destinations_;
   std::vector<std::string> warnings_;

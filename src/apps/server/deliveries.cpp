@@ -5,6 +5,7 @@
 #include <chrono>
 #include <mutex>
 
+#include "apps/flows/mirror_steps.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "core/hops.hpp"
 #include "runtime/policies/fallback.hpp"
@@ -124,8 +125,11 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
         return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
+      const auto warn = [&log = process.log, name](const std::string& text) { log.warning(text, {{"action", name}}); };
+      const auto mirror = MirrorSteps(actions, name, warn).policy_of(entry);
+      const auto* policy = mirror ? &*mirror : nullptr;
       FLEXI_TRY(destination.client,
-                shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log));
+                shaped(std::move(watched), name, options.when, options.shape, process.metrics, process.log, policy));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }

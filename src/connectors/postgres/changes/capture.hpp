@@ -34,6 +34,7 @@ struct Capture {
   ChangePosition position{};
   bool takes_snapshots = true, owns_publication = true;
   drivers::changes::WrittenFormat events{};
+  bool reads_whole_rows = false;
 
   /// Before the first start, a table of another owner makes the source ask for a publication instead.
   TableChoice::Query table_query() const {

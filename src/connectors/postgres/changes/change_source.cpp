@@ -130,7 +130,8 @@ class ChangeSource final : public core::Source {
             .publication = options_.publication,
             .takes_snapshots = options_.snapshot,
             .owns_publication = options_.publication.empty(),
-            .events = options_.events};
+            .events = options_.events,
+            .reads_whole_rows = options_.whole_rows};
   }
 
   Result<Catalog> open_catalog(const core::Intake& intake) const {
@@ -357,6 +358,9 @@ void ChangeOptions::describe(runtime::OptionVisitor& v) {
   v.field(
       "publication", publication,
       "With changes: an existing publication, which is never altered; by default one is created under the slot's name");
+  v.field("whole_rows", whole_rows,
+          "With changes: read the large values that an update left unchanged from the table; on by itself if the steps "
+          "of a mirror need them");
   events.describe(v);
 }
 

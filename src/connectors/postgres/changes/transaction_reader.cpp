@@ -185,7 +185,10 @@ Result<void> TransactionReader::read_row(StreamMessage& message) {
                   : message.kind == StreamMessage::Kind::update ? 'u'
                                                                 : 'd';
   // A row filter turns an update into an insert, which may lack its large values.
-  FLEXI_TRY(const auto fetched, op == 'c' ? fetch_unchanged(*relation, after) : pg::Rows());
+  pg::Rows fetched;
+  if (op == 'c' || (capture_.reads_whole_rows && layout.has_key)) {
+    FLEXI_TRY(fetched, fetch_unchanged(*relation, after));
+  }
   return add(&layout,
              {op, before.empty() ? nullptr : &before, after.empty() ? nullptr : &after, message.is_before_whole});
 }
@@ -227,11 +230,12 @@ Result<pg::Rows> TransactionReader::fetch_unchanged(const Relation& relation, Tu
                      kFetchTimeout);
   if (!rows && connection.state() == "42703") {
     if (capture_.intake.needs_control_events())
-      migrations_.report_silent_change(*relation.table, "a row got a new key before a change of columns");
+      migrations_.report_silent_change(*relation.table,
+                                       "the large values of a row could not be read after a change of columns");
     else
-      capture_.intake
-          .report_lost(1, "a row of " + relation.table->quoted() +
-                              " got a new key, and its large values could not be read after a change of columns");
+      capture_.intake.report_lost(1,
+                                  "a row of " + relation.table->quoted() +
+                                      " has changed, and its large values could not be read after a change of columns");
     return pg::Rows();
   }
   if (!rows) return with_server_words(std::move(rows).error());
