@@ -263,6 +263,9 @@ FLEXI_CONDITION("sqlite-not-wal", warning, per_problem,
 FLEXI_CONDITION("statement-logged", warning, per_problem,
   "A MySQL session logged a statement instead of its rows, so changes may be missing.",
   "Use `binlog_format=ROW` in all sessions, and run `flexiconnect verify`.")
+FLEXI_CONDITION("steps-not-mirrored", warning, per_problem,
+  "A mirror's steps cannot be applied to all its keys, updates or deletes, so it may keep rows or values that they exclude.",
+  "Correct what the warning names, and take a new snapshot.")
 FLEXI_CONDITION("syslog-divided", warning, per_subject,
   "A syslog message has more than 256 KiB, and is divided.",
   "Send shorter messages.")

@@ -12,6 +12,10 @@
 #include "core/transport.hpp"
 #include "runtime/telemetry/metrics.hpp"
 
+namespace flexi::expressions {
+struct MirrorPolicy;
+}
+
 namespace flexi::pipeline {
 
 /// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape`
@@ -19,9 +23,11 @@ namespace flexi::pipeline {
 class Shape {
  public:
   /// @param diagnostics see ShapeLossDetector
+  /// @param mirror set if the destination applies changes, so that a `when` on `$.after` selects rows
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape,
-                                                         const core::Diagnostics& diagnostics = {});
+                                                         const core::Diagnostics& diagnostics = {},
+                                                         const expressions::MirrorPolicy* mirror = nullptr);
   ~Shape();
 
   bool reshapes() const;

@@ -7,6 +7,7 @@
 #include "apps/cli/warnings.hpp"
 #include "apps/client/exchange.hpp"
 #include "apps/copy/copy_folder.hpp"
+#include "apps/flows/mirror_steps.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "core/diagnostics.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
@@ -61,6 +62,15 @@ void print_plan(const MirrorPlan& plan) {
   for (const auto& line : plan.source.problems) std::cout << "  " << printable_lines(line) << "\n";
 }
 
+core::Result<void> add_step_problems(MirrorPlan& plan, const CopyAddresses& addresses) {
+  const services::broker::CustomActions actions{{kCopyAction, addresses.action}};
+  const auto trial = MirrorSteps(actions, kCopyAction, {}).trial();
+  if (!trial) return core::ok();
+  FLEXI_TRY(const auto problems, trial->run(addresses.from()));
+  plan.source.problems.insert(plan.source.problems.end(), problems.begin(), problems.end());
+  return core::ok();
+}
+
 core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   FLEXI_TRY(const auto addresses, MirrorAddresses::of(options.arguments));
   auto& request = options.request;
@@ -71,7 +81,8 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   // The plan or the mirror itself reports any error.
   const auto diagnose = [&] { (void)diagnose_mirror(addresses, core::Diagnostics(diagnostics)); };
   if (options.dry_run) {
-    FLEXI_TRY(const auto plan, MirrorPlan::of(addresses));
+    FLEXI_TRY(auto plan, MirrorPlan::of(addresses));
+    FLEXI_TRY(add_step_problems(plan, checked));
     if (!options.json) print_plan(plan);
     diagnose();
     if (options.json) print_plan_json(plan, *diagnostics);

@@ -6,7 +6,7 @@
 #include <iostream>
 #include <utility>
 
-#include "apps/cli/exchange.hpp"
+#include "apps/client/exchange.hpp"
 #include "apps/config/warning_codes.hpp"
 #include "runtime/text/json.hpp"
 

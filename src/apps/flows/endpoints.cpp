@@ -201,9 +201,10 @@ Result<std::unique_ptr<core::Client>> open_destination(const std::string& url, c
 
 Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                              const std::string& when, const std::string& expression,
-                                             runtime::Metrics& metrics, const core::Diagnostics& diagnostics) {
+                                             runtime::Metrics& metrics, const core::Diagnostics& diagnostics,
+                                             const expressions::MirrorPolicy* mirror) {
   if (when.empty() && expression.empty()) return client;
-  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, diagnostics.for_action(action)));
+  FLEXI_TRY(auto shape, pipeline::Shape::make(when, expression, diagnostics.for_action(action), mirror));
   return pipeline::shaped(std::move(shape), std::move(client), metrics, action);
 }
 

@@ -15,6 +15,10 @@
 #include "pipeline/destination_client.hpp"
 #include "services/broker/custom_action_options.hpp"
 
+namespace flexi::expressions {
+struct MirrorPolicy;
+}
+
 namespace flexi::apps {
 
 class OwnServices;
@@ -59,6 +63,7 @@ open_destination(const std::string& url, const std::string& action, const Connec
 /// Applies the action's `when` and `shape`, if it has any, before `client`.
 core::Result<std::unique_ptr<core::Client>> shaped(std::unique_ptr<core::Client> client, const std::string& action,
                                                    const std::string& when, const std::string& shape,
-                                                   runtime::Metrics& metrics, const core::Diagnostics& diagnostics);
+                                                   runtime::Metrics& metrics, const core::Diagnostics& diagnostics,
+                                                   const expressions::MirrorPolicy* mirror = nullptr);
 
 }  // namespace flexi::apps

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <mutex>
 
+#include "apps/flows/mirror_steps.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "core/diagnostics.hpp"
 #include "core/hops.hpp"
@@ -125,8 +126,10 @@ Result<std::unique_ptr<Deliveries>> Deliveries::open(const services::broker::Cus
         return core::invalid_argument("actions." + name + ".to: " + client.error().message, client.error().detail);
       auto watched = std::make_unique<Watched>(std::move(client).value(), name);
       destination.watched = watched.get();
+      const auto mirror = MirrorSteps(actions, name, diagnostics.for_action(name)).policy_of(entry);
+      const auto* policy = mirror ? &*mirror : nullptr;
       FLEXI_TRY(destination.client,
-                shaped(std::move(watched), name, options.when, options.shape, process.metrics, diagnostics));
+                shaped(std::move(watched), name, options.when, options.shape, process.metrics, diagnostics, policy));
     }
     if (!labels.empty()) all->publishers_[name] = std::make_unique<Publisher>(queueing, std::move(labels));
   }
