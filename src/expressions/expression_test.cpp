@@ -161,6 +161,45 @@ TEST(Expression, ConvertsNothingSilently) {
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
 }
 
+TEST(Expression, RefusesTimeFormatsThatGiveAWrongTime) {
+  for (const auto& [format, remedy] :
+       Cases{{"%F %H:%M %p", "%I"},
+             {"%F %T %p", "%I"},
+             {"%p %F %k", "%I"},
+             {"%F %I:%M", "needs %p"},
+             {"%F %l:%M", "needs %p"},
+             {"%Y-%M-%d", "no month"},
+             {"%F %H:%m", "month twice"},
+             {"%d %b %Y %H:%m", "month twice"},
+             {"%Y-%M-%d %R", "minute twice"},
+             {"%F %H:%S", "no minute"},
+             {"%F %H:%M:%s", "are %S"},
+             {"%s.%E*f", "from_epoch"},
+             {"%C%y-%m-%d", "%C"},
+             {"%Y %OW", "%W"},
+             {"%Y-%m %a", "no day"},
+             {"%%Y %m-%d", "no year"}}) {
+    const auto call = std::string("parse_time('1', '") + format + "'";
+    EXPECT_THAT(value_of(call + ")"), testing::AllOf(StartsWith("refused"), HasSubstr(remedy))) << format;
+    EXPECT_THAT(value_of(call + " || '')"), HasSubstr(remedy)) << format;
+  }
+}
+
+TEST(Expression, ParsesBothClocks) {
+  for (const auto& [arguments, time] :
+       Cases{{"'2026-03-01 1:05 PM', '%F %I:%M %p'", "13:05"},
+             {"'2026-03-01 12:05 am', '%F %l:%M %p'", "00:05"},
+             {"'PM 12:05 03/01/26', '%p %I:%M %D'", "12:05"},
+             {"'2026-03-01 01:05:00 PM', '%F %r'", "13:05"},
+             {"'Sun, 1 Mar 2026 13:05:00', '%a, %e %b %Y %T'", "13:05"},
+             {"'2026-03-01 13 %p', '%F %H %%p'", "13:00"},
+             {"'2026-03', '%Y-%m'", "00:00"},
+             {"'1772323200', '%s'", "00:00"}})
+    EXPECT_EQ(value_of(std::string("parse_time(") + arguments + ", 'UTC')"),
+              std::string("\"2026-03-01T") + time + ":00Z\"")
+        << arguments;
+}
+
 TEST(Expression, ExtractsJsonWithItsType) {
   for (const auto& [text, expected] :
        Cases{{"payload ->> 'paid'", "true"},

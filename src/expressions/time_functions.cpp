@@ -6,6 +6,7 @@
 #include <cctype>
 
 #include "expressions/functions.hpp"
+#include "expressions/time_formats.hpp"
 
 namespace flexi::expressions {
 
@@ -39,25 +40,6 @@ core::Result<cctz::time_zone> load_zone(std::string_view name) {
 core::Result<void> check_zone(std::string_view name) {
   FLEXI_TRY(load_zone(name));
   return core::ok();
-}
-
-core::Result<void> check_output_format(std::string_view format) {
-  if (format.find("%f") != format.npos)
-    return core::invalid_argument("seconds with a fraction are written %E*S, or %E3S for milliseconds");
-  if (format.find('%') == format.npos)
-    return core::invalid_argument("a time format is written like '%Y-%m-%d %H:%M:%S'");
-  return core::ok();
-}
-
-core::Result<void> check_input_format(std::string_view format) {
-  FLEXI_TRY(check_output_format(format));
-  for (const auto* ignored : {"%Z", "%j", "%U", "%W", "%V"})
-    if (format.find(ignored) != format.npos)
-      return core::invalid_argument(std::string(ignored) +
-                                    " cannot be read (a date is read from its month and day, and an offset with %z)");
-  for (const auto* year : {"%Y", "%y", "%E4Y", "%F", "%D", "%c", "%x", "%s"})
-    if (format.find(year) != format.npos) return core::ok();
-  return core::invalid_argument("the format has no year (add one to the text, and %Y to the format)");
 }
 
 /// How many decimal places of a second a unit has.
@@ -193,7 +175,8 @@ constexpr Function kTimes[] = {
     {.signature = "parse_time(text, format[, zone])",
      .run = unless_empty<parse_time>,
      .checks = {nullptr, check_input_format, check_zone},
-     .summary = "The same for a format of strptime(3); `%E*S` is seconds with a fraction",
+     .summary = "The same for a format of strptime(3); `%E*S` is seconds with a fraction, `%I` with `%p` is a 12-hour "
+                "clock, and `%y` is 1969 to 2068",
      .example = "parse_time('24/Dec/2026 18:00 +0100', '%d/%b/%Y %H:%M %z')",
      .result = R"("2026-12-24T17:00:00Z")"},
     {.signature = "format_time(time, format[, zone])",
