@@ -5,6 +5,7 @@
 
 #include "formats/container_formats.hpp"
 #include "formats/file_format.hpp"
+#include "formats/foreign_formats.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::formats {
@@ -64,6 +65,8 @@ core::Result<LineEncoder> EncodeOptions::make_encoder(std::string_view path) con
   }
   LineEncoder encoder{.format = format_named(format, path), .has_header = header, .has_bom = bom};
   if (format.empty() && format_of_path(path) == Format::jsonl) encoder.format = Format::jsonl;
+  if (const auto foreign = foreign_format_of_path(path); foreign && format == "auto")
+    encoder.row_refusal = foreign->refusal;
   FLEXI_TRY(is_table(encoder.format) ? core::ok() : refuse_csv_options(*this));
   FLEXI_TRY(const char configured, parse_delimiter(delimiter));
   encoder.table = {runtime::parse_list(columns),

@@ -13,14 +13,10 @@
 
 namespace flexi::formats {
 
-namespace {
-
 std::string extension_of(std::string_view path) {
   const auto dot = path.find_last_of("./");
   return dot == path.npos || path[dot] != '.' ? std::string() : runtime::in_lower_case(path.substr(dot + 1));
 }
-
-}  // namespace
 
 Compression compression_of_path(std::string_view path) {
   const auto extension = extension_of(path);

@@ -12,6 +12,8 @@ namespace flexi::formats {
 enum class Format { lines, jsonl, json, csv, tsv };
 enum class Compression { none, gzip, zstd };
 
+/// The last one, in lower case and without its dot.
+std::string extension_of(std::string_view path);
 /// By the extension before that of a compression, in any case. Unknown ones mean `lines`.
 Format format_of_path(std::string_view path);
 /// @return invalid_argument for spreadsheets, archives and other formats that would be misread as lines

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/line_format.hpp"
 
+#include "formats/foreign_formats.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
@@ -20,6 +21,7 @@ bool may_be_envelope(std::string_view line) {
 bool survives_as_line(std::string_view value, bool starts_file) {
   if (value.empty() || value.front() == '\0' || value.back() == '\r' || value.find('\n') != value.npos) return false;
   if (starts_file) {
+    if (is_binary_content(value)) return false;
     const auto start = runtime::start_of_text(value);
     if (start.mark_bytes > 0 || start.encoding != runtime::Encoding::utf8) return false;
   }
@@ -37,6 +39,8 @@ std::optional<drivers::wire::Content> unwrap(std::string_view line) {
 
 core::Result<void> LineEncoder::append(std::string& out, std::string_view value, bool starts_file) {
   if (is_table(format)) return table.append(out, value);
+  if (!row_refusal.empty() && value.starts_with('{') && runtime::is_json(value))
+    return core::invalid_argument(row_refusal);
   const bool in_array = format == Format::json;
   if (in_array) out += starts_file ? "[\n" : ",\n";
   if (!runtime::is_utf8(value)) {

@@ -30,6 +30,7 @@ struct LineEncoder {
   Format format = Format::lines;
   CsvWriter table{};
   bool has_header = true, has_bom = false;
+  std::string row_refusal{};  ///< why JSON objects are rejected; empty: they are not
 
   /// @param starts_file readers detect the encoding from the first bytes of a file
   /// @return invalid_argument if the value is not a row of the table; `out` is then unchanged

@@ -12,6 +12,9 @@
 #include "connectors/file/folder_store.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/open_file.hpp"
+#include "formats/container_formats.hpp"
+#include "formats/file_format.hpp"
+#include "formats/foreign_formats.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -84,6 +87,31 @@ Result<void> refuse_expanded_pattern(const CopyRequest& request) {
                                     " exists, and would be appended to. If it is an input, quote the pattern or name "
                                     "the folder; if it is a destination, write file:" +
                                     path + "?format=auto");
+  }
+  return core::ok();
+}
+
+/// Whether it is known before the first message. Otherwise, the destination rejects each row.
+bool copies_rows(const CopyRequest& request, const Endpoint& source) {
+  const auto may_make_text = [](const std::string& step) {
+    constexpr std::string_view kRowSteps[] = {"where ", "select ", "remove ", "set $."};
+    return std::ranges::none_of(kRowSteps, [&step](auto verb) { return step.starts_with(verb); });
+  };
+  if (!request.shape.empty() || std::ranges::any_of(request.steps, may_make_text)) return false;
+  if (source.scheme != "file") return connector_of(source)->open_database != nullptr;
+  const auto format = option_of(source, "format").value_or("");
+  return formats::container_format(format, source.path) ||
+         formats::format_named(format, source.path) != formats::Format::lines;
+}
+
+Result<void> refuse_foreign_formats(const CopyRequest& request, const Endpoint& source) {
+  for (const auto& text : request.to) {
+    if (!is_plain_path(runtime::MaskedTemplate(text).text)) continue;
+    FLEXI_TRY(const auto to, Endpoint::parse(sample_address(address_of_argument(text))));
+    if (option_of(to, "format") != "auto") continue;  // it names its format, or a connector has claimed it
+    const auto foreign = formats::foreign_format_of_path(to.path);
+    if (foreign && (!foreign->is_text || copies_rows(request, source)))
+      return core::invalid_argument(text + ": " + foreign->refusal);
   }
   return core::ok();
 }
@@ -191,6 +219,7 @@ Result<CopyAddresses> CopyAddresses::of(const CopyRequest& request) {
                             ? "--restart does not move a group that others may share: name a new group instead"
                             : "cannot be read again, so --restart does not apply");
   FLEXI_TRY(request.restart && addresses.has_reader_group ? check_history(addresses) : core::ok());
+  FLEXI_TRY(refuse_foreign_formats(request, source));
   FLEXI_TRY(check_files(request, addresses));
   FLEXI_TRY(check_database_files(addresses));
   FLEXI_TRY(check_upsert_keys(addresses));

@@ -19,6 +19,7 @@
 #include "connectors/file/templated_destination.hpp"
 #include "connectors/file/write_options.hpp"
 #include "drivers/endpoint/destination_warnings.hpp"
+#include "formats/foreign_formats.hpp"
 #include "formats/sqlite_header.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
@@ -106,9 +107,15 @@ class FileDestination final : public core::Destination, public drivers::Destinat
     ends_ = std::vector<Prefix>();
   }
 
-  Result<void> refuse_database(const OpenFile& file) const {
-    if (bytes_at(file, 0, formats::kSqliteHeader.size()) == formats::kSqliteHeader)
+  Result<void> refuse_binary(const OpenFile& file) const {
+    if (size_of(file) == 0) return core::ok();
+    const auto head = head_of(file);
+    if (!head) return core::ok();  // read_head() reports it, unless the journal repairs it first
+    if (head.value().starts_with(formats::kSqliteHeader))
       return core::unavailable(name_ + " " + formats::kIsSqliteDatabase);
+    if (formats::is_binary_content(head.value()))
+      return core::unavailable(name_ +
+                               " is a binary file of another format, which lines would damage: name another file");
     return core::ok();
   }
 
@@ -116,7 +123,7 @@ class FileDestination final : public core::Destination, public drivers::Destinat
   Result<void> check_foreign_content() const {
     const auto status = status_of(path_);
     if (!status || !status->is_regular || status->size == 0) return core::ok();
-    if (status_of(journal_path(path_))) return refuse_database(open_to_read(path_));
+    if (status_of(journal_path(path_))) return refuse_binary(open_to_read(path_));
     FileDestination trial(path_, name_, options_, encoder_);
     FLEXI_TRY(trial.open());
     FLEXI_TRY(trial.read_head());
@@ -138,7 +145,7 @@ class FileDestination final : public core::Destination, public drivers::Destinat
       stream_.emplace(std::move(file), name_, encoder_);
       return core::ok();
     }
-    FLEXI_TRY(refuse_database(file));
+    FLEXI_TRY(refuse_binary(file));
     if (status.st_size == 0 && !runtime::sync_folder(folder())) return failure();
     file_ = std::move(file);
     identity_ = identity_of(file_);
