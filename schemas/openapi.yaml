@@ -2677,6 +2677,7 @@ components:
               max_messages: {type: integer}
               max_bytes: {type: integer}
               full: {type: boolean, description: Its sources are paused and its callers are refused}
+              disk_full: {type: boolean, description: Present if it is full because the data folder's disk is nearly full}
             additionalProperties: false
         processes:
           type: array
@@ -2812,7 +2813,8 @@ components:
       required: [action, full, sources, destinations]
       properties:
         action: {type: string}
-        full: {type: boolean, description: Its quota is full}
+        full: {type: boolean, description: Its sources are paused and its callers are refused}
+        disk_full: {type: boolean, description: Present if it is full because the data folder's disk is nearly full}
         refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
         refusing: {type: boolean, description: It refused one in the last 10 minutes}
         last_refusal: {type: string}

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/batch.hpp"
+#include "core/disk_space.hpp"
 #include "core/endpoint_identity.hpp"
 #include "core/result.hpp"
 
@@ -240,6 +241,8 @@ class Journal {
   virtual bool has_extended_entries() const { return true; }
   /// Whether requests are sharing its commits, so that a large transaction would delay their callers. Does not block.
   virtual bool is_contended() const { return false; }
+  /// Does not wait for a commit.
+  virtual DiskSpace space() const { return {}; }
   virtual Result<Snapshot> load() = 0;
   /// @return ok once it is durable. After an Error without Sent::maybe, no later call of this object sees any part of
   /// it

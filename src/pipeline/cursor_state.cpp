@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "drivers/wire/service_answer.hpp"
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/kept_origin.hpp"
 #include "runtime/async/completion.hpp"
 
@@ -59,6 +60,12 @@ void CursorState::end_back_off() {
 }
 
 Result<void> CursorState::fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage) {
+  if (storage == Window::Storage::shared) {
+    // One commit may turn the whole window into outputs or dead letters.
+    const auto space = environment_.journal.space();
+    max_records = space.fit_rows(max_records, DiskReserve::kDeadLetterBytes);
+    max_bytes = space.fit_bytes(max_bytes);
+  }
   FLEXI_TRY(window_.fill(max_records, max_bytes, storage));
   if (window_.items().empty()) {
     oldest_ = Timestamp{};
@@ -160,7 +167,9 @@ void CursorState::fail(Item& item, core::Error error, Fault fault, std::chrono::
   constexpr std::size_t kRetriedAnswerBytes = 1024;  // an outage records many attempts
   const auto answer_bytes = fault == Fault::record ? drivers::wire::kMaxStoredAnswerBytes : kRetriedAnswerBytes;
   // The reason of a dead letter already says all that is known of a rejection without an answer.
-  if (fault != Fault::record || error.status != 0 || !error.answer.empty())
+  const bool is_recorded = fault == Fault::record ? error.status != 0 || !error.answer.empty()
+                                                  : DiskReserve(environment_.journal).allows_history();
+  if (is_recorded)
     committer_.add_failed_attempt({.flow = flow_.id(),
                                    .cursor = cursor_,
                                    .id = entry.id(),

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/generation.hpp"
 #include "pipeline/progress.hpp"
 
@@ -81,6 +82,7 @@ bool Flow::is_for_steps(const Targets& targets) const {
 std::int64_t Flow::output_room() const {
   const auto& limits = environment_.limits;
   const auto destinations = destination_cursors();
+  if (!has_disk_space_for(destinations)) return 0;
   auto room = limits.max_messages;
   for (std::lock_guard lock(mutex_); const auto id : destinations) {
     const auto& counts = cursors_.at(id).row.counts;
@@ -90,18 +92,30 @@ std::int64_t Flow::output_room() const {
   return room;
 }
 
-QuotaStatus Flow::quota() const {
+bool Flow::has_disk_space_for(const Targets& targets) const {
+  const DiskReserve reserve(environment_.journal);
   std::lock_guard lock(mutex_);
-  QuotaStatus quota{.action = row_.action};
+  return std::ranges::all_of(targets, [&](auto id) {
+    return reserve.allows_growth_of(cursors_.at(id).row.counts.pending_bytes);
+  });
+}
+
+QuotaStatus Flow::quota() const {
+  const DiskReserve reserve(environment_.journal);
+  std::lock_guard lock(mutex_);
+  QuotaStatus quota{.action = row_.action, .disk_full = !reserve.allows_input()};
   for (auto& [id, cursor] : cursors_) {
     if (cursor.row.parked) continue;
     const auto& counts = cursor.row.counts;
     quota.messages = std::max(quota.messages, counts.pending + counts.delayed + counts.dead);
     quota.bytes = std::max(quota.bytes, counts.pending_bytes + counts.held_bytes);
+    quota.disk_full |= !reserve.allows_growth_of(counts.pending_bytes);
+    quota.dead_letters_fill_disk |= reserve.is_taken_by_dead_letters(counts);
   }
   quota.messages += reserved_messages_;
   quota.bytes += reserved_bytes_;
-  quota.full = quota.messages >= environment_.limits.max_messages || quota.bytes >= environment_.limits.max_bytes;
+  quota.full = quota.disk_full || quota.messages >= environment_.limits.max_messages ||
+               quota.bytes >= environment_.limits.max_bytes;
   return quota;
 }
 
@@ -136,6 +150,7 @@ Result<void> Flow::commit(const core::Transaction& transaction) {
 }
 
 void Flow::apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed) {
+  const bool must_trim = !DiskReserve(environment_.journal).allows_history();
   Tasks with_work;
   {
     std::lock_guard lock(mutex_);
@@ -146,6 +161,7 @@ void Flow::apply(const core::Transaction& transaction, const core::Journal::Snap
       cache_.push_back(std::make_shared<const core::BatchRow>(batch));
       cached_bytes_ += batch.bytes;
     }
+    if (must_trim && writer_) with_work.push_back(writer_);
     evict_cached_batches();
     ++version_;
   }

@@ -48,6 +48,8 @@ class Flow {
   /// How many more outputs the destinations' quota allows. The steps' own backlog does not count, or it could never
   /// drain.
   std::int64_t output_room() const;
+  /// Whether the disk has room for more outputs of steps or `action:` that are addressed to these cursors.
+  bool has_disk_space_for(const Targets& targets) const;
   /// The largest backlog of any active cursor, including what is set aside, plus what waits for a commit.
   QuotaStatus quota() const;
   /// The backlog of the input cursor that is furthest ahead.
@@ -85,7 +87,8 @@ class Flow {
 
   /// @param task woken when records are appended for the cursor; null: none
   void subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task);
-  /// @param task woken when a shared journal has changed the cursors while callers wait or records are delayed
+  /// @param task woken when a shared journal has changed the cursors while callers wait or records are delayed, and
+  /// after each commit while the disk is short of space
   void subscribe_writer(std::shared_ptr<Scheduler::Task> task);
   /// Blocks until `ready` is true, which is checked after every transaction and notify(). @return its last result
   bool wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const;

@@ -3,11 +3,24 @@
 
 namespace flexi::pipeline {
 
+namespace {
+
+/// Unlike new input, these records may use the disk's reserve, because passing them on frees their space.
+std::int64_t room_of_chained_action(const Flow& flow) {
+  const auto& limits = flow.environment().limits;
+  const auto quota = flow.quota();
+  if (quota.bytes >= limits.max_bytes || !flow.has_disk_space_for(flow.input_cursors())) return 0;
+  return limits.max_messages - quota.messages;
+}
+
+}  // namespace
+
 /// Gives the inputs of one run of the steps their outcomes.
 class OutputSender::StepSink final : public core::Steps::Sink {
  public:
   StepSink(OutputSender& sender, Forwarder& forwarder, std::size_t room)
-      : cursor_(sender.cursor_), interrupted_(sender.interrupted_), forwarder_(forwarder), room_(room) {}
+      : cursor_(sender.cursor_), interrupted_(sender.interrupted_), forwarder_(forwarder), room_(room),
+        max_bytes_(cursor_.environment().journal.space().fit_bytes(kMaxDeliveryBytes)) {}
 
   /// Takes the inputs of the next run from the front of `items`.
   void load(std::span<Item>& items) {
@@ -54,12 +67,12 @@ class OutputSender::StepSink final : public core::Steps::Sink {
   bool stopping() const override { return interrupted_ || !cursor_.may_send(); }
 
  private:
-  bool has_room() const { return forwarder_.size() < room_ && forwarder_.bytes() < kMaxDeliveryBytes; }
+  bool has_room() const { return forwarder_.size() < room_ && forwarder_.bytes() < max_bytes_; }
 
   CursorState& cursor_;
   const std::atomic<bool>& interrupted_;
   Forwarder& forwarder_;
-  const std::size_t room_;
+  const std::size_t room_, max_bytes_;
   std::vector<core::Entry> inputs_;
   std::vector<Item*> items_;
   Texts texts_;
@@ -75,10 +88,7 @@ core::Result<core::Timestamp> OutputSender::send() {
   if (cursor_.window().items().empty()) return Scheduler::kWhenWoken;
   const auto now = cursor_.now();
   if (now < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
-  const auto quota = cursor_.destination()->into->quota();
-  const auto room = steps        ? cursor_.flow().output_room()
-                    : quota.full ? 0
-                                 : cursor_.environment().limits.max_messages - quota.messages;
+  const auto room = steps ? cursor_.flow().output_room() : room_of_chained_action(*cursor_.destination()->into);
   if (room <= 0) return now + kQuotaCheckInterval;
 
   const auto count = std::min({limit, cursor_.window().items().size(), steps ? limit : static_cast<std::size_t>(room)});

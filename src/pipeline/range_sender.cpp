@@ -148,7 +148,7 @@ Timestamp RangeSender::due_at() const {
   const auto& limits = cursor_.environment().limits;
   const auto counts = flow.cursor(cursor_.id()).counts;
   if (!range_->has_objects || fills(counts.pending, limits.max_messages - counts.dead - counts.delayed) ||
-      fills(counts.pending_bytes, limits.max_bytes - counts.held_bytes))
+      fills(counts.pending_bytes, limits.max_bytes - counts.held_bytes) || !flow.has_disk_space_for({cursor_.id()}))
     return Scheduler::kAgain;
   if (!input_ended_) return range_->due;
   const auto inputs = flow.input_cursors();

@@ -131,6 +131,7 @@ Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, 
   StateReader states(flow);
   RereadFilter rereads(flow, query, states);
   core::Batch records;
+  const auto max_bytes = flow.environment().journal.space().fit_bytes(kMaxBatchBytes);
   FLEXI_TRY(range, scan_matches(flow, range, query, states, budget,
                                 [&](auto& row, core::Offset offset, auto& entry) -> Result<bool> {
                                   if (!is_replayable(states, to, row, offset, entry) ||
@@ -143,7 +144,7 @@ Result<void> replay_step(Flow& flow, core::RowId to, const MessageQuery& query, 
                                     return true;
                                   }
                                   records.add(with_context(entry, row));
-                                  return records.size() < room && records.bytes().size() < kMaxBatchBytes;
+                                  return records.size() < room && records.bytes().size() < max_bytes;
                                 }));
   if (records.empty()) return core::ok();
   FLEXI_TRY(append_copies(flow, records, to, order.new_ids));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "pipeline/appender.hpp"
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/progress.hpp"
 
 namespace flexi::pipeline {
@@ -16,6 +17,18 @@ namespace {
 constexpr std::size_t kMaxTrimmedRows = 512;
 constexpr std::int64_t kMaxTrimmedBytes = 32 << 20;
 constexpr std::chrono::minutes kFullPurgeInterval{10};
+
+struct TrimLimits {
+  std::size_t rows;
+  std::int64_t bytes;
+};
+
+/// On a small disk, a commit must fit although each row may change a page, and must not delete more than is needed.
+TrimLimits trim_limits(const core::Journal& journal) {
+  constexpr std::size_t kPageBytes = 4096;
+  const auto space = journal.space();
+  return {space.fit_rows(kMaxTrimmedRows, kPageBytes), std::min(kMaxTrimmedBytes, space.commit_bytes)};
+}
 
 /// The ranges of offsets that no cursor needs, in ascending order.
 std::vector<core::Transaction::Range> finished_ranges(const core::FlowRow& flow,
@@ -62,11 +75,12 @@ Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp 
   const auto cursors = flow_.cursors();
   auto& flow = transaction.flows.emplace_back(flow_.row());
   const auto allowed_bytes = retention.age.count() == 0 ? 0 : undelivered_bytes(cursors) + retention.max_bytes;
-  const auto stop_at_bytes = flow.bytes - kMaxTrimmedBytes;
+  const auto limits = trim_limits(flow_.environment().journal);
+  const auto stop_at_bytes = flow.bytes - limits.bytes;
   for (const auto& finished : finished_ranges(flow, cursors)) {
     FLEXI_TRY(const auto batches,
               flow_.environment().journal.list_batches(flow.id, finished.first,
-                                                       std::min<std::size_t>(kMaxTrimmedRows + 2,
+                                                       std::min<std::size_t>(limits.rows + 2,
                                                                              finished.end - finished.first)));
     auto& range = empty.emplace_back(finished);
     for (const auto& batch : batches) {
@@ -76,7 +90,7 @@ Result<bool> Trimmer::stage_batches(const Retention& retention, core::Timestamp 
       }
       range.end = std::min(finished.end, batch.first);
       if (batch.end > finished.end) break;
-      if (transaction.trimmed.size() == kMaxTrimmedRows || flow.bytes <= stop_at_bytes) return true;
+      if (transaction.trimmed.size() == limits.rows || flow.bytes <= stop_at_bytes) return true;
       if (flow.bytes <= allowed_bytes) {
         FLEXI_TRY(const bool old, is_older_than(batch, now - retention.age));
         if (!old) return false;
@@ -101,8 +115,9 @@ Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Tim
   if (reached >= finished_end) return reached;
   auto& flow = transaction.flows.back();
   const auto allowed_bytes = retention.age.count() == 0 ? 0 : undelivered_bytes(cursors) + retention.max_bytes;
-  const auto stop_at_bytes = flow.bytes - kMaxTrimmedBytes;
-  FLEXI_TRY(const auto batches, flow_.environment().journal.list_batches(flow.id, reached, kMaxTrimmedRows));
+  const auto limits = trim_limits(flow_.environment().journal);
+  const auto stop_at_bytes = flow.bytes - limits.bytes;
+  FLEXI_TRY(const auto batches, flow_.environment().journal.list_batches(flow.id, reached, limits.rows));
   for (const auto& batch : batches) {
     if (batch.end > finished_end || flow.bytes <= stop_at_bytes) break;
     if (batch.targets == Targets{steps->id}) {
@@ -117,8 +132,19 @@ Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Tim
   return reached;
 }
 
-Result<bool> Trimmer::trim(const Retention& retention) {
+void Trimmer::warn_of_early_deletion() {
+  if (has_warned_) return;
+  has_warned_ = true;
+  flow_.environment()
+      .log.warning("delivered messages are deleted before their retention ends",
+                   {{"action", flow_.row().action},
+                    {"because", "the data folder's disk is nearly full: enlarge it, or lower retention_max_bytes"}});
+}
+
+Result<bool> Trimmer::trim(const Retention& configured) {
   const auto& environment = flow_.environment();
+  const bool needs_space = !DiskReserve(environment.journal).allows_history();
+  const auto retention = needs_space ? Retention() : configured;
   FLEXI_TRY(auto lock, flow_.lock_journal());
   const auto now = environment.scheduler.now();
   core::Transaction transaction;
@@ -127,7 +153,7 @@ Result<bool> Trimmer::trim(const Retention& retention) {
   FLEXI_TRY(const auto inputs_end, stage_inputs(retention, now, transaction));
   for (const auto& cursor : flow_.cursors()) {
     if (cursor.counts.discarded == 0) continue;
-    const auto before = now - std::max(retention.age, environment.limits.keep_ids);
+    const auto before = needs_space ? now : now - std::max(retention.age, environment.limits.keep_ids);
     FLEXI_TRY(const auto rows, environment.journal.list_held({.state = core::HeldRow::State::discarded,
                                                               .cursor = cursor.id,
                                                               .before = {before, 0},
@@ -144,6 +170,7 @@ Result<bool> Trimmer::trim(const Retention& retention) {
     FLEXI_TRY(flow_.commit(transaction));
   }
   lock.reset();
+  if (retention.age < configured.age && !transaction.trimmed.empty()) warn_of_early_deletion();
   FLEXI_TRY(const bool more_keys, purge(empty, now));
   const bool more_inputs = std::exchange(inputs_trimmed_to_, inputs_end) != inputs_end;
   return more_batches || more_inputs || more_keys || transaction.released.size() >= kMaxTrimmedRows;

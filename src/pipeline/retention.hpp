@@ -5,15 +5,15 @@
 
 namespace flexi::pipeline {
 
-/// Deletes a flow's delivered history once it is too old or too large. It never deletes a batch that has an unfinished
-/// record, but does delete later ones, so a parked backlog or one failing record does not make the journal grow.
-/// Lifetime/threads: used under the flow's write lock
+/// Deletes a flow's delivered history once it is too old or too large, or the disk is short of space. It never deletes
+/// a batch that has an unfinished record, but does delete later ones, so a parked backlog or one failing record does
+/// not make the journal grow. Lifetime/threads: used under the flow's write lock
 class Trimmer {
  public:
   explicit Trimmer(Flow& flow) : flow_(flow) {}
 
   /// Does a bounded amount of work. @return whether more is left
-  core::Result<bool> trim(const Retention& retention);
+  core::Result<bool> trim(const Retention& configured);
 
  private:
   using Range = core::Transaction::Range;
@@ -27,7 +27,10 @@ class Trimmer {
                                           core::Transaction& transaction) const;
   core::Result<bool> purge(const std::vector<Range>& empty, core::Timestamp now);
 
+  void warn_of_early_deletion();
+
   Flow& flow_;
+  bool has_warned_ = false;
   core::Offset inputs_trimmed_to_ = 0;
   /// Keys of held records stay. They are revisited only now and then, when `purged_to_` is reset.
   core::Offset purged_to_ = 0;

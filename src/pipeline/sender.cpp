@@ -3,10 +3,24 @@
 
 #include <algorithm>
 
+#include "pipeline/disk_reserve.hpp"
+
 namespace flexi::pipeline {
 
 using core::Result;
 using core::Timestamp;
+
+namespace {
+
+Result<void> check_space_for_dead_letters(const Flow& flow, core::RowId cursor) {
+  const DiskReserve reserve(flow.environment().journal);
+  if (reserve.allows_input()) return core::ok();
+  const auto counts = flow.cursor(cursor).counts;
+  if (counts.pending == 0 || !reserve.is_taken_by_dead_letters(counts)) return core::ok();
+  return disk_nearly_full("no more dead letters fit: replay or discard them, or free some space");
+}
+
+}  // namespace
 
 Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease)
     : task_(flow.environment().scheduler.create_task([this] { return step(); })),
@@ -71,6 +85,7 @@ Result<Timestamp> Sender::work() {
     return Scheduler::kWhenWoken;
   }
   if (!cursor_.may_send()) return cursor_.now() + kLeaseCheckInterval;
+  FLEXI_TRY(check_space_for_dead_letters(cursor_.flow(), cursor_.id()));
   if (!destination->into && !destination->ordered) return requests_.send();
   if (has_requests_in_flight()) return Scheduler::kWhenWoken;  // to the webhook that this destination replaces
   if (destination->into) return outputs_.send();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/kept_origin.hpp"
 
@@ -31,6 +32,10 @@ std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) {
   return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0);
 }
 
+std::string reason_of_disk_pause() {
+  return disk_nearly_full("the source is paused until waiting messages are delivered or you free some space").message;
+}
+
 }  // namespace
 
 SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
@@ -54,6 +59,8 @@ void SourceReader::stop() {
   writer_.withdraw(row_.id);
 }
 
+bool SourceReader::waits_for_disk() const { return !stopping_ && (flow_.quota().disk_full || writer_.lacks_space()); }
+
 SourceStatus SourceReader::status() const {
   std::unique_lock lock(mutex_);
   auto status = status_;
@@ -68,6 +75,10 @@ SourceStatus SourceReader::status() const {
   }
   const auto checkpoint = committed_checkpoint_;
   lock.unlock();
+  if (status.state == SourceStatus::State::reading && waits_for_disk()) {
+    status.state = SourceStatus::State::waiting;
+    status.reason = reason_of_disk_pause();
+  }
   if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing)
     status.lag = lag;
   if (spec_.describe_position) status.position = spec_.describe_position(checkpoint, reader_name_);
@@ -155,7 +166,8 @@ void SourceReader::begin_batch() {
   open_ = {.batch = batch_};
   batch_limit_ = 0;
   // A source without positions, such as syslog over UDP, may lose what it leaves waiting.
-  max_batch_bytes_ = !partition_.empty() && environment_.journal.is_contended() ? kContendedBatchBytes : kMaxBatchBytes;
+  const bool must_yield = !partition_.empty() && environment_.journal.is_contended();
+  max_batch_bytes_ = environment_.journal.space().fit_bytes(must_yield ? kContendedBatchBytes : kMaxBatchBytes);
 }
 
 std::size_t SourceReader::records_until_limit() const {
@@ -224,12 +236,20 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
 }
 
 void SourceReader::wait_for_room() {
-  for (bool reported = false; !flow_.wait(kPauseWorthReporting, [this] { return stopping_ || capacity() > 0; });)
-    if (flow_.quota().full && !std::exchange(reported, true))
+  for (bool reported = false; !flow_.wait(kPauseWorthReporting, [this] { return stopping_ || capacity() > 0; });) {
+    if (reported) continue;
+    if (waits_for_disk()) {
+      reported = true;
+      environment_.log.warning("a source waits for disk space",
+                               {{"source", spec_.identity.display}, {"because", reason_of_disk_pause()}});
+    } else if (flow_.quota().full) {
+      reported = true;
       environment_.log.warning("a source waits for the queue",
                                {{"source", spec_.identity.display},
                                 {"because", "waiting messages and dead letters of " + flow_row_.action +
                                                 " have reached queue.max_messages or queue.max_bytes"}});
+    }
+  }
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
   // memory, and the journal stays short.
   if (batch_->bytes().size() < max_batch_bytes_ / 2) return;

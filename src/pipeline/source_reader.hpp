@@ -63,6 +63,7 @@ class SourceReader final : private core::Intake {
   void begin_batch();
   std::size_t records_until_limit() const;
   void wait_for_room();
+  bool waits_for_disk() const;
   /// Sets the fields that only an extended entry has.
   void extend(core::Entry& entry, const core::Origin& origin);
   /// Empty: the record keeps its position id.

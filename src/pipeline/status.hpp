@@ -49,7 +49,9 @@ struct DestinationStatus {
 struct QuotaStatus {
   std::string action;
   std::int64_t messages = 0, bytes = 0;
-  bool full = false;  ///< sources are paused and callers are refused
+  bool full = false;                    ///< sources are paused and callers are refused
+  bool disk_full = false;               ///< the journal's disk is a reason for `full`
+  bool dead_letters_fill_disk = false;  ///< so only an operator can end `disk_full`
 };
 
 struct NodeStatus {

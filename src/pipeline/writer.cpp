@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/progress.hpp"
 #include "pipeline/stored_replies.hpp"
 
@@ -34,6 +35,15 @@ std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches
       ids.push_back((*batch.batch)[i].text_id);
   for (const auto& caller : callers) ids.push_back(core::Entry::decode(caller.entry).text_id);
   return ids;
+}
+
+std::deque<SourceBatch> take_oldest(std::deque<SourceBatch>& queue, std::int64_t max_bytes) {
+  std::deque<SourceBatch> oldest;
+  for (std::int64_t bytes = 0; !queue.empty() && bytes < max_bytes; queue.pop_front()) {
+    bytes += std::ssize(queue.front().batch->bytes());
+    oldest.push_back(std::move(queue.front()));
+  }
+  return oldest;
 }
 
 template <class T>
@@ -86,6 +96,7 @@ Result<void> Writer::publish(CallerMessage message) {
       return try_later("the queue is busy, try again later");
     if (const auto quota = flow_.quota(); quota.full || quota.bytes + bytes > limits.max_bytes) {
       metrics_.refused.add();
+      if (quota.disk_full) return disk_nearly_full("nothing was stored: try again later");
       return try_later("the queue is full");
     }
     flow_.reserve(1, bytes);
@@ -131,7 +142,8 @@ void Writer::stop() {
 
 Timestamp Writer::step() {
   const auto writes = flow_.lock_writes();
-  auto done = commit_waiting();
+  const auto& journal = environment_.journal;
+  auto done = commit_waiting(DiskReserve(journal).allows_input() ? journal.space().commit_bytes : 0);
   const auto now = environment_.scheduler.now();
   // Also after a failure: trimming may free the space that the commit lacked.
   if (auto maintained = maintain(now); done && !maintained) done = maintained.error();
@@ -145,10 +157,14 @@ Timestamp Writer::step() {
   return now + kJournalBackoff.delay(++failures_);
 }
 
-Result<void> Writer::commit_waiting() {
+Result<void> Writer::commit_waiting(std::int64_t max_source_bytes) {
   std::unique_lock lock(mutex_);
-  if (batches_.empty() && callers_.empty()) return core::ok();
-  auto batches = std::exchange(batches_, {});
+  if ((batches_.empty() || max_source_bytes == 0) && callers_.empty()) {
+    lacks_space_ = !batches_.empty();
+    return core::ok();
+  }
+  auto batches = take_oldest(batches_, max_source_bytes);
+  const bool has_more = !batches.empty() && !batches_.empty();
   auto callers = std::exchange(callers_, {});
   lock.unlock();
 
@@ -164,7 +180,8 @@ Result<void> Writer::commit_waiting() {
     if (const auto done = take_first(callers)) done(committed.error());
   flow_.notify();
 
-  if (!callers.empty()) task_->wake();
+  lacks_space_ = !committed && committed.error().code == core::kDiskFull && !batches.empty();
+  if (!callers.empty() || (committed && has_more)) task_->wake();
   lock.lock();
   prepend(batches_, batches);
   prepend(callers_, callers);
@@ -292,8 +309,17 @@ Result<void> Writer::follow_cluster(Timestamp now) {
   return core::ok();
 }
 
+bool Writer::check_disk() {
+  const bool is_short = !DiskReserve(environment_.journal).allows_history();
+  if (was_short_of_space_) flow_.notify();  // others may have freed the space that its sources wait for
+  else if (is_short) trimmed_version_ = 0;
+  was_short_of_space_ = is_short;
+  return is_short && flow_.version() != trimmed_version_;
+}
+
 Result<void> Writer::maintain(Timestamp now) {
-  if (now >= next_maintenance_ || untrimmed_bytes_ >= kTrimAfterBytes) {
+  const bool must_trim = check_disk();
+  if (must_trim || now >= next_maintenance_ || untrimmed_bytes_ >= kTrimAfterBytes) {
     next_maintenance_ = now + kMaintenanceInterval;
     untrimmed_bytes_ = 0;
     flow_.waiters().expire(now);

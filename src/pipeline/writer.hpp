@@ -34,11 +34,14 @@ class Writer {
   void recheck_delayed();
   /// Commits what waits, trims, and refuses further callers.
   void stop();
+  /// Whether batches of sources are waiting because the disk has refused them.
+  bool lacks_space() const { return lacks_space_; }
 
  private:
   core::Timestamp step();
   // These require the flow's write lock.
-  core::Result<void> commit_waiting();
+  /// @param max_source_bytes no further batch is added once the commit has this size
+  core::Result<void> commit_waiting(std::int64_t max_source_bytes = core::DiskSpace::kUnlimited);
   core::Result<void> commit(std::deque<SourceBatch>& batches, std::deque<CallerMessage>& callers);
   void drop_unleased(std::deque<SourceBatch>& batches);
   void register_waiter(CallerMessage& message, const Admission::Verdict& verdict);
@@ -46,6 +49,8 @@ class Writer {
   RequestTarget::Done take_first(std::deque<CallerMessage>& callers);
   core::Result<void> release_delayed(core::Timestamp now);
   core::Result<void> maintain(core::Timestamp now);
+  /// @return whether the disk is short of space, and the flow may have history to delete
+  bool check_disk();
   /// Takes note of what other processes have committed.
   core::Result<void> follow_cluster(core::Timestamp now);
 
@@ -60,8 +65,9 @@ class Writer {
   core::Timestamp next_delayed_{}, next_maintenance_{}, trimmed_at_{};
   std::uint64_t trimmed_version_ = 0, followed_version_ = 0;
   std::int64_t untrimmed_bytes_ = 0, failures_ = 0;
+  bool was_short_of_space_ = false;
 
-  std::atomic<bool> maintains_;
+  std::atomic<bool> maintains_, lacks_space_ = false;
   std::atomic<std::chrono::milliseconds> idle_interval_{};
 
   std::mutex mutex_;  ///< the next four members

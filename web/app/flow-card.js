@@ -140,6 +140,7 @@ export function flowCard({ action }, controls) {
       callers.hidden = flow.sources.length > 0;
       sources.hidden = !callers.hidden;
       full.hidden = !flow.full;
+      full.textContent = flow.disk_full ? words.diskFull : words.full;
       notify(refusing, flow.refusing && texts.access.refusing);
       notify(
         refused,

@@ -33,7 +33,10 @@ export function troublesOf(flow) {
       }));
   return [
     ...endpoints("bad"),
-    ...(flow.full ? [{ tone: "bad", state: words.full, why: texts.system.quotaFull(flow.action) }] : []),
+    ...(flow.disk_full ? [{ tone: "bad", state: words.diskFull, why: texts.system.diskFull(flow.action) }] : []),
+    ...(flow.full && !flow.disk_full
+      ? [{ tone: "bad", state: words.full, why: texts.system.quotaFull(flow.action) }]
+      : []),
     ...endpoints("warn"),
     ...(flow.refusing
       ? [{ tone: "warn", state: words.refusing, why: words.lastRefusal(flow.refused, flow.last_refusal) }]

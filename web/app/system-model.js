@@ -102,7 +102,7 @@ function flowProblems(sources, destinations, quotas) {
     ...inState(destinations, "failing").map(({ action, address, why, pending, dead }) => words.destinationDown(action, address, why, pending, dead)),
     ...inState([...sources, ...destinations], "paused").map(({ label, why }) => words.paused(label, why)),
     ...inState(destinations, "parked").filter(({ backlog }) => backlog).map(({ label, backlog, why }) => words.parked(label, backlog, why)),
-    ...quotas.filter(({ full }) => full).map(({ action }) => words.quotaFull(action)),
+    ...quotas.filter(({ full }) => full).map((row) => (row.disk_full ? words.diskFull : words.quotaFull)(row.action)),
   ];
 }
 

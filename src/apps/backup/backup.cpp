@@ -10,6 +10,7 @@
 
 #include "apps/backup/journal_restore.hpp"
 #include "drivers/sqlite/database.hpp"
+#include "drivers/sqlite/wal_merge.hpp"
 #include "queues/embedded/parking.hpp"
 #include "runtime/new_file.hpp"
 #include "stores/journal/sqlite_journal.hpp"
@@ -24,7 +25,7 @@ using drivers::sqlite::Connection;
 namespace {
 
 /// What SQLite keeps beside a database. Source: https://sqlite.org/tempfiles.html sections 2.1 to 2.3
-constexpr const char* kCompanions[] = {"-wal", "-shm", "-journal"};
+constexpr const char* kCompanions[] = {"-wal", "-shm", "-journal", drivers::sqlite::kMergeSuffix};
 
 /// A database under a temporary name, gone with this object unless it was published.
 class PartialDatabase {

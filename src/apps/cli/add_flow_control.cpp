@@ -56,6 +56,9 @@ OverviewRows overview_rows(const json::array& flows, bool has_all_tables) {
     if (flow.contains("last_refusal"))
       rows.push_back({"calls", text(flow, "action"), text(flow, "refusing") == "true" ? "refusing" : "ok", "", "", "",
                       "", "", text(flow, "refused") + " refused; last: " + text(flow, "last_refusal")});
+    if (flow.contains("disk_full"))
+      rows.push_back({"calls", text(flow, "action"), "refusing", "", "", "", "", "",
+                      "the data folder's disk is nearly full"});
     for (const auto& source : list(flow, "sources")) {
       const auto& row = source.as_object();
       const auto lag = row.contains("lag_bytes") ? text(row, "lag_bytes") + " B" : text(row, "lag");

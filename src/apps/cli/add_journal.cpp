@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// `flexiconnect journal`: moves the data folder's journal to PostgreSQL, or deletes it.
+// `flexiconnect journal`: moves the data folder's journal to PostgreSQL, compacts it or deletes it.
 #include <iostream>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/table.hpp"
 #include "apps/server/data_directory.hpp"
+#include "drivers/sqlite/free_pages.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
 namespace flexi::apps::cli {
@@ -15,17 +16,11 @@ using drivers::sqlite::Database;
 namespace {
 
 /// Holds the folder's lock, so that no server uses the journal meanwhile.
-int with_embedded_journal(const Settings& settings, const std::function<Result<std::string>(Database&)>& work) {
+int with_database_file(const Settings& settings, const std::function<Result<std::string>(const std::string&)>& work) {
   const auto done = [&]() -> Result<std::string> {
     FLEXI_TRY(DataDirectory::open_shared(settings.data_dir, false));
     FLEXI_TRY(const auto folder, DataDirectory::open(settings.data_dir));
-    runtime::Metrics metrics;
-    FLEXI_TRY(const auto database, Database::open({.path = folder.database_file()}, runtime::LogSink::none(), metrics));
-    FLEXI_TRY(stores::journal::open(*database, folder.database_file()));
-    if (!settings.has_rabbitmq()) {
-      FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
-    }
-    return work(*database);
+    return work(folder.database_file());
   }();
   if (done) {
     std::cout << done.value() << "\n";
@@ -34,6 +29,30 @@ int with_embedded_journal(const Settings& settings, const std::function<Result<s
   std::cerr << "flexiconnect: " << done.error().message
             << (done.error().detail.empty() ? "" : " (" + done.error().detail + ")") << "\n";
   return exit_refused;
+}
+
+int with_embedded_journal(const Settings& settings, const std::function<Result<std::string>(Database&)>& work) {
+  return with_database_file(settings, [&](const std::string& file) -> Result<std::string> {
+    runtime::Metrics metrics;
+    FLEXI_TRY(const auto database, Database::open({.path = file}, runtime::LogSink::none(), metrics));
+    FLEXI_TRY(stores::journal::open(*database, file));
+    if (!settings.has_rabbitmq()) {
+      FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
+    }
+    return work(*database);
+  });
+}
+
+int compact_journal(const Settings& settings) {
+  return with_database_file(settings, [](const std::string& file) -> Result<std::string> {
+    const auto occupied = [&file] {
+      using drivers::sqlite::allocated_bytes;
+      return std::to_string((allocated_bytes(file) + allocated_bytes(file + "-wal")) >> 10) + " KiB";
+    };
+    const auto before = occupied();
+    FLEXI_TRY(drivers::sqlite::compact_database(file));
+    return "compacted: from " + before + " to " + occupied();
+  });
 }
 
 int move_journal(const Settings& settings) {
@@ -67,13 +86,15 @@ int clear_journal(const Settings& settings, bool confirmed) {
 }  // namespace
 
 void add_journal(Commands& commands) {
-  auto& parent =
-      commands.add(commands.app, "journal",
-                   "Move the journal of flows from the data folder to PostgreSQL, or delete it", nullptr, kData);
+  auto& parent = commands.add(commands.app, "journal",
+                              "Move the journal of flows to PostgreSQL, compact it, or delete it", nullptr, kData);
   parent.require_subcommand(1);
   auto& move = commands.add(parent, "move",
                             "Move the journal to the empty database that journal.url names; stop the server first",
                             [&] { return commands.with_settings(move_journal); });
+  auto& compact =
+      commands.add(parent, "compact", "Return the space of deleted messages to the disk; stop the server first",
+                   [&] { return commands.with_settings(compact_journal); });
   auto& confirmed = commands.keep(false);
   auto& clear = commands.add(parent, "clear", "Delete the data folder's journal; stop the server first", [&] {
     return commands.with_settings([&confirmed](const Settings& settings) {
@@ -81,7 +102,7 @@ void add_journal(Commands& commands) {
     });
   });
   clear.add_flag("-y,--yes", confirmed, "Don't ask; required without a terminal");
-  for (auto* command : {&move, &clear}) commands.add_data_dir(*command);
+  for (auto* command : {&move, &compact, &clear}) commands.add_data_dir(*command);
 }
 
 }  // namespace flexi::apps::cli

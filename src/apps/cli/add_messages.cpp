@@ -167,7 +167,7 @@ int run_replay(const Target& target, json::object& parameters, std::uint64_t& me
       more = !text(answer.body, "next").empty();
       parameters["cursor"] = more ? text(answer.body, "next") : text(data, "start");
       if (text(data, "full") != "true") return exit_ok;
-      std::cerr << messages << " replayed so far; waiting, because the action's quota is full\n";
+      std::cerr << messages << " replayed so far; waiting, because the action's quota or the disk is full\n";
       std::this_thread::sleep_for(8 * kMessagePollInterval);
       return exit_ok;
     });

@@ -31,6 +31,9 @@ void print_flows(const json::object& system) {
   }
   for (auto& entry : list(system, "quotas")) {
     auto& row = entry.as_object();
+    if (row.contains("disk_full"))
+      std::cout << "disk  " << printable(text(row, "action"))
+                << "  nearly full: its sources are paused and its callers are refused\n";
     if (text(row, "messages") == "0") continue;
     std::cout << "quota  " << printable(text(row, "action")) << "  " << text(row, "messages") << " of "
               << text(row, "max_messages") << " messages  " << text(row, "bytes") << " of " << text(row, "max_bytes")

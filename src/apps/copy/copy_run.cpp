@@ -196,6 +196,13 @@ class CopyRun {
         end_ = Copied::End::source_failed;
         break;
       }
+      const bool is_unfinished = end_ == Copied::End::running || totals(status).pending > 0;
+      if (is_unfinished && status.quotas.at(0).dead_letters_fill_disk) {
+        source_failure_ =
+            "the failed messages have filled the data folder's disk: free some space, or add --discard-failed";
+        end_ = Copied::End::source_failed;
+        break;
+      }
       if (end_ == Copied::End::running) {
         end_ = find_end(status, *interrupted_);
         if (end_ != Copied::End::running) {
@@ -304,12 +311,22 @@ class CopyRun {
                           (request_.is_mirror && source.committed == 0);
     if (source.state == pipeline::SourceStatus::State::failing && source.is_input_wrong && must_end)
       source_failure_ = source.reason;
+    const auto& quota = status.quotas.at(0);
     const bool is_stuck =
-        status.quotas.at(0).full && totals(status).pending == 0 && totals(status).dead >= status.quotas.at(0).messages;
+        quota.full && !quota.disk_full && totals(status).pending == 0 && totals(status).dead >= quota.messages;
     if (is_stuck) source_failure_ = kQuotaOfFailures;
     return !source_failure_.empty() ? Copied::End::source_failed
            : interrupted            ? Copied::End::interrupted
                                     : Copied::End::running;
+  }
+
+  std::string failure_of(const pipeline::Status& status) const {
+    if (!source_failure_.empty()) return source_failure_;
+    const auto& source = status.sources.at(0);
+    // A source that waits for disk space resumes by itself while a backlog is being delivered.
+    const bool waits_for_delivery =
+        source.state == pipeline::SourceStatus::State::waiting && totals(status).pending > 0;
+    return source.reason.empty() || waits_for_delivery ? destination_failure(status) : source.reason;
   }
 
   Copied progress_of(const pipeline::Status& status) const {
@@ -320,9 +337,7 @@ class CopyRun {
                   .written = std::max<std::int64_t>(counts.delivered - earlier_.delivered - control_events_, 0),
                   .filtered = counts.filtered - earlier_.filtered,
                   .end = end_,
-                  .failure = !source_failure_.empty() ? source_failure_
-                             : !source.reason.empty() ? source.reason
-                                                      : destination_failure(status),
+                  .failure = failure_of(status),
                   .tables = source.tables};
     for (const auto& destination : status.destinations) {
       copied.waiting += destination.counts.pending;

@@ -12,6 +12,8 @@
 #include "apps/copy/single_files.hpp"
 #include "connectors/file/file_names.hpp"
 #include "drivers/sqlite/connection.hpp"
+#include "drivers/sqlite/free_pages.hpp"
+#include "drivers/sqlite/wal_merge.hpp"
 
 namespace flexi::apps {
 
@@ -29,12 +31,12 @@ Result<void> create_database(const std::string& file) {
 
 /// Returns the space of delivered batches to the file system.
 Result<void> shrink_database(const std::string& file) {
-  FLEXI_TRY(const auto connection,
-            drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
+  FLEXI_TRY(auto connection, drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write));
   constexpr auto kMostlyFree = "SELECT 1 FROM pragma_freelist_count, pragma_page_count, pragma_page_size WHERE "
                                "freelist_count * page_size > 1e6 AND 2 * freelist_count > page_count";
   FLEXI_TRY(const bool worthwhile, connection->use(kMostlyFree).step());
-  return worthwhile ? connection->execute("VACUUM") : core::ok();
+  connection.reset();
+  return worthwhile ? drivers::sqlite::compact_database(file) : core::ok();
 }
 
 Result<std::string> make_temporary_folder() {
@@ -98,7 +100,7 @@ Result<void> CopyState::prepare(bool restart) {
     if (!earlier->instance.empty()) record_.instance = earlier->instance;
   }
   if (restart) {
-    for (const auto* suffix : {"-wal", "-shm", ""})
+    for (const auto* suffix : {"-wal", "-shm", drivers::sqlite::kMergeSuffix, ""})
       if (std::filesystem::remove(database_file() + suffix, error); error)
         return core::unavailable(database_file() + " cannot be removed: " + error.message());
     const auto staged = SingleFiles::staging_folder(folder_);
@@ -107,6 +109,7 @@ Result<void> CopyState::prepare(bool restart) {
     record_.restart = std::to_string(core::to_unix_micros(std::chrono::system_clock::now()));
     record_.checkpoint.clear();
   }
+  FLEXI_TRY(drivers::sqlite::empty_wal_on_full_disk(database_file()));  // first, so that the record fits
   const auto database = connectors::file::status_of(database_file());
   fresh_ = (!database || database->size == 0) && record_.checkpoint.empty();
   record_.folder = connectors::file::absolute_path(folder_);

@@ -49,7 +49,7 @@ void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now
         .set(static_cast<double>(value));
   };
   set("flexi_source_failing", "1 while a source cannot be read", row.state == State::failing);
-  set("flexi_source_paused", "1 while a source is paused, or waits for a decision",
+  set("flexi_source_paused", "1 while a source is paused, or waits for a decision or for disk space",
       row.state == State::paused || row.state == State::waiting);
   set("flexi_source_lag_messages", "Messages that a source has not read yet, if its server reports them",
       row.lag.value_or(0));
@@ -136,6 +136,7 @@ std::string FlowMonitor::overview_json() const {
   for (const auto& action : actions) {
     const auto quota = std::ranges::find(status.quotas, action, &pipeline::QuotaStatus::action);
     json.begin_object().field("action", action).field("full", quota != status.quotas.end() && quota->full);
+    if (quota != status.quotas.end() && quota->disk_full) json.field("disk_full", true);
     refusals_.write_fields(json, action);
     json.key("sources").begin_array();
     for (const auto& row : status.sources) {

@@ -103,6 +103,7 @@ std::string quotas_json(const pipeline::Status& status, std::int64_t max_message
   json.begin_array();
   for (auto& quota : status.quotas) {
     json.begin_object().field("action", quota.action).field("messages", quota.messages).field("bytes", quota.bytes);
+    if (quota.disk_full) json.field("disk_full", true);
     json.field("max_messages", max_messages).field("max_bytes", max_bytes).field("full", quota.full).end_object();
   }
   return json.end_array().take();

@@ -5,7 +5,9 @@
 
 #include <filesystem>
 
+#include "core/disk_space.hpp"
 #include "drivers/sqlite/library.hpp"
+#include "drivers/sqlite/wal_merge.hpp"
 #include "runtime/url/percent_coding.hpp"
 
 namespace flexi::drivers::sqlite {
@@ -97,6 +99,7 @@ bool Statement::is_null(int column) const { return sqlite3_column_type(statement
 core::Result<std::unique_ptr<Connection>> Connection::open(const std::string& path, Mode mode) {
   configure_library();
   FLEXI_TRY(check_whole(path));
+  FLEXI_TRY(finish_wal_merge(path));
   std::unique_ptr<Connection> connection(new Connection);
   int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   flags |= mode == Mode::read_only ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE;
@@ -155,6 +158,7 @@ core::Error Connection::error(int code, std::string_view doing) {
     case SQLITE_READONLY: {
       auto error = core::unavailable("the storage is full or failing, nothing was stored", std::move(detail));
       error.retry_after = std::chrono::seconds(5);
+      if (code == SQLITE_FULL) error.code = core::kDiskFull;
       storage_failure_ = error;
       return error;
     }

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "drivers/sqlite/checkpointer.hpp"
+#include "drivers/sqlite/space_guard.hpp"
+#include "drivers/sqlite/wal_merge.hpp"
 
 namespace flexi::drivers::sqlite {
 
@@ -56,6 +58,7 @@ struct Database::Impl {
   runtime::LogSink* log = nullptr;
   runtime::Metrics::Counter commits, committed_writes, failed_commits;
 
+  std::unique_ptr<SpaceGuard> space;
   std::unique_ptr<Connection> writer;
   std::unique_ptr<Checkpointer> checkpointer;  ///< used by who holds writer_connection
   std::vector<std::unique_ptr<Connection>> readers;
@@ -109,7 +112,9 @@ core::Result<void> Database::Impl::run_jobs(std::vector<std::unique_ptr<WriteJob
     // A full disk makes SQLite undo everything; the jobs before this one went with it.
     if (!writer->in_transaction()) {
       if (done) return core::internal("internal error", "a write job ended the transaction");
-      return core::unavailable("the storage is full or failing, nothing was stored", done.error().detail);
+      auto error = core::unavailable("the storage is full or failing, nothing was stored", done.error().detail);
+      error.code = done.error().code;
+      return error;
     }
     if (savepoint) {
       if (!done) {
@@ -121,6 +126,7 @@ core::Result<void> Database::Impl::run_jobs(std::vector<std::unique_ptr<WriteJob
   for (auto* end : batch_ends) {
     FLEXI_TRY(end->finish(*writer));
   }
+  FLEXI_TRY(space->check_growth(*writer));
   auto statement = writer->use("COMMIT");
   auto committed = statement.run();
   if (committed) return core::ok();
@@ -137,6 +143,7 @@ core::Result<void> Database::Impl::run_jobs(std::vector<std::unique_ptr<WriteJob
 
 Database::Impl::Outcome Database::Impl::commit(std::vector<std::unique_ptr<WriteJob>>& batch) {
   std::lock_guard lock(writer_connection);
+  space->reclaim(*writer);
   (void)writer->take_storage_failure();  // an older one is over
   auto committed = run_jobs(batch);
   if (committed) {
@@ -144,10 +151,12 @@ Database::Impl::Outcome Database::Impl::commit(std::vector<std::unique_ptr<Write
     committed_writes.add(static_cast<double>(batch.size()));
     auto refused = writer->take_storage_failure();
     if (refused) log->error("the disk refused a write", {{"error", refused->message}, {"detail", refused->detail}});
+    space->reclaim(*writer);
     return {.unhealthy = std::move(refused)};
   }
   if (writer->in_transaction()) (void)writer->execute("ROLLBACK");
   for (auto* end : batch_ends) end->undone();
+  space->reclaim(*writer);
   failed_commits.add();
   log->error("commit failed", {{"writes", batch.size()}, {"error", committed.error().message}, {"detail", committed.error().detail}});
   return {.failure = committed.error(), .unhealthy = committed.error()};
@@ -177,18 +186,22 @@ std::size_t Database::Impl::bytes_of(const std::vector<std::unique_ptr<WriteJob>
 void Database::Impl::run_idle_work() {
   std::lock_guard lock(writer_connection);
   if (!idle_work) return;  // taken away meanwhile
+  space->reclaim(*writer);
   auto begun = writer->execute("BEGIN IMMEDIATE");
   bool more = false;
   if (begun) {
     more = idle_work(*writer);
     if (writer->in_transaction()) {
-      if (auto committed = writer->execute("COMMIT"); !committed) {
+      auto committed = space->check_growth(*writer);
+      if (committed) committed = writer->execute("COMMIT");
+      if (!committed) {
         (void)writer->execute("ROLLBACK");
         more = false;
       }
     } else {
       more = false;
     }
+    space->reclaim(*writer);
     checkpointer->tend(has_mixed_load());
   }
   std::lock_guard write_lock(write_mutex);
@@ -199,9 +212,12 @@ void Database::Impl::run_idle_work() {
 /// Without writes nobody would notice that there is space again, and without readiness there are no writes.
 void Database::Impl::probe() {
   std::lock_guard lock(writer_connection);
+  space->reclaim(*writer);
   auto written = writer->execute("BEGIN IMMEDIATE");
   // A page's worth: what only changes a byte may still fit where nothing else does.
-  if (written) written = writer->execute("UPDATE schema_versions SET version = version; CREATE TABLE disk_probe AS SELECT zeroblob(65536); DROP TABLE disk_probe");
+  if (written) written = writer->execute("UPDATE schema_versions SET version = version; CREATE TABLE disk_probe AS SELECT zeroblob(65536)");
+  if (written) written = space->check_growth(*writer);
+  if (written) written = writer->execute("DROP TABLE disk_probe");
   if (written) written = writer->execute("COMMIT");
   if (!written && writer->in_transaction()) (void)writer->execute("ROLLBACK");
   if (written) report_health(nullptr);
@@ -295,6 +311,8 @@ core::Result<std::unique_ptr<Database>> Database::open(DatabaseOptions options, 
   impl.commits = metrics.counter("flexi_database_commits_total", "Transactions of the embedded database that were committed");
   impl.committed_writes = metrics.counter("flexi_database_writes_total", "Writes in committed transactions of the embedded database");
   impl.failed_commits = metrics.counter("flexi_database_failed_commits_total", "Transactions of the embedded database that the disk refused");
+  FLEXI_TRY(empty_wal_on_full_disk(impl.options.path));
+  impl.space = std::make_unique<SpaceGuard>(impl.options.path);
   FLEXI_TRY(impl.writer, open_connection(impl.options.path, Connection::Mode::read_write_create));
   FLEXI_TRY(impl.writer->execute("CREATE TABLE IF NOT EXISTS schema_versions(component TEXT PRIMARY KEY, version INTEGER NOT NULL)"));
   impl.checkpointer = std::make_unique<Checkpointer>(*impl.writer, impl.options.path);
@@ -359,6 +377,8 @@ core::Result<void> Database::write_blocking(const std::function<core::Result<voi
 
 bool Database::has_recent_requests() const { return is_recent(impl_->last_request); }
 
+core::DiskSpace Database::space() const { return impl_->space->space(); }
+
 core::Result<void> Database::submit_read(runtime::UniqueFunction<void(Connection&)> job) {
   {
     std::lock_guard lock(impl_->read_mutex);
@@ -393,6 +413,7 @@ void Database::remove_batch_end(BatchEnd& end) {
 core::Result<void> Database::write_now(std::function<core::Result<void>(Connection&)> job) {
   std::lock_guard lock(impl_->writer_connection);
   auto& writer = *impl_->writer;
+  impl_->space->reclaim(writer);
   FLEXI_TRY(writer.execute("BEGIN IMMEDIATE"));
   auto done = job(writer);
   if (done && writer.in_transaction()) done = writer.execute("COMMIT");

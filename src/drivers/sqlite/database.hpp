@@ -8,6 +8,7 @@
 #include <type_traits>
 
 #include "core/call_context.hpp"
+#include "core/disk_space.hpp"
 #include "drivers/sqlite/connection.hpp"
 #include "runtime/async/completion.hpp"
 #include "runtime/telemetry/log_sink.hpp"
@@ -85,6 +86,9 @@ class Database {
 
   /// Whether a job of write(), which serves requests, was committed in the last 50 ms.
   bool has_recent_requests() const;
+
+  /// At most 100 ms old, and on a small disk as of the last commit.
+  core::DiskSpace space() const;
 
   /// A small job for when the writer has nothing else to do (indexing, retention), in its own transaction. It does a
   /// little (some ms) and returns whether more is left; it is asked again, between batches, until it says no, then

@@ -192,7 +192,10 @@ void add_quotas(const dom::object& system, std::int64_t threshold_percent, std::
     const auto action = text_of(row, "action");
     if (percent >= threshold_percent)
       all.push_back({"quota: " + action, "the quota of " + action + " is " + std::to_string(percent) + " % full"});
-    if (bool full = false; !row["full"].get(full) && full)
+    if (row["disk_full"].is_bool())
+      all.push_back({"disk full: " + action,
+                     "the disk is nearly full: the sources of " + action + " are paused and its callers are refused"});
+    else if (bool full = false; !row["full"].get(full) && full)
       all.push_back({"quota full: " + action,
                      "the quota of " + action + " is full: its sources are paused and its callers are refused"});
   }

@@ -96,7 +96,8 @@ class SqliteJournal : public core::Journal {
     auto row = query(*c, sql, wanted.cursor, static_cast<int>(wanted.state), wanted.before.first, wanted.before.second,
                      wanted.after.first, wanted.after.second);
     std::vector<core::HeldRow> rows;
-    for (std::size_t bytes = 0; rows.size() < wanted.limit && bytes < kMaxHeldBytes;) {
+    const auto max_bytes = space().fit_bytes(kMaxHeldBytes);
+    for (std::size_t bytes = 0; rows.size() < wanted.limit && bytes < max_bytes;) {
       FLEXI_TRY(const bool found, row.step());
       if (!found) break;
       bytes += rows.emplace_back(read_held(row)).entry.size();
@@ -189,6 +190,7 @@ class DatabaseJournal final : public SqliteJournal {
 
  private:
   bool is_contended() const override { return database_.has_recent_requests(); }
+  core::DiskSpace space() const override { return database_.space(); }
   Result<void> transact(const Job& job) override { return database_.write_blocking(job); }
 
   Result<Lease> reader() override {

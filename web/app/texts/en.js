@@ -283,6 +283,7 @@ export const texts = {
     destinations: "Destinations",
     callers: "Callers and hooks",
     full: "Quota full",
+    diskFull: "Disk nearly full",
     states: { ok: "OK", read: "Reading", failing: "Failing", paused: "Paused", waiting: "Waiting", parked: "Parked", ended: "Finished" },
     backlog: (count) => `backlog ${count.toLocaleString()}`,
     oldest: (age) => `oldest ${age}`,
@@ -459,6 +460,7 @@ export const texts = {
     parked: (label, count, why) => `The backlog of ${label} (${count.toLocaleString()}) is parked because ${why}`,
     paused: (label, why) => `${label} is paused: ${why}`,
     embeddedWay: "queue",
+    diskFull: (action) => `The disk is nearly full: the sources of ${action} are paused and its callers are refused.`,
     quotaFull: (action) => `The quota of ${action} is full: its sources are paused and its callers are refused.`,
     destinationDown: (action, address, why, waiting, dead) =>
       `${address} takes no messages of ${action}: ${why}.${waiting ? ` ${waiting.toLocaleString()} waiting for the next attempt.` : ""}${dead ? ` ${texts.flows.dead(dead)}, not retried: see Failed.` : ""}`,
