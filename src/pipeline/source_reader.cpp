@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/diagnostics.hpp"
+#include "pipeline/disk_reserve.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/kept_origin.hpp"
 
@@ -32,6 +33,10 @@ std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) {
   return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0);
 }
 
+std::string reason_of_disk_pause() {
+  return disk_nearly_full("the source is paused until waiting messages are delivered or you free some space").message;
+}
+
 }  // namespace
 
 SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
@@ -57,6 +62,8 @@ void SourceReader::stop() {
   writer_.withdraw(row_.id);
 }
 
+bool SourceReader::waits_for_disk() const { return !stopping_ && (flow_.quota().disk_full || writer_.lacks_space()); }
+
 SourceStatus SourceReader::status() const {
   std::unique_lock lock(mutex_);
   auto status = status_;
@@ -71,6 +78,10 @@ SourceStatus SourceReader::status() const {
   }
   const auto checkpoint = committed_checkpoint_;
   lock.unlock();
+  if (status.state == SourceStatus::State::reading && waits_for_disk()) {
+    status.state = SourceStatus::State::waiting;
+    status.reason = reason_of_disk_pause();
+  }
   if (const auto lag = lag_.load(); lag != kUnknownLag && status.state != SourceStatus::State::failing)
     status.lag = lag;
   if (spec_.describe_position) status.position = spec_.describe_position(checkpoint, reader_name_);
@@ -164,7 +175,8 @@ void SourceReader::begin_batch() {
   open_ = {.batch = batch_};
   batch_limit_ = 0;
   // A source without positions, such as syslog over UDP, may lose what it leaves waiting.
-  max_batch_bytes_ = !partition_.empty() && environment_.journal.is_contended() ? kContendedBatchBytes : kMaxBatchBytes;
+  const bool must_yield = !partition_.empty() && environment_.journal.is_contended();
+  max_batch_bytes_ = environment_.journal.space().fit_bytes(must_yield ? kContendedBatchBytes : kMaxBatchBytes);
 }
 
 std::size_t SourceReader::records_until_limit() const {
@@ -239,7 +251,12 @@ bool SourceReader::wait_for_room(milliseconds timeout) {
   for (bool reported = false; !flow_.wait(std::min(timeout, kPauseWorthReporting), has_room);) {
     if (timeout <= kPauseWorthReporting) return false;
     timeout -= kPauseWorthReporting;
-    if (flow_.quota().full && !std::exchange(reported, true))
+    if (reported) continue;
+    reported = waits_for_disk() || flow_.quota().full;
+    if (waits_for_disk())
+      environment_.log.warning("a source waits for disk space",
+                               {{"source", spec_.identity.display}, {"because", reason_of_disk_pause()}});
+    else if (reported)
       environment_.log.warning("a source waits for the queue",
                                {{"source", spec_.identity.display},
                                 {"because", "waiting messages and dead letters of " + flow_row_.action +

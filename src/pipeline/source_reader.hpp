@@ -68,6 +68,7 @@ class SourceReader final : private core::Intake {
   std::size_t room() const;
   /// @return false: the time has passed
   bool wait_for_room(std::chrono::milliseconds timeout = std::chrono::milliseconds::max());
+  bool waits_for_disk() const;
   void yield_to_destinations();
   /// Begins the next batch too.
   DeferredBatches::Item close_batch(std::string_view checkpoint);

@@ -196,10 +196,11 @@ class Preview final : private core::Steps::Sink {
   const services::broker::CustomActionOptions& action_;
   const PreviewRequest& request_;
   const std::vector<std::string> texts_;
-  const MirrorSteps mirror_;
+
   pipeline::DestinationSpec steps_{};
   std::vector<pipeline::DestinationSpec> destinations_;
   const core::Diagnostics diagnostics_{request_.diagnostics, request_.action};
+  const MirrorSteps mirror_;
   JsonWriter json_;
   // Of the current input.
   core::Batch outputs_;
