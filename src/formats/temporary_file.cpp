@@ -22,7 +22,7 @@ std::string temporary_folder() {
 core::Error temporary_file_failure() {
   const std::string reason = std::strerror(errno);
   return core::unavailable("a temporary file in " + temporary_folder() + " can't be used: " + reason +
-                           " (TMPDIR names another folder)");
+                           " (set TMPDIR to a writable folder with free space)");
 }
 
 }  // namespace
@@ -35,6 +35,11 @@ core::Result<TemporaryFile> TemporaryFile::create() {
   if (fd < 0) return temporary_file_failure();
   ::unlink(path.c_str());
   return TemporaryFile(fd);
+}
+
+core::Result<void> TemporaryFile::check_folder() {
+  FLEXI_TRY(const auto file, create());
+  return file.append("\n");  // a full disk still creates empty files
 }
 
 TemporaryFile::~TemporaryFile() {

@@ -15,6 +15,8 @@ namespace flexi::formats {
 class TemporaryFile {
  public:
   static core::Result<TemporaryFile> create();
+  /// Whether one can be created and written.
+  static core::Result<void> check_folder();
   TemporaryFile(TemporaryFile&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
   TemporaryFile& operator=(TemporaryFile&& other) noexcept {
     std::swap(fd_, other.fd_);

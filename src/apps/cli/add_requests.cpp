@@ -130,16 +130,30 @@ void add_bench(Commands& commands) {
       "Exit code 1 if a request failed, was never sent, or is not stored. docs/guides/lab.md explains the figures.");
 }
 
+/// The deployment files use the variables, because an image of an earlier version ignores them. It would refuse an
+/// unknown flag, or an unknown variable that starts with FLEXI_.
+void add_healthcheck(Commands& commands) {
+  auto& options = commands.keep<HealthcheckOptions>();
+  auto& command = commands.add(
+      commands.app, "healthcheck", "Check that a process is alive (for containers)",
+      [&] { return healthcheck(commands.reached(), options); }, kAsk);
+  command.add_flag("--ready", options.ready, "Also require that it is ready, and name what it cannot reach")
+      ->envname("HEALTHCHECK_READY");
+  command
+      .add_option("--ready-once", options.ready_once, "Like --ready until the first success, which creates this file")
+      ->envname("HEALTHCHECK_READY_ONCE");
+  commands.add_target(command, false);
+}
+
 }  // namespace
 
 void add_requests(Commands& commands) {
   add_send(commands);
   add_tail(commands);
   add_receipt(commands);
-  const auto add = [&](const char* name, const char* what, int (*ask)(const Target&), bool with_json = true) {
+  const auto add = [&](const char* name, const char* what, int (*ask)(const Target&)) {
     commands.add_target(commands.add(
-                            commands.app, name, what, [&commands, ask] { return ask(commands.reached()); }, kAsk),
-                        with_json);
+        commands.app, name, what, [&commands, ask] { return ask(commands.reached()); }, kAsk));
   };
   add("ledger", "Account for all accepted messages; exit code 1 if some are missing", ledger);
   add_bench(commands);
@@ -154,7 +168,7 @@ void add_requests(Commands& commands) {
                                    [&commands] { return alerts(commands.reached(), true); }));
   add("reload", "Apply changed actions without a restart", reload);
   add("status", "Show a running broker's health, rates, queue and addresses", status);
-  add("healthcheck", "Check that a process is alive (for containers)", healthcheck, false);
+  add_healthcheck(commands);
 }
 
 }  // namespace flexi::apps::cli

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <boost/json/parse.hpp>
+#include <filesystem>
+#include <fstream>
 #include <iostream>
 
 #include "apps/cli/warnings.hpp"
@@ -171,20 +174,42 @@ void print_status(const json::object& system) {
   print_trouble(system);  // last, because the start scrolls off the screen
 }
 
+/// The parts that an answer of /readyz reports as not ready, each as "; part: reason".
+std::string unready_parts(const std::string& body) {
+  boost::system::error_code ignored;
+  const auto readiness = json::parse(body, ignored);
+  const auto* parts = readiness.find_pointer("/parts", ignored);
+  if (!parts || !parts->is_object()) return {};
+  std::string all;
+  for (const auto& part : parts->as_object()) {
+    const auto reason = text(parts->as_object(), part.key_c_str());
+    if (reason != "ok") all.append("; ").append(part.key_c_str()).append(": ").append(reason);
+  }
+  return printable(all);
+}
+
 }  // namespace
 
 int status(const Target& target) { return show_data(target, "/system", print_status); }
 
-int healthcheck(const Target& target) {
+int healthcheck(const Target& target, const HealthcheckOptions& options) {
+  std::error_code ignored;
+  const bool is_starting = !options.ready_once.empty() && !std::filesystem::exists(options.ready_once, ignored);
   HttpCall request;
-  request.url = target.url + "/healthz";
+  request.url = target.url + (options.ready || is_starting ? "/readyz" : "/healthz");
   request.tls = target.tls;
   request.timeout = std::chrono::milliseconds(3000);
   auto answer = call(request);
   if (!answer) return report(answer.error());
-  if (answer.value().status == 200) return exit_ok;
-  std::cerr << "flexiconnect: " << request.url << " answered " << answer.value().status << "\n";
-  return exit_refused;
+  if (answer.value().status != 200) {
+    std::cerr << "flexiconnect: " << request.url << " answered " << answer.value().status
+              << unready_parts(answer.value().body) << "\n";
+    return exit_refused;
+  }
+  if (!is_starting) return exit_ok;
+  const std::ofstream marker(options.ready_once);
+  if (marker) return exit_ok;
+  return report(core::invalid_argument(options.ready_once + " can't be created: name a file in a writable folder"));
 }
 
 }  // namespace flexi::apps::cli

@@ -78,6 +78,11 @@ int ledger(const Target& target);
 int alerts(const Target& target, bool attempt);
 /// Lets the server read its settings again.
 int reload(const Target& target);
-int healthcheck(const Target& target);
+
+struct HealthcheckOptions {
+  bool ready = false;
+  std::string ready_once{};  ///< a file that exists once the process has been ready
+};
+int healthcheck(const Target& target, const HealthcheckOptions& options);
 
 }  // namespace flexi::apps::cli

@@ -18,7 +18,9 @@
 #include "connectors/s3/s3.hpp"
 #include "core/diagnostics.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
+#include "formats/container_formats.hpp"
 #include "formats/objects/object_reader.hpp"
+#include "formats/temporary_file.hpp"
 
 namespace flexi::connectors::s3 {
 
@@ -270,6 +272,9 @@ class BucketSource final : public core::Source {
   bool redelivers() const override { return false; }
 
   Result<std::string> probe() override {
+    if (formats::container_format(options_.reading.format, path_)) {
+      FLEXI_TRY(formats::TemporaryFile::check_folder());
+    }
     const auto client = bucket_.make_client();
     FLEXI_TRY(Lister(bucket_, *client, path_, {}).list([](auto) { return false; }));
     return std::string();

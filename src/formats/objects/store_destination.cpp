@@ -18,6 +18,7 @@
 #include "formats/objects/object_store.hpp"
 #include "formats/objects/record_spool.hpp"
 #include "formats/objects/type_drift.hpp"
+#include "formats/temporary_file.hpp"
 
 namespace flexi::formats {
 
@@ -64,7 +65,10 @@ class StoreDestination final : public core::ObjectDestination {
   bool is_full() const override { return manifest_.objects.size() >= kMaxRangeObjects; }
   std::string manifest() const override { return manifest_.encode(); }
   std::uint64_t escaped_cells() const override { return escaped_cells_; }
-  Result<std::string> probe() override { return store_->probe(); }
+  Result<std::string> probe() override {
+    FLEXI_TRY(TemporaryFile::check_folder());
+    return store_->probe();
+  }
 
   Result<std::vector<State>> begin(std::string_view manifest) override {
     discard();

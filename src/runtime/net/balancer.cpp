@@ -24,6 +24,10 @@ std::vector<std::string> split(std::string_view hosts) {
 
 /// A shorter wait is the caller's impatience, not the address's fault.
 constexpr std::chrono::milliseconds kPatience{250};
+/// How long a name server that does not answer may delay calls to stale addresses.
+constexpr std::chrono::milliseconds kStaleWait{250};
+/// A busy client starts a look-up within two resolve intervals.
+constexpr int kStaleIntervals = 3;
 
 }  // namespace
 
@@ -39,7 +43,8 @@ void BalancerOptions::describe(OptionVisitor& v) {
 Balancer::Balancer(runtime::TaskScope& scope, BalancerOptions options, Authority peer, std::shared_ptr<PeerHealth> health, LookUp look_up)
     : scope_(scope), options_(options), hosts_(split(peer.host)), port_(peer.port),
       health_(health ? std::move(health) : std::make_shared<PeerHealth>(to_authority(peer), options.outliers())),
-      look_up_(look_up ? std::move(look_up) : [this](std::string name) { return ask_system(std::move(name)); }) {
+      look_up_(look_up ? std::move(look_up) : [this](std::string name) { return ask_system(std::move(name)); }),
+      stale_wait_(scope.executor()) {
   std::vector<Endpoint> found;
   for (auto& host : hosts_) {
     error_code ec;
@@ -53,16 +58,25 @@ Balancer::Balancer(runtime::TaskScope& scope, BalancerOptions options, Authority
 
 core::awaitable<core::Result<void>> Balancer::ready() {
   if (!resolved_within(options_.resolve_interval)) begin_resolving();
+  if (stale() && Clock::now() < stale_wait_.expiry()) {
+    error_code woken;
+    co_await stale_wait_.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+    const auto caller = co_await asio::this_coro::cancellation_state;
+    if (caller.cancelled() != asio::cancellation_type::none) co_return runtime::cancelled_error(core::Sent::no);
+  }
   if (!addresses_.empty()) co_return core::ok();
   auto start = [this](std::shared_ptr<runtime::Completion<void>> completion) { waiting_.push_back(std::move(completion)); };
   co_return co_await runtime::wait_for_completion<void>(std::move(start), runtime::cancelled_error(core::Sent::no));
 }
+
+bool Balancer::stale() const { return resolved_at_ && !resolved_within(kStaleIntervals * options_.resolve_interval); }
 
 bool Balancer::resolved_within(std::chrono::milliseconds time) const { return resolved_at_ && Clock::now() - *resolved_at_ <= time; }
 
 void Balancer::begin_resolving() {
   if (literal_ || resolving_) return;
   resolving_ = true;
+  stale_wait_.expires_after(kStaleWait);
   scope_.spawn(resolve());
 }
 
@@ -87,6 +101,8 @@ core::awaitable<void> Balancer::resolve() {
     if (addresses_.empty()) completion->complete(core::unavailable("the service can't be found", "no address for " + health_->peer()));
     else completion->complete(core::ok());
   }
+  // Outside a swarm, the next look-up may be slow to fail.
+  if (std::ranges::is_permutation(found, endpoints())) stale_wait_.expires_at({});
   // In a swarm the name itself is one virtual address; its tasks have one each.
   std::vector<Endpoint> tasks;
   for (auto& host : hosts_)
@@ -95,6 +111,7 @@ core::awaitable<void> Balancer::resolve() {
   replace(tasks.empty() ? found : tasks);
   if (!addresses_.empty()) resolved_at_ = Clock::now();
   resolving_ = false;
+  stale_wait_.expires_at({});
   for (auto& completion : std::exchange(refreshing_, {})) completion->complete(core::ok());
 }
 

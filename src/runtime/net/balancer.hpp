@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -47,9 +48,12 @@ class Balancer {
   /// @param look_up asks for names; none: the system does
   Balancer(runtime::TaskScope& scope, BalancerOptions options, Authority peer, std::shared_ptr<PeerHealth> health = nullptr, LookUp look_up = {});
 
-  /// Returns when addresses are known.
+  /// Returns when addresses are known. If they are stale, it first waits a short time for the name server.
   /// @return unavailable where the name has none
   core::awaitable<core::Result<void>> ready();
+  /// Only calls start look-ups, so an idle client may still know a host that was lost long ago. A call over a kept
+  /// connection to that host would wait until its deadline.
+  bool stale() const;
   /// The next address that is not set aside; where all are, the one that is due first. Only after ready().
   Endpoint next();
   /// Connecting to it failed.
@@ -84,6 +88,7 @@ class Balancer {
   const std::uint16_t port_;
   const std::shared_ptr<PeerHealth> health_;
   const LookUp look_up_;
+  boost::asio::steady_timer stale_wait_;  ///< expires when the running look-up is no longer worth waiting for
   std::vector<Address> addresses_;
   std::size_t turn_ = 0;
   bool literal_ = false, resolving_ = false;

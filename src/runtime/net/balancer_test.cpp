@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include <boost/asio/post.hpp>
+#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -221,6 +223,47 @@ TEST_F(BalancerTest, TasksAreNotGivenUpForTheirVirtualAddressWhileTheNameIsAsked
   names.addresses["tasks.logger"] = {};
   shards_.run(ask(balancer));
   EXPECT_EQ(turns(balancer, 2), (std::map<std::string, int>{{"10.0.0.1", 2}}));
+  shards_.run(scope_.join());
+}
+
+/// The name server answers later, as a real one does; while `frozen` has not expired, not at all.
+core::awaitable<std::vector<boost::asio::ip::address>> answer_later(Names* names, boost::asio::steady_timer* frozen,
+                                                                    std::string name) {
+  boost::system::error_code thawed;
+  co_await frozen->async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, thawed));
+  co_return co_await names->look_up(std::move(name));
+}
+
+core::awaitable<std::vector<Balancer::Endpoint>> endpoints_for_a_call(Balancer& balancer) {
+  EXPECT_TRUE(co_await balancer.ready());
+  co_return balancer.endpoints();
+}
+
+core::awaitable<void> freeze_for(boost::asio::steady_timer& frozen, std::chrono::hours time) {
+  frozen.expires_after(time);
+  co_return;
+}
+
+TEST_F(BalancerTest, TheFirstCallAfterAnIdleTimeDoesNotGoToALostHost) {
+  Names names{.addresses = {{"mail", {"10.0.0.1"}}, {"tasks.mail", {"10.0.0.2", "10.0.0.3"}}}};
+  boost::asio::steady_timer frozen(scope_.executor());
+  Balancer balancer(scope_, {.resolve_interval = 0ms}, {"mail", 80}, nullptr,
+                    std::bind_front(answer_later, &names, &frozen));
+  shards_.run(balancer.refreshed());
+  names.addresses["tasks.mail"] = {"10.0.0.2", "10.0.0.4"};
+  EXPECT_EQ(shards_.run(endpoints_for_a_call(balancer)), (std::vector{endpoint("10.0.0.2"), endpoint("10.0.0.4")}));
+  shards_.run(scope_.join());
+}
+
+TEST_F(BalancerTest, StaleAddressesAreUsedWhileTheNameServerIsSilent) {
+  Names names{.addresses = {{"mail", {"10.0.0.1"}}}};
+  boost::asio::steady_timer frozen(scope_.executor());
+  Balancer balancer(scope_, {.resolve_interval = 0ms}, {"mail", 80}, nullptr,
+                    std::bind_front(answer_later, &names, &frozen));
+  shards_.run(balancer.refreshed());
+  shards_.run(freeze_for(frozen, 1h));
+  EXPECT_EQ(shards_.run(endpoints_for_a_call(balancer)), std::vector{endpoint("10.0.0.1")});
+  shards_.run(freeze_for(frozen, 0h));
   shards_.run(scope_.join());
 }
 

@@ -178,7 +178,7 @@ core::Result<void> ChannelShard::may_begin(const core::CallContext& context) {
 }
 
 ClientConnection* ChannelShard::at_hand(std::optional<Endpoint>& turn) {
-  if (balancer_.size() == 0) return nullptr;
+  if (balancer_.size() == 0 || balancer_.stale()) return nullptr;
   turn = balancer_.next();
   return peer_at(*turn).at_hand();
 }
