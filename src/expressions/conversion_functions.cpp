@@ -7,6 +7,12 @@ namespace flexi::expressions {
 
 namespace {
 
+core::Result<Value> declared_text(const Call& call) {
+  if (call.arguments[0].is_null()) return Value{.is_declared_text = true};
+  FLEXI_TRY(const auto text, text_of(call.arguments[0], call.document.arena()));
+  return Value{.kind = Value::Kind::string, .is_declared_text = true, .text = text};
+}
+
 core::Result<void> check_separator(std::string_view separator) {
   if (separator == "." || separator == ",") return core::ok();
   return core::invalid_argument("the decimal separator must be '.' or ','");
@@ -80,8 +86,9 @@ constexpr Function kConversions[] = {
      .example = "bool('Yes')",
      .result = "true"},
     {.signature = "string(value)",
-     .run = [](const Call& call) -> core::Result<Value> { return Value::string(call.text(0)); },
-     .summary = "Text: a number as it was written, an object or array as JSON",
+     .run = declared_text,
+     .arguments = Function::Arguments::nullable,
+     .summary = "Text: a number as it was written, an object or array as JSON. A column that is created for it is text",
      .example = "string(17)",
      .result = R"("17")"},
 };

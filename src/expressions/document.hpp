@@ -23,6 +23,7 @@ class Document {
   /// The current key, type and headers. Its value is out of date once is_changed().
   const core::Record& record() const { return record_; }
   bool is_changed() const { return is_changed_; }
+  bool is_parsed() const { return root_.has_value(); }
   bool is_tombstone() const { return !record_.value; }
   /// Entry::is_csv_row
   bool has_cells() const { return has_cells_; }

@@ -30,7 +30,8 @@ using core::Result;
 constexpr int kInstructionsPerCheck = 1000, kMaxChecks = 5000;  // some tenths of a second
 constexpr std::size_t kMaxEvaluationBytes = 4 * kMaxValueBytes;
 // Subtypes. SQLite defines the first. From kFirstNumber on, they index the spellings of recent numbers.
-constexpr unsigned kJson = 'J', kBoolean = 'B', kPlainCell = 'C', kSourceCell = 'S', kFirstNumber = 128;
+constexpr unsigned kJson = 'J', kBoolean = 'B', kPlainCell = 'C', kSourceCell = 'S', kDeclaredText = 'T',
+                   kFirstNumber = 128;
 
 /// Source: https://sqlite.org/c3ref/c_alter_table.html
 int authorize(void*, int action, const char* table, const char* function, const char*, const char*) {
@@ -196,7 +197,7 @@ class SqliteStatement final : public Statement {
   Result<Value> from_sql(sqlite3_value* value) {
     const auto subtype = sqlite3_value_subtype(value);
     const int type = sqlite3_value_type(value);
-    if (type == SQLITE_NULL) return Value();
+    if (type == SQLITE_NULL) return Value{.is_declared_text = subtype == kDeclaredText};
     if (type == SQLITE_INTEGER || type == SQLITE_FLOAT) {
       const double number = sqlite3_value_double(value);
       if (subtype >= kFirstNumber && numbers_[subtype - kFirstNumber].value == number)
@@ -206,6 +207,7 @@ class SqliteStatement final : public Statement {
     }
     if (subtype == kJson) return parse_json(bytes_of(value), arena());
     auto text = Value::string(bytes_of(value));
+    text.is_declared_text = subtype == kDeclaredText;
     text.cell = subtype == kPlainCell    ? Value::Cell::plain
                 : subtype == kSourceCell ? Value::Cell::from_source
                                          : Value::Cell::no;
@@ -231,6 +233,7 @@ class SqliteStatement final : public Statement {
       sqlite3_result_double(context, numbers_[slot].value);
       sqlite3_result_subtype(context, kFirstNumber + slot);
     }
+    if (value.is_declared_text) sqlite3_result_subtype(context, kDeclaredText);
     return core::ok();
   }
 
@@ -324,7 +327,7 @@ class SqliteStatement final : public Statement {
     FLEXI_TRY(const auto result, function->run({std::span(values).first(arguments.size()), *document_, date_input_}));
     // A check usually returns its operand, which then need not be converted again.
     const bool is_operand = !result.text.empty() && result.kind == values[0].kind && result.cell == values[0].cell &&
-                            result.text == values[0].text;
+                            result.is_declared_text == values[0].is_declared_text && result.text == values[0].text;
     if (!is_operand || sqlite3_value_subtype(arguments[0]) == kJson || sqlite3_value_type(arguments[0]) == SQLITE_BLOB)
       return to_sql(context, result);
     sqlite3_result_value(context, arguments[0]);

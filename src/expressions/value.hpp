@@ -24,6 +24,7 @@ struct Value {
   Kind kind = Kind::null;
   Cell cell = Cell::no;
   Presence presence = Presence::known;
+  bool is_declared_text = false;  ///< by string(), so no destination infers another type; also of null
   std::uint32_t size = 0;
   const Member* first = nullptr;
   std::string_view text{};     ///< of a scalar; a computed string may be any bytes

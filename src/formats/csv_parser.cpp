@@ -11,6 +11,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
+#include "tables/schema.hpp"
 
 namespace flexi::formats {
 
@@ -58,9 +59,10 @@ Result<void> append_typed(std::string& out, std::string_view cell, CellType type
 
 class CsvParser final : public RecordParser {
  public:
-  CsvParser(const TextForm& form, CsvLayout layout, std::vector<CellType> types, runtime::CellOptions options)
+  CsvParser(const TextForm& form, CsvLayout layout, std::vector<CellType> types, runtime::CellOptions options,
+            std::string schema)
       : form_(form), layout_(std::move(layout)), types_(std::move(types)), options_(std::move(options)),
-        rows_(form, layout_.syntax, std::max<std::size_t>(2 * layout_.names.size(), 1000)) {
+        schema_(std::move(schema)), rows_(form, layout_.syntax, std::max<std::size_t>(2 * layout_.names.size(), 1000)) {
     for (const auto& name : layout_.names) {
       auto& key = keys_.emplace_back(keys_.empty() ? "{" : ",");
       runtime::append_json_string(key, name);
@@ -87,6 +89,7 @@ class CsvParser final : public RecordParser {
   }
 
   void reset() override { rows_.reset(); }
+  std::string_view schema() const override { return schema_; }
 
  private:
   /// In a table of one column, `""` is a row with an empty cell.
@@ -195,6 +198,7 @@ class CsvParser final : public RecordParser {
   const CsvLayout layout_;
   const std::vector<CellType> types_;
   const runtime::CellOptions options_;
+  const std::string schema_;
   std::vector<std::string> keys_;  ///< what precedes each value
   CsvRows rows_;
   std::string json_, scratch_, defect_;
@@ -222,6 +226,7 @@ Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvL
                                                       const ReadOptions& options) {
   const auto& names = layout.names;
   std::vector<CellType> types(names.size());
+  tables::Schema declared;
   FLEXI_TRY(const auto typed, parse_cell_types(options.types));
   for (const auto& [column, type] : typed) {
     auto found = std::ranges::find(names, column);
@@ -230,11 +235,13 @@ Result<std::unique_ptr<RecordParser>> make_csv_parser(const TextForm& form, CsvL
       return core::invalid_argument("the option types names the column \"" + column +
                                     "\", which the file does not have");
     types[static_cast<std::size_t>(found - names.begin())] = type;
+    if (type == CellType::text) declared.columns.push_back(tables::text_column(*found, declared.engine));
   }
   auto cells = options.cells;
   if (cells.decimal.empty() && layout.may_have_decimal_commas()) cells.decimal = "strict";
   return std::unique_ptr<RecordParser>(std::make_unique<CsvParser>(form, std::move(layout), std::move(types),
-                                                                   std::move(cells)));
+                                                                   std::move(cells),
+                                                                   declared.columns.empty() ? "" : declared.str()));
 }
 
 }  // namespace flexi::formats

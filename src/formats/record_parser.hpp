@@ -58,6 +58,8 @@ class RecordParser {
   virtual std::optional<Parsed> skip(std::string_view /*text*/) { return std::nullopt; }
   /// After the last piece. @return what the text still lacks; empty: nothing
   virtual std::string_view missing_end() const { return {}; }
+  /// Origin::schema of its records. Empty: no type is declared that their JSON does not show.
+  virtual std::string_view schema() const { return {}; }
 };
 
 /// Each non-empty line is a record.

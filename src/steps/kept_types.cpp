@@ -29,17 +29,26 @@ const expressions::Member* original_of(const expressions::Member& field, const e
 
 core::Result<std::string_view> KeptTypes::schema_of(expressions::Document& output, const expressions::Value& input) {
   const auto schema = output.entry().schema;
-  if (schema.empty() || !output.is_changed()) return schema;
+  if (!output.is_changed()) return schema;
+  if (schema.empty() && !output.is_parsed()) return schema;
   const auto root = output.root();
   if (!root || root.value().kind != expressions::Value::Kind::object) return std::string_view();
   names_.clear();
+  texts_.clear();
   signature_ = schema;
   for (const auto& field : root.value().members()) {
-    const auto* original = original_of(field, input);
+    if (field.value.is_declared_text) {
+      texts_.push_back(field.name);
+      continue;
+    }
+    const auto* original = schema.empty() ? nullptr : original_of(field, input);
     if (!original) continue;
     names_.emplace_back(original->name, field.name);
     for (const auto name : {original->name, field.name}) core::append_sized(signature_, name);
   }
+  if (names_.empty() && texts_.empty()) return std::string_view();
+  for (const auto name : texts_) core::append_sized(signature_, name);
+  core::append_varint(signature_, texts_.size());
   if (signature_ != last_signature_) {
     auto projected = project(schema);
     if (!projected) return core::invalid_argument(projected.error().message);
@@ -50,7 +59,7 @@ core::Result<std::string_view> KeptTypes::schema_of(expressions::Document& outpu
 }
 
 core::Result<std::string> KeptTypes::project(std::string_view schema) {
-  FLEXI_TRY(const auto* source, schemas_.get(schema));
+  FLEXI_TRY(const auto* source, schemas_.get(schema.empty() ? "{}" : schema));
   // It has no key, because steps may repeat a row.
   tables::Schema kept{
       .engine = source->engine, .origin = source->origin, .schema = source->schema, .table = source->table};
@@ -59,6 +68,7 @@ core::Result<std::string> KeptTypes::project(std::string_view schema) {
     for (const auto& object : source->objects)
       if (object.kind == tables::kJsonNullKind && object.name == before) kept.objects.emplace_back(object).name = after;
   }
+  for (const auto name : texts_) kept.columns.push_back(tables::text_column(name, kept.engine));
   return kept.columns.empty() ? std::string() : kept.str();
 }
 

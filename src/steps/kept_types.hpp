@@ -24,6 +24,7 @@ class KeptTypes {
   tables::ParsedSchemas schemas_;
   /// Of the kept fields, in the input and in the output.
   std::vector<std::pair<std::string_view, std::string_view>> names_;
+  std::vector<std::string_view> texts_;  ///< the fields that string() has computed
   std::string signature_, last_signature_, last_schema_;
 };
 

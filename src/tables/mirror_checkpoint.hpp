@@ -31,10 +31,7 @@ struct MirrorCheckpoint {
            "create=yes, empty the mirror's tables before the restart or reset. To let it drain, run: " +
            acceptance;
   }
-  /// That SQL in MySQL and SQLite.
-  std::string replace_statement() const {
-    return "REPLACE INTO flexiconnect_cursors VALUES ('" + writer + "', " + std::to_string(offset) + ", 0)";
-  }
+
   std::string str(const std::string& samples) const {
     return writer.empty() ? "" : std::to_string(offset) + " " + writer + (samples.empty() ? "" : "\n" + samples);
   }

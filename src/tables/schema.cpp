@@ -85,6 +85,11 @@ core::Result<Schema> Schema::parse(std::string_view text) try {
   return core::internal("a stored table definition is damaged", exception.what());
 }
 
+Column text_column(std::string_view name, std::string_view engine) {
+  // MySQL's TEXT holds only 64 KiB.
+  return {.name = std::string(name), .type = Type::text, .native_type = engine == "mysql" ? "longtext" : "text"};
+}
+
 std::string display_name(std::string_view schema, std::string_view table) {
   return (schema.empty() || schema == "public" ? std::string() : std::string(schema) + ".").append(table);
 }

@@ -50,6 +50,9 @@ struct Schema {
   friend bool operator==(const Schema&, const Schema&) = default;
 };
 
+/// For a field that the user has declared as text, in a schema of this engine.
+Column text_column(std::string_view name, std::string_view engine);
+
 /// As users write it: "orders", or "sales.orders" for a schema other than `public`.
 std::string display_name(std::string_view schema, std::string_view table);
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "core/destination.hpp"
 #include "core/timestamp.hpp"
@@ -23,5 +25,7 @@ struct WriterCursor {
     accepted_until = std::max(accepted_until, core::to_unix_micros(outgoing.accepted_at));
   }
 };
+
+using WriterCursors = std::map<std::string, WriterCursor>;
 
 }  // namespace flexi::tables

@@ -116,7 +116,7 @@ def test_a_database_is_never_taken_for_text(tmp_path):
 
 def test_created_columns_keep_each_value_and_give_it_back(tmp_path, b):
     row = '{"id":1,"zip":"007","price":19.90,"big":18446744073709551617,"ok":true,"day":"2026-04-03","tags":["a",1.0],"a\\"b":null}'
-    load(tmp_path, "b.db?table=t&create=yes&upsert=id", row.replace("007", "008"), '{"id":1,"zip":"007"}')
+    load(tmp_path, "b.db?table=t&create=yes&upsert=id&numbers=text", row.replace("007", "008"), '{"id":1,"zip":"007"}')
     assert b.rows() == [(1, "007", "19.90", "18446744073709551617", 1, "2026-04-03", '["a",1.0]', None)]
     assert run_copy(tmp_path, "b.db?table=t", "-").stdout.decode() == row + "\n"
 
@@ -128,8 +128,35 @@ def test_columns_are_added_and_widened(tmp_path, b):
     b.run("CREATE INDEX by_n ON t (n); CREATE VIEW v AS SELECT n FROM t")
     load(tmp_path, address, '{"id":7,"extra":1}')
     load(tmp_path, address, "007,19.90,maybe,3", name="in.csv")
-    assert b.rows() == [("7", "5", "true", None, 1), ("007", "19.90", "maybe", 3, None)]
+    assert b.rows() == [("7", 5, "true", None, 1), ("007", 19.9, "maybe", 3, None)]
     assert b.sql("SELECT count(*) FROM v, t INDEXED BY by_n") == [(4,)]
+
+
+def test_a_long_number_that_comes_later_makes_its_column_text(tmp_path, b):
+    rng = random.Random(SEED)
+    numbers = [f"{rng.randrange(-10**14, 10**14)}e{rng.randint(-30, 0)}" for _ in range(200)] + ["0.30000000000000004", "1e300"]
+    load(tmp_path, "b.db?table=t&create=yes", *(f'{{"n":{n},"price":19.90}}' for n in numbers))
+    assert b.sql("SELECT count(*) FROM t WHERE typeof(n) = 'text' OR price <> 19.9") == [(0,)]
+    numbers.append("0.12345678901234567890")
+    load(tmp_path, "b.db?table=t&create=yes", f'{{"n":{numbers[-1]},"price":12345678901234567.89}}')
+    assert [Decimal(n) for n, _ in b.rows()] == [Decimal(n) for n in numbers]
+    assert {price for _, price in b.rows()} == {"19.90", "12345678901234567.89"}
+
+
+def test_a_mirror_has_numeric_columns_until_a_number_is_too_long(tmp_path, shop, b):
+    shop.sql("CREATE TABLE t (k numeric(30, 2) PRIMARY KEY, n numeric); INSERT INTO t VALUES (9.5, 1.5), (100, 'NaN')")
+    sync(tmp_path, shop.url("?changes=*"), MIRROR)
+    assert b.rows() == [(9.5, 1.5), (100, "NaN")]
+    shop.sql("INSERT INTO t VALUES (1e20 + 0.01, 1 / 3.0); DELETE FROM t WHERE k = 100")
+    sync(tmp_path, shop.url("?changes=*"), MIRROR)
+    assert b.rows() == [("9.50", "1.5"), ("100000000000000000000.01", "0.33333333333333333333")]
+    verify(tmp_path, shop.url(), "sqlite:b.db")
+
+
+def test_an_existing_column_of_number_texts_stays(tmp_path, b):
+    load(tmp_path, "b.db?table=t&create=yes&numbers=text", '{"n":1.50}')
+    load(tmp_path, "b.db?table=t&create=yes", '{"n":2.50,"m":2.50}')
+    assert b.rows() == [("1.50", None), ("2.50", 2.5)]
 
 
 def test_affinity_changes_no_value(tmp_path, b):
@@ -398,7 +425,7 @@ def test_a_mirror_of_postgres_follows_its_migrations(tmp_path, shop, b):
     rows = migrate(
         "ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (x), ALTER id TYPE numeric(4,2); INSERT INTO t (id, x) VALUES (1, 'z')"
     )
-    assert [(row["id"], row["x"]) for row in rows] == [("1.00", "y"), ("1.00", "z")]
+    assert [(row["id"], row["x"]) for row in rows] == [(1, "y"), (1, "z")]
     verify(tmp_path, shop.url(), "sqlite:b.db")
     b.run("UPDATE t SET y = 5")
     verify(tmp_path, shop.url(), "sqlite:b.db", "--wait=0", status=1)
@@ -425,7 +452,7 @@ def test_rows_of_postgres_keep_their_types(tmp_path, shop, b):
     sync(tmp_path, shop.url("/t"), "b.db?table=t&create=yes&upsert=id")
     shop.sql("ALTER TABLE t ALTER n TYPE numeric, ALTER f TYPE text; INSERT INTO t (n, f) VALUES (19.90, '007')")
     sync(tmp_path, shop.url("/t"), "b.db?table=t&create=yes&upsert=id")
-    assert b.rows() == [(1, "5", 0.1 + 0.2, b"\0\xff", "null"), (2, "19.90", "007", None, None)]
+    assert b.rows() == [(1, 5, 0.1 + 0.2, b"\0\xff", "null"), (2, 19.9, "007", None, None)]
 
 
 def test_a_mirror_of_a_collection_has_whole_documents(tmp_path, mongo, b):

@@ -47,9 +47,9 @@ Result<bool> adopt_copied_backup(const std::string& database) {
   if (!has_rollback_journal(database)) return false;
   FLEXI_TRY(const auto connection, Connection::open(database, Connection::Mode::read_write));
   FLEXI_TRY(const bool has_journal, connection->use("SELECT 1 FROM sqlite_master WHERE name = 'journal_state'").step());
-  FLEXI_TRY(has_journal ? connection->execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))")
-                        : core::ok());
-  return has_journal;
+  if (!has_journal) return false;
+  FLEXI_TRY(connection->execute(stores::journal::kBeginNewEpoch));
+  return true;
 }
 
 Result<std::optional<core::Journal::Snapshot>> journal_of_backup(const std::string& file) {

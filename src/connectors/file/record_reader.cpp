@@ -169,6 +169,7 @@ bool RecordReader::add(std::string_view value, std::string_view defect, std::int
   origin.file = context_.origin_file;
   headers_.clear();
   origin.cell_format = choice_.cell_format;
+  if (choice_.parser) origin.schema = choice_.parser->schema();
   const auto content = defect.empty() ? unwrap(value) : std::nullopt;
   return context_.intake.add(content ? drivers::wire::view_of(*content, headers_) : core::Record{.value = value},
                              origin);

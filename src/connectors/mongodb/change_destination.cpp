@@ -77,6 +77,8 @@ class ChangeDestination final : public core::Destination {
  private:
   Result<void> store(const core::Delivery& delivery) {
     FLEXI_TRY(cursor_.check(*connection_, delivery.writer));
+    FLEXI_TRY(const auto records, cursor_.admit(*connection_, delivery.records));
+    if (records.empty()) return core::ok();
     if (!mirrors_) {
       upserter_.emplace(*connection_);
       mirrors_.emplace(Mirrors::Context{
@@ -90,12 +92,12 @@ class ChangeDestination final : public core::Destination {
           .writer = std::string(delivery.writer)});
       FLEXI_TRY(mirrors_->load(cursor_.writer()));
     }
-    if (auto& first = delivery.records.front(); first.is_control) {
+    if (auto& first = records.front(); first.is_control) {
       FLEXI_TRY(const auto event, tables::ControlEvent::of(first));
       FLEXI_TRY(mirrors_->apply(event));
       return finish_alone(first);
     }
-    FLEXI_TRY(auto operations, convert(delivery.records));
+    FLEXI_TRY(auto operations, convert(records));
     if (operations.empty()) return core::ok();
     if (const auto& first = operations.front(); first.kind == Operation::Kind::truncate) {
       FLEXI_TRY(mirrors_->clear(*first.table));
@@ -106,7 +108,7 @@ class ChangeDestination final : public core::Destination {
   }
 
   Result<void> finish_alone(core::Outgoing& outgoing) {
-    FLEXI_TRY(cursor_.advance(*connection_, outgoing.offset));
+    FLEXI_TRY(cursor_.advance(*connection_, outgoing));
     outgoing.stored = true;
     return core::ok();
   }
@@ -243,7 +245,7 @@ class ChangeDestination final : public core::Destination {
 
   /// Without a cursor, a write that changes nothing waits for the earlier ones.
   Result<void> confirm(const Operation& last) {
-    FLEXI_TRY(cursor_.advance(*connection_, last.outgoing->offset));
+    FLEXI_TRY(cursor_.advance(*connection_, *last.outgoing));
     if (!connection_->has_unconfirmed_writes()) return core::ok();
     FLEXI_TRY(connection_->write(delete_command(last.table->collection,
                                                 Document().document("_id", Document().array("$in", {}))),

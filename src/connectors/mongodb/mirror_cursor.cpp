@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/mongodb/mirror_cursor.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace flexi::connectors::mongodb {
@@ -59,12 +60,38 @@ Result<Document> MirrorCursor::set(Connection& connection, const Document& field
   return reply;
 }
 
-Result<void> MirrorCursor::advance(Connection& connection, std::uint64_t offset) {
+std::string MirrorCursor::override_command(const std::string& writer) {
+  return std::string("db.") + kCursorCollection + R"(.updateOne({"_id": ")" + writer +
+         R"("}, {"$set": {"accepted_until": 0}}))";
+}
+
+Result<std::span<core::Outgoing>> MirrorCursor::admit(Connection& connection, std::span<core::Outgoing> records) {
+  if (is_denied_) return records;
+  const auto load = [&connection](const std::string& prefix) -> Result<tables::WriterCursors> {
+    Document command, filter;
+    filter.document("_id", Document().text("$gte", prefix).text("$lte", prefix + "~"));
+    command.text("find", kCursorCollection).document("filter", filter);
+    tables::WriterCursors cursors;
+    const auto add = [&cursors](View row) {
+      cursors[std::string(row["_id"].bytes())] = {.last_offset = row["last_offset"].integer(),
+                                                  .accepted_until = row["accepted_until"].integer()};
+    };
+    FLEXI_TRY(read_all(connection, command, add));
+    return cursors;
+  };
+  return restore_guard_.admit(next_writer_, records, load);
+}
+
+Result<void> MirrorCursor::advance(Connection& connection, const core::Outgoing& last) {
   if (next_writer_.empty() || is_denied_) return core::ok();
-  if (const auto reply = set(connection, Document().int64("last_offset", static_cast<std::int64_t>(offset))); !reply)
-    return tolerate(connection, reply.error());
+  tables::WriterCursor cursor{.accepted_until = stored_.view()["accepted_until"].integer()};
+  cursor.pass(last);
+  const auto reply =
+      set(connection,
+          Document().int64("last_offset", cursor.last_offset).int64("accepted_until", cursor.accepted_until));
+  if (!reply) return tolerate(connection, reply.error());
   writer_ = next_writer_;
-  offset_ = static_cast<std::int64_t>(offset);
+  offset_ = cursor.last_offset;
   return core::ok();
 }
 

@@ -4,13 +4,14 @@
 // How far a mirror has been written, stored both in the mirror and in the destination's checkpoint.
 //
 // Invariant: the document is written after the changes, and before the checkpoint. If it is behind, the database has
-// lost writes. Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, targets}. In the checkpoint:
-// "OFFSET WRITER". Recovery: changes are applied again. An update or delete without a key would then hit another equal
-// document, so the _id that it has chosen is
+// lost writes. Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, accepted_until, targets}. In the
+// checkpoint: "OFFSET WRITER". Recovery: changes are applied again. An update or delete without a key would then hit
+// another equal document, so the _id that it has chosen is
 //   first stored in `targets`, under its record's offset and the hash of its id.
 
 #include "connectors/mongodb/connection.hpp"
 #include "drivers/changes/divergence_detector.hpp"
+#include "tables/write/restore_guard.hpp"
 
 namespace flexi::connectors::mongodb {
 
@@ -28,8 +29,10 @@ class MirrorCursor {
   /// Before each delivery, because a dump can be restored while the connection stays open. @return unavailable, with
   /// the remedy, if changes are lost
   core::Result<void> check(Connection& connection, std::string_view writer);
+  /// After check(): as tables::RestoreGuard::admit().
+  core::Result<std::span<core::Outgoing>> admit(Connection& connection, std::span<core::Outgoing> records);
   /// Waits for the majority, unless there is no cursor.
-  core::Result<void> advance(Connection& connection, std::uint64_t offset);
+  core::Result<void> advance(Connection& connection, const core::Outgoing& last);
 
   /// Before the first change with this mark. It is stored as {_id: mark_name(), source, snapshot}.
   core::Result<void> check_source(Connection& connection, const std::string& collection,
@@ -44,6 +47,7 @@ class MirrorCursor {
   core::Result<Document> set(Connection& connection, const Document& fields);
   core::Result<void> tolerate(const Connection& connection, core::Error error);
   core::Error lost_changes() const;
+  static std::string override_command(const std::string& writer);
 
   const Address& address_;
   const bool is_required_;
@@ -51,6 +55,7 @@ class MirrorCursor {
   std::string writer_, next_writer_;
   std::int64_t offset_ = 0;
   Document stored_;
+  tables::RestoreGuard restore_guard_{override_command};
 };
 
 }  // namespace flexi::connectors::mongodb

@@ -106,14 +106,6 @@ const Column* Table::find(std::string_view column) const {
   return found == columns.end() ? nullptr : &*found;
 }
 
-const Column* Table::find_similar(std::string_view field) const {
-  if (const auto* column = find(field)) return column;
-  std::string simple(field);
-  std::ranges::replace(simple, ' ', '_');
-  std::ranges::replace(simple, '-', '_');
-  return find(simple);
-}
-
 bool Table::is_unique(const std::vector<std::string>& names) const {
   return std::ranges::any_of(unique_keys, [&names](const UniqueKey& each) {
     return !each.is_partial && std::ranges::is_permutation(each.columns, names);

@@ -54,8 +54,7 @@ struct Table {
 
   /// Ignores case, as the server does. Null: there is none.
   const Column* find(std::string_view column) const;
-  /// Also takes a space or hyphen for an underscore.
-  const Column* find_similar(std::string_view field) const;
+
   /// Whether exactly these whole columns are a unique key.
   bool is_unique(const std::vector<std::string>& names) const;
   /// Generated columns are ordinary ones in it, because their values are copied.

@@ -38,42 +38,20 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
 
 void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("create", create, "Create missing tables, add new columns and widen types");
-  v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
-  v.field(
-      "id", id,
-      "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates",
-      {.never_empty = true});
-  v.field("payload", payload,
-          "The column for the whole message; by default its fields go into the columns of the same names");
-  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes",
-          {.one_of = "rows, changes"});
-  v.field("document", document,
-          "With apply=changes, the column that receives the whole row or document as JSON; other fields then need no "
-          "column");
   v.field("triggers", triggers,
           "With apply=changes: none makes the changes of a table with triggers wait, and all lets them fire",
           {.one_of = "none, all"});
   v.field("round", round, "A column may round a number, shorten a time, or drop trailing spaces");
-  events.describe(v);
-  clear.describe(v);
-  cells.describe(v);
+  tables::WriteOptions::describe(v);
 }
 
 Result<WriteOptions> WriteOptions::of(const drivers::Endpoint& to) {
   WriteOptions options;
   FLEXI_TRY(options.address, Address::of(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  for (const std::string name : {"id", "payload", "upsert", "dates", "decimal", "null"})
-    if (options.is_mirror() && !to.option(name).empty())
-      return to.wrong("option " + name + " has no effect with apply=changes");
-  for (const std::string name : {"document", "events", "own", "truncate", "triggers"})
-    if (!options.is_mirror() && !to.option(name).empty())
-      return to.wrong("option " + name + " has no effect without apply=changes");
+  options.table = options.address.table;
+  FLEXI_TRY(options.validate(to));
   if (options.address.table.empty() && !options.is_mirror())
     return to.wrong("names no table: write mysql://user:password@host/database/table");
-  if (options.payload == "none") options.payload.clear();
-  if (!options.payload.empty() && !options.upsert.empty())
-    return to.wrong("option payload has no effect with upsert, where fields go into columns");
-  if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   return options;
 }
 

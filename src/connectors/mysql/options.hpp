@@ -5,9 +5,7 @@
 #include <string>
 
 #include "connectors/mysql/catalog.hpp"
-#include "drivers/changes/event_format.hpp"
-#include "runtime/text/cell_values.hpp"
-#include "tables/ownership.hpp"
+#include "tables/write/options.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -21,17 +19,10 @@ struct ReadOptions {
   static core::Result<ReadOptions> of(const drivers::Endpoint& from);
 };
 
-struct WriteOptions {
-  static constexpr const char* kDefaultId = "message_id";
-
+struct WriteOptions : tables::WriteOptions {
   Address address{};
-  std::string upsert{}, id = kDefaultId, payload{}, apply = "rows", document{}, triggers = "none";
-  bool create = false, round = false;
-  drivers::changes::AppliedFormat events{};
-  tables::ClearOptions clear{};
-  runtime::CellOptions cells{};
+  std::string triggers = "none";
 
-  bool is_mirror() const { return apply == "changes"; }
   void describe(runtime::OptionVisitor& v);
   static core::Result<WriteOptions> of(const drivers::Endpoint& to);
 };

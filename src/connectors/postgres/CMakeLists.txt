@@ -4,7 +4,7 @@ flexi_library(flexi_connector_postgres
           mirror.cpp progress.cpp refusal.cpp row_converter.cpp source.cpp statements.cpp table.cpp trigger_policy.cpp value_limits.cpp sample_reader.cpp
           changes/catalog.cpp changes/change_source.cpp changes/event_writer.cpp changes/json_values.cpp changes/pgoutput.cpp changes/position.cpp
           changes/publication_guard.cpp changes/slots.cpp changes/snapshot.cpp changes/stream.cpp changes/transaction_reader.cpp
-  LINKS flexi_changes flexi_endpoint flexi_content flexi_postgres flexi_tables)
+  LINKS flexi_table_engine flexi_changes flexi_endpoint flexi_content flexi_postgres flexi_tables)
 target_sources(flexi_connector_postgres PRIVATE column_types.cpp rows/column_plan.cpp rows/created_column.cpp rows/row_scanner.cpp rows/row_schema.cpp
   rows/single_read.cpp rows/table_builder.cpp rows/time_cursor.cpp)
 target_sources(flexi_connector_postgres PRIVATE definition.cpp pending_changes.cpp

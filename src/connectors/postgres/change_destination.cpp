@@ -19,6 +19,7 @@
 #include "core/diagnostics.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "tables/mirror_checkpoint.hpp"
+#include "tables/write/restore_guard.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -153,11 +154,22 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
     if (cursor_) applied_.writer = cursor_->writer();
   }
 
+  Result<std::span<core::Outgoing>> without_outdated(std::span<core::Outgoing> records) {
+    if (!cursor_ || records.empty()) return records;
+    auto admitted = restore_guard_.admit(cursor_->writer(), records, [this](auto& prefix) {
+      return cursor_->load_rows(home_, prefix);
+    });
+    if (records.front().stored) divergence_.samples().clear();
+    if (!admitted) return about(address_, std::move(admitted).error());
+    return admitted;
+  }
+
   /// Ends after one transaction or one rejection, which must be committed before the cursor passes it.
   Result<void> store(std::span<core::Outgoing> records) {
     if (cursor_ && !records.empty() && cursor_->covers(records.front())) divergence_.samples().clear();
     for (; cursor_ && !records.empty() && cursor_->covers(records.front()); records = records.subspan(1))
       mark_stored(records.front());
+    FLEXI_TRY(records, without_outdated(records));
     if (!records.empty() && records.front().is_control) {
       FLEXI_TRY(auto event, tables::ControlEvent::of(records.front()));
       if (event.kind != tables::ControlEvent::Kind::settled)
@@ -291,6 +303,9 @@ class ChangeDestination final : public core::Destination, public core::RecordDia
   Table home_;  ///< the connection, and the schema of the cursor row
   std::optional<Fence> fence_;
   std::optional<CursorRow> cursor_;
+  tables::RestoreGuard restore_guard_{[this](auto& writer) {
+    return tables::RestoreGuard::sql_override(cursor_->table(), writer);
+  }};
   std::optional<ChangeApplier> applier_;
   std::size_t transaction_records_ = 1024;
   WriterRegistration registration_;
@@ -307,7 +322,7 @@ Result<std::unique_ptr<core::Destination>> make_change_destination(const drivers
                                                                    const WriteOptions& options) {
   for (const auto& [name, value] : to.options)
     if (name == "id" || name == "payload" || name == "upsert" || name == "envelope" || name == "dates" ||
-        name == "decimal" || name == "null")
+        name == "decimal" || name == "null" || name == "empty")
       return to.wrong("option " + name + " has no effect with apply=changes, where each event has its key and columns");
   const auto slash = to.path.find('/');
   const bool names_table = slash != to.path.npos && slash + 1 < to.path.size();

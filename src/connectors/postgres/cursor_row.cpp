@@ -54,14 +54,18 @@ Result<CursorRow> CursorRow::load(Table& table, std::string_view writer) {
                    " VALUES ($1::text, -1, 0) ON CONFLICT (writer) DO UPDATE SET writer = EXCLUDED.writer RETURNING "
                    "last_offset, accepted_until";
   FLEXI_TRY(const auto row, ask_about_cursors(table, sql, {pg::text(cursor.writer_)}));
-  cursor.last_offset_ = row.integer(0, 0);
-  cursor.accepted_until_ = row.integer(0, 1);
+  cursor.loaded_ = {.last_offset = row.integer(0, 0), .accepted_until = row.integer(0, 1)};
   return cursor;
 }
 
-bool CursorRow::covers(const core::Outgoing& outgoing) const {
-  return static_cast<std::int64_t>(outgoing.offset) <= last_offset_ &&
-         core::to_unix_micros(outgoing.accepted_at) <= accepted_until_;
+Result<tables::WriterCursors> CursorRow::load_rows(Table& table, const std::string& prefix) const {
+  const auto sql = "SELECT writer, last_offset, accepted_until FROM " + table_ + " WHERE strpos(writer, $1::text) = 1";
+  FLEXI_TRY(const auto rows, ask_about_cursors(table, sql, {pg::text(prefix)}));
+  tables::WriterCursors cursors;
+  for (int row = 0; row < rows.size(); ++row)
+    cursors[std::string(rows.text(row, 0))] = {.last_offset = rows.integer(row, 1),
+                                               .accepted_until = rows.integer(row, 2)};
+  return cursors;
 }
 
 Result<void> CursorRow::advance(Table& table, std::span<const core::Outgoing> records) const {

@@ -13,6 +13,7 @@
 
 #include "connectors/postgres/table.hpp"
 #include "core/destination.hpp"
+#include "tables/writer_cursor.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -32,15 +33,16 @@ class CursorRow {
   const std::string& writer() const { return writer_; }
   const std::string& table() const { return table_; }
   /// As of load().
-  bool has_advanced() const { return last_offset_ >= 0; }
-  /// A data folder that was rolled back reuses offsets, but for records that were accepted later.
-  bool covers(const core::Outgoing& outgoing) const;
+  bool has_advanced() const { return loaded_.last_offset >= 0; }
+  bool covers(const core::Outgoing& outgoing) const { return loaded_.covers(outgoing); }
+  /// The rows of its table whose names start with the prefix.
+  core::Result<tables::WriterCursors> load_rows(Table& table, const std::string& prefix) const;
   /// Within the transaction of these records.
   core::Result<void> advance(Table& table, std::span<const core::Outgoing> records) const;
 
  private:
   std::string writer_, table_;
-  std::int64_t last_offset_ = -1, accepted_until_ = 0;  ///< as of load()
+  tables::WriterCursor loaded_;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -6,7 +6,6 @@
 #include "connectors/postgres/rows/created_column.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/cell_format.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::connectors::postgres {
@@ -45,9 +44,26 @@ bool has_day_or_month_first(std::string_view text) {
   return false;
 }
 
-bool is_special_number(std::string_view text) {
-  const auto word = runtime::in_lower_case(runtime::trimmed(text));
-  return word == "nan" || word.ends_with("inf") || word.ends_with("infinity");
+tables::Type value_type_of(const Column& column) {
+  using tables::Type;
+  const auto& name = column.base_type;
+  if (holds_json(column)) return Type::json;
+  // A column that was created for NULLs is text only until a value decides.
+  if (const auto created = CreatedType::of(column); created && created->has_only_nulls()) return Type::other;
+  if (column.is_string()) return Type::text;
+  if (column.category == 'N' && !name.starts_with("reg") && !column.is_money()) return Type::decimal;
+  if (column.category == 'D' && (name == "date" || name.starts_with("timestamp"))) return Type::timestamp;
+  return Type::other;
+}
+
+tables::NullIf null_rule_of(const Column& column) {
+  using tables::NullIf;
+  // The result must not depend on whether a created column has been widened to text yet. A label or "char" may be
+  // blank.
+  if (is_created(column) && (column.is_string() || column.category == 'E' || column.category == 'Z'))
+    return NullIf::empty_cell;
+  if (column.is_string()) return NullIf::never;
+  return column.category == 'U' ? NullIf::blank_cell : NullIf::blank_string;
 }
 
 }  // namespace
@@ -79,6 +95,7 @@ void WriteOptions::describe(runtime::OptionVisitor& v) {
   events.describe(v);
   clear.describe(v);
   cells.describe(v);
+  empty.describe(v);
   tls.describe(v);
 }
 
@@ -117,12 +134,8 @@ Result<Target> Target::of(const Table& table, const TableAddress& address, const
 Result<void> RowConverter::convert(const core::Outgoing& outgoing) {
   row_.columns.clear();
   row_.cells.clear();
-  texts_.clear();
   row_.has_own_id = false;
-  if (outgoing.cell_format != cell_format_) {
-    cell_format_ = outgoing.cell_format;
-    cells_ = runtime::with_cell_format(options_.cells, cell_format_);
-  }
+  FLEXI_TRY(values_.begin_row(outgoing));
   if (target_.payload && !is_row_of_table(outgoing)) {
     row_.columns.push_back(target_.payload);
     row_.cells.push_back(payload_cell(outgoing.record));
@@ -151,14 +164,13 @@ bool RowConverter::is_row_of_table(const core::Outgoing& outgoing) {
 }
 
 std::string_view RowConverter::keep_as_json(std::string_view text) {
-  runtime::append_json_string(texts_.emplace_back(), text);
-  return texts_.back();
+  return values_.keep(runtime::JsonWriter().value(text).take());
 }
 
 RowConverter::Cell RowConverter::payload_cell(const core::Record& record) {
   if (target_.payload->base_type == "bytea" || (!options_.envelope && !record.value)) return record.value;
   const auto value = record.value_bytes();
-  if (options_.envelope || !runtime::is_utf8(value)) return keep(drivers::wire::payload_of(record).text);
+  if (options_.envelope || !runtime::is_utf8(value)) return values_.keep(drivers::wire::payload_of(record).text);
   return !holds_json(*target_.payload) || runtime::is_json(value) ? value : keep_as_json(value);
 }
 
@@ -174,9 +186,7 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
   for (std::size_t i = 0; i < fields.size(); ++i) {
     const auto* column = field_columns_[i];
     if (!column) continue;
-    const auto cell = is_json_null(fields[i], *column, outgoing.schema)
-                          ? Result<Cell>(Cell("null"))
-                          : cell_of(fields[i], *column, outgoing.is_csv_row);
+    const auto cell = cell_of(fields[i], *column, field_rules_[i]);
     if (!cell) return core::invalid_argument(runtime::cell_problem(column->name, fields[i].text, cell.error().message));
     if (column->is_generated && !(column->is_identity && std::ranges::count(target_.key, column) > 0)) {
       if (outgoing.is_csv_row && !cell.value()) continue;
@@ -197,6 +207,7 @@ Result<void> RowConverter::add_fields(const core::Outgoing& outgoing) {
 
 Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>& fields) {
   std::vector<const Column*> columns;
+  std::vector<tables::ColumnRules> rules;
   for (const auto& field : fields) {
     const auto* column = column_of_field(table_, field.name, options_.create);
     if (!column) return core::not_found("the table has no column \"" + std::string(field.name) + "\"");
@@ -207,63 +218,42 @@ Result<void> RowConverter::match_columns(const std::vector<runtime::JsonMember>&
       *earlier = nullptr;
     }
     columns.push_back(column);
+    rules.push_back({.type = value_type_of(*column),
+                     .typing = tables::Typing::server,
+                     .null_if = null_rule_of(*column)});
   }
   field_columns_ = std::move(columns);
+  field_rules_ = std::move(rules);
   field_names_.clear();
   for (const auto& field : fields) field_names_.emplace_back(field.name);
   return core::ok();
 }
 
-bool RowConverter::is_json_null(const runtime::JsonMember& field, const Column& column, std::string_view schema) {
-  if (field.kind != Kind::null || schema.empty() || !holds_json(column)) return false;
-  const auto parsed = schemas_.get(schema);
-  return parsed && std::ranges::any_of(parsed.value()->objects, [&](auto& object) {
-           return object.kind == tables::kJsonNullKind && object.name == field.name;
-         });
-}
-
-Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv) {
-  if (field.kind == Kind::null) return Cell();
-  if (holds_several_dates(column) && has_day_or_month_first(field.text))
+Result<RowConverter::Cell> RowConverter::cell_of(const runtime::JsonMember& field, const Column& column,
+                                                 const tables::ColumnRules& rules) {
+  FLEXI_TRY(const auto value, values_.convert(field, rules));
+  if (value.kind == tables::Value::Kind::null) return Cell();
+  if (holds_several_dates(column) && has_day_or_month_first(value.text))
     return core::invalid_argument("has an ambiguous date: in an array or a range, write dates like 2026-04-03");
-  if (field.kind != Kind::string) return Cell(field.text);
-  if (cells_.is_null(field.text)) return Cell();
-  // The result must not depend on whether a created column has been widened to text yet.
-  if (is_created(column) && is_csv && field.text.empty()) return Cell();
-  // A label or "char" may be blank.
-  if (is_created(column) && (column.category == 'E' || column.category == 'Z')) return Cell(field.text);
-  return column.is_string() ? Cell(field.text) : cell_of_text(field.text, column, is_csv);
+  if (field.kind != Kind::string) return Cell(value.text);
+  if (column.is_structured())
+    return Cell(value.text == "{}" ? keep_as_json(value.text) : values_.as_json(value.text).text);
+  if (column.is_money()) return amount_of(value.text);
+  return Cell(value.text);
 }
 
-Result<RowConverter::Cell> RowConverter::cell_of_text(std::string_view text, const Column& column, bool is_csv) {
-  if (text.find_first_not_of(" \t") == text.npos && (is_csv || column.category != 'U')) return Cell();
-  if (holds_json(column)) return Cell(is_csv && runtime::is_json(text) ? text : keep_as_json(text));
-  if (column.is_structured()) return Cell(is_csv && text != "{}" && runtime::is_json(text) ? text : keep_as_json(text));
-  const auto& options = cells_;
-  if (column.category == 'N' && !column.base_type.starts_with("reg")) {
-    if (runtime::is_json_number(text) &&
-        (options.decimal.empty() || options.decimal == "." || text.find('.') == text.npos))
-      return Cell(text);
-    auto number = runtime::read_number(text, options);
-    if (number) return Cell(keep(std::move(number).value()));
-    const bool has_currency = column.is_money() && text.find_first_not_of("0123456789.,+- ") != text.npos;
-    if (!is_special_number(text) && !has_currency) return number.error();
-    // The server ignores each comma in an amount of dollars, so that $1,50 would be 150.
-    const auto begin = text.find_first_of("0123456789.,");
-    if (has_currency && begin != text.npos && text.find_first_not_of("0123456789.,+- $()") == text.npos) {
-      const auto digits = text.substr(begin, text.find_last_of("0123456789.,") + 1 - begin);
-      const auto amount = runtime::read_number(digits, options);
-      if (amount) return Cell(keep(std::string(text).replace(begin, digits.size(), amount.value())));
-      if (!runtime::read_number(digits, {.decimal = "."})) return amount.error();
-    }
-  }
-  const bool is_iso_date = (text.size() >= 10 && text[4] == '-' && text[7] == '-') ||
-                           (!is_csv && options.dates.empty() && text.find_first_not_of("0123456789") >= 6);
-  if (column.category == 'D' && !is_iso_date &&
-      (column.base_type == "date" || column.base_type.starts_with("timestamp"))) {
-    FLEXI_TRY(auto date, runtime::read_date(text, options));
-    if (date) return Cell(keep(std::move(*date)));
-  }
+Result<RowConverter::Cell> RowConverter::amount_of(std::string_view text) {
+  auto number = runtime::read_number(text, values_.cells());
+  if (number) return Cell(values_.keep(std::move(number).value()));
+  const bool has_currency = text.find_first_not_of("0123456789.,+- ") != text.npos;
+  if (!has_currency) return number.error();
+  const auto begin = text.find_first_of("0123456789.,");
+  if (begin == text.npos || text.find_first_not_of("0123456789.,+- $()") != text.npos) return Cell(text);
+  // The server ignores each comma in an amount of dollars, so that $1,50 would be 150.
+  const auto digits = text.substr(begin, text.find_last_of("0123456789.,") + 1 - begin);
+  const auto amount = runtime::read_number(digits, values_.cells());
+  if (amount) return Cell(values_.keep(std::string(text).replace(begin, digits.size(), amount.value())));
+  if (!runtime::read_number(digits, {.decimal = "."})) return amount.error();
   return Cell(text);
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,7 +12,7 @@
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/json_members.hpp"
 #include "tables/ownership.hpp"
-#include "tables/parsed_schemas.hpp"
+#include "tables/values/converter.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -25,6 +24,7 @@ struct WriteOptions {
   drivers::changes::AppliedFormat events{};
   tables::ClearOptions clear{};
   runtime::CellOptions cells{};
+  tables::EmptyOption empty{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v);
 };
@@ -68,22 +68,18 @@ class RowConverter {
   Cell payload_cell(const core::Record& record);
   core::Result<void> add_fields(const core::Outgoing& outgoing);
   core::Result<void> match_columns(const std::vector<runtime::JsonMember>& fields);
-  bool is_json_null(const runtime::JsonMember& field, const Column& column, std::string_view schema);
-  core::Result<Cell> cell_of(const runtime::JsonMember& field, const Column& column, bool is_csv);
-  core::Result<Cell> cell_of_text(std::string_view text, const Column& column, bool is_csv);
-  std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
+  core::Result<Cell> cell_of(const runtime::JsonMember& field, const Column& column, const tables::ColumnRules& rules);
+  core::Result<Cell> amount_of(std::string_view text);
   std::string_view keep_as_json(std::string_view text);
 
   const Table& table_;
   const Target& target_;
   const WriteOptions& options_;
-  std::string cell_format_;                      ///< of the last message
-  runtime::CellOptions cells_ = options_.cells;  ///< the destination's, completed by that format
+  tables::Converter values_{options_.cells, options_.empty};
   runtime::JsonMembers parser_;
-  tables::ParsedSchemas schemas_;
-  std::vector<std::string> field_names_;      ///< of the last message whose fields all had a column
-  std::vector<const Column*> field_columns_;  ///< one for each name; null: a later field has the same name
-  std::deque<std::string> texts_;
+  std::vector<std::string> field_names_;          ///< of the last message whose fields all had a column
+  std::vector<const Column*> field_columns_;      ///< one for each name; null: a later field has the same name
+  std::vector<tables::ColumnRules> field_rules_;  ///< likewise
   Row row_;
 };
 

@@ -56,36 +56,20 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
 void WriteOptions::describe(runtime::OptionVisitor& v) {
   v.field("table", table, "The table to write; with apply=changes, by default the one that each event names");
   v.field("create", create, "Create the file and missing tables, add new columns and widen types");
-  v.field("upsert", upsert, "The columns of a unique key, separated by commas; a row that has the key is updated");
-  v.field(
-      "id", id,
-      "The unique text column for message ids. Without such a column, or with none, a cursor row prevents duplicates",
-      {.never_empty = true});
-  v.field("payload", payload,
-          "The column for the whole message; by default its fields go into the columns of the same names");
-  v.field("apply", apply, "rows, or changes: messages are change events, which become upserts and deletes",
-          {.one_of = "rows, changes"});
-  v.field("document", document,
-          "With apply=changes, the column that receives the whole row or document as JSON; other fields then need no "
-          "column");
+  v.field("numbers", numbers,
+          "With create: text stores fractions as their texts, such as 19.90; auto does so only if one is too long for "
+          "a numeric column",
+          {.one_of = "auto, text"});
   v.field("round", round, "A numeric column may round a number that has more digits than SQLite stores");
-  events.describe(v);
-  clear.describe(v);
-  cells.describe(v);
+  tables::WriteOptions::describe(v);
 }
 
 Result<WriteOptions> WriteOptions::of(const drivers::Endpoint& to) {
   WriteOptions options;
   FLEXI_TRY(to.read_options([&options](runtime::OptionVisitor& v) { options.describe(v); }));
-  FLEXI_TRY(options.is_mirror()
-                ? refuse_options(to, {"id", "payload", "upsert", "dates", "decimal", "null"}, "with apply=changes")
-                : refuse_options(to, {"document", "events", "own", "truncate"}, "without apply=changes"));
+  FLEXI_TRY(options.validate(to));
   if (options.table.empty() && !options.is_mirror())
     return to.wrong("is an SQLite database: add ?table=NAME, or ?table=NAME&create=yes for a new table");
-  if (options.payload == "none") options.payload.clear();
-  if (!options.payload.empty() && !options.upsert.empty())
-    return to.wrong("option payload has no effect with upsert, where fields go into columns");
-  if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   return options;
 }
 

@@ -4,10 +4,8 @@
 #include <chrono>
 #include <string>
 
-#include "drivers/changes/event_format.hpp"
 #include "drivers/endpoint/endpoint.hpp"
-#include "runtime/text/cell_values.hpp"
-#include "tables/ownership.hpp"
+#include "tables/write/options.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -32,17 +30,11 @@ struct ReadOptions {
   void describe(runtime::OptionVisitor& v);
 };
 
-struct WriteOptions {
-  static constexpr const char* kDefaultId = "message_id";
-  std::string table{}, id = kDefaultId, payload{}, upsert{}, apply = "rows", document{};
-  bool create = false, round = false;
-  drivers::changes::AppliedFormat events{};
-  tables::ClearOptions clear{};
-  runtime::CellOptions cells{};
+struct WriteOptions : tables::WriteOptions {
+  std::string numbers = "auto";
 
   static core::Result<WriteOptions> of(const drivers::Endpoint& to);
   void describe(runtime::OptionVisitor& v);
-  bool is_mirror() const { return apply == "changes"; }
 };
 
 }  // namespace flexi::connectors::sqlite

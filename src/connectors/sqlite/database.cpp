@@ -75,7 +75,7 @@ class FileDatabase final : public tables::Database {
   Result<std::optional<Schema>> describe(const std::string& name) {
     FLEXI_TRY(const auto table, Table::describe(*live_, name));
     if (!table.exists()) return std::optional<Schema>();
-    FLEXI_TRY(const auto entry, CatalogEntry::load(*live_, table));
+    FLEXI_TRY(const auto entry, CatalogEntry::load(*live_, table.name));
     auto schema = RowFormat(table, address_.path).schema();
     schema.document = document_.empty() ? entry.definition.document : document_;
     return std::optional(std::move(schema));

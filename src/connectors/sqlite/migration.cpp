@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/sqlite/migration.hpp"
 
+#include <cmath>
+
+#include "connectors/sqlite/row_format.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
+#include "tables/values/decimal_text.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -26,11 +30,35 @@ std::string create_sql(const std::string& name, const Table& table) {
 Result<Column> lossless_column(Session& session, const std::string& table, const Column& present,
                                const Column& wanted) {
   if (present.affinity == wanted.affinity) return wanted;
+  if (present.auto_scale() && wanted.affinity == Affinity::text) return wanted;
   const auto storage = "typeof(" + quoted_name(present.name) + ")";
   FLEXI_TRY(const bool would_change,
             has_rows(session, table, storage + (wanted.affinity == Affinity::text ? " = 'real'" : " <> 'null'")));
   if (!would_change) return wanted;
   return present.affinity == Affinity::text ? present : Column::of(present.name, "");
+}
+
+/// The arguments are a number and Column::auto_scale().
+std::string padded_number(const Value& number, const Value& scale) {
+  const bool is_real = number.storage == Value::Class::real;
+  if (is_real && std::isinf(number.real)) return real_text(number.real);
+  auto text = is_real ? tables::without_exponent(real_text(number.real)) : std::to_string(number.integer);
+  const auto own_scale = tables::scale_of(text), wanted_scale = static_cast<std::size_t>(scale.integer);
+  if (own_scale >= wanted_scale) return text;
+  if (own_scale == 0) text += '.';
+  return text.append(wanted_scale - own_scale, '0');
+}
+
+/// SQL for the values of a column that gets another type.
+std::string converted_values(const Column& present, const Column& wanted) {
+  auto value = quoted_name(present.name);
+  if (wanted.affinity != Affinity::text) return value;
+  if (present.hint == tables::Type::boolean)
+    return "CASE " + value + " WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE " + value + " END";
+  const auto scale = present.auto_scale();
+  if (!scale) return value;
+  return "iif(typeof(" + value + ") IN ('integer', 'real'), padded_number(" + value + ", " + std::to_string(*scale) +
+         "), " + value + ")";
 }
 
 /// Source: https://sqlite.org/lang_altertable.html section 7
@@ -41,14 +69,10 @@ Result<void> rebuild_table(Session& session, const Table& present, const Table& 
       return core::unavailable("its rows have no value for the new key " + quoted_name(column) +
                                ": fill the column, or delete them");
   }
+  FLEXI_TRY(session.define_function("padded_number", padded_number));
   std::string values;
-  for (const auto& column : present.columns) {
-    const auto value = quoted_name(column.name);
-    const bool spells_out =
-        column.hint == tables::Type::boolean && wanted.find(column.name)->affinity == Affinity::text;
-    values += (values.empty() ? "" : ", ") +
-              (spells_out ? "CASE " + value + " WHEN 1 THEN 'true' WHEN 0 THEN 'false' ELSE " + value + " END" : value);
-  }
+  for (const auto& column : present.columns)
+    values += (values.empty() ? "" : ", ") + converted_values(column, *wanted.find(column.name));
   FLEXI_TRY(const auto dependents,
             session.texts(
                 "SELECT sql FROM sqlite_schema WHERE tbl_name = ?1 COLLATE NOCASE AND type <> 'table' AND sql NOT NULL",
@@ -68,20 +92,21 @@ Result<void> rebuild_table(Session& session, const Table& present, const Table& 
 
 }  // namespace
 
-Result<CatalogEntry> CatalogEntry::load(Session& session, const Table& table) {
-  FLEXI_TRY(const auto has_catalog, session.run("SELECT 1 FROM sqlite_schema WHERE name = 'flexiconnect_tables'"));
-  if (!has_catalog || !table.exists()) return CatalogEntry();
+Result<CatalogEntry> CatalogEntry::load(Session& session, const std::string& table) {
+  FLEXI_TRY(const auto existing, session.run("SELECT count(*) FROM sqlite_schema WHERE type IN ('table', 'view') AND "
+                                             "name COLLATE NOCASE IN ('flexiconnect_tables', ?1)",
+                                             {text_value(table)}));
+  if (existing < 2) return CatalogEntry();
   FLEXI_TRY(auto query,
             session.prepare("SELECT owner, other_writer, definition, inferred FROM flexiconnect_tables WHERE name = ?1",
-                            {text_value(table.name)}));
+                            {text_value(table)}));
   FLEXI_TRY(const bool found, query.step());
   if (!found) return CatalogEntry();
   const auto& row = query.row();
   CatalogEntry entry{.ownership = {.owner = std::string(row[0].bytes), .other_writer = std::string(row[1].bytes)}};
   FLEXI_TRY(entry.definition, tables::Schema::parse(row[2].bytes));
   runtime::JsonMembers types;
-  if (!types.parse(row[3].bytes))
-    return core::internal("the entry of " + table.name + " in flexiconnect_tables is damaged");
+  if (!types.parse(row[3].bytes)) return core::internal("the entry of " + table + " in flexiconnect_tables is damaged");
   for (const auto& type : types.members()) entry.inferred.emplace(type.name, type.text);
   return entry;
 }

@@ -19,7 +19,7 @@ struct CatalogEntry {
   std::map<std::string, std::string> inferred{};
 
   /// Empty if the table has no entry, or does not exist.
-  static core::Result<CatalogEntry> load(Session& session, const Table& table);
+  static core::Result<CatalogEntry> load(Session& session, const std::string& table);
   core::Result<void> save(Session& session, const std::string& table) const;
 };
 

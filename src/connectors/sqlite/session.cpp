@@ -233,6 +233,22 @@ bool Session::has_moved() {
 
 bool Session::is_read_only() { return sqlite3_db_readonly(connection_->handle(), "main") != 0; }
 
+Result<void> Session::define_function(const char* name, Function function) {
+  const auto call = [](sqlite3_context* context, int, sqlite3_value** arguments) {
+    const auto number = [](sqlite3_value* value) {
+      if (sqlite3_value_type(value) == SQLITE_FLOAT) return real_value(sqlite3_value_double(value));
+      return integer_value(sqlite3_value_int64(value));
+    };
+    const auto text =
+        reinterpret_cast<Function>(sqlite3_user_data(context))(number(arguments[0]), number(arguments[1]));
+    sqlite3_result_text64(context, text.data(), text.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  };
+  const int code = sqlite3_create_function(connection_->handle(), name, 2, SQLITE_UTF8 | SQLITE_DIRECTONLY,
+                                           reinterpret_cast<void*>(function), call, nullptr, nullptr);
+  if (code != SQLITE_OK) return last_error(connection_->handle());
+  return core::ok();
+}
+
 void Session::disable_triggers() {
   sqlite3_db_config(connection_->handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
 }

@@ -92,6 +92,9 @@ class Session {
   bool has_moved();
   bool is_read_only();
   void disable_triggers();
+  /// An SQL function of two numbers.
+  using Function = std::string (*)(const Value&, const Value&);
+  core::Result<void> define_function(const char* name, Function function);
 
  private:
   bool is_stopping() const { return stopping_ && stopping_(); }

@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "connectors/sqlite/destination.hpp"
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
+#include "connectors/sqlite/store.hpp"
 #include "formats/sqlite_header.hpp"
 #include "runtime/text/text_file.hpp"
 

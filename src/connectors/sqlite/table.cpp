@@ -2,6 +2,7 @@
 #include "connectors/sqlite/table.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "runtime/config/typed_values.hpp"
@@ -31,12 +32,15 @@ constexpr std::pair<std::string_view, Type> kDeclaredTypes[] = {
     {"JSON_TEXT", Type::json},
     {"BOOL", Type::boolean},
     {"DECIMAL", Type::decimal},
+    {"DECIMAL_AUTO", Type::decimal},
     {"NUMERIC", Type::decimal},
     {"DATETIME", Type::timestamp},
     {"INT", Type::integer},
     {"BIGINT", Type::integer},
     {"SMALLINT", Type::integer},
     {"TINYINT", Type::integer}};
+
+constexpr std::string_view kAutoPrefix = "DECIMAL_AUTO(";
 
 Affinity affinity_of(std::string_view declared) {
   const auto has = [type = runtime::in_lower_case(declared)](const char* part) { return type.find(part) != type.npos; };
@@ -74,6 +78,16 @@ Column Column::like(const tables::Column& source, std::string_view engine) {
                                      })->first));
 }
 
+Column Column::decimal_auto(std::string name, std::size_t scale) {
+  return of(std::move(name), std::string(kAutoPrefix) + std::to_string(scale) + ")");
+}
+
+std::optional<std::size_t> Column::auto_scale() const {
+  constexpr std::size_t kMaxScale = 1'000;
+  if (!declared.starts_with(kAutoPrefix)) return std::nullopt;
+  return std::min<std::size_t>(std::strtoul(declared.c_str() + kAutoPrefix.size(), nullptr, 10), kMaxScale);
+}
+
 Result<Table> Table::describe(Session& session, const std::string& name) {
   const auto named = text_value(name);
   FLEXI_TRY(auto entry,
@@ -103,14 +117,6 @@ const Column* Table::find(std::string_view column) const {
   for (const auto& candidate : columns)
     if (is_same_name(candidate.name, column)) return &candidate;
   return nullptr;
-}
-
-const Column* Table::find_similar(std::string_view field) const {
-  if (const auto* exact = find(field)) return exact;
-  std::string simple(field);
-  std::ranges::replace(simple, ' ', '_');
-  std::ranges::replace(simple, '-', '_');
-  return find(simple);
 }
 
 Result<std::vector<std::string>> list_tables(Session& session) {

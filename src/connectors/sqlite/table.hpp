@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "connectors/sqlite/session.hpp"
@@ -24,6 +26,12 @@ struct Column {
   static Column of(std::string name, std::string declared);
   /// With a type that stores the source's values exactly.
   static Column like(const tables::Column& source, std::string_view engine);
+  /// It keeps each number's text, which does not sort or compare as a number.
+  static Column decimal_text(std::string name) { return of(std::move(name), "DECIMAL_TEXT"); }
+  /// It is numeric, until `create=yes` meets a value that needs text. Its numbers are then padded to this scale.
+  static Column decimal_auto(std::string name, std::size_t scale);
+  /// None: it is no such column.
+  std::optional<std::size_t> auto_scale() const;
 };
 
 struct Table {
@@ -35,8 +43,6 @@ struct Table {
   static core::Result<Table> describe(Session& session, const std::string& name);
   bool exists() const { return !sql.empty(); }
   const Column* find(std::string_view column) const;
-  /// A space or hyphen also matches an underscore.
-  const Column* find_similar(std::string_view field) const;
 };
 
 /// Without views, virtual tables and those of SQLite itself.

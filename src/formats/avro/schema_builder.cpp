@@ -123,7 +123,8 @@ void SchemaBuilder::observe(Shape& shape, const JsonValue& value, Context contex
     if (shape.needs_json_text) return;
     shape.has_objects = true;
     for (const auto& member : value) observe(field_of(shape, member.name), member, {.depth = context.depth + 1});
-  } else if (context.cells && value.kind == JsonValue::Kind::string) {
+  } else if (context.cells && value.kind == JsonValue::Kind::string &&
+             !(column && column->type == tables::Type::text)) {
     const Cell cell(value, *context.cells);
     shape.scalars.add(cell.value(), cell.type(), true);
   } else {

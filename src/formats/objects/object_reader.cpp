@@ -123,6 +123,7 @@ class ObjectReader {
       intake_.diagnostics().about(std::string(input_.name)).report(*choice.guess);
     origin_.is_csv_row = is_table(format);
     origin_.cell_format = choice.cell_format;
+    origin_.schema = choice.parser->schema();
     const auto header = text().substr(0, choice.data_begin);
     for (auto at = choice.form.find_line_end(header, 0); at != header.npos; at = choice.form.find_line_end(header, at))
       ++line_;

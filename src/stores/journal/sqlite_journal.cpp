@@ -252,9 +252,7 @@ Result<std::unique_ptr<core::Journal>> open(Connection& connection) {
 
 Result<void> begin_new_epoch(drivers::sqlite::Database& database) {
   FLEXI_TRY(database.migrate("journal", migrations()));
-  return database.write_now([](Connection& connection) {
-    return connection.execute("UPDATE journal_state SET epoch = lower(hex(randomblob(8)))");
-  });
+  return database.write_now([](Connection& connection) { return connection.execute(kBeginNewEpoch); });
 }
 
 }  // namespace flexi::stores::journal

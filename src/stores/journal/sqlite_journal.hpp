@@ -24,5 +24,9 @@ core::Result<void> import_queued_deliveries(drivers::sqlite::Database& database)
 
 /// Makes destinations disregard the offsets that they have stored. Required after a restore, which uses offsets again.
 core::Result<void> begin_new_epoch(drivers::sqlite::Database& database);
+/// Its statement. The first half stays, so that a mirror finds what it has applied before
+/// (tables/write/restore_guard.hpp).
+inline constexpr const char* kBeginNewEpoch =
+    "UPDATE journal_state SET epoch = substr(epoch, 1, 8) || lower(hex(randomblob(4)))";
 
 }  // namespace flexi::stores::journal

@@ -24,6 +24,16 @@ void append_exact(std::string& out, const JsonMember& value) {
   out.append(1, static_cast<char>(value.kind)).append(value.text);
 }
 
+/// The column by whose type both values are compared. It is the mirror's if that has given the value its meaning.
+const Column& comparing_column(const Column& source, const Column& mirror) {
+  if (source.is_array) return source;
+  if (source.type == Type::other) return mirror;
+  if (source.type == Type::integer && mirror.type == Type::boolean) return mirror;
+  const bool parses_text = mirror.type == Type::boolean || mirror.type == Type::uuid || mirror.type == Type::date ||
+                           mirror.type == Type::timestamp || mirror.type == Type::timestamptz;
+  return source.type == Type::text && parses_text ? mirror : source;
+}
+
 void append_hash(std::string& out, std::string_view bytes) {
   const auto hash = runtime::murmur64(bytes);
   out.append(reinterpret_cast<const char*>(&hash), sizeof hash);
@@ -96,14 +106,16 @@ const std::string& RowDigester::canonical(std::size_t column) {
   text_.clear();
   if (!cells_[column]) return text_;
   auto cell = *cells_[column];
-  // MySQL rewrites JSON, and MariaDB does not.
-  if (is_exact_ && !(mapping_.source.columns[column].type == Type::json && side_.table.engine == "mysql")) {
+  const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
+  // MySQL rewrites JSON, and MariaDB does not. In SQLite, a value has its type whatever its column declares.
+  const bool is_converted = source.type != mirror.type && side_.table.engine != "sqlite";
+  if (is_exact_ && !is_converted && !(source.type == Type::json && side_.table.engine == "mysql")) {
     append_exact(text_, cell);
   } else if (mapping_.has_document_keys && column == 0) {
     text_ = is_source() ? document_key(cell) : cell.text;
   } else if (cell.kind != JsonMember::Kind::null || !has_collection_) {  // a document has only one kind of null
-    const auto &source = mapping_.source.columns[column], &own = side_.columns[column];
-    const auto& typed = source.type == Type::other && !source.is_array ? mapping_.mirror.columns[column] : source;
+    const auto& own = side_.columns[column];
+    const auto& typed = comparing_column(source, mirror);
     if (cell.kind == JsonMember::Kind::array && typed.type == Type::text && !typed.is_array)
       cell.kind = JsonMember::Kind::string;
     const bool may_be_json = typed.is_array ? cell.text.starts_with('[') : typed.type == Type::json;

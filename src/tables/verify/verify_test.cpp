@@ -92,9 +92,36 @@ TEST(Verify, ValuesAreEqualAcrossEnginesOnlyIfNothingIsLost) {
       ScriptedDatabase source(holding(each.value)), mirror(holding(*stored));
       source.table.columns[1].type = each.type;
       mirror.table.engine = each.engine;
+      if (each.engine == source.table.engine) mirror.table.columns[1].type = each.type;
       EXPECT_EQ(compare(source, mirror, 0s).outcome, stored == &each.same ? Outcome::equal : Outcome::different)
           << each.value << " and " << *stored;
     }
+}
+
+TEST(Verify, AColumnOfAnotherTypeIsComparedAsTheMirrorConvertsIt) {
+  struct Case {
+    Type from, to;
+    std::string value, same, other;
+  };
+  const Case cases[] = {
+      {Type::integer, Type::boolean, "1", "true", "false"},
+      {Type::boolean, Type::integer, "true", "1", "3"},
+      {Type::integer, Type::decimal, "5", "5.00", "5.01"},
+      {Type::integer, Type::text, "5", R"("5")", R"("6")"},
+      {Type::text, Type::timestamptz, R"("2026-04-03 10:00:00")", R"("2026-04-03T10:00:00Z")",
+       R"("2026-04-03T11:00:00Z")"},
+  };
+  for (const auto* engine : {"postgresql", "mysql"})
+    for (const auto& each : cases)
+      for (const auto& stored : {each.same, each.other}) {
+        ScriptedDatabase source([&](int) { return Rows{R"({"id":1,"v":)" + each.value + "}"}; });
+        ScriptedDatabase mirror([&](int) { return Rows{R"({"id":1,"v":)" + stored + "}"}; });
+        source.table.engine = engine;
+        source.table.columns[1].type = each.from;
+        mirror.table.columns[1].type = each.to;
+        EXPECT_EQ(compare(source, mirror, 0s).outcome, stored == each.same ? Outcome::equal : Outcome::different)
+            << each.value << " and " << stored;
+      }
 }
 
 TEST(Verify, ARowThatIsNeverEqualIsLagAndHidesNoDamage) {

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "runtime/text/json_scanner.hpp"
+#include "tables/values/decimal_text.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -32,23 +33,15 @@ std::string printed_real(Arguments... arguments) {
   return {buffer, std::to_chars(buffer, std::end(buffer), arguments...).ptr};
 }
 
-/// "-0.0190e5" → "19"
-std::string significand_of(std::string_view number) {
-  std::string digits;
-  for (const char c : number.substr(0, number.find_first_of("eE")))
-    if (c > '0' || (c == '0' && !digits.empty())) digits += c;
-  return digits.substr(0, digits.find_last_not_of('0') + 1);
-}
-
 template <class Real>
 bool gives_back_digits(Real stored, std::string_view number) {
   constexpr std::size_t kMaxDigits = 300;
   if (number.size() <= std::numeric_limits<Real>::digits10 && std::isnormal(stored)) return true;
-  const auto digits = significand_of(number);
-  if (digits == significand_of(printed_real(stored, std::chars_format::scientific))) return true;
+  const auto digits = tables::significant_digits(number);
+  if (digits == tables::significant_digits(printed_real(stored, std::chars_format::scientific))) return true;
   return digits.size() <= kMaxDigits &&
-         digits ==
-             significand_of(printed_real(stored, std::chars_format::scientific, static_cast<int>(digits.size()) - 1));
+         digits == tables::significant_digits(printed_real(stored, std::chars_format::scientific,
+                                                           static_cast<int>(digits.size()) - 1));
 }
 
 template <class Real>
@@ -144,27 +137,11 @@ core::Error would_be_rounded(const Column& column) {
                         ": change the type, or add ?round=yes");
 }
 
-std::string without_exponent(std::string_view number) {
-  constexpr long kMaxExponent = 400;
-  const auto mark = std::min(number.find('e'), number.find('E'));
-  if (mark == number.npos) return std::string(number);
-  const auto exponent = std::strtol(std::string(number.substr(mark + 1)).c_str(), nullptr, 10);
-  if (exponent < -kMaxExponent || exponent > kMaxExponent) return {};
-  const std::string sign = number.starts_with('-') ? "-" : "";
-  std::string digits(number.substr(sign.size(), mark - sign.size()));
-  const auto point = static_cast<long>(std::min(digits.find('.'), digits.size())) + exponent;
-  std::erase(digits, '.');
-  if (point <= 0) return sign + "0." + std::string(static_cast<std::size_t>(-point), '0') + digits;
-  if (point < std::ssize(digits)) digits.insert(static_cast<std::size_t>(point), ".");
-  else digits.resize(static_cast<std::size_t>(point), '0');
-  return sign + digits;
-}
-
 Result<void> append_number(std::string& sql, std::string_view number, const Column& column, bool may_round) {
   if (column.family == Family::float32) return append_real_literal<float>(sql, number, column, may_round);
   if (column.family == Family::float64) return append_real_literal<double>(sql, number, column, may_round);
   constexpr std::size_t kMaxWholeDigits = 66;
-  const auto plain = without_exponent(number);  // with one, the server would read it as a double
+  const auto plain = tables::without_exponent(number);  // with one, the server would read it as a double
   const auto point = std::min(plain.find('.'), plain.size());
   const auto scale = point == plain.size() ? 0 : plain.find_last_not_of('0') - point;
   // YEAR would take 26 for 2026, and BIT(64) would take -1 for its largest value.
@@ -218,7 +195,8 @@ bool fits_binary_json(std::string_view json) {
     double real = 0;
     if (parse_whole_text(number, negative) || parse_whole_text(number, positive)) continue;
     if (!parse_whole_text(number, real) ||
-        significand_of(number) != significand_of(printed_real(real, std::chars_format::scientific)))
+        tables::significant_digits(number) !=
+            tables::significant_digits(printed_real(real, std::chars_format::scientific)))
       return false;
   }
   return true;

@@ -12,8 +12,6 @@
 
 namespace flexi::connectors::mysql {
 
-/// "1.50e2" → "150". @param number in JSON's syntax @return empty if its exponent is beyond every type
-std::string without_exponent(std::string_view number);
 /// @param number in JSON's syntax
 core::Result<void> append_number(std::string& sql, std::string_view number, const Column& column, bool may_round);
 /// Converts a time with a zone to UTC. @param text ISO 8601

@@ -4,8 +4,9 @@
 namespace flexi::connectors::mysql {
 
 using core::Result;
+using tables::RegistryEntry;
 
-Result<RegistryEntry> RegistryEntry::load(WriteSession& session, const std::string& table) {
+Result<RegistryEntry> load_entry(WriteSession& session, const std::string& table) {
   const auto rows =
       session.query("SELECT owner, other_writer, definition, renaming_from FROM flexiconnect_tables WHERE name = " +
                     literal(table));
@@ -18,7 +19,8 @@ Result<RegistryEntry> RegistryEntry::load(WriteSession& session, const std::stri
                        .renaming_from = row[3]};
 }
 
-Result<void> RegistryEntry::save(WriteSession& session, const std::string& table) const {
+Result<void> save_entry(WriteSession& session, const std::string& table, const RegistryEntry& entry) {
+  const auto& [ownership, definition, renaming_from] = entry;
   FLEXI_TRY(session.run_ddl(
       "CREATE TABLE IF NOT EXISTS flexiconnect_tables (name varchar(191) PRIMARY KEY, owner text, other_writer text, "
       "definition longtext, renaming_from longtext) ENGINE = InnoDB COLLATE = utf8mb4_bin"));

@@ -6,11 +6,19 @@
 #include <utility>
 #include <vector>
 
+#include "tables/write/table_store.hpp"
+
 namespace flexi::connectors::mysql {
 
 using core::Result;
 
 namespace {
+
+/// The server does not say which row of a statement has failed.
+core::Error of_unknown_row(core::Error error) {
+  error.code = tables::kUnknownRow;
+  return error;
+}
 
 bool is_error_of_row(unsigned number, std::string_view state) {
   constexpr unsigned kWithoutOwnState[] = {
@@ -45,9 +53,8 @@ Result<void> WriteSession::configure(bool checks_foreign_keys) {
 }
 
 core::Error WriteSession::refusal(const std::string& reason) {
-  has_refused_row_ = true;
-  return core::invalid_argument("the table " + table_ +
-                                " refuses the row: " + reason.substr(0, reason.rfind(" at row ")));
+  return of_unknown_row(core::invalid_argument("the table " + table_ +
+                                               " refuses the row: " + reason.substr(0, reason.rfind(" at row "))));
 }
 
 Result<void> WriteSession::write(const std::string& table, const std::string& sql, std::uint64_t expected_rows) {
@@ -77,7 +84,8 @@ Result<void> WriteSession::finish_write() {
   if (const auto written = connection_.receive(); !written) {
     const auto& message = written.error().message;
     if (connection_.is_broken()) return written;
-    if (!is_error_of_row(connection_.error_number(), connection_.sql_state())) return core::unavailable(message);
+    if (!is_error_of_row(connection_.error_number(), connection_.sql_state()))
+      return of_unknown_row(core::unavailable(message));
     // See TableWriter::conflict_clause().
     if (message.find("18446744073709551615 + ") == message.npos) return refusal(message);
     return refusal(
@@ -120,7 +128,7 @@ Result<void> WriteSession::run_ddl(const std::string& sql) {
 
 Result<void> WriteSession::roll_back() {
   if (auto finished = finish_write(); connection_.is_broken() && !finished) return finished;
-  has_refused_row_ = false;
+
   skipped_rows_ = 0;
   return execute("ROLLBACK");
 }

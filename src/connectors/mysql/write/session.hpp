@@ -36,7 +36,7 @@ class WriteSession {
 
   Connection& connection() const { return connection_; }
   /// Since the last rollback.
-  bool has_refused_row() const { return has_refused_row_; }
+
   std::uint64_t take_skipped_rows();
 
  private:
@@ -46,7 +46,7 @@ class WriteSession {
   std::string table_;
   std::size_t max_statement_bytes_ = 0, expected_truncations_ = 0;
   std::uint64_t expected_rows_ = 0, skipped_rows_ = 0;
-  bool is_writing_ = false, has_refused_row_ = false;
+  bool is_writing_ = false;
 };
 
 }  // namespace flexi::connectors::mysql

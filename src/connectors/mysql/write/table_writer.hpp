@@ -5,7 +5,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "connectors/mysql/write/converter.hpp"
+#include "connectors/mysql/write/literals.hpp"
 #include "connectors/mysql/write/session.hpp"
 
 namespace flexi::connectors::mysql {

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "connectors/mysql/mysql.hpp"
+#include "connectors/mysql/options.hpp"
+#include "connectors/mysql/write/alteration.hpp"
+#include "connectors/mysql/write/cursor_table.hpp"
+#include "connectors/mysql/write/registry.hpp"
+#include "connectors/mysql/write/target_table.hpp"
+#include "drivers/endpoint/connection_pool.hpp"
+#include "runtime/text/murmur.hpp"
+#include "tables/write/destination.hpp"
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+std::string pool_key_of(const drivers::mysql::Login& login) {
+  return quoted_names(std::vector{login.user, login.password, login.database, login.sslmode, login.sslrootcert,
+                                  login.sslcert, login.sslkey});
+}
+
+class MysqlStore final : public tables::TableStore {
+ public:
+  explicit MysqlStore(WriteOptions options)
+      : options_(std::move(options)), pool_(login().host + ":" + std::to_string(login().port), pool_key_of(login())) {}
+
+  /// Batches are large, because each delivery begins with about ten queries.
+  Traits traits() const override {
+    return {.ddl_commits = true,
+            .fires_triggers = options_.triggers == "all",
+            .storage = {.max_digits = 65, .max_scale = 30},
+            .max_batch_records = 65'536};
+  }
+
+  Result<void> connect(const core::Diagnostics& diagnostics) override {
+    FLEXI_TRY(start_session(pool_.borrow().connection));
+    FLEXI_TRY(session_->configure(!options_.is_mirror()));
+    if (is_server_checked_) return core::ok();
+    FLEXI_TRY(check_durability(diagnostics));
+    FLEXI_TRY(check_trigger_privilege(diagnostics));
+    is_server_checked_ = true;
+    return core::ok();
+  }
+
+  Result<bool> connect_to_probe() override {
+    FLEXI_TRY(start_session(nullptr));
+    return true;
+  }
+
+  Result<void> release() override {
+    FLEXI_TRY(session_->execute("DO release_all_locks()"));
+    session_.reset();
+    pool_.give_back(std::move(connection_));
+    return core::ok();
+  }
+
+  void disconnect() override {
+    session_.reset();
+    connection_.reset();
+    pool_.discard();
+  }
+
+  Result<bool> try_lock_writer(const std::string& writer) override {
+    FLEXI_TRY(const auto lock,
+              session_->query("SELECT get_lock(" + literal(writer) + ", 0), is_used_lock(" + literal(writer) + ")"));
+    lock_holder_ = lock.at(0)[1];
+    return lock.at(0)[0] == "1";
+  }
+
+  Result<void> seize_writer(const std::string& writer) override {
+    (void)session_->execute("KILL " + lock_holder_);  // fails if it has just ended
+    FLEXI_TRY(const auto lock, session_->query("SELECT get_lock(" + literal(writer) + ", 3)"));
+    if (lock.at(0)[0] == "1") return core::ok();
+    return core::unavailable("waiting for the end of connection " + lock_holder_ +
+                             ", which was writing for this destination");
+  }
+
+  Result<void> lock_definition(const std::string& table) override {
+    described_.clear();
+    return mysql::lock_definition(*session_, table);
+  }
+
+  Result<void> begin() override { return session_->execute("BEGIN"); }
+  Result<Counts> finish_writes() override {
+    FLEXI_TRY(session_->finish_write());
+    return Counts{.skipped = session_->take_skipped_rows()};
+  }
+  Result<void> commit() override { return session_->execute("COMMIT"); }
+  Result<void> roll_back() override {
+    if (connection_->is_broken()) return core::unavailable("the connection is lost");
+    return session_->roll_back();
+  }
+
+  Result<tables::WriterCursors> load_cursors(const std::string& prefix) override {
+    return mysql::load_cursors(*session_, prefix);
+  }
+  Result<void> save_cursor(const std::string& name, const tables::WriterCursor& cursor) override {
+    return mysql::save_cursor(*session_, name, cursor);
+  }
+  Result<tables::RegistryEntry> load_entry(const std::string& table) override {
+    if (!options_.create) return tables::RegistryEntry();  // such a user needs no privilege on the registry
+    return mysql::load_entry(*session_, table);
+  }
+  Result<void> save_entry(const std::string& table, const tables::RegistryEntry& entry) override {
+    return mysql::save_entry(*session_, table, entry);
+  }
+  Result<void> note_other_writer(const std::string& table, std::string_view label) override {
+    return register_other_writer(*session_, table, label);
+  }
+
+  Result<std::vector<std::string>> table_names() override { return mysql::table_names(*connection_); }
+
+  Result<tables::TableDefinition> describe(const std::string& name) override {
+    FLEXI_TRY(const auto* table, find(name));
+    return definition_of(*table);
+  }
+
+  Result<std::unique_ptr<tables::TargetTable>> open(const std::string& name, const tables::Schema* source) override {
+    FLEXI_TRY(const auto* table, find(name));
+    FLEXI_TRY(check_triggers(name));
+    return make_target_table(*session_, *table, source, options_.round);
+  }
+
+  Result<bool> has_rows(const std::string& table) override { return session_->has_rows(table); }
+  Result<void> clear(const std::string& table) override { return session_->run_ddl(clear_statement(table)); }
+  Result<void> check_new_column(std::string_view name, std::size_t index) const override {
+    return mysql::check_new_column(name, index);
+  }
+
+  Result<void> alter(const tables::TableDefinition& definition, const tables::Alteration& alteration) override {
+    FLEXI_TRY(const auto* table, find(definition.name));
+    FLEXI_TRY(const auto types, ColumnTypes::of(*session_));
+    return run_clauses(*table, clauses_of(alteration, *table, types));
+  }
+
+  Result<void> rename_columns(const std::string& name, const Renames& renames) override {
+    FLEXI_TRY(const auto* table, find(name));
+    std::vector<std::string> clauses;
+    for (const auto& [from, to] : renames)
+      clauses.push_back("RENAME COLUMN " + quoted_name(from) + " TO " + quoted_name(to));
+    return run_clauses(*table, clauses);
+  }
+
+  std::string quote(std::string_view name) const override { return quoted_name(name); }
+  std::string clear_statement(const std::string& table) const override { return "TRUNCATE " + quoted_name(table); }
+  std::string cursor_statement(const std::string& name, std::int64_t offset) const override {
+    return "REPLACE INTO flexiconnect_cursors VALUES (" + literal(name) + ", " + std::to_string(offset) + ", 0)";
+  }
+  std::string short_name(const std::string& text) const override { return std::to_string(runtime::murmur64(text)); }
+
+ private:
+  const drivers::mysql::Login& login() const { return options_.address.login; }
+  bool forbids_triggers() const { return options_.is_mirror() && options_.triggers != "all"; }
+
+  /// @param connection null: it opens one
+  Result<void> start_session(std::unique_ptr<Connection> connection) {
+    described_.clear();
+    connection_ = std::move(connection);
+    if (!connection_) {
+      FLEXI_TRY(connection_, options_.address.connect());
+    }
+    session_.emplace(*connection_);
+    return core::ok();
+  }
+
+  Result<const Table*> find(const std::string& name) {
+    if (!described_.contains(name)) {
+      FLEXI_TRY(auto table, session_->describe(name));
+      described_.emplace(name, std::move(table));
+    }
+    return &described_.at(name);
+  }
+
+  Result<void> run_clauses(const Table& table, const std::vector<std::string>& clauses) {
+    if (clauses.empty()) return core::ok();
+    const auto statement = table_statement(table, clauses);
+    described_.clear();
+    return session_->run_ddl(statement);
+  }
+
+  Result<void> check_durability(const core::Diagnostics& diagnostics) {
+    FLEXI_TRY(const auto setting, session_->query("SELECT @@innodb_flush_log_at_trx_commit IN (0, 2)"));
+    if (setting.at(0)[0] == "1")
+      diagnostics.report("server-not-durable"_code, "a crash of this MySQL server can lose delivered rows",
+                         "To prevent that: SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+    return core::ok();
+  }
+
+  /// Unlike MariaDB, MySQL lists a table's triggers only to a user with the privilege TRIGGER.
+  Result<void> check_trigger_privilege(const core::Diagnostics& diagnostics) {
+    if (!forbids_triggers() || connection_->is_mariadb()) return core::ok();
+    FLEXI_TRY(const auto grants, session_->query("SHOW GRANTS"));
+    const auto shows_triggers = [](auto& row) {
+      return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON ");
+    };
+    if (std::ranges::none_of(grants, shows_triggers))
+      diagnostics.report("triggers-hidden"_code,
+                         "the user cannot see triggers, which could repeat effects that arrive as changes",
+                         "Grant it TRIGGER, or add ?triggers=all");
+    return core::ok();
+  }
+
+  Result<void> check_triggers(const std::string& table) {
+    if (!forbids_triggers()) return core::ok();
+    FLEXI_TRY(const auto triggers, session_->query("SELECT trigger_name FROM information_schema.triggers WHERE "
+                                                   "event_object_schema = DATABASE() AND event_object_table = " +
+                                                   literal(table)));
+    if (triggers.empty()) return core::ok();
+    return core::conflict(
+        "a trigger could repeat effects that arrive as changes. Add ?triggers=all, or run: DROP TRIGGER " +
+        quoted_name(triggers[0][0]));
+  }
+
+  const WriteOptions options_;
+  drivers::ConnectionPool<Connection> pool_;
+  bool is_server_checked_ = false;
+  // Of the current delivery.
+  std::unique_ptr<Connection> connection_;
+  std::optional<WriteSession> session_;
+  std::map<std::string, const Table> described_;
+  std::string lock_holder_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  FLEXI_TRY(const auto options, WriteOptions::of(to));
+  return tables::make_table_destination(options.address.name, options, std::make_unique<MysqlStore>(options));
+}
+
+}  // namespace flexi::connectors::mysql

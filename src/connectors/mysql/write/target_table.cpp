@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/mysql/write/target_table.hpp"
+
+#include <utility>
+
+#include "connectors/mysql/write/column_types.hpp"
+#include "connectors/mysql/write/sample_reader.hpp"
+#include "connectors/mysql/write/table_writer.hpp"
+#include "runtime/text/search_terms.hpp"
+
+namespace flexi::connectors::mysql {
+
+using core::Result;
+
+namespace {
+
+tables::TargetColumn target_column_of(const Column& column, std::size_t index) {
+  constexpr unsigned kIdLength = 32;
+  const bool is_string = column.family == Family::text || column.family == Family::bytes;
+  tables::TargetColumn target{
+      .name = column.name,
+      .index = index,
+      .rules = {.type = column.type(),
+                .null_if = tables::usual_null_rule(column.type()),
+                .takes_switches = column.length == 1,
+                .takes_bits = column.family == Family::bit},
+      .base_type = column.family == Family::bytes ? "blob" : column.data_type,
+      .declared_type = column.declared,
+      .is_generated = column.is_generated,
+      .holds_ids = is_string && (column.length == 0 || column.length >= kIdLength)};
+  if (const auto type = inferred_type_of(column)) {
+    target.inferred = tables::InferredColumn{.type = *type, .scale = column.scale};
+    if (column.family == Family::decimal) target.inferred->whole_digits = column.length - column.scale;
+  }
+  // These are stored as text, but an empty text is none of their values.
+  const bool has_other_type = target.inferred && target.inferred->type.type != tables::Type::text;
+  if (column.family == Family::text && (has_other_type || lacks_empty_label(column.declared)))
+    target.rules = {.null_if = tables::NullIf::empty_cell};
+  return target;
+}
+
+class MysqlTable final : public tables::TargetTable {
+ public:
+  MysqlTable(WriteSession& session, Table table, const tables::Schema* source, bool may_round)
+      : session_(session), table_(std::move(table)), definition_(definition_of(table_)),
+        writer_(session, table_, source),
+        options_{.may_round = may_round, .has_binary_json = !session.connection().is_mariadb()} {}
+
+  const tables::TableDefinition& definition() const override { return definition_; }
+  Result<void> check_key(const tables::Key& key) override { return set_key(key, OnKey::update); }
+  Result<void> flush() override { return writer_.flush(); }
+
+  Result<void> write(const tables::Row& row, tables::Operation operation) override {
+    using tables::Operation;
+    const auto on_key = operation == Operation::insert_new ? OnKey::skip : OnKey::update;
+    FLEXI_TRY(encode(row, on_key));
+    if (operation == Operation::remove) return writer_.remove(literals_);
+    if (operation == Operation::upsert_partial) return writer_.write_partial(literals_);
+    if (operation == Operation::replace) add_defaults();
+    return writer_.write(literals_);
+  }
+
+  Result<bool> remove_one(const tables::Row& row) override {
+    FLEXI_TRY(encode(row, OnKey::fail));
+    return writer_.remove_one(literals_);
+  }
+
+  Result<std::string> sample_query(const tables::Row& row) override {
+    FLEXI_TRY(encode(row, OnKey::update));
+    return writer_.sample_query(literals_);
+  }
+
+  Result<drivers::changes::RowSamples::Reader> sample_reader() override {
+    FLEXI_TRY(session_.finish_write());
+    return mysql::sample_reader(session_, table_);
+  }
+
+ private:
+  using OnKey = TableWriter::OnKey;
+
+  Result<void> set_key(const tables::Key& key, OnKey on_key) {
+    key_.clear();
+    for (const auto* column : key) key_.push_back(&table_.columns[column->index]);
+    return writer_.set_key(key_, key.empty() ? OnKey::fail : on_key);
+  }
+
+  static bool is_invalid_enum(const tables::Row::Cell& cell, const Column& column, const tables::Schema* source) {
+    if (!cell.value.text.empty() || cell.value.kind == tables::Value::Kind::null) return false;
+    const auto* origin = source && source->engine == kEngine ? source->find(cell.field.name) : nullptr;
+    return origin && lacks_empty_label(origin->native_type) && lacks_empty_label(column.declared);
+  }
+
+  Result<void> encode(const tables::Row& row, OnKey on_key) {
+    literals_.clear();
+    for (const auto& cell : row.cells) {
+      const auto& column = table_.columns[cell.column->index];
+      const auto appended = append_value(literals_.values, cell.value, column, options_);
+      if (!appended) return cell.refusal(appended.error());
+      literals_.add(column);
+      literals_.invalid_enums += is_invalid_enum(cell, column, row.source);
+    }
+    return set_key(row.key, on_key);
+  }
+
+  void add_defaults() {
+    for (const auto& column : table_.columns)
+      if (!column.is_generated && !column.is_auto_increment && literals_.value_of(&column).empty())
+        literals_.add(column, "DEFAULT");
+  }
+
+  WriteSession& session_;
+  const Table table_;
+  const tables::TableDefinition definition_;
+  TableWriter writer_;
+  const LiteralOptions options_;
+  TableWriter::Columns key_;
+  LiteralRow literals_;
+};
+
+}  // namespace
+
+tables::TableDefinition definition_of(const Table& table) {
+  tables::TableDefinition definition{.name = table.name, .key = table.key, .fold = runtime::folded};
+  for (const auto& column : table.columns)
+    definition.columns.push_back(target_column_of(column, definition.columns.size()));
+  return definition;
+}
+
+std::unique_ptr<tables::TargetTable> make_target_table(WriteSession& session, Table table, const tables::Schema* source,
+                                                       bool may_round) {
+  return std::make_unique<MysqlTable>(session, std::move(table), source, may_round);
+}
+
+}  // namespace flexi::connectors::mysql

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <memory>
+
+#include "connectors/mysql/write/session.hpp"
+#include "tables/write/target_table.hpp"
+
+namespace flexi::connectors::mysql {
+
+tables::TableDefinition definition_of(const Table& table);
+/// The session and the source outlive it. @param source as for TableWriter
+std::unique_ptr<tables::TargetTable> make_target_table(WriteSession& session, Table table, const tables::Schema* source,
+                                                       bool may_round);
+
+}  // namespace flexi::connectors::mysql

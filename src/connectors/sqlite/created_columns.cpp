@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/sqlite/created_columns.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/target_table.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+using tables::Alteration;
+using tables::Type;
+
+namespace {
+
+constexpr std::string_view kPaddedSuffix = "; padded";
+
+Column inferred_column(const std::string& name, const tables::InferredColumn& inferred) {
+  const auto type = inferred.type.type;
+  if (type == Type::other) return Column::of(name, "");
+  if (type == Type::decimal && !inferred.has_long_numbers) return Column::decimal_auto(name, inferred.scale);
+  return Column::like({.name = name, .type = type}, "");
+}
+
+/// None: the user has given it another type.
+std::optional<tables::InferredColumn> parse_inferred(std::string_view text, const Column& column) {
+  const auto type = tables::InferredType::parse(text.substr(0, text.find(kPaddedSuffix)));
+  if (!type) return std::nullopt;
+  tables::InferredColumn inferred{.type = *type,
+                                  .scale = column.auto_scale().value_or(0),
+                                  .is_padded = text.ends_with(kPaddedSuffix),
+                                  .has_long_numbers = type->type == Type::decimal && !column.auto_scale()};
+  if (inferred_column("", inferred).declared != column.declared) return std::nullopt;
+  return inferred;
+}
+
+Column copied_decimal(const Alteration::ColumnChange& change, const Alteration& alteration, const Column* present,
+                      const WriteOptions& options) {
+  const auto& name = change.wanted.name;
+  const auto& native = change.wanted.native_type;
+  const bool was_decimal = present && present->hint == Type::decimal;
+  if (was_decimal && !present->auto_scale()) return Column::of(name, present->declared);
+  // Without a fixed scale, a column that becomes text later would lack trailing zeros, and its rows would not be found.
+  const bool has_fixed_scale = native.find('(') != native.npos || native.find("int") != native.npos;
+  const bool finds_rows = std::ranges::count(alteration.key, name) > 0 || (alteration.source && alteration.key.empty());
+  if (!was_decimal && (options.numbers == "text" || (finds_rows && !has_fixed_scale)))
+    return Column::decimal_text(name);
+  const auto comma = native.find(',');
+  const auto scale = comma == native.npos ? 0 : std::strtol(native.c_str() + comma + 1, nullptr, 10);
+  return Column::decimal_auto(name, static_cast<std::size_t>(std::max(scale, 0L)));
+}
+
+/// @param present null if it is new
+Column column_for(const Alteration::ColumnChange& change, const Alteration& alteration, const Column* present,
+                  const WriteOptions& options) {
+  const auto& source = change.wanted;
+  if (change.inferred) return inferred_column(source.name, *change.inferred);
+  const bool is_native = change.engine == kEngine;
+  if (source.type == Type::decimal && !source.is_array && !is_native)
+    return copied_decimal(change, alteration, present, options);
+  auto column = Column::like(source, change.engine);
+  const bool follows_rows = present && !alteration.source && change.existing->follows_schema;
+  if (follows_rows && (is_native || column.affinity == present->affinity)) return *present;
+  // As the key, INTEGER would be the row id, which takes nothing else.
+  if (alteration.key == std::vector{source.name} && source.type != Type::integer &&
+      is_same_name(column.declared, "INTEGER"))
+    column.declared = "INT";
+  return column;
+}
+
+}  // namespace
+
+Result<tables::TableDefinition> describe_target(Session& session, const std::string& name) {
+  FLEXI_TRY(const auto table, Table::describe(session, name));
+  FLEXI_TRY(const auto entry, CatalogEntry::load(session, name));
+  auto definition = definition_of(table);
+  for (auto& column : definition.columns) {
+    const auto created = entry.inferred.find(column.name);
+    if (created == entry.inferred.end()) continue;
+    const auto& own = table.columns[column.index];
+    column.inferred = parse_inferred(created->second, own);
+    column.follows_schema = created->second.empty() && own.affinity != Affinity::text && own.affinity != Affinity::none;
+  }
+  return definition;
+}
+
+Result<void> alter_target(Session& session, const std::string& name, const Alteration& alteration,
+                          const WriteOptions& options) {
+  FLEXI_TRY(auto table, Table::describe(session, name));
+  FLEXI_TRY(auto entry, CatalogEntry::load(session, name));
+  if (!table.exists() || alteration.replaces_key) table.key = alteration.key;
+  auto changes = alteration.columns;
+  const auto ids = std::stable_partition(changes.begin(), changes.end(), [](auto& change) {
+    return change.role != Alteration::ColumnChange::Role::id;
+  });
+  if (ids != changes.end()) table.key = {ids->wanted.name};
+  for (const auto& change : changes) {
+    auto* present = change.existing ? &table.columns[change.existing->index] : nullptr;
+    auto column = column_for(change, alteration, present, options);
+    if (present && !is_same_name(present->name, column.name)) column.name = present->name;
+    if (!present && table.find(column.name))
+      return core::unavailable("SQLite ignores case, so two columns are named " + quoted_name(column.name) +
+                               ": rename one or exclude the table, and restart the mirror");
+    auto& inferred = entry.inferred[column.name];
+    inferred = change.inferred ? change.inferred->type.str() : "";
+    if (change.inferred && change.inferred->is_padded && column.auto_scale()) inferred += kPaddedSuffix;
+    if (present) *present = std::move(column);
+    else table.columns.push_back(std::move(column));
+  }
+  FLEXI_TRY(migrate_table(session, table));
+  if (alteration.source) return core::ok();
+  return entry.save(session, table.name);
+}
+
+}  // namespace flexi::connectors::sqlite

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/sqlite/storage_class.hpp"
+
+#include <charconv>
+#include <cmath>
+
+#include "connectors/sqlite/row_format.hpp"
+#include "tables/values/decimal_text.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+using tables::Type;
+
+namespace {
+
+Result<Value> stored_number(std::string_view text, const Column& column, bool may_round) {
+  if (column.affinity == Affinity::text) return text_value(text);
+  std::int64_t integer = 0;
+  const auto whole = std::from_chars(text.begin(), text.end(), integer);
+  const bool is_integer = whole.ec == std::errc() && whole.ptr == text.end();
+  if (is_integer && column.affinity != Affinity::real) return integer_value(integer);
+
+  double real = 0;
+  const bool is_in_range = std::from_chars(text.begin(), text.end(), real).ec == std::errc();
+  const bool becomes_integer =
+      column.affinity == Affinity::numeric && std::abs(real) >= 0x1p53 && std::abs(real) < 0x1p63;
+  const auto stored = becomes_integer ? std::to_string(static_cast<std::int64_t>(real)) : real_text(real);
+  if (is_in_range && tables::significant_digits(stored) == tables::significant_digits(text)) return real_value(real);
+  if (column.affinity == Affinity::none) return text_value(text);
+  if (is_in_range && may_round) return real_value(real);
+  return core::conflict("would be rounded in a column of type " + column.declared + ": declare it TEXT" +
+                        (is_in_range ? ", or add ?round=yes" : ""));
+}
+
+Result<Value> stored_text(std::string_view text, const Column& column, bool may_round) {
+  if (column.affinity == Affinity::text || column.affinity == Affinity::none || !tables::looks_numeric(text))
+    return text_value(text);
+  // A column that is declared STRING or UUID is numeric too, but "1e5" is no number there.
+  const bool is_for_numbers = column.hint == Type::integer || column.hint == Type::decimal || column.hint == Type::real;
+  if (runtime::is_json_number(text)) {
+    FLEXI_TRY(const auto number, stored_number(text, column, may_round));
+    const bool keeps_text =
+        text == std::to_string(number.integer) || (text == real_text(number.real) && !text.ends_with(".0"));
+    if (is_for_numbers || keeps_text) return number;
+  }
+  return core::conflict("would become a number in a column of type " + column.declared +
+                        ": declare it TEXT, or convert the value in a step");
+}
+
+}  // namespace
+
+Result<Value> stored_value(const tables::Value& value, const Column& column, bool may_round) {
+  using Kind = tables::Value::Kind;
+  const auto text = value.text;
+  switch (value.kind) {
+    case Kind::null: return Value();
+    case Kind::bytes: return blob_value(text);
+    case Kind::number: return stored_number(text, column, may_round);
+    case Kind::boolean: return column.affinity == Affinity::text ? text_value(text) : integer_value(text == "true");
+    case Kind::non_finite:
+      if (column.affinity == Affinity::text || text == "NaN") return text_value(text);
+      return real_value(text.starts_with('-') ? -HUGE_VAL : HUGE_VAL);
+    default: return stored_text(text, column, may_round);
+  }
+}
+
+}  // namespace flexi::connectors::sqlite

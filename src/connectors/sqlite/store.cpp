@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/sqlite/store.hpp"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <utility>
+
+#include "connectors/sqlite/created_columns.hpp"
+#include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/target_table.hpp"
+#include "runtime/config/typed_values.hpp"
+#include "tables/write/destination.hpp"
+
+namespace flexi::connectors::sqlite {
+
+using core::Result;
+
+namespace {
+
+constexpr const char* kCreateCursors = "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, "
+                                       "last_offset INTEGER, accepted_until INTEGER)";
+
+class SqliteStore final : public tables::TableStore {
+ public:
+  SqliteStore(std::string path, WriteOptions options) : path_(std::move(path)), options_(std::move(options)) {}
+
+  Traits traits() const override {
+    return {.storage = {.keeps_spelling = true, .keeps_number_texts = options_.numbers == "text"}};
+  }
+
+  Result<void> connect(const core::Diagnostics&) override {
+    if (session_ && !session_->has_moved()) return core::ok();
+    FLEXI_TRY(open_file());
+    if (options_.is_mirror()) session_->disable_triggers();
+    FLEXI_TRY(const auto pages, session_->run("PRAGMA page_count"));
+    if (pages > 0) return core::ok();
+    return session_->execute("PRAGMA journal_mode = WAL");
+  }
+
+  Result<bool> connect_to_probe() override {
+    if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0)
+      return core::not_found("its folder is missing or read-only");
+    if (options_.create && !file_exists()) return false;
+    FLEXI_TRY(open_file());
+    return true;
+  }
+
+  void disconnect() override { session_.reset(); }
+
+  Result<void> begin() override {
+    counts_ = {};
+    return session_->execute("BEGIN IMMEDIATE");
+  }
+  Result<Counts> finish_writes() override { return counts_; }
+  Result<void> commit() override { return session_->execute("COMMIT"); }
+  Result<void> roll_back() override { return session_->roll_back(); }
+
+  Result<tables::WriterCursors> load_cursors(const std::string& prefix) override {
+    FLEXI_TRY(session_->execute(kCreateCursors));
+    FLEXI_TRY(auto query, session_->prepare("SELECT writer, last_offset, accepted_until FROM flexiconnect_cursors "
+                                            "WHERE writer BETWEEN ?1 AND ?1 || '~'",
+                                            {text_value(prefix)}));
+    for (tables::WriterCursors cursors;;) {
+      FLEXI_TRY(const bool has_row, query.step());
+      if (!has_row) return cursors;
+      const auto& row = query.row();
+      cursors[std::string(row[0].bytes)] = {.last_offset = row[1].integer, .accepted_until = row[2].integer};
+    }
+  }
+
+  Result<void> save_cursor(const std::string& name, const tables::WriterCursor& cursor) override {
+    FLEXI_TRY(session_->run("REPLACE INTO flexiconnect_cursors VALUES (?, ?, ?)",
+                            {text_value(name), integer_value(cursor.last_offset),
+                             integer_value(cursor.accepted_until)}));
+    return core::ok();
+  }
+
+  Result<tables::RegistryEntry> load_entry(const std::string& table) override {
+    FLEXI_TRY(auto stored, CatalogEntry::load(*session_, table));
+    return tables::RegistryEntry{.ownership = std::move(stored.ownership), .definition = std::move(stored.definition)};
+  }
+
+  Result<void> save_entry(const std::string& table, const tables::RegistryEntry& entry) override {
+    FLEXI_TRY(auto stored, CatalogEntry::load(*session_, table));
+    stored.ownership = entry.ownership;
+    stored.definition = entry.definition;
+    return stored.save(*session_, table);
+  }
+
+  Result<void> note_other_writer(const std::string& table, std::string_view label) override {
+    FLEXI_TRY(auto stored, CatalogEntry::load(*session_, table));
+    if (stored.ownership.owner.empty() || !stored.ownership.other_writer.empty()) return core::ok();
+    stored.ownership.other_writer = label;
+    return stored.save(*session_, table);
+  }
+
+  Result<std::vector<std::string>> table_names() override { return list_tables(*session_); }
+  Result<tables::TableDefinition> describe(const std::string& table) override {
+    return describe_target(*session_, table);
+  }
+
+  Result<std::unique_ptr<tables::TargetTable>> open(const std::string& name, const tables::Schema*) override {
+    FLEXI_TRY(auto table, Table::describe(*session_, name));
+    return make_target_table(*session_, std::move(table), options_, counts_);
+  }
+
+  Result<bool> has_rows(const std::string& table) override { return sqlite::has_rows(*session_, table); }
+  Result<void> clear(const std::string& table) override { return session_->execute(clear_statement(table)); }
+
+  Result<void> check_new_column(std::string_view name, std::size_t index) const override {
+    constexpr std::size_t kMaxColumns = 2'000;
+    if (name.find('\0') != name.npos) return core::invalid_argument("a field's name has a NUL character: rename it");
+    if (index < kMaxColumns) return core::ok();
+    return core::invalid_argument("the field " + quoted_name(name) + " needs a column, but a table has at most 2,000");
+  }
+
+  Result<void> alter(const tables::TableDefinition& table, const tables::Alteration& alteration) override {
+    return alter_target(*session_, table.name, alteration, options_);
+  }
+
+  /// In two steps, because columns may swap their names.
+  Result<void> rename_columns(const std::string& table, const Renames& renames) override {
+    const auto interim = [](std::size_t i) { return "flexiconnect_renamed" + std::to_string(i); };
+    for (std::size_t i = 0; i < renames.size(); ++i) {
+      FLEXI_TRY(rename_column(*session_, table, renames[i].first, interim(i)));
+    }
+    for (std::size_t i = 0; i < renames.size(); ++i) {
+      FLEXI_TRY(rename_column(*session_, table, interim(i), renames[i].second));
+    }
+    return core::ok();
+  }
+
+  std::string quote(std::string_view name) const override { return quoted_name(name); }
+  std::string clear_statement(const std::string& table) const override { return "DELETE FROM " + quoted_name(table); }
+  std::string cursor_statement(const std::string& name, std::int64_t offset) const override {
+    return std::string(kCreateCursors) + "; REPLACE INTO flexiconnect_cursors VALUES ('" + name + "', " +
+           std::to_string(offset) + ", 0)";
+  }
+  std::string canonical_name(const std::string& table) const override { return runtime::in_lower_case(table); }
+
+ private:
+  bool file_exists() const { return ::access(path_.c_str(), F_OK) == 0; }
+
+  Result<void> open_file() {
+    disconnect();
+    if (!options_.create && !file_exists())
+      return core::not_found("there is no such file: to create it, add ?create=yes");
+    const auto mode = options_.create ? Session::Mode::read_write_create : Session::Mode::read_write;
+    FLEXI_TRY(session_, Session::open(path_, mode));
+    if (session_->is_read_only()) return core::not_found("the file is read-only");
+    // EXTRA is FULL, and also syncs the folder after a rollback journal is deleted.
+    return session_->execute("PRAGMA synchronous = EXTRA; PRAGMA foreign_keys = OFF; PRAGMA cache_size = -16384");
+  }
+
+  const std::string path_;
+  const WriteOptions options_;
+  std::unique_ptr<Session> session_;
+  Counts counts_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpoint& to) {
+  FLEXI_TRY(const auto options, WriteOptions::of(to));
+  FLEXI_TRY(const auto address, Address::of(to));
+  return tables::make_table_destination(address.name, options, std::make_unique<SqliteStore>(address.path, options));
+}
+
+}  // namespace flexi::connectors::sqlite

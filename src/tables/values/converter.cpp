@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/values/converter.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include "runtime/config/typed_values.hpp"
+#include "runtime/text/cell_format.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
+#include "tables/values/decimal_text.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+using runtime::JsonMember;
+
+namespace {
+
+constexpr std::string_view kLowerHexDigits = "0123456789abcdef", kAnyHexDigits = "0123456789abcdefABCDEF";
+
+bool holds_numbers(Type type) { return type == Type::integer || type == Type::decimal || type == Type::real; }
+bool holds_dates(Type type) { return type == Type::date || type == Type::timestamp || type == Type::timestamptz; }
+bool is_non_finite(std::string_view text) { return text == "NaN" || text == "Infinity" || text == "-Infinity"; }
+Value as_text(std::string_view text) { return {Value::Kind::text, text}; }
+
+bool is_hex(std::string_view text, std::string_view digits) {
+  return text.starts_with("\\x") && text.size() % 2 == 0 && text.find_first_not_of(digits, 2) == text.npos;
+}
+
+bool resembles_non_finite(std::string_view text) {
+  const auto word = runtime::in_lower_case(runtime::trimmed(text));
+  return word == "nan" || word.ends_with("inf") || word.ends_with("infinity");
+}
+
+std::optional<Value> read_switch(std::string_view text) {
+  const auto word = runtime::in_lower_case(runtime::trimmed(text));
+  auto flag = runtime::parse_switch(word);
+  if (word == "t" || word == "y") flag = true;
+  if (word == "f" || word == "n") flag = false;
+  if (!flag) return std::nullopt;
+  return Value{Value::Kind::boolean, *flag ? "true" : "false"};
+}
+
+}  // namespace
+
+NullIf usual_null_rule(Type type) {
+  if (type == Type::text) return NullIf::never;
+  return holds_numbers(type) || holds_dates(type) || type == Type::boolean ? NullIf::blank_cell : NullIf::empty_cell;
+}
+
+void EmptyOption::describe(runtime::OptionVisitor& v) {
+  v.field("empty", name,
+          "null: an empty CSV cell in a text column, and an empty JSON string in a number, date or boolean column, are "
+          "NULL; text: both are empty text",
+          {.one_of = "auto, null, text"});
+}
+
+Result<void> Converter::begin_row(const core::Outgoing& outgoing) {
+  texts_.clear();
+  is_change_ = false;
+  has_cells_ = outgoing.is_csv_row;
+  if (outgoing.cell_format != cell_format_) {
+    cell_format_ = outgoing.cell_format;
+    cells_ = runtime::with_cell_format(own_cells_, cell_format_);
+  }
+  FLEXI_TRY(source_, schemas_.get(outgoing.schema));
+  return core::ok();
+}
+
+void Converter::begin_change(const Schema* source) {
+  texts_.clear();
+  is_change_ = true;
+  has_cells_ = false;
+  source_ = source;
+}
+
+Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& column) {
+  const auto text = field.text;
+  switch (field.kind) {
+    case JsonMember::Kind::null: return of_null(field.name, column);
+    case JsonMember::Kind::array:
+    case JsonMember::Kind::object: return Value{Value::Kind::json, text};
+    case JsonMember::Kind::string:
+      if (is_null(text, column)) return Value();
+      if (column.typing == Typing::dynamic) return of_dynamic_string(field, column);
+      return of_string(field, column);
+    case JsonMember::Kind::scalar: break;
+  }
+  if (text == "true" || text == "false") return Value{Value::Kind::boolean, text};
+  if (text == "null") return Value{Value::Kind::json, text};
+  if (column.typing == Typing::client && holds_dates(column.type)) return read_date(text, column);  // 20260403
+  return Value{Value::Kind::number, text};
+}
+
+Value Converter::of_null(std::string_view field, const ColumnRules& column) const {
+  if (!source_ || (column.typing == Typing::server && column.type != Type::json)) return {};
+  const auto marks_field = [field](auto& object) { return object.kind == kJsonNullKind && object.name == field; };
+  return std::ranges::any_of(source_->objects, marks_field) ? Value{Value::Kind::json, "null"} : Value();
+}
+
+bool Converter::is_null(std::string_view text, const ColumnRules& column) const {
+  if (cells_.is_null(text)) return true;
+  if (text.find_first_not_of(" \t") != text.npos) return false;
+  auto rule = column.null_if;
+  if (empty_.name == "null") {
+    const bool has_no_text = usual_null_rule(column.type) == NullIf::blank_cell;
+    rule = std::max(rule, has_no_text ? NullIf::blank_string : NullIf::empty_cell);
+  } else if (empty_.name == "text") {
+    rule = std::min(rule, column.type == Type::text ? NullIf::never : NullIf::blank_cell);
+  }
+  if (!has_cells_) return rule == NullIf::blank_string;
+  return rule >= (text.empty() ? NullIf::empty_cell : NullIf::blank_cell);
+}
+
+Value Converter::as_json(std::string_view text) {
+  if (has_cells_ && runtime::is_json(text)) return {Value::Kind::json, text};
+  runtime::append_json_string(texts_.emplace_back(), text);
+  return {Value::Kind::json, texts_.back()};
+}
+
+Value Converter::of_hex(std::string_view text) {
+  auto& bytes = texts_.emplace_back();
+  for (std::size_t at = 2; at < text.size(); at += 2) {
+    unsigned char byte = 0;
+    std::from_chars(text.data() + at, text.data() + at + 2, byte, 16);
+    bytes += static_cast<char>(byte);
+  }
+  return {Value::Kind::bytes, bytes};
+}
+
+Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& column) {
+  if (column.type == Type::json) return as_json(field.text);
+  if (column.typing == Typing::server) return read(field.text, column);
+  const auto was = [&](Type type) {
+    const auto* source = source_column(field.name);
+    return source && !source->is_array && source->type == type;
+  };
+  if (column.type == Type::text && was(Type::json)) return as_json(field.text);
+  if (column.type == Type::bytes && is_hex(field.text, kAnyHexDigits) && !was(Type::text)) return of_hex(field.text);
+  return read(field.text, column);
+}
+
+Result<Value> Converter::of_dynamic_string(const JsonMember& field, const ColumnRules& column) {
+  const auto text = field.text;
+  const auto* source = source_column(field.name);
+  if (source && source->is_array) return as_text(text);
+  const auto type = source ? source->type : column.type;
+  // Such a source has values of several types in one column, and a copy must keep them.
+  const bool is_source_dynamic = source && source_->engine == "sqlite";
+  const bool may_be_bytes = type == Type::bytes || (is_source_dynamic && type == Type::other);
+  if (may_be_bytes && is_hex(text, kLowerHexDigits)) return of_hex(text);
+  if (type == Type::json) return as_json(text);
+  if ((type == Type::real || type == Type::decimal) && is_non_finite(text)) return Value{Value::Kind::non_finite, text};
+  if (is_change_ || is_source_dynamic || (source && type != Type::text)) return as_text(text);
+  return read(text, column);
+}
+
+Result<Value> Converter::read(std::string_view text, const ColumnRules& column) {
+  if (column.takes_bits && !has_cells_ && !text.empty() && text.find_first_not_of("01") == text.npos)
+    return as_text(text);
+  if (holds_numbers(column.type)) return read_number(text, column);
+  if (holds_dates(column.type)) return read_date(text, column);
+  if (column.type != Type::boolean || column.typing == Typing::server) return as_text(text);
+  if (const auto flag = read_switch(text)) return *flag;
+  if (runtime::is_json_number(text)) return Value{Value::Kind::number, text};
+  return core::invalid_argument("is not a boolean, such as true, yes or 1 (to load it as NULL, name it with ?null=)");
+}
+
+Result<Value> Converter::read_number(std::string_view text, const ColumnRules& column) {
+  const bool is_plain = runtime::is_json_number(text);
+  if (is_plain && (cells_.decimal.empty() || cells_.decimal == "." || text.find('.') == text.npos))
+    return Value{Value::Kind::number, text};
+  const bool is_literal = column.typing == Typing::client && (text == "true" || text == "false");
+  if (const auto flag = column.takes_switches || is_literal ? read_switch(text) : std::nullopt) return *flag;
+  switch (column.typing) {
+    case Typing::client:
+      if (!has_cells_ && is_non_finite(text)) return Value{Value::Kind::non_finite, text};
+      break;
+    case Typing::server:
+      if (resembles_non_finite(text)) return as_text(text);
+      break;
+    case Typing::dynamic:
+      // "007" may be a code, so the column keeps its text or refuses it.
+      if (is_non_finite(text) || (!is_plain && looks_numeric(text))) return as_text(text);
+  }
+  if (text.empty()) return core::invalid_argument("is not a number (to load it as NULL, add ?empty=null)");
+  FLEXI_TRY(auto number, runtime::read_number(text, cells_));
+  return Value{Value::Kind::number, keep(std::move(number))};
+}
+
+Result<Value> Converter::read_date(std::string_view text, const ColumnRules& column) {
+  const bool is_iso = text.size() >= 10 && text[4] == '-' && text[7] == '-';
+  if (is_iso && column.typing != Typing::dynamic) return as_text(text);
+  if (cells_.dates.empty()) {
+    const bool is_compact = !has_cells_ && text.find_first_not_of("0123456789") >= 6;
+    if (column.typing == Typing::server && is_compact) return as_text(text);
+    // Unix times and Julian days.
+    if (column.typing == Typing::dynamic && runtime::is_json_number(text)) return as_text(text);
+  }
+  FLEXI_TRY(auto date, runtime::read_date(text, cells_));
+  if (date) return as_text(keep(std::move(*date)));
+  if (column.typing == Typing::server) return as_text(text);
+  if (column.typing == Typing::dynamic && runtime::is_json_number(text)) return as_text(text);
+  if (text.empty()) return core::invalid_argument("is not a date (to load it as NULL, add ?empty=null)");
+  return core::invalid_argument("is not a date or time like 2026-04-03 17:30:00");
+}
+
+}  // namespace flexi::tables

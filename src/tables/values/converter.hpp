@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Decides what a field means for a column. A database then stores that value exactly, or refuses it.
+//
+// Invariant: a conversion is exact, requested by an option, or an error. Released results that differ between databases
+// are the members of ColumnRules.
+
+#include <deque>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/destination.hpp"
+#include "runtime/config/options.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "runtime/text/json_members.hpp"
+#include "tables/parsed_schemas.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::tables {
+
+/// It does not own its text.
+struct Value {
+  enum class Kind {
+    null,
+    boolean,     ///< "true" or "false"
+    number,      ///< in JSON's syntax
+    non_finite,  ///< "NaN", "Infinity" or "-Infinity"
+    text,        ///< a date starts as in ISO 8601
+    bytes,
+    json,
+    identifier,  ///< a message id or a document key, which is stored as it is
+  };
+
+  Kind kind = Kind::null;
+  std::string_view text{};
+};
+
+/// Who checks that a value has its column's type.
+enum class Typing {
+  client,   ///< the server would guess, so all text is read here
+  server,   ///< the server knows further spellings, and refuses the rest
+  dynamic,  ///< a column takes anything, so a value keeps the type that its source gave it
+};
+
+/// Which strings are NULL, unless the option `empty` decides. Each includes those before it.
+enum class NullIf { never, empty_cell, blank_cell, blank_string };
+NullIf usual_null_rule(Type type);
+
+struct ColumnRules {
+  Type type = Type::other;
+  Typing typing = Typing::client;
+  NullIf null_if = NullIf::never;
+  bool takes_switches = false;  ///< a number that also takes "yes" and "no"
+  bool takes_bits = false;      ///< the JSON string "101" is binary, and stays text
+};
+
+/// The option `empty` of a destination.
+struct EmptyOption {
+  std::string name = "auto";
+  void describe(runtime::OptionVisitor& v);
+};
+
+/// Lifetime/threads: one thread. Values are valid until the next row or change begins, and while their fields are
+class Converter {
+ public:
+  Converter() = default;
+  /// @param cells the destination's, which take precedence over those of a row's source
+  Converter(runtime::CellOptions cells, EmptyOption empty)
+      : own_cells_(cells), cells_(std::move(cells)), empty_(std::move(empty)) {}
+
+  core::Result<void> begin_row(const core::Outgoing& outgoing);
+  /// @param source the definition of the change's table, or null
+  void begin_change(const Schema* source);
+  /// @return invalid_argument that follows the quoted value, as in runtime::cell_problem()
+  core::Result<Value> convert(const runtime::JsonMember& field, const ColumnRules& column);
+
+  std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
+  /// A string, or the JSON that a CSV cell holds.
+  Value as_json(std::string_view text);
+  const Schema* source() const { return source_; }
+  const runtime::CellOptions& cells() const { return cells_; }
+
+ private:
+  Value of_null(std::string_view field, const ColumnRules& column) const;
+  bool is_null(std::string_view text, const ColumnRules& column) const;
+  const Column* source_column(std::string_view field) const { return source_ ? source_->find(field) : nullptr; }
+  core::Result<Value> of_string(const runtime::JsonMember& field, const ColumnRules& column);
+  core::Result<Value> of_dynamic_string(const runtime::JsonMember& field, const ColumnRules& column);
+  Value of_hex(std::string_view text);
+  core::Result<Value> read(std::string_view text, const ColumnRules& column);
+  core::Result<Value> read_number(std::string_view text, const ColumnRules& column);
+  core::Result<Value> read_date(std::string_view text, const ColumnRules& column);
+
+  runtime::CellOptions own_cells_, cells_;
+  EmptyOption empty_;
+  std::string cell_format_;  ///< from which `cells_` was completed
+  ParsedSchemas schemas_;
+  const Schema* source_ = nullptr;
+  bool has_cells_ = false, is_change_ = false;
+  std::deque<std::string> texts_;
+};
+
+}  // namespace flexi::tables

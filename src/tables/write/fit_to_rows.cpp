@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/write/fit_to_rows.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "drivers/endpoint/suggestion.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+
+namespace {
+
+/// The table that some rows need.
+class RowsPlan {
+ public:
+  RowsPlan(TableStore& store, const WriteOptions& options, const std::string& id)
+      : store_(store), storage_(store.traits().storage), options_(options), id_(id),
+        converter_(options.cells, options.empty) {}
+
+  /// Starts again, from the table's current definition. @return how many of the first records it covers
+  Result<std::size_t> cover(std::span<const core::Outgoing> records) {
+    FLEXI_TRY(reset());
+    if (!options_.payload.empty()) return records.size();
+    for (std::size_t i = 0; i < records.size(); ++i) {
+      const bool is_row = parser_.parse(records[i].record.value_bytes()) && !parser_.members().empty();
+      if (!is_row && i == 0) return not_a_row();
+      if (!is_row) continue;  // it is rejected in its turn
+      const auto added = add_row(records[i]);
+      if (!added && i == 0) return added.error();
+      if (!added) return cover(records.first(i));
+    }
+    return records.size();
+  }
+
+  bool has_changes() const { return std::ranges::any_of(columns_, &Planned::has_changed); }
+
+  Result<void> carry_out() const {
+    Alteration alteration{.key = future_.key};
+    for (const auto& column : columns_)
+      if (column.has_changed()) alteration.columns.push_back(column.change);
+    return store_.alter(table_, alteration);
+  }
+
+ private:
+  using Role = Alteration::ColumnChange::Role;
+
+  struct Planned {
+    Alteration::ColumnChange change{};
+    bool is_key = false;
+    bool is_copied = false;  ///< from a schema, by this plan
+
+    bool has_changed() const { return !change.existing || is_copied || change.inferred != change.existing->inferred; }
+  };
+
+  Result<void> reset() {
+    FLEXI_TRY(table_, store_.describe(options_.table));
+    future_ = table_;
+    columns_.clear();
+    by_field_.clear();
+    for (const auto& column : table_.columns)
+      columns_.push_back({.change = {.existing = &column, .wanted = {.name = column.name}, .inferred = column.inferred},
+                          .is_key = std::ranges::count(table_.key, column.name) > 0});
+    if (!table_.exists()) add_role(id_, Role::id);
+    add_role(options_.payload, Role::payload);
+    return core::ok();
+  }
+
+  void add_role(const std::string& name, Role role) {
+    if (!name.empty() && !future_.find_similar(name))
+      add_column({.wanted = {.name = name, .type = Type::text}, .role = role});
+  }
+
+  void add_column(Alteration::ColumnChange change) {
+    future_.columns.push_back({.name = change.wanted.name, .index = columns_.size()});
+    columns_.push_back({.change = std::move(change)});
+  }
+
+  Result<Planned*> planned_for(std::string_view field) {
+    if (const auto found = by_field_.find(field); found != by_field_.end()) return found->second;
+    if (!future_.find_similar(field)) {
+      FLEXI_TRY(store_.check_new_column(field, columns_.size()));
+      add_column({.wanted = {.name = std::string(field)}, .inferred = InferredColumn()});
+    }
+    auto* planned = &columns_[future_.find_similar(field)->index];
+    by_field_.emplace(field, planned);
+    return planned;
+  }
+
+  Result<void> choose_key() {
+    for (const auto& field : parser_.members()) {
+      FLEXI_TRY(planned_for(field.name));
+    }
+    for (const auto& name : runtime::parse_list(options_.upsert)) {
+      const auto* column = future_.find_similar(name);
+      if (!column) return core::invalid_argument(drivers::missing_upsert_field(name, parser_.members()));
+      future_.key.push_back(column->name);
+      columns_[column->index].is_key = true;
+    }
+    return core::ok();
+  }
+
+  Result<void> add_row(const core::Outgoing& outgoing) {
+    if (!table_.exists() && by_field_.empty()) {
+      FLEXI_TRY(choose_key());
+    }
+    FLEXI_TRY(converter_.begin_row(outgoing));
+    for (const auto& field : parser_.members()) {
+      FLEXI_TRY(auto* column, planned_for(field.name));
+      FLEXI_TRY(fit_declared_type(*column, field.name));
+      FLEXI_TRY(fit_value(*column, field, outgoing.is_csv_row));
+    }
+    return core::ok();
+  }
+
+  /// A declared type wins over inference, unless values have decided already.
+  Result<void> fit_declared_type(Planned& column, std::string_view field) const {
+    auto& change = column.change;
+    const bool is_undecided = change.inferred && change.inferred->type.type == Type::other;
+    const bool follows = change.existing && change.existing->follows_schema;
+    const auto* source = converter_.source();
+    const auto* declared = source && (is_undecided || follows || column.is_copied) ? source->find(field) : nullptr;
+    if (!declared) return core::ok();
+    if (column.is_copied && declared->type != change.wanted.type)
+      return core::invalid_argument("fields of two types match the column " + store_.quote(change.wanted.name));
+    if (column.is_copied || (follows && declared->type == change.existing->rules.type)) return core::ok();
+    auto wanted = *declared;
+    wanted.name = change.wanted.name;
+    change = {.existing = change.existing, .wanted = std::move(wanted), .engine = source->engine};
+    column.is_copied = true;
+    return core::ok();
+  }
+
+  Result<void> fit_value(Planned& column, const runtime::JsonMember& field, bool is_cell) const {
+    auto& inferred = column.change.inferred;
+    if (!inferred || inferred->type.type == Type::text) return core::ok();
+    auto value = infer_value(field, is_cell, converter_.cells());
+    const auto type = value.type.type;
+    if (type == Type::other) return core::ok();
+    // As numbers, the cells 1.1 and 1.10 would be the same key, and JSON has no index.
+    if (column.is_key && type != inferred->type.type && (type == Type::json || (is_cell && type == Type::decimal)))
+      value.type = {.type = Type::text};
+    inferred->widen(value.type, value.type.is_rewritten ? std::string_view(value.rewritten) : field.text, storage_);
+    column.change.wanted.type = inferred->type.type;
+    const auto* existing = column.change.existing;
+    if (!existing || can_widen(existing->inferred->type, inferred->type)) return core::ok();
+    return core::invalid_argument(runtime::cell_problem(field.name, field.text, kCannotWiden));
+  }
+
+  TableStore& store_;
+  const ValueStorage storage_;
+  const WriteOptions& options_;
+  const std::string& id_;
+  Converter converter_;
+  TableDefinition table_, future_;
+  std::deque<Planned> columns_;  ///< those of `future_`
+  std::map<std::string, Planned*, std::less<>> by_field_;
+  runtime::JsonMembers parser_;
+};
+
+}  // namespace
+
+core::Error not_a_row() {
+  return core::invalid_argument(
+      "a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
+}
+
+Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& options, const std::string& id,
+                                      std::span<const core::Outgoing> records) {
+  RowsPlan plan(store, options, id);
+  FLEXI_TRY(auto count, plan.cover(records));
+  if (!plan.has_changes()) return count;
+  // Another flow may have widened it further meanwhile.
+  FLEXI_TRY(store.lock_definition(options.table));
+  FLEXI_TRY(count, plan.cover(records));
+  if (!plan.has_changes()) return count;
+  if (const auto altered = plan.carry_out(); !altered)
+    return core::unavailable(altered.error().message, altered.error().detail);
+  return count;
+}
+
+}  // namespace flexi::tables

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/write/fit_to_source.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "tables/column_renames.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+
+namespace {
+
+class MirrorMigration {
+ public:
+  MirrorMigration(TableStore& store, const WriteOptions& options, const std::string& name, const Schema& source)
+      : store_(store), options_(options), name_(name), source_(source) {}
+
+  Result<void> run(bool is_snapshot, std::string_view action, const drivers::changes::DivergenceDetector& divergence) {
+    FLEXI_TRY(store_.lock_definition(name_));
+    FLEXI_TRY(table_, store_.describe(name_));
+    if (table_.exists()) {
+      FLEXI_TRY(entry_, store_.load_entry(name_));
+    } else if (!is_snapshot) {
+      return core::unavailable(
+          drivers::changes::with_restart_advice("it is missing, and only a snapshot can create it with all its rows:"));
+    }
+    const auto flow = owner_name(action, source_);
+    if (is_snapshot) {
+      FLEXI_TRY(claim(flow));
+    }
+    const bool is_same_source = owner_name(action, entry_.definition) == flow;
+    const bool leads = entry_.ownership.owner == flow || is_same_source || entry_.definition.columns.empty();
+    if (is_same_source) {
+      FLEXI_TRY(follow_renames());
+    }
+    const auto former = leads ? entry_.definition : Schema();
+    FLEXI_TRY(store_.alter(table_, alteration_since(former)));
+
+    for (const auto& column : former.columns)
+      if (is_same_source && column.number != -1 && !source_.find(column.name) && table_.find(column.name))
+        divergence.note_dropped_column(name_, column.name);
+    for (const auto& column : source_.columns)
+      if (!column.generated.empty() && !table_.find_similar(column.name))
+        divergence.note_omitted_column(name_, column.name);
+    if (leads) {
+      // So that dropped ones are also remembered for a source without numbers.
+      for (auto& column : entry_.definition.columns) column.number = -1;
+      entry_.definition = with_dropped_columns(source_, entry_.definition);
+    }
+    return store_.save_entry(name_, entry_);
+  }
+
+ private:
+  Result<void> claim(const std::string& flow) {
+    auto& ownership = entry_.ownership;
+    bool is_filled = false;
+    if (table_.exists()) {
+      FLEXI_TRY(is_filled, store_.has_rows(name_));
+    }
+    const bool has_written = ownership.owner == flow || ownership.other_writer == flow;
+    if (is_filled && has_written && source_.key.empty() && options_.clear.never_clears())
+      return core::unavailable("it has no key, so a new snapshot would repeat its rows. To fix it: " +
+                               store_.clear_statement(name_));
+    FLEXI_TRY(const bool clears, claim_table("it", flow, !is_filled, options_.clear, ownership));
+    is_cleared_ = clears || !is_filled;
+    if (clears) return store_.clear(name_);
+    if (!table_.exists()) return store_.save_entry(name_, entry_);  // replaces that of a table which was dropped
+    return core::ok();
+  }
+
+  Result<void> follow_renames() {
+    Schema names;
+    for (const auto& column : table_.columns) names.columns.push_back({.name = column.name});
+    const bool has_run = !entry_.renaming_from.empty() && entry_.renaming_from != names.str();
+    if (has_run) {
+      FLEXI_TRY(names, Schema::parse(entry_.renaming_from));
+    }
+    TableDefinition earlier{.name = name_, .fold = table_.fold};
+    for (const auto& column : names.columns) earlier.columns.push_back({.name = column.name});
+    const auto existed = [&earlier](std::string_view name) { return earlier.find(name) != nullptr; };
+    auto renamed = entry_.definition;
+    const auto renames = plan_renames(renamed, source_, is_cleared_, existed);
+    if (renames.empty() && entry_.renaming_from.empty()) return core::ok();
+    if (!has_run && !renames.empty()) {
+      FLEXI_TRY(rename(renames, names));
+    }
+    entry_.definition = std::move(renamed);
+    entry_.renaming_from.clear();
+    return store_.save_entry(name_, entry_);
+  }
+
+  Result<void> rename(const TableStore::Renames& renames, const Schema& former_names) {
+    const bool ddl_commits = store_.traits().ddl_commits;
+    if (ddl_commits) {
+      entry_.renaming_from = former_names.str();
+      FLEXI_TRY(store_.save_entry(name_, entry_));
+    }
+    if (auto altered = store_.rename_columns(name_, renames); !altered) {
+      entry_.renaming_from.clear();
+      // Fails exactly if the connection is lost, when the outcome is unknown.
+      if (ddl_commits) (void)store_.save_entry(name_, entry_);
+      return altered;
+    }
+    FLEXI_TRY(table_, store_.describe(name_));
+    return core::ok();
+  }
+
+  Alteration alteration_since(const Schema& former) const {
+    Alteration alteration{.key = source_.key, .source = &source_, .former_source = &former};
+    for (const auto& column : source_.columns) {
+      if (!column.generated.empty() && std::ranges::count(source_.key, column.name) == 0) continue;
+      const auto* existing = table_.find_similar(column.name);
+      if (existing && existing->name != column.name && source_.find(existing->name)) existing = nullptr;
+      if (existing && (existing->is_generated || !former.find(column.name))) continue;
+      alteration.columns.push_back({.existing = existing, .wanted = column, .engine = source_.engine});
+    }
+    if (const auto& document = options_.document;
+        !document.empty() && !table_.find(document) && !source_.find(document))
+      alteration.columns.push_back({.wanted = {.name = document, .type = Type::json},
+                                    .role = Alteration::ColumnChange::Role::document});
+    // A key column may have been dropped and renamed aside, and its name used again.
+    const bool has_lost_key =
+        std::ranges::any_of(source_.key, [this](auto& name) { return !table_.find_similar(name); });
+    alteration.replaces_key =
+        !former.columns.empty() && (former.key != source_.key || has_lost_key) && table_.key != source_.key;
+    return alteration;
+  }
+
+  TableStore& store_;
+  const WriteOptions& options_;
+  const std::string& name_;
+  const Schema& source_;
+  TableDefinition table_;
+  RegistryEntry entry_;
+  bool is_cleared_ = false;  ///< a snapshot begins, and the table is empty
+};
+
+}  // namespace
+
+Result<void> fit_table_to_source(TableStore& store, const WriteOptions& options, const std::string& table,
+                                 const ControlEvent& event, std::string_view action,
+                                 const drivers::changes::DivergenceDetector& divergence) {
+  return MirrorMigration(store, options, table, event.definition)
+      .run(event.kind == ControlEvent::Kind::snapshot, action, divergence);
+}
+
+}  // namespace flexi::tables

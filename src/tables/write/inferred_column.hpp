@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Invariant: a column that becomes text gets back the texts that its values were read from. Where the database could
+// not derive them, the type counts as rewritten, and never becomes text.
+
+#include <cstddef>
+#include <string_view>
+
+#include "tables/inference.hpp"
+
+namespace flexi::tables {
+
+/// How a database stores the values whose types were inferred.
+struct ValueStorage {
+  /// Of its decimal type. 0: it has none, so a column has integers and doubles, or else the numbers' texts.
+  std::size_t max_digits = 0, max_scale = 0;
+  bool keeps_spelling = false;      ///< of booleans and times
+  bool keeps_number_texts = false;  ///< even of short numbers
+};
+
+/// A column that `create=yes` made for values without a schema.
+struct InferredColumn {
+  InferredType type{};
+  std::size_t whole_digits = 20;
+  /// Of a decimal type. Without one, the fewest digits after a point, to which a number's text is padded with zeros.
+  std::size_t scale = 0;
+  // Without a decimal type.
+  bool is_padded = false;         ///< a number may need those zeros
+  bool has_long_numbers = false;  ///< so it stores their texts
+
+  /// Makes room for a value. @param text as it will be stored
+  void widen(InferredType value, std::string_view text, const ValueStorage& storage);
+  friend bool operator==(const InferredColumn&, const InferredColumn&) = default;
+};
+
+}  // namespace flexi::tables

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+
+#include "drivers/changes/event_format.hpp"
+#include "drivers/endpoint/endpoint.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "tables/ownership.hpp"
+#include "tables/values/converter.hpp"
+
+namespace flexi::tables {
+
+/// What every table destination takes. A connector sets `table`, and describes `create` and `round` in its own terms.
+struct WriteOptions {
+  static constexpr const char* kDefaultId = "message_id";
+  static constexpr const char* kNoId = "none";
+
+  std::string table{};  ///< empty: each change goes to the table that it names
+  std::string id = kDefaultId, payload{}, upsert{}, apply = "rows", document{};
+  bool create = false, round = false;
+  drivers::changes::AppliedFormat events{};
+  ClearOptions clear{};
+  runtime::CellOptions cells{};
+  EmptyOption empty{};
+
+  void describe(runtime::OptionVisitor& v);
+  /// After they are read: refuses options that contradict each other.
+  core::Result<void> validate(const drivers::Endpoint& to);
+  bool is_mirror() const { return apply == "changes"; }
+};
+
+}  // namespace flexi::tables

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Every database gives the results of tests/tables/cases, as its own client reads them."""
+
+import csv
+import pathlib
+import tomllib
+
+import avro.datafile
+import avro.io
+import pytest
+from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from copying import run_copy
+from mysql_mirror_support import binlog_server  # noqa: F401
+from parquet_support import install_duckdb, load_pyarrow
+from program import BINARY
+from sql_databases import ENGINES, open_database
+
+CASES = tomllib.loads((pathlib.Path(__file__).parents[1] / "tables/cases/values.toml").read_text())["cases"]
+
+
+def sql_type(column, engine):
+    return {"decimal": "decimal(10, 2)", "timestamp": "datetime" if engine == "mysql" else "timestamp"}.get(column, column)
+
+
+def write_input(path, form, cases):
+    """Case N is row N, and has the column cN."""
+    with path.open("w", newline="") as file:
+        if form == "json":
+            file.writelines(f'{{"n":{n},"c{n}":{case["json"]}}}\n' for n, case in enumerate(cases))
+            return
+        writer = csv.DictWriter(file, ["n", *(f"c{n}" for n in range(len(cases)))], quoting=csv.QUOTE_ALL)
+        writer.writeheader()
+        writer.writerow({"n": -1} | {f"c{n}": "text" for n, case in enumerate(cases) if case["column"] == "created"})
+        writer.writerows({"n": n, f"c{n}": case["csv"]} for n, case in enumerate(cases))
+
+
+def as_text(value):
+    return "NULL" if value is None else str(int(value) if isinstance(value, bool) else value)
+
+
+def test_every_waiver_has_a_reason():
+    assert [case for case in CASES if case.keys() & set(ENGINES) and "reason" not in case] == []
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_values(request, tmp_path, engine):
+    database, groups, wrong = open_database(request, engine), {}, []
+    for case in CASES:
+        groups.setdefault(("csv" if "csv" in case else "json", case.get("options", "")), []).append(case)
+    for number, ((form, options), cases) in enumerate(groups.items()):
+        table, file = f"t{number}", tmp_path / f"{number}.{'csv' if form == 'csv' else 'jsonl'}"
+        if "create=yes" not in options:
+            columns = ", ".join(f"c{n} {sql_type(case['column'], engine)}" for n, case in enumerate(cases))
+            database.sql(f"CREATE TABLE {table} (n int, {columns})")
+        write_input(file, form, cases)
+        wanted = [case.get(engine, case["is"]) for case in cases]
+        run_copy(tmp_path, file, database.address(table, options), status=int("REFUSED" in wanted))
+        stored = {n: as_text(values[n]) for n, *values in database.sql(f"SELECT * FROM {table}")}
+        wrong += [(case, stored.get(n)) for n, case in enumerate(cases) if stored.get(n, "REFUSED") != wanted[n]]
+    assert wrong == []
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_created_numbers_compare_as_numbers(request, tmp_path, engine):
+    database = open_database(request, engine)
+    (tmp_path / "in.csv").write_text("id,price\n1,9.50\n2,100.00\n3,250\n")
+    run_copy(tmp_path, "in.csv", database.address("t", "create=yes"))
+    assert database.sql("SELECT id FROM t WHERE price > 50 ORDER BY price DESC") == [(3,), (2,)]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_numbers_that_become_text_get_their_texts_back(request, tmp_path, engine):
+    database = open_database(request, engine)
+    for name, rows in (("a.csv", "1,9.50\n2,100.00\n3,-0.01\n"), ("b.csv", "4,free\n")):
+        (tmp_path / name).write_text("id,price\n" + rows)
+        run_copy(tmp_path, name, database.address("t", "create=yes"))
+    assert database.sql("SELECT price FROM t ORDER BY id") == [("9.50",), ("100.00",), ("-0.01",), ("free",)]
+
+
+@pytest.mark.parametrize("destination", [*ENGINES, "parquet", "avro"])
+def test_a_declared_type_wins_over_inference(request, tmp_path, destination):
+    (tmp_path / "in.csv").write_text("zip,code,day,n\n10115,17,2026-04-03,1\n80331,18,2026-04-04,2\n")
+    database = open_database(request, destination) if destination in ENGINES else None
+    file = tmp_path / f"out.{destination}"
+    install_duckdb(BINARY)
+    steps = ["--step", "set $.code = string($.code)", "--step", "set $.day = string($.day)"]
+    run_copy(tmp_path, "in.csv?types=zip:text", database.address("t", "create=yes") if database else file, *steps)
+    if database:
+        rows = database.sql("SELECT * FROM t ORDER BY n")
+    elif destination == "parquet":
+        rows = [tuple(row.values()) for row in load_pyarrow().parquet.read_table(file).to_pylist()]
+    else:
+        with avro.datafile.DataFileReader(file.open("rb"), avro.io.DatumReader()) as reader:
+            rows = [tuple(row.values()) for row in reader]
+    assert rows == [("10115", "17", "2026-04-03", 1), ("80331", "18", "2026-04-04", 2)]
