@@ -5,9 +5,10 @@ import contextlib
 import sqlite3
 
 from change_support import Database
+from duckdb_system import connect_duckdb, load_duckdb
 from mysql_mirror_support import MysqlDatabase
 
-ENGINES = ["postgres", "mysql", "sqlite"]
+ENGINES = ["postgres", "mysql", "sqlite", "duckdb"]
 
 
 class OnServer:
@@ -36,4 +37,7 @@ def open_database(request, engine, name="test"):
     if engine == "mysql":
         return OnServer(MysqlDatabase(request.getfixturevalue("binlog_server")))
     path = request.getfixturevalue("tmp_path") / f"{name}.{engine}"
+    if engine == "duckdb":
+        load_duckdb()
+        return InFile(engine, path, connect_duckdb)
     return InFile(engine, path, lambda path: sqlite3.connect(path, isolation_level=None, timeout=30))

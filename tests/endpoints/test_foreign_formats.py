@@ -29,7 +29,7 @@ def folder(tmp_path):
 @pytest.mark.parametrize(
     "name",
     [
-        "out.duckdb",
+        "out.duckdb.gz",
         "out.xml",
         "OUT.XML",
         "out.Yaml.GZ",

@@ -26,8 +26,8 @@ bool continues_address(const std::string& previous, const std::string& text) {
   }
   // As in changes=orders,audit.log.
   if (path.ends_with(".log")) return has_options && previous.find("://") != previous.npos;
-  constexpr std::string_view kPathEnds[] = {"/",   ".csv", ".tsv",  ".txt",     ".json", ".jsonl", ".ndjson",
-                                            ".gz", ".zst", ".avro", ".parquet", ".db",   ".sqlite"};
+  constexpr std::string_view kPathEnds[] = {"/",   ".csv", ".tsv",  ".txt",     ".json", ".jsonl",  ".ndjson",
+                                            ".gz", ".zst", ".avro", ".parquet", ".db",   ".sqlite", ".duckdb"};
   return std::ranges::none_of(kPathEnds, [&path](auto end) { return path.ends_with(end); });
 }
 

@@ -16,6 +16,7 @@
 #include "formats/container_formats.hpp"
 #include "formats/file_format.hpp"
 #include "formats/foreign_formats.hpp"
+#include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/url/percent_coding.hpp"
 #include "runtime/url/url_parts.hpp"

@@ -13,6 +13,7 @@
 #include "apps/flows/service_address.hpp"
 #include "connectors/amqp/amqp.hpp"
 #include "connectors/cron/cron.hpp"
+#include "connectors/duckdb/duckdb.hpp"
 #include "connectors/file/file.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/kafka/kafka.hpp"
@@ -69,6 +70,7 @@ const Connector* const kConnectors[] = {
     &connectors::postgres::kConnector,
     &connectors::redis::kConnector,
     &connectors::s3::kConnector,
+    &connectors::duckdb::kConnector,  // before SQLite, which opens a path to claim it, and so releases its locks
     &connectors::sqlite::kConnector,
     &connectors::syslog::kConnector,
 };

@@ -30,7 +30,7 @@ struct TrialFlow {
 };
 
 core::Result<TrialFlow> compile_trial(const MirrorTrial& trial) {
-  auto environment = step_environment(trial.action, [](const std::string&) {});
+  auto environment = step_environment(trial.action, {});
   environment.service = [](const std::string&) {
     return steps::Environment::Service([](auto, auto, auto done) { done(core::invalid_argument("it is not called")); });
   };

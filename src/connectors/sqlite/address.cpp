@@ -21,14 +21,6 @@ Result<void> refuse_options(const drivers::Endpoint& endpoint, std::initializer_
 
 }  // namespace
 
-Result<Address> Address::of(const drivers::Endpoint& endpoint) {
-  std::error_code failed;
-  const auto path = std::filesystem::absolute(runtime::expand_home(endpoint.path), failed).lexically_normal();
-  if (failed || !endpoint.hosts.empty() || endpoint.path == ":memory:")
-    return endpoint.wrong("names no file: write sqlite:shop.db, or sqlite:///var/lib/shop.db");
-  return Address{.path = path.string(), .name = endpoint.name};
-}
-
 void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("table", table, "The table or view to read");
   v.field("query", query, "A SELECT statement to read instead of a table");

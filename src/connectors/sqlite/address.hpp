@@ -5,22 +5,12 @@
 #include <string>
 
 #include "drivers/endpoint/endpoint.hpp"
+#include "drivers/endpoint/file_address.hpp"
 #include "tables/write/options.hpp"
 
 namespace flexi::connectors::sqlite {
 
-struct Address {
-  std::string path;  ///< absolute
-  std::string name;  ///< Endpoint::name
-
-  static core::Result<Address> of(const drivers::Endpoint& endpoint);
-  /// Puts the name before an error.
-  template <class T>
-  core::Result<T> about(core::Result<T> result) const {
-    if (!result) result.error().message.insert(0, name + ": ");
-    return result;
-  }
-};
+using Address = drivers::FileAddress;
 
 struct ReadOptions {
   std::string table{}, query{}, cursor{}, payload{}, changes{}, exclude{};

@@ -18,8 +18,9 @@ using core::Result;
 
 namespace {
 
-constexpr const char* kCreateCursors = "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, "
-                                       "last_offset INTEGER, accepted_until INTEGER)";
+constexpr const char* kCreateCursors =
+    "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer TEXT PRIMARY KEY, "
+    "last_offset INTEGER, accepted_until INTEGER)";
 
 class SqliteStore final : public tables::TableStore {
  public:
@@ -88,13 +89,6 @@ class SqliteStore final : public tables::TableStore {
     return stored.save(*session_, table);
   }
 
-  Result<void> note_other_writer(const std::string& table, std::string_view label) override {
-    FLEXI_TRY(auto stored, CatalogEntry::load(*session_, table));
-    if (stored.ownership.owner.empty() || !stored.ownership.other_writer.empty()) return core::ok();
-    stored.ownership.other_writer = label;
-    return stored.save(*session_, table);
-  }
-
   Result<std::vector<std::string>> table_names() override { return list_tables(*session_); }
   Result<tables::TableDefinition> describe(const std::string& table) override {
     return describe_target(*session_, table);
@@ -119,14 +113,9 @@ class SqliteStore final : public tables::TableStore {
     return alter_target(*session_, table.name, alteration, options_);
   }
 
-  /// In two steps, because columns may swap their names.
   Result<void> rename_columns(const std::string& table, const Renames& renames) override {
-    const auto interim = [](std::size_t i) { return "flexiconnect_renamed" + std::to_string(i); };
-    for (std::size_t i = 0; i < renames.size(); ++i) {
-      FLEXI_TRY(rename_column(*session_, table, renames[i].first, interim(i)));
-    }
-    for (std::size_t i = 0; i < renames.size(); ++i) {
-      FLEXI_TRY(rename_column(*session_, table, interim(i), renames[i].second));
+    for (const auto& [from, to] : one_at_a_time(renames)) {
+      FLEXI_TRY(rename_column(*session_, table, from, to));
     }
     return core::ok();
   }

@@ -27,7 +27,7 @@ core::Result<void> duck::load() {
   if (loaded_duckdb) return core::ok();
   const auto own = own_duckdb_path();
   const auto missing = [&own](const std::string& reason) {
-    return core::invalid_argument("Parquet requires the library of DuckDB 2 (" + reason +
+    return core::invalid_argument("Parquet and DuckDB files require the library of DuckDB 2 (" + reason +
                                   "): run `make duckdb` in the source folder, use the release archive, " +
                                   "or copy libduckdb.so from that archive or from DuckDB's release to " +
                                   own.parent_path().string());

@@ -23,6 +23,7 @@ struct Config;
 struct Database;
 struct Connection;
 struct Statement;
+struct Appender;
 struct Chunk;
 struct Vector;
 struct Type;
@@ -75,6 +76,13 @@ FLEXI_DUCKDB(destroy_result, void(Rows*))
 FLEXI_DUCKDB(column_count, Index(Rows*))
 FLEXI_DUCKDB(column_logical_type, Type*(Rows*, Index))
 FLEXI_DUCKDB(fetch_chunk, Chunk*(Rows))
+FLEXI_DUCKDB(rows_changed, Index(Rows*))
+
+FLEXI_DUCKDB(appender_create_ext, Failed(Connection*, const char*, const char*, const char*, Appender**))
+FLEXI_DUCKDB(append_data_chunk, Failed(Appender*, Chunk*))
+FLEXI_DUCKDB(appender_flush, Failed(Appender*))
+FLEXI_DUCKDB(appender_error, const char*(Appender*))
+FLEXI_DUCKDB(appender_destroy, Failed(Appender**))
 
 FLEXI_DUCKDB(vector_size, Index())
 FLEXI_DUCKDB(create_data_chunk, Chunk*(Type**, Index))
@@ -131,6 +139,7 @@ struct Deleter {
   void operator()(Database* database) const { duck::close(&database); }
   void operator()(Connection* connection) const { disconnect(&connection); }
   void operator()(Statement* statement) const { destroy_prepare(&statement); }
+  void operator()(Appender* appender) const { appender_destroy(&appender); }
   void operator()(Chunk* chunk) const { destroy_data_chunk(&chunk); }
   void operator()(Type* type) const { destroy_logical_type(&type); }
   void operator()(TableFunction* function) const { destroy_table_function(&function); }

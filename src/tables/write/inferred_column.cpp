@@ -12,6 +12,7 @@ namespace {
 void fit_decimal(InferredColumn& column, std::string_view text, bool had_numbers, const ValueStorage& storage) {
   const auto plain = without_exponent(text);
   const auto scale = scale_of(plain);
+  column.has_long_numbers |= storage.has_doubles && !fits_machine_number(text);
   column.type.is_rewritten |= plain != text || (had_numbers && scale != column.scale);
   column.whole_digits = std::max(column.whole_digits, std::min(plain.find('.'), plain.size()));
   column.scale = std::max(column.scale, scale);

@@ -15,6 +15,7 @@ namespace flexi::tables {
 struct ValueStorage {
   /// Of its decimal type. 0: it has none, so a column has integers and doubles, or else the numbers' texts.
   std::size_t max_digits = 0, max_scale = 0;
+  bool has_doubles = false;         ///< beside that type, for the numbers that they keep exactly
   bool keeps_spelling = false;      ///< of booleans and times
   bool keeps_number_texts = false;  ///< even of short numbers
 };
@@ -25,9 +26,8 @@ struct InferredColumn {
   std::size_t whole_digits = 20;
   /// Of a decimal type. Without one, the fewest digits after a point, to which a number's text is padded with zeros.
   std::size_t scale = 0;
-  // Without a decimal type.
-  bool is_padded = false;         ///< a number may need those zeros
-  bool has_long_numbers = false;  ///< so it stores their texts
+  bool is_padded = false;         ///< a number needs those zeros
+  bool has_long_numbers = false;  ///< a double would round one
 
   /// Makes room for a value. @param text as it will be stored
   void widen(InferredType value, std::string_view text, const ValueStorage& storage);

@@ -97,7 +97,7 @@ class TableStore {
   virtual core::Result<RegistryEntry> load_entry(const std::string& table) = 0;
   virtual core::Result<void> save_entry(const std::string& table, const RegistryEntry& entry) = 0;
   /// Sets Ownership::other_writer, if the table has an entry without one that the user may write.
-  virtual core::Result<void> note_other_writer(const std::string& table, std::string_view label) = 0;
+  virtual core::Result<void> note_other_writer(const std::string& table, std::string_view label);
 
   virtual core::Result<std::vector<std::string>> table_names() = 0;
   /// Without columns if the table does not exist.
@@ -122,6 +122,10 @@ class TableStore {
   virtual std::string canonical_name(const std::string& table) const { return table; }
   /// @param text may be longer than a name can be
   virtual std::string short_name(const std::string& text) const { return text; }
+
+ protected:
+  /// With interim names, because columns may swap theirs.
+  static Renames one_at_a_time(const Renames& renames);
 };
 
 }  // namespace flexi::tables

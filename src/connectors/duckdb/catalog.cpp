@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/duckdb/catalog.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "formats/parquet/vector_reader.hpp"
+#include "runtime/config/typed_values.hpp"
+
+namespace flexi::connectors::duckdb {
+
+using core::Result;
+using parquet::ColumnType;
+using parquet::Kind;
+
+namespace {
+
+constexpr std::string_view kCommentPrefix = "flexiconnect: ";
+constexpr const char* kWhereMain = " WHERE database_name = current_database() AND schema_name = 'main'";
+
+constexpr std::pair<Kind, const char*> kSqlTypes[] = {
+    {Kind::boolean, "BOOLEAN"},
+    {Kind::int8, "TINYINT"},
+    {Kind::int16, "SMALLINT"},
+    {Kind::int32, "INTEGER"},
+    {Kind::int64, "BIGINT"},
+    {Kind::uint8, "UTINYINT"},
+    {Kind::uint16, "USMALLINT"},
+    {Kind::uint32, "UINTEGER"},
+    {Kind::uint64, "UBIGINT"},
+    {Kind::float32, "FLOAT"},
+    {Kind::float64, "DOUBLE"},
+    {Kind::decimal, "DECIMAL"},
+    {Kind::text, "VARCHAR"},
+    {Kind::bytes, "BLOB"},
+    {Kind::uuid, "UUID"},
+    {Kind::json, "JSON"},
+    {Kind::date, "DATE"},
+    {Kind::time, "TIME"},
+    {Kind::time_ns, "TIME_NS"},
+    {Kind::timestamp, "TIMESTAMP"},
+    {Kind::timestamp_ns, "TIMESTAMP_NS"},
+    {Kind::timestamptz, "TIMESTAMP WITH TIME ZONE"},
+    {Kind::timestamptz_ns, "TIMESTAMPTZ_NS"},
+    {Kind::list, "[]"},
+    {Kind::structure, "STRUCT"},
+    {Kind::map, "MAP"}};
+
+const auto* sql_row_of(Kind kind) { return std::ranges::find(kSqlTypes, kind, &std::pair<Kind, const char*>::first); }
+
+bool is_exchangeable(const ColumnType& type) {
+  return sql_row_of(type.kind) != std::end(kSqlTypes) && std::ranges::all_of(type.children, is_exchangeable);
+}
+
+ColumnType cast_type_of(const std::string& declared) {
+  if (declared.ends_with("HUGEINT")) return {.kind = Kind::decimal, .precision = parquet::kMaxDecimalDigits};
+  if (declared == "TIMESTAMP_S" || declared == "TIMESTAMP_MS") return {.kind = Kind::timestamp};
+  const bool is_nested =
+      declared.ends_with(']') || declared.starts_with("STRUCT") || declared.starts_with("MAP") || declared == "VARIANT";
+  return {.kind = is_nested ? Kind::json : Kind::text};
+}
+
+std::optional<tables::InferredColumn> inferred_of(const Column& column) {
+  if (!column.comment.starts_with(kCommentPrefix)) return std::nullopt;
+  std::istringstream text(column.comment.substr(kCommentPrefix.size()));
+  std::string name;
+  tables::InferredColumn inferred;
+  std::getline(text, name, ';') >> inferred.whole_digits >> inferred.scale >> inferred.has_long_numbers;
+  inferred.type = tables::InferredType::parse(name).value_or(tables::InferredType());
+  if (inferred_comment(inferred, column.declared) != column.comment) return std::nullopt;
+  return inferred;
+}
+
+}  // namespace
+
+std::string sql_type(const ColumnType& type) {
+  const std::string name = sql_row_of(type.kind)->second;
+  const auto field = [](const ColumnType& child) { return quoted_name(child.name) + " " + sql_type(child); };
+  switch (type.kind) {
+    case Kind::decimal: return name + "(" + std::to_string(type.precision) + "," + std::to_string(type.scale) + ")";
+    case Kind::list: return sql_type(type.children.front()) + name;
+    case Kind::map: return name + "(" + joined(type.children, sql_type) + ")";
+    case Kind::structure: return name + "(" + joined(type.children, field) + ")";
+    default: return name;
+  }
+}
+
+std::string inferred_comment(const tables::InferredColumn& inferred, const std::string& declared) {
+  std::ostringstream text;
+  text << kCommentPrefix << inferred.type.str() << "; " << inferred.whole_digits << ' ' << inferred.scale << ' '
+       << inferred.has_long_numbers << "; " << declared;
+  return text.str();
+}
+
+std::string where_table(const std::string& name) {
+  return kWhereMain + (" AND lower(table_name) = lower(" + literal(name) + ")");
+}
+
+tables::TableDefinition Table::definition() const {
+  tables::TableDefinition result{.name = name, .key = key, .fold = runtime::in_lower_case};
+  for (const auto& column : columns) {
+    const auto inferred = inferred_of(column);
+    auto type = column.type.children.empty() ? column.type.to_column().type : tables::Type::json;
+    if (type == tables::Type::text && column.is_cast) type = tables::Type::other;
+    if (type == tables::Type::text && inferred) type = inferred->type.type;
+    const auto declared = runtime::in_lower_case(column.declared);
+    result.columns.push_back({.name = column.name,
+                              .index = result.columns.size(),
+                              .rules = {.type = type, .null_if = tables::usual_null_rule(type)},
+                              .base_type = declared,
+                              .declared_type = declared,
+                              .is_generated = column.is_generated,
+                              .holds_ids = type == tables::Type::text,
+                              .inferred = inferred});
+  }
+  return result;
+}
+
+tables::Schema Table::schema() const {
+  tables::Schema result{.engine = std::string(parquet::kEngine), .table = name, .key = key};
+  for (const auto& column : columns) result.columns.push_back(column.type.to_column());
+  return result;
+}
+
+Result<std::vector<Column>> describe_columns(Session& session, const std::string& from) {
+  FLEXI_TRY(const auto described, session.query("DESCRIBE SELECT * FROM " + from));
+  FLEXI_TRY(const auto result, session.run("SELECT * FROM " + from + " LIMIT 0"));
+  std::vector<Column> columns;
+  for (const auto& row : described) {
+    const auto own =
+        parquet::column_type_of(duck::Owned<duck::Type>(duck::column_logical_type(result.get(), columns.size())),
+                                false);
+    const bool is_cast = !own || !is_exchangeable(*own);
+    columns.push_back({.name = row[0],
+                       .declared = row[1],
+                       .type = is_cast ? cast_type_of(row[1]) : *own,
+                       .is_cast = is_cast});
+    columns.back().type.name = row[0];
+  }
+  return columns;
+}
+
+Result<Table> describe_table(Session& session, const std::string& name) {
+  Table table{.name = name};
+  FLEXI_TRY(const auto details, session.query("SELECT comment, column_default, is_generated FROM duckdb_columns()" +
+                                              where_table(name) + " ORDER BY column_index"));
+  if (details.empty()) return table;
+  FLEXI_TRY(table.columns, describe_columns(session, quoted_name(name)));
+  for (std::size_t i = 0; i < std::min(details.size(), table.columns.size()); ++i) {
+    table.columns[i].comment = details[i][0];
+    table.columns[i].has_default = !details[i][1].empty();
+    table.columns[i].is_generated = details[i][2] == "true";
+  }
+  FLEXI_TRY(const auto key, session.query("SELECT unnest(constraint_column_names) FROM duckdb_constraints()" +
+                                          where_table(name) + " AND constraint_type = 'PRIMARY KEY'"));
+  for (const auto& row : key) table.key.push_back(row[0]);
+  return table;
+}
+
+Result<std::vector<std::string>> list_tables(Session& session) {
+  FLEXI_TRY(const auto rows,
+            session.query(std::string("SELECT table_name FROM duckdb_tables()") + kWhereMain + " ORDER BY 1"));
+  std::vector<std::string> names;
+  for (const auto& row : rows) names.push_back(row[0]);
+  return names;
+}
+
+Result<bool> has_rows(Session& session, const std::string& from) {
+  FLEXI_TRY(const auto rows, session.query("SELECT 1 FROM " + from + " LIMIT 1"));
+  return !rows.empty();
+}
+
+}  // namespace flexi::connectors::duckdb

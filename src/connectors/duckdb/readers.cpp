@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/duckdb/readers.hpp"
+
+#include <filesystem>
+#include <utility>
+
+#include "connectors/duckdb/catalog.hpp"
+#include "drivers/endpoint/suggestion.hpp"
+#include "formats/parquet/vector_reader.hpp"
+#include "formats/record_parser.hpp"
+#include "runtime/text/murmur.hpp"
+#include "tables/row_scan.hpp"
+
+namespace flexi::connectors::duckdb {
+
+using core::Result;
+
+namespace {
+
+enum class Nulls { written, omitted };
+using JsonNulls = std::vector<tables::NativeObject>;
+/// @return whether to continue
+using JsonRowHandler = std::function<bool(std::string_view row, const JsonNulls& json_nulls)>;
+
+Result<void> read_json_rows(Session& session, const std::vector<Column>& columns, const std::string& from, Nulls nulls,
+                            const JsonRowHandler& handle) {
+  std::vector<parquet::VectorReader> vectors;
+  for (const auto& column : columns) vectors.emplace_back(column.type);
+  std::string json;
+  const auto convert = [&](duck::Chunk* chunk) {
+    for (std::size_t i = 0; i < vectors.size(); ++i) vectors[i].attach(duck::data_chunk_get_vector(chunk, i));
+    for (duck::Index row = 0; row < duck::data_chunk_get_size(chunk); ++row) {
+      JsonNulls json_nulls;
+      json = "{";
+      for (std::size_t i = 0; i < vectors.size(); ++i) {
+        const bool is_null = vectors[i].is_null(row);
+        if (is_null && nulls == Nulls::omitted) continue;
+        if (json.size() > 1) json += ',';
+        vectors[i].append_member(json, row);
+        if (!is_null && columns[i].type.kind == parquet::Kind::json && vectors[i].text(row) == "null")
+          json_nulls.push_back({.kind = std::string(tables::kJsonNullKind), .name = columns[i].name});
+      }
+      json += '}';
+      if (json.size() > formats::kMaxRecordBytes || !handle(json, json_nulls)) return false;
+    }
+    return true;
+  };
+  const auto value = [](const Column& column) {
+    return quoted_name(column.name) + (column.is_cast ? "::" + sql_type(column.type) : "");
+  };
+  FLEXI_TRY(session.stream("SELECT " + (columns.empty() ? "NULL" : joined(columns, value)) + " FROM " + from, convert));
+  if (json.size() > formats::kMaxRecordBytes)
+    return core::invalid_argument("a row has more than 64 MiB, which is the limit");
+  return core::ok();
+}
+
+Result<Table> existing_table(Session& session, const std::string& name) {
+  FLEXI_TRY(auto table, describe_table(session, name));
+  if (!table.columns.empty()) return table;
+  FLEXI_TRY(const auto names, list_tables(session));
+  return core::not_found("there is no table " + name + drivers::suggestion(name, {names.begin(), names.end()}));
+}
+
+class RowSource final : public core::Source, private tables::RowScan {
+ public:
+  RowSource(drivers::FileAddress address, std::string table, const std::string& query)
+      : address_(std::move(address)), name_(std::move(table)),
+        from_(name_.empty() ? "(" + query.substr(0, query.find_last_not_of("; \t\r\n") + 1) + "\n)"
+                            : quoted_name(name_)) {}
+
+  bool redelivers() const override { return false; }
+
+  Result<void> run(core::Intake& intake) override {
+    intake_ = &intake;
+    auto result = tables::read_all(*this, intake, address_.name, [this] { return address_.about(open()); });
+    session_.reset();
+    if (intake.stopping()) return core::ok();
+    return result;
+  }
+
+  Result<std::string> probe() override {
+    const auto opened = address_.about(open());
+    session_.reset();
+    if (!opened) return opened.error();
+    return std::string();
+  }
+
+ private:
+  Result<tables::SingleRead> open() {
+    FLEXI_TRY(session_, Session::open(address_.path, Session::Mode::read));
+    if (name_.empty()) {
+      FLEXI_TRY(table_.columns, describe_columns(*session_, from_));
+    } else {
+      FLEXI_TRY(table_, existing_table(*session_, name_));
+    }
+    return tables::SingleRead();
+  }
+
+  Result<void> scan(const std::string&, const Order&, std::size_t, const std::function<void()>& on_row) override {
+    auto schema = table_.schema();
+    schema_ = schema.str();
+    const auto handle = [&](std::string_view row, const JsonNulls& json_nulls) {
+      if (json_nulls != schema.objects) {
+        schema.objects = json_nulls;
+        schema_ = schema.str();
+      }
+      row_ = row;
+      on_row();
+      return !intake_->stopping();
+    };
+    return address_.about(read_json_rows(*session_, table_.columns, from_, Nulls::written, handle));
+  }
+
+  Result<void> resume(tables::ScanPosition&, std::string, const Order&, const std::function<void()>&) override {
+    return core::internal("open() asks for no order");
+  }
+
+  Result<void> end() override {
+    session_.reset();
+    return core::ok();
+  }
+
+  std::uint64_t row_hash() const override { return runtime::murmur64(row_); }
+
+  void add_row(core::Intake& intake, tables::ScanPosition& position) override {
+    ++position.rows;
+    const auto dedup_key = intake.needs_dedup_keys() ? std::to_string(position.rows) : "";
+    const bool has_room =
+        intake.add({.value = row_},
+                   {.partition = "once", .sequence = position.rows, .dedup_key = dedup_key, .schema = schema_});
+    if (!has_room) intake.push(position.str());
+  }
+
+  const drivers::FileAddress address_;
+  const std::string name_, from_;
+  // During run().
+  core::Intake* intake_ = nullptr;
+  std::unique_ptr<Session> session_;
+  Table table_;
+  std::string schema_;
+  std::string_view row_;
+};
+
+/// Each call opens the file, so that a running mirror can write between them.
+class ComparedFile final : public tables::Database {
+ public:
+  ComparedFile(drivers::FileAddress address, std::string table, std::string document)
+      : address_(std::move(address)), table_(std::move(table)), document_(std::move(document)) {}
+
+  bool names_table() const override { return !table_.empty(); }
+
+  Result<std::string> identity() override {
+    std::error_code failed;
+    const auto path = std::filesystem::canonical(address_.path, failed);
+    if (failed) return core::not_found(address_.name + ": there is no such file");
+    return "duckdb " + path.string();
+  }
+
+  Result<std::string> write_marker() override {
+    std::error_code ignored;
+    return std::to_string(std::filesystem::last_write_time(address_.path, ignored).time_since_epoch().count());
+  }
+
+  Result<std::vector<tables::Schema>> tables() override {
+    FLEXI_TRY(const auto session, open());
+    FLEXI_TRY(auto names, address_.about(list_tables(*session)));
+    if (names_table()) names = {table_};
+    std::vector<tables::Schema> schemas;
+    for (const auto& name : names) {
+      FLEXI_TRY(const auto table, address_.about(existing_table(*session, name)));
+      schemas.push_back(table.schema());
+    }
+    return schemas;
+  }
+
+  Result<std::optional<tables::Schema>> mirror_of(const tables::Schema& source) override {
+    FLEXI_TRY(const auto session, open());
+    const auto name = names_table() ? table_ : tables::display_name(source.schema, source.table);
+    FLEXI_TRY(const auto table, address_.about(describe_table(*session, name)));
+    if (table.columns.empty()) return std::optional<tables::Schema>();
+    auto schema = table.schema();
+    schema.document = document_;
+    return std::optional(std::move(schema));
+  }
+
+  Result<void> read(const tables::Schema& schema, std::span<const std::string>, const RowHandler& handle) override {
+    FLEXI_TRY(const auto session, open());
+    const auto from = quoted_name(schema.table);
+    FLEXI_TRY(auto columns, address_.about(describe_columns(*session, from)));
+    std::erase_if(columns, [&schema](auto& column) { return !schema.find(column.name); });
+    return address_.about(read_json_rows(*session, columns, from, Nulls::omitted, [&handle](auto row, auto&) {
+      return handle(row);
+    }));
+  }
+
+ private:
+  Result<std::unique_ptr<Session>> open() const {
+    return address_.about(Session::open(address_.path, Session::Mode::read));
+  }
+
+  const drivers::FileAddress address_;
+  const std::string table_, document_;
+};
+
+}  // namespace
+
+std::unique_ptr<core::Source> make_row_source(drivers::FileAddress address, std::string table, std::string query) {
+  return std::make_unique<RowSource>(std::move(address), std::move(table), query);
+}
+
+Result<std::unique_ptr<tables::Database>> open_for_verify(drivers::FileAddress address, std::string table,
+                                                          std::string document) {
+  std::unique_ptr<tables::Database> database =
+      std::make_unique<ComparedFile>(std::move(address), std::move(table), std::move(document));
+  FLEXI_TRY(database->identity());
+  return database;
+}
+
+}  // namespace flexi::connectors::duckdb

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/duckdb/session.hpp"
+
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include "formats/parquet/vector_reader.hpp"
+
+namespace flexi::connectors::duckdb {
+
+using core::Result;
+
+namespace {
+
+struct OpenFile {
+  duck::Owned<duck::Database> database{};
+  Session::Mode mode = Session::Mode::read;
+  int sessions = 0;
+  bool has_writer = false;
+};
+
+struct OpenFiles {
+  std::mutex mutex;
+  std::map<std::string, OpenFile> by_path;
+};
+
+OpenFiles& open_files() {
+  static auto* const files = new OpenFiles;  // never destroyed, because a probe may outlive main()
+  return *files;
+}
+
+/// DuckDB's messages begin with their class.
+core::Error error_of(const char* message) {
+  const std::string_view text = message ? message : "DuckDB gave no reason";
+  const std::string line(text.substr(0, text.find('\n')));
+  for (const auto* kind : {"Constraint", "Conversion", "Out of Range", "Invalid Input"})
+    if (text.starts_with(kind)) return core::invalid_argument(line);
+  for (const auto* kind : {"Catalog", "Binder", "Parser"})
+    if (text.starts_with(kind)) return core::not_found(line);
+  if (text.find("not a valid DuckDB") != text.npos) return core::not_found("the file is not a DuckDB database");
+  if (text.find("Could not set lock") != text.npos)
+    return core::unavailable("the database is locked by another program: close it there", line);
+  return core::unavailable(line);
+}
+
+Result<duck::Owned<duck::Database>> open_instance(const std::string& path, Session::Mode mode) {
+  duck::Config* config = nullptr;
+  if (duck::create_config(&config)) return core::unavailable("DuckDB cannot be configured");
+  const duck::Owned<duck::Config> owned_config(config);
+  // With one thread, a query gives its rows in the same order when it resumes.
+  const std::pair<const char*, const char*> settings[] = {
+      {"autoinstall_known_extensions", "false"},
+      {"autoload_known_extensions", "false"},
+      {"threads", "1"},
+      {"async_threads", "0"},
+      {"access_mode", mode == Session::Mode::read ? "READ_ONLY" : "READ_WRITE"}};
+  for (const auto& [name, value] : settings)
+    if (duck::set_config(config, name, value))
+      return core::unavailable(std::string("DuckDB refuses the setting ") + name);
+  duck::Database* database = nullptr;
+  char* message = nullptr;
+  // Without the prefix, a path such as a.csv would open a database in memory.
+  if (duck::open_ext(("duckdb:" + path).c_str(), &database, config, &message))
+    return error_of(duck::Owned<char>(message).get());
+  return duck::Owned<duck::Database>(database);
+}
+
+std::string enclosed(std::string_view text, char quote) {
+  std::string sql(1, quote);
+  for (const char c : text) sql.append(c == quote ? 2 : 1, c);
+  return sql + quote;
+}
+
+}  // namespace
+
+std::string quoted_name(std::string_view name) { return enclosed(name, '"'); }
+
+std::string literal(std::string_view text) {
+  std::string sql;
+  for (auto nul = text.find('\0'); nul != text.npos; nul = text.find('\0')) {
+    sql += enclosed(text.substr(0, nul), '\'') + ", chr(0), ";
+    text.remove_prefix(nul + 1);
+  }
+  return sql.empty() ? enclosed(text, '\'') : "concat(" + sql + enclosed(text, '\'') + ")";
+}
+
+Result<std::unique_ptr<Session>> Session::open(const std::string& path, Mode mode) {
+  using namespace std::chrono_literals;
+  FLEXI_TRY(duck::load());
+  std::error_code failed;
+  const auto file = std::filesystem::weakly_canonical(path, failed);
+  if (failed || (mode == Mode::read && !exists(file, failed))) return core::not_found("there is no such file");
+  for (const auto deadline = std::chrono::steady_clock::now() + 2s;; std::this_thread::sleep_for(20ms)) {
+    auto session = std::make_unique<Session>();
+    const auto attached = session->attach(file, mode);
+    if (attached) return session;
+    if (attached.error().kind != core::ErrorKind::unavailable || std::chrono::steady_clock::now() > deadline)
+      return attached.error();
+  }
+}
+
+Result<void> Session::attach(const std::string& path, Mode mode) {
+  const std::lock_guard lock(open_files().mutex);
+  auto& file = open_files().by_path[path];
+  if (!file.database) {
+    FLEXI_TRY(file.database, open_instance(path, mode));
+    file.mode = mode;
+  }
+  if (mode == Mode::write && (file.has_writer || file.mode == Mode::read))
+    return core::unavailable("the database is locked by another source or destination of this process");
+  ++file.sessions;
+  file.has_writer |= mode == Mode::write;
+  path_ = path;
+  mode_ = mode;
+  duck::Connection* connection = nullptr;
+  if (duck::connect(file.database.get(), &connection)) return core::unavailable("DuckDB refuses a connection");
+  connection_.reset(connection);
+  return execute("SET TimeZone = 'UTC'");
+}
+
+Session::~Session() {
+  if (path_.empty()) return;
+  connection_.reset();
+  const std::lock_guard lock(open_files().mutex);
+  auto& file = open_files().by_path[path_];
+  if (mode_ == Mode::write) file.has_writer = false;
+  --file.sessions;
+  if (file.sessions == 0) open_files().by_path.erase(path_);
+}
+
+Result<duck::Owned<duck::Rows>> Session::run(const std::string& sql) {
+  duck::Owned<duck::Rows> rows(new duck::Rows{});
+  if (duck::query(connection(), sql.c_str(), rows.get())) return error_of(duck::result_error(rows.get()));
+  return rows;
+}
+
+Result<void> Session::execute(const std::string& sql) {
+  FLEXI_TRY(run(sql));
+  return core::ok();
+}
+
+Result<std::uint64_t> Session::change(const std::string& sql) {
+  FLEXI_TRY(const auto rows, run(sql));
+  return duck::rows_changed(rows.get());
+}
+
+bool Session::can_prepare(const std::string& sql) {
+  duck::Statement* statement = nullptr;
+  const bool has_failed = duck::prepare(connection(), sql.c_str(), &statement);
+  duck::destroy_prepare(&statement);
+  return !has_failed;
+}
+
+Result<Session::Texts> Session::query(const std::string& select) {
+  FLEXI_TRY(const auto result, run("SELECT COLUMNS(*)::VARCHAR FROM (" + select + ")"));
+  const parquet::ColumnType text;
+  parquet::VectorReader reader(text);
+  Texts rows;
+  while (const duck::Owned<duck::Chunk> chunk{duck::fetch_chunk(*result)}) {
+    const auto first = rows.size();
+    rows.resize(first + duck::data_chunk_get_size(chunk.get()));
+    for (duck::Index column = 0; column < duck::column_count(result.get()); ++column) {
+      reader.attach(duck::data_chunk_get_vector(chunk.get(), column));
+      for (duck::Index row = 0; first + row < rows.size(); ++row)
+        rows[first + row].emplace_back(reader.is_null(row) ? "" : reader.text(row));
+    }
+  }
+  return rows;
+}
+
+Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
+  duck::Statement* statement = nullptr;
+  const bool has_failed = duck::prepare(connection(), select.c_str(), &statement);
+  const duck::Owned<duck::Statement> owned(statement);
+  if (has_failed) return error_of(duck::prepare_error(statement));
+  const duck::Owned<duck::Rows> rows(new duck::Rows{});
+  if (duck::execute_prepared_streaming(statement, rows.get())) return error_of(duck::result_error(rows.get()));
+  while (const duck::Owned<duck::Chunk> chunk{duck::fetch_chunk(*rows)})
+    if (!handle(chunk.get())) return core::ok();
+  if (const char* message = duck::result_error(rows.get())) return error_of(message);
+  return core::ok();
+}
+
+}  // namespace flexi::connectors::duckdb
