@@ -209,6 +209,9 @@ FLEXI_CONDITION("replica-role-denied", warning, per_problem,
 FLEXI_CONDITION("restore-undetectable", warning, per_subject,
   "A restore of the destination would go unnoticed, usually for lack of a permission.",
   "Give the login access to what the warning names.")
+FLEXI_CONDITION("retention-shortened", warning, per_problem,
+  "The data folder's disk is nearly full, so delivered messages are deleted before their retention ends.",
+  "Enlarge the disk, or lower `retention_max_bytes`.")
 FLEXI_CONDITION("rollover-may-duplicate", warning, per_problem,
   "A batch that is retried after an OpenSearch rollover may be stored twice.",
   "Allow the login to read the indexes.")

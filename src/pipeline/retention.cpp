@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/diagnostics.hpp"
 #include "pipeline/appender.hpp"
 #include "pipeline/disk_reserve.hpp"
 #include "pipeline/progress.hpp"
@@ -133,12 +134,10 @@ Result<core::Offset> Trimmer::stage_inputs(const Retention& retention, core::Tim
 }
 
 void Trimmer::warn_of_early_deletion() {
-  if (has_warned_) return;
-  has_warned_ = true;
-  flow_.environment()
-      .log.warning("delivered messages are deleted before their retention ends",
-                   {{"action", flow_.row().action},
-                    {"because", "the data folder's disk is nearly full: enlarge it, or lower retention_max_bytes"}});
+  const core::Diagnostics diagnostics(flow_.environment().diagnostics, flow_.row().action);
+  diagnostics.report("retention-shortened"_code,
+                     "the disk is nearly full, so delivered messages are deleted before their retention ends",
+                     "enlarge the data folder's disk, or lower retention_max_bytes");
 }
 
 Result<bool> Trimmer::trim(const Retention& configured) {

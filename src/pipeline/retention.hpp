@@ -30,7 +30,6 @@ class Trimmer {
   void warn_of_early_deletion();
 
   Flow& flow_;
-  bool has_warned_ = false;
   core::Offset inputs_trimmed_to_ = 0;
   /// Keys of held records stay. They are revisited only now and then, when `purged_to_` is reset.
   core::Offset purged_to_ = 0;

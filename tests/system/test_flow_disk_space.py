@@ -118,7 +118,7 @@ def test_retained_messages_give_way_to_another_actions_backlog(mount, serve, tmp
     assert is_retained(0)
     append(tmp_path / "late/more", lines(tmp_path / "in.jsonl")[: 5 * 256])
     server.expect_ledger(in_flight=5 * 256)
-    eventually(lambda: "before their retention ends" in server.log(), "it warns")
+    eventually(lambda: "retention-shortened" in server.log(), "it warns")
     assert not is_retained(0)
     assert is_retained(7 * 256 - 1)
 
