@@ -2679,8 +2679,8 @@ components:
               max_bytes: {type: integer}
               full: {type: boolean, description: Its sources are paused and its callers are refused}
               disk_full: {type: boolean, description: Present if it is full because the data folder's disk is nearly full}
-        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
             additionalProperties: false
+        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         processes:
           type: array
           description: The processes that share the journal. Empty without `journal.url`
