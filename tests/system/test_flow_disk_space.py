@@ -208,7 +208,7 @@ def test_a_copy_may_be_larger_than_the_disk(mount, tmp_path, steps):
 def test_objects_are_written_early_if_their_messages_fill_the_disk(mount, tmp_path):
     mount(16 * MB)
     add_input(tmp_path, 20)
-    done = copy(tmp_path, "parts/?format=avro&codec=null&max_age=1h", "--json")
+    done = copy(tmp_path, "parts/?format=avro&codec=none&max_age=1h", "--json")
     assert json.loads(done.stdout)["written"] == 20 * 256, done.stderr
 
 
