@@ -2680,7 +2680,6 @@ components:
               full: {type: boolean, description: Its sources are paused and its callers are refused}
               disk_full: {type: boolean, description: Present if it is full because the data folder's disk is nearly full}
             additionalProperties: false
-        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         processes:
           type: array
           description: The processes that share the journal. Empty without `journal.url`
@@ -2817,6 +2816,7 @@ components:
         action: {type: string}
         full: {type: boolean, description: Its sources are paused and its callers are refused}
         disk_full: {type: boolean, description: Present if it is full because the data folder's disk is nearly full}
+        diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         refused: {type: integer, description: Calls and webhooks that this process has refused since it started}
         refusing: {type: boolean, description: It refused one in the last 10 minutes}
         last_refusal: {type: string}
