@@ -13,6 +13,7 @@ import subprocess
 import tarfile
 import time
 
+from copying import execute_sql
 from relocation import identity_of
 
 
@@ -37,6 +38,8 @@ def unpack(archive, folder):
     with tarfile.open(archive) as packed:
         packed.extractall(folder)
     for journal in folder.glob(".*.flexiconnect"):
+        if not journal.read_bytes().startswith(b"v2 "):
+            continue
         file = varint(fingerprint(identity_of(folder / journal.stem.removeprefix("."))))
         intents = [base64.b64decode(line.removeprefix(b"v2 ")) for line in journal.read_bytes().splitlines()]
         journal.write_bytes(
@@ -70,3 +73,11 @@ def renew_ids(folder, database):
     else:
         with contextlib.closing(sqlite3.connect(folder / "data/flexiconnect.db")) as embedded:
             embedded.executescript(script)
+
+
+def replace_in_cursors(folder, old, new):
+    assert len(old) == len(new), "texts are stored with their length"
+    for column in ("identity", "progress"):
+        for cursor, value in execute_sql(folder, f"SELECT id, {column} FROM journal_cursors"):
+            replaced = value.replace(old.encode(), new.encode())
+            execute_sql(folder, f"UPDATE journal_cursors SET {column} = x'{replaced.hex()}' WHERE id = {cursor}")

@@ -76,6 +76,13 @@ SERVERS = [
     ("http:80|https:443", "|/|/NAME|/NAME/|//a/../NAME|/hooks/T0123456789abcdefgh/NAME", QUERY),
     ("http:443|https:80|ws:80|wss:443", "|/|/in|/NAME", QUERY),
     ("grpc:50001|grpcs:50001|rpc:5001|rpcs:5001|gorpc:5001|events:8080", "|/", ""),
+    (
+        "mysql:3306|postgres:5432|mongodb:27017",
+        "/shop/NAME|/NAME?changes=*|/shop?changes=NAME,b*&exclude=c|/shop?apply=changes&create=yes|/shop?query=SELECT 1",
+        "cursor=id|cursor=NAME|upsert=a,b|create=yes|own=no",
+    ),
+    ("opensearch:9200|opensearchs:9200|elasticsearch:9200", "/NAME|/orders|/a-{{ $.day }}", "apply=changes"),
+    ("http:80|https:443", "/NAME#items=$.data|/a?b=NAME#every=1m|/#cursor=$.next&cursor_param=after|/{{ $.a }}", ""),
 ]
 # Beginnings, their continuations, options.
 OTHERS = [
@@ -106,6 +113,18 @@ OTHERS = [
         "",
     ),
     ("log:", "", "name=NAME"),
+    ("action:", "NAME", ""),
+    (
+        "sqlite:|sqlite:./|sqlite:/nonexistent/",
+        "NAME.db?table=NAME|a.db?changes=*|a.db?apply=changes|a.db?query=SELECT 1",
+        "cursor=id|create=yes|upsert=id",
+    ),
+    (
+        "s3://lake/|s3://id:pw@lake/|s3://id:${SECRET}@Lake/",
+        "?endpoint=http://a.test|NAME/?endpoint=https://a.test:9000|**/NAME.csv?endpoint=http://a.test|{{ $.a }}/?endpoint=http://a.test",
+        "format=csv|region=eu-west-1|follow=yes|max_age=1m",
+    ),
+    ("file:", "{{ $.a }}/NAME.jsonl|NAME.avro|day={{ date($.at) }}/NAME.csv", "format=auto"),
 ]
 
 

@@ -119,9 +119,12 @@ class TestData:
         service = Service()
         instance = make_instance(data_dir=data, settings=data_folders.embedded_settings(service.port)).start()
         with instance.client() as client:
-            got = lambda: sorted(
-                (json.loads(request["body"]) for request in service.requests), key=lambda order: order["order"]
-            )  # noqa: E731
+
+            def got():
+                return sorted(
+                    (json.loads(request["body"]) for request in service.requests), key=lambda order: order["order"]
+                )
+
             eventually(lambda: len(service.requests) >= len(data_folders.ORDERS), "the orders arrive")
             eventually(lambda: client.get("/ledger").json()["data"]["in_flight"] == 0, "nothing is in flight")
             assert got() == data_folders.ORDERS
@@ -140,8 +143,11 @@ class TestData:
     def test_what_was_spooled_reaches_rabbitmq_and_its_store(self, version, make_instance, tmp_path, vhost):
         data = data_folders.unpack(HERE / version / "spool.tar.xz", tmp_path)
         with make_instance(data_dir=data, settings={"FLEXI_AMQP_URL": vhost.url}).start().client() as client:
-            stored = lambda: sorted(
-                entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"]
-            )  # noqa: E731
+
+            def stored():
+                return sorted(
+                    entry["data"] for entry in client.get("/logs", params={"name": "released"}).json()["data"]
+                )
+
             eventually(lambda: stored() == data_folders.TEXTS, "the entries are stored once", 60)
             eventually(lambda: len(client.get("/mails").json()["data"]) == 1, "the mail is there")

@@ -12,7 +12,7 @@ import pytest
 import relocation
 from copying import copying
 from flow_samples import COPIES, COPY_LINES, SOURCE_ACTIONS, SOURCE_LINES
-from flow_support import (
+from flow_support import (  # noqa: F401
     UNAVAILABLE,
     action,
     append,
@@ -24,7 +24,7 @@ from flow_support import (
     received,
     serve,
     until,
-)  # noqa: F401
+)
 
 FOLDER = pathlib.Path(__file__).parent / "be9ed59"
 RECORDING = os.environ.get("FLEXI_RECORD_RELEASED") == FOLDER.name

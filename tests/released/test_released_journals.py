@@ -21,7 +21,7 @@ HERE = pathlib.Path(__file__).parent
 RECORDED = os.environ.get("FLEXI_RECORD_RELEASED")
 VERSIONS = [RECORDED] if RECORDED else sorted(path.parent.name for path in HERE.glob("*/journal.tar.xz"))
 
-pytestmark = pytest.mark.parametrize("version", VERSIONS)
+each_version = pytest.mark.parametrize("version", VERSIONS)
 each_journal = pytest.mark.parametrize("journal", ["journal", "shared_journal"])
 
 
@@ -44,6 +44,7 @@ def start(serve, tmp_path, webhook, database):
     return lambda: serve(samples.flows(tmp_path, webhook), **settings)
 
 
+@each_version
 class TestRecord:
     __test__ = RECORDED not in (None, "27efd14", "be9ed59")
 
@@ -55,6 +56,7 @@ class TestRecord:
     def test_copy(self, version, tmp_path, name):
         samples.record_copy(tmp_path, HERE / version / f"{name}.tar.xz", COPIES[name])
 
+    @pytest.mark.skipif(RECORDED != "eb534be1", reason="test_released_mirrors.py records later versions")
     def test_mirror(self, version, serve, tmp_path, shop, other):
         samples.record_mirror(serve, tmp_path, HERE / version / "mirror.tar.xz", shop, other)
 
@@ -71,6 +73,7 @@ class TestResume:
         webhook.always = UNAVAILABLE
         return start()
 
+    @each_version
     @each_journal
     def test_every_line_is_delivered_once_and_in_order(self, server, tmp_path, webhook):
         webhook.always, end = None, LINES + 10
@@ -86,6 +89,7 @@ class TestResume:
         for name in ("current", "missing/down", "paused", "keyed", "whole", "torn"):
             assert lines(tmp_path / f"{name}.out") == numbered(0, end), name
 
+    @each_version
     @each_journal
     def test_messages_of_callers_keep_their_state(self, server, tmp_path, make_webhook):
         for key, state in {
@@ -116,6 +120,7 @@ class TestResume:
             "17",
         ]
 
+    @each_version
     @pytest.mark.parametrize("name", COPIES)
     def test_a_half_finished_copy_is_completed(self, version, tmp_path, name):
         journal_archive.unpack(HERE / version / f"{name}.tar.xz", tmp_path)
@@ -125,6 +130,7 @@ class TestResume:
         assert lines(tmp_path / "copy.out") == numbered(0, 2 * LINES)
         assert lines(tmp_path / "locked.out") == (numbered(0, 2 * LINES) if name == "copy_waiting" else [])
 
+    @pytest.mark.parametrize("version", ["eb534be1"])
     def test_a_half_finished_mirror_ends_equal_without_a_new_snapshot(self, version, serve, tmp_path, shop, other):
         journal_archive.unpack(HERE / version / "mirror.tar.xz", tmp_path)
         samples.restore_mirror(tmp_path, shop, other)
