@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "core/pause_reason.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/receipts.hpp"
 #include "pipeline/shape.hpp"
@@ -222,9 +223,7 @@ Fault RequestSender::judge_failure(const core::Error& error) {
   if (error.status != 0 && error.retry_after && fault != Fault::record)
     cursor_.retries().hold_until(cursor_.now() +
                                  std::min<std::chrono::milliseconds>(*error.retry_after, kLongestRetryAfter));
-  if (is_gone)
-    cursor_.committer()
-        .pause("it answered 410 Gone; correct its address, and run `flexiconnect flows resume` with its label");
+  if (is_gone) cursor_.committer().pause(core::kPausedAsGone);
   return fault;
 }
 

@@ -113,7 +113,8 @@ Parsed<void> Chain::add(const std::string& text) {
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
   else if (environment_.diagnostics.is_enabled() && !parser.read_columns.empty())
     step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
-  links_.push_back({std::move(step), std::move(parser.read_fields), text, parser.event_use.tests_operation});
+  links_.push_back({std::move(step), std::move(parser.read_fields), text, parser.event_use.tests_operation,
+                    parser.failed_column});
   return core::ok();
 }
 
@@ -248,10 +249,7 @@ core::Result<void> Chain::apply(Documents& documents, Context context) {
 
 void Chain::fail(Work& work, std::size_t step, core::Error error) {
   StepError located{.step = step < links_.size() ? step + 1 : 0, .message = std::move(error.message)};
-  if (located.message.starts_with(Argument::kColumnPrefix)) {
-    located.column = std::strtoul(located.message.c_str() + Argument::kColumnPrefix.size(), nullptr, 10);
-    if (located.column > 0) located.message.erase(0, located.message.find(": ") + 2);
-  }
+  if (error.code == Argument::kFailed && step < links_.size()) located.column = *links_[step].failed_column;
   if (observer_.failed) observer_.failed(located);
   error.message = located.text();
   work.failure = std::move(error);

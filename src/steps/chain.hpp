@@ -49,6 +49,7 @@ class Chain final : public core::Steps {
     std::vector<Path> read_fields;
     std::string text;
     bool tests_operation = false;
+    std::shared_ptr<const std::size_t> failed_column{};
   };
   /// One input on its way.
   struct Work {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "steps/step_parser.hpp"
 
+#include "core/error_codes.hpp"
 #include "expressions/unknown_values.hpp"
 
 namespace flexi::steps {
 
 core::Error Argument::error(const std::string& message) const {
-  return core::invalid_argument(std::string(kColumnPrefix) + std::to_string(column_) + ": " + message);
+  if (!failed_column_) return core::invalid_argument(message);  // the argument was left out
+  *failed_column_ = column_;
+  return core::with_code(kFailed, core::invalid_argument(message));
 }
 
 core::Result<expressions::Value> Argument::evaluate(expressions::Document& document) const {
@@ -90,7 +93,7 @@ Parsed<Argument> StepParser::argument(std::string_view until, expressions::Use u
   std::ranges::copy(expression.value()->fields(), std::back_inserter(read_fields));
   for (const auto& token : before.first(before.size() - tokens_.size()))
     if (token.is_any({"id", "type", "action"})) read_columns.push_back(token.value);
-  Argument argument(std::move(expression).value(), expressions::column_at(text_, begin));
+  Argument argument(std::move(expression).value(), expressions::column_at(text_, begin), failed_column);
   auto own_use = argument.expression().use();
   if (argument.as_field()) own_use.tests_operation = false;  // as in `select $.op, …`
   event_use |= own_use;

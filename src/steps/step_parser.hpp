@@ -10,14 +10,17 @@ using expressions::Path;
 using expressions::SyntaxError;
 using expressions::Token;
 
-/// An expression at its place in a step. Its errors begin with its column.
+/// An expression at its place in a step.
 class Argument {
  public:
-  static constexpr std::string_view kColumnPrefix = "column ";
+  /// The code of error(), which also sets StepParser::failed_column.
+  static constexpr std::string_view kFailed = "argument-failed";
 
   Argument() = default;
-  Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column)
-      : expression_(std::make_shared<expressions::RowExpression>(std::move(expression))), column_(column) {}
+  Argument(std::shared_ptr<const expressions::Expression> expression, std::size_t column,
+           std::shared_ptr<std::size_t> failed_column)
+      : expression_(std::make_shared<expressions::RowExpression>(std::move(expression))), column_(column),
+        failed_column_(std::move(failed_column)) {}
 
   explicit operator bool() const { return expression_ != nullptr; }
   const Path* as_field() const { return expression_->plain().as_field(); }
@@ -35,6 +38,7 @@ class Argument {
  private:
   std::shared_ptr<const expressions::RowExpression> expression_;
   std::size_t column_ = 0;
+  std::shared_ptr<std::size_t> failed_column_;
 };
 
 /// Reads the words of one step, after its verb.
@@ -62,6 +66,8 @@ class StepParser {
   std::vector<std::string> read_columns{};  ///< `id`, `type` and `action`, which are also common names of fields
   expressions::EventUse event_use{};        ///< of its expressions
   std::vector<Path> written_fields{};
+  /// Of the argument that failed last. The step's arguments share it with their chain.
+  std::shared_ptr<std::size_t> failed_column = std::make_shared<std::size_t>();
 
  private:
   const Token& take() { return std::exchange(tokens_, tokens_.subspan(1)).front(); }

@@ -27,3 +27,9 @@ def test_no_endpoint_wraps_another():
     """A wrapper would hide the optional interfaces, which callers find with dynamic_cast."""
     endpoint = r"core::(?:Source|Destination|ObjectDestination)"
     assert find(rf"(?s)public {endpoint}\b(?:(?!\n}};).)*?\n  [\w :<]*({endpoint}[>&*] \w+_)\b") == {}
+
+
+def test_no_code_looks_for_words_in_an_error():
+    """These two read what SQLite and DuckDB have written, which have no code for it."""
+    readers = find(r'error(?:\(\))?(?:\.|->)(?:message|detail)(?:\.(?:r?find|starts_with|ends_with)\(| [!=]= )"')
+    assert set(readers) <= {"connectors/sqlite/table_writer.cpp", "formats/parquet/footer.cpp"}

@@ -220,7 +220,7 @@ Result<void> Inserter::check_skipped(const QueuedRun& run, const std::vector<pg:
 
 core::Error Inserter::rejection(core::Error error) {
   if (error.detail.empty()) return core::invalid_argument(error.message);
-  return describe_refusal(table_, target_, converter_.row(), sqlstate_, std::move(error));
+  return describe_refusal(table_, target_, converter_.row(), sqlstate_, error_fields_, std::move(error));
 }
 
 Result<pg::Rows> Inserter::execute(const std::string& sql, const std::vector<pg::Value>& values) {
@@ -231,6 +231,7 @@ Result<pg::Rows> Inserter::execute(const std::string& sql, const std::vector<pg:
 
 core::Error Inserter::explain(core::Error error) {
   sqlstate_ = table_.connection->state();
+  error_fields_ = table_.connection->error_fields();
   std::string unique = target_.key.empty() && target_.id ? quoted_name(target_.id->name) : "";
   for (const auto* column : target_.key) unique += (unique.empty() ? "" : ", ") + quoted_name(column->name);
   if (sqlstate_ == "42P10") error.kind = core::ErrorKind::not_found;
@@ -239,7 +240,7 @@ core::Error Inserter::explain(core::Error error) {
     error.message = std::string(target_.key.empty() ? "no unique index covers the message ids"
                                                     : "no unique index covers the upsert key") +
                     ". To fix it: CREATE UNIQUE INDEX ON " + address_.table + " (" + unique + ")";
-  else if (sqlstate_ == "42501" && error.detail.find("row-level security") != std::string::npos)
+  else if (sqlstate_ == "42501" && error_fields_.message.find("row-level security") != std::string::npos)
     error.message = "a row security policy refuses the row";
   else if (sqlstate_ == "42501")
     error.message =

@@ -84,6 +84,7 @@ class Inserter {
   const Target target_;
   RowConverter converter_;
   std::string sqlstate_, buffer_;
+  pg::BlockingConnection::ErrorFields error_fields_;
   bool has_next_ = false, refused_first_ = false, expects_duplicates_ = false, is_outdated_ = false;
   bool has_copied_ = false, is_retry_ = false;  ///< of the current transaction
   std::optional<bool> has_before_trigger_;

@@ -31,17 +31,14 @@ std::optional<std::size_t> find_invalid_cell(Table& table, const Target& target,
   return std::nullopt;
 }
 
-/// The row's first cell in a column of the constraint or index whose name ends the server's message.
-std::optional<std::size_t> find_constrained_cell(Table& table, const Row& row, std::string_view message) {
-  const auto begin = message.rfind(" (");
-  if (begin == message.npos || !message.ends_with(')')) return std::nullopt;
+/// The row's first cell in a column of this constraint or index.
+std::optional<std::size_t> find_constrained_cell(Table& table, const Row& row, const std::string& constraint) {
+  if (constraint.empty()) return std::nullopt;
   constexpr const char* kSelect = R"(
 SELECT attname::text FROM pg_attribute WHERE attrelid = $1::oid AND attnum IN (
   SELECT unnest(conkey) FROM pg_constraint WHERE conrelid = $1::oid AND conname = $2::text UNION ALL
   SELECT unnest(indkey::smallint[]) FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1::oid AND relname = $2::text))";
-  const auto constraint = message.substr(begin + 2, message.size() - begin - 3);
-  const auto names =
-      table.connection->ask(kSelect, {pg::number(table.oid), pg::text(std::string(constraint))}, kDiagnosisTimeout);
+  const auto names = table.connection->ask(kSelect, {pg::number(table.oid), pg::text(constraint)}, kDiagnosisTimeout);
   for (std::size_t i = 0; names && i < row.columns.size(); ++i)
     for (int name = 0; name < names.value().size(); ++name)
       if (names.value().text(name, 0) == row.columns[i]->name) return i;
@@ -68,10 +65,9 @@ bool may_concern_one_record(std::string_view sqlstate) {
 }
 
 core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate,
-                             core::Error error) {
-  // After "PostgreSQL 23505: "
-  auto reason = error.detail.substr(std::min(error.detail.find(": ") + 2, error.detail.size()));
-  auto cell = sqlstate.starts_with("23") ? find_constrained_cell(table, row, reason) : std::nullopt;
+                             const pg::BlockingConnection::ErrorFields& fields, core::Error error) {
+  auto reason = fields.constraint.empty() ? fields.message : fields.message + " (" + fields.constraint + ")";
+  auto cell = sqlstate.starts_with("23") ? find_constrained_cell(table, row, fields.constraint) : std::nullopt;
   if (!cell && (sqlstate.starts_with("22") || sqlstate == "23514")) cell = find_invalid_cell(table, target, row);
   if (cell && sqlstate == "23505" && target.key.empty() && !target.payload)
     reason += " (to update existing rows, add ?upsert= with the key's columns)";

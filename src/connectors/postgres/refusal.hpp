@@ -10,7 +10,7 @@ namespace flexi::connectors::postgres {
 /// Rewrites the server's refusal of one row so that it names the column and the value. It queries the server, outside
 /// any transaction.
 core::Error describe_refusal(Table& table, const Target& target, const Row& row, std::string_view sqlstate,
-                             core::Error error);
+                             const pg::BlockingConnection::ErrorFields& fields, core::Error error);
 
 /// Whether an error with this SQLSTATE is the fault of a row, rather than of the destination.
 bool concerns_one_record(std::string_view sqlstate);

@@ -187,8 +187,6 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
     std::string state;
     auto opened = BlockingConnection::open(keywords, connect_timeout_of(keywords), state, interrupted);
     if (opened) return opened;
-    // Libpq has no password to send.
-    if (opened.error().detail.find("fe_sendauth") != std::string::npos) state = "28P01";
     if (const auto meaning = meaning_of(state, keywords); !meaning.empty()) {
       opened.error().kind = core::ErrorKind::permission_denied;
       opened.error().message = meaning + (state == "3D000" ? suggest_database(keywords, interrupted) : "");

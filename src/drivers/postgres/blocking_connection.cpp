@@ -67,7 +67,9 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
   if (step != PGRES_POLLING_OK) {
     const auto words = words_of(connection);
     state = sqlstate_in(words);
-    return to_error(state, words);
+    auto error = to_error(state, words);
+    if (words.find("fe_sendauth") != words.npos) state = "28P01";  // libpq has no password to send
+    return error;
   }
   PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
   PQsetnonblocking(connection, 1);
@@ -77,6 +79,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
 core::Error BlockingConnection::lost(const std::string& words) {
   impl_->broken = true;
   state_.clear();
+  error_fields_ = {};
   auto error = to_error("08006", words);
   error.sent = core::Sent::maybe;
   return error;
@@ -348,6 +351,9 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline, std::vector<Resu
       if (answer) answer = std::move(rows);
     } else {
       state_ = sqlstate_of(result);
+      const char* message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+      const char* constraint = PQresultErrorField(result, PG_DIAG_CONSTRAINT_NAME);
+      error_fields_ = {.message = message ? message : "", .constraint = constraint ? constraint : ""};
       answer = error_of(result);
     }
   }

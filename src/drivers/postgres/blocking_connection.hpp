@@ -89,6 +89,11 @@ class BlockingConnection {
   core::Result<void> cache_statements(std::chrono::milliseconds timeout);
   /// The SQLSTATE of the last statement that failed; empty: the connection did.
   const std::string& state() const { return state_; }
+  /// The fields of the error that has set state().
+  struct ErrorFields {
+    std::string message{}, constraint{};
+  };
+  const ErrorFields& error_fields() const { return error_fields_; }
   bool is_broken() const;
   /// Also notices that the server has closed an idle connection.
   bool is_alive();
@@ -115,6 +120,7 @@ class BlockingConnection {
   core::Error lost(const std::string& words);
   std::unique_ptr<Impl> impl_;
   std::string state_;
+  ErrorFields error_fields_;
 };
 
 /// A name in a statement, whatever is in it.

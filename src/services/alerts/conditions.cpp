@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "core/pause_reason.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/config/units.hpp"
 
@@ -34,7 +35,7 @@ std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
 }
 
 bool is_paused_by_receiver(const dom::object& row) {
-  return text_of(row, "state") == "paused" && text_of(row, "because").starts_with("it answered");
+  return text_of(row, "state") == "paused" && text_of(row, "because") == core::kPausedAsGone;
 }
 
 void add_parts(const dom::object& system, std::vector<Condition>& all) {

@@ -84,26 +84,32 @@ FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c
 JOIN pg_attribute ON attrelid = prrelid AND attnum > 0 AND (prattrs IS NULL OR attnum = ANY(prattrs))
 WHERE pubname = $1::text AND prrelid = $2::oid AND NOT EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = p.oid AND pnnspid = relnamespace))";
 
-std::string identity_problem(const std::string& table, std::string_view virtual_column, std::string_view statements) {
-  const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
-  if (virtual_column.empty())
-    return table + " has no replica identity" + effect +
-           "Add a primary key that is not deferrable, or run: " + std::string(statements);
-  return table + " has the virtual generated column " + pg::quoted_name(virtual_column) +
-         " and no key as its replica identity" + effect + "Make sure that it has a primary key, and run: ALTER TABLE " +
-         table + " REPLICA IDENTITY DEFAULT";
+core::Error refuse_table(const TableProblem& problem, std::string* fix) {
+  if (fix) *fix = problem.sql;
+  return core::invalid_argument(problem.text + problem.sql);
 }
 
-Result<void> check_partitions(Catalog& catalog, const CapturedTable& table) {
+TableProblem identity_problem(const std::string& table, std::string_view virtual_column, std::string_view statements) {
+  const std::string effect = ", so publishing it would make the application's UPDATEs and DELETEs fail. ";
+  if (virtual_column.empty())
+    return {table + " has no replica identity" + effect + "Add a primary key that is not deferrable, or run: ",
+            std::string(statements)};
+  return {table + " has the virtual generated column " + pg::quoted_name(virtual_column) +
+              " and no key as its replica identity" + effect + "Make sure that it has a primary key, and run: ",
+          "ALTER TABLE " + table + " REPLICA IDENTITY DEFAULT"};
+}
+
+Result<void> check_partitions(Catalog& catalog, const CapturedTable& table, std::string* fix) {
   FLEXI_TRY(const auto rows, catalog.ask(kSelectUnsuitablePartition, {pg::number(table.oid)}));
   if (rows.size() == 0) return core::ok();
   const auto partition = "the partition " + std::string(rows.text(0, 0)) + " of " + table.quoted();
   if (rows.integer(0, 1) == 0)
     return core::invalid_argument(partition + " is unlogged or foreign, so its changes are not in the WAL");
-  return core::invalid_argument(partition +
-                                " has another replica identity than its table. Give the table a primary key and all of "
-                                "them REPLICA IDENTITY DEFAULT, or run: " +
-                                std::string(rows.text(0, 2)));
+  return refuse_table({partition +
+                           " has another replica identity than its table. Give the table a primary key and all of "
+                           "them REPLICA IDENTITY DEFAULT, or run: ",
+                       std::string(rows.text(0, 2))},
+                      fix);
 }
 
 }  // namespace
@@ -158,7 +164,7 @@ Result<void> Catalog::check_wal_level() {
                                 ". To fix it, run this and restart the server: ALTER SYSTEM SET wal_level = logical");
 }
 
-Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_identity) {
+Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_identity, std::string* fix) {
   FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(quoted)}));
   if (rows.size() == 0)
     return core::not_found("there is no table " + quoted +
@@ -170,17 +176,19 @@ Result<CapturedTable> Catalog::table(const std::string& quoted, bool needs_ident
   if (rows.text(0, 3) != "r" && !table.is_partitioned)
     return core::invalid_argument(name + " is not a table: name the tables that it reads");
   if (rows.text(0, 4) != "p")
-    return core::invalid_argument(name + " writes no WAL. To fix it: ALTER TABLE " + name + " SET LOGGED");
+    return refuse_table({name + " writes no WAL. To fix it: ", "ALTER TABLE " + name + " SET LOGGED"}, fix);
   if (rows.integer(0, 6) == 0)
-    return core::invalid_argument("the role may not read " + name + ". To fix it: GRANT SELECT ON " + name + " TO " +
-                                  pg::quoted_name(rows.text(0, 7)));
+    return refuse_table({"the role may not read " + name + ". To fix it: ",
+                         "GRANT SELECT ON " + name + " TO " + pg::quoted_name(rows.text(0, 7))},
+                        fix);
   FLEXI_TRY(table.fingerprint, fingerprint(table.oid));
   FLEXI_TRY(const auto problems, unpublishable({table.oid}));
-  if (needs_identity && !problems.empty()) return core::invalid_argument(problems.begin()->second);
+  if (needs_identity && !problems.empty()) return refuse_table(problems.begin()->second, fix);
   if (rows.integer(0, 8) != 0)
-    return core::invalid_argument("row-level security would hide rows of " + name + ". To fix it: ALTER ROLE " +
-                                  pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS");
-  FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table) : core::ok());
+    return refuse_table({"row-level security would hide rows of " + name + ". To fix it: ",
+                         "ALTER ROLE " + pg::quoted_name(rows.text(0, 7)) + " BYPASSRLS"},
+                        fix);
+  FLEXI_TRY(needs_identity && table.is_partitioned ? check_partitions(*this, table, fix) : core::ok());
   FLEXI_TRY(const auto columns, ask(kSelectPublishedColumns, {pg::number(table.oid)}));
   for (int row = 0; row < columns.size(); ++row)
     table.columns.push_back({.name = std::string(columns.text(row, 0)),
@@ -224,11 +232,11 @@ Result<bool> Catalog::have_same_names(std::span<const CapturedTable> tables) {
   return renamed.size() == 0;
 }
 
-Result<std::map<std::uint32_t, std::string>> Catalog::unpublishable(const std::vector<std::uint32_t>& tables) {
+Result<std::map<std::uint32_t, TableProblem>> Catalog::unpublishable(const std::vector<std::uint32_t>& tables) {
   std::vector<std::string> oids(tables.size());
   std::ranges::transform(tables, oids.begin(), [](auto oid) { return std::to_string(oid); });
   FLEXI_TRY(const auto rows, ask(kSelectUnpublishable, {pg::text_array(oids)}));
-  std::map<std::uint32_t, std::string> problems;
+  std::map<std::uint32_t, TableProblem> problems;
   for (int row = 0; row < rows.size(); ++row)
     problems.emplace(static_cast<std::uint32_t>(rows.integer(row, 0)),
                      identity_problem(std::string(rows.text(row, 1)), rows.text(row, 2), rows.text(row, 3)));

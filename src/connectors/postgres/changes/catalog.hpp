@@ -33,6 +33,11 @@ struct CapturedTable {
 /// For $1::text[].
 pg::Value oid_array(std::span<const CapturedTable> tables);
 
+/// Why a table cannot be captured. The text ends where the SQL that corrects it can follow.
+struct TableProblem {
+  std::string text, sql;
+};
+
 struct SlotState {
   bool is_ours = false;  ///< it belongs to this database, and uses pgoutput
   bool is_lost = false;
@@ -59,7 +64,8 @@ class Catalog {
   core::Result<void> check_wal_level();
   /// @param quoted as in SQL @return invalid_argument if it cannot be published, or publishing it would break its
   /// UPDATEs
-  core::Result<CapturedTable> table(const std::string& quoted, bool needs_identity);
+  /// @param fix gets the SQL with which an error ends, if any
+  core::Result<CapturedTable> table(const std::string& quoted, bool needs_identity, std::string* fix = nullptr);
   core::Result<std::vector<std::string>> key_of(std::uint32_t table);
   core::Result<std::set<std::string>> generated_columns(std::uint32_t table);
   /// A digest of the table's name, columns, key, partitions and files. It takes no lock on the table.
@@ -68,7 +74,7 @@ class Catalog {
   core::Result<bool> have_same_names(std::span<const CapturedTable> tables);
   /// Those of the tables whose UPDATEs and DELETEs fail while they are published, each with the cause and the remedy.
   /// It takes no lock on them.
-  core::Result<std::map<std::uint32_t, std::string>> unpublishable(const std::vector<std::uint32_t>& tables);
+  core::Result<std::map<std::uint32_t, TableProblem>> unpublishable(const std::vector<std::uint32_t>& tables);
   core::Result<ValueType> type(std::uint32_t oid);
   core::Result<std::optional<SlotState>> slot(const std::string& name);
   /// @param count how many more are needed

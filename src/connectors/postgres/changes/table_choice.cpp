@@ -65,13 +65,15 @@ Result<void> add_matching_tables(Catalog& catalog, const TableChoice::Query& que
   for (int row = 0; row < rows.size(); ++row) {
     const auto schema = rows.text(row, 1), name = rows.text(row, 2);
     if (taken.contains(rows.integer(row, 0)) || !query.selection.contains(schema, name)) continue;
-    auto table = catalog.table(pg::quoted_name(schema) + "." + pg::quoted_name(name), query.needs_identity);
+    std::string fix;
+    auto table = catalog.table(pg::quoted_name(schema) + "." + pg::quoted_name(name), query.needs_identity, &fix);
     if (table && query.needs_ownership && !table.value().is_owned)
       table = core::invalid_argument("the role must own " + table.value().quoted() +
                                      ", or be a member of its owner, to publish it");
     if (table) choice.tables.push_back(std::move(table).value());
     else if (table.error().kind == core::ErrorKind::invalid_argument)
-      choice.refusals.push_back({.table = tables::display_name(schema, name), .reason = table.error().message});
+      choice.refusals
+          .push_back({.table = tables::display_name(schema, name), .reason = table.error().message, .fix = fix});
     else if (table.error().kind != core::ErrorKind::not_found) return table.error();
   }
   return core::ok();
@@ -104,12 +106,10 @@ Result<TableChoice> TableChoice::of(Catalog& catalog, const Query& query, std::s
 
 std::string TableChoice::problem() const {
   std::string names, statements;
-  for (const auto& [table, reason] : refusals) {
+  for (const auto& [table, reason, fix] : refusals) {
     const bool is_first = names.empty();
     names.append(is_first ? "" : ",").append(table);
-    for (const std::string_view lead : {"run: ", "To fix it: "})
-      if (const auto at = reason.find(lead); at != reason.npos && !is_first)
-        statements.append("; ").append(reason, at + lead.size());
+    if (!is_first && !fix.empty()) statements.append("; ").append(fix);
   }
   return refusals.empty() ? ""
                           : "not all tables can be read (to leave them out, add ?exclude=" + names + "). " +

@@ -11,6 +11,7 @@ namespace flexi::connectors::postgres {
 struct TableChoice {
   struct Refusal {
     std::string table, reason;
+    std::string fix{};  ///< the SQL with which the reason ends, if any
   };
   std::vector<CapturedTable> tables{};
   std::vector<Refusal> refusals{};  ///< of tables that only a pattern selects

@@ -37,6 +37,7 @@ Result<std::string> DdlSession::attempt(const std::string& sql) {
   const auto& state = connection_.state();
   if (state.empty() || std::ranges::any_of(kTransient, [&state](auto* start) { return state.starts_with(start); }))
     return result.error();
+  refused_state_ = state;
   FLEXI_TRY(connection_.run("ROLLBACK TO attempt; RELEASE attempt", kDdlTimeout));
   return result.error().detail;
 }

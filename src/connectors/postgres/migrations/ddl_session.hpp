@@ -26,6 +26,8 @@ class DdlSession {
   core::Result<bool> is_true(const std::string& condition, const std::vector<pg::Value>& values = {});
   /// The transaction continues if the server refuses the statement. @return its reason; empty: it has run
   core::Result<std::string> attempt(const std::string& sql);
+  /// The SQLSTATE of the last attempt() that was refused.
+  const std::string& refused_state() const { return refused_state_; }
   /// None: there is no such table.
   core::Result<std::optional<tables::Schema>> describe(const std::string& table);
 
@@ -33,6 +35,7 @@ class DdlSession {
 
  private:
   pg::BlockingConnection& connection_;
+  std::string refused_state_;
 };
 
 }  // namespace flexi::connectors::postgres

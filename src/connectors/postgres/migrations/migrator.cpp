@@ -277,7 +277,7 @@ Result<void> Migrator::create_missing(MirroredTable& table, const Schema& actual
                 would_refuse ? std::string("it would act on the changes, which are not applied as a replica")
                              : session_.attempt(sql));
       // It has come with a parent, or with another table of its domain.
-      if (reason.empty() || reason.starts_with("PostgreSQL 42710")) continue;
+      if (reason.empty() || (!would_refuse && session_.refused_state() == "42710")) continue;
       context_.refused_statements.insert(sql);
       session_.findings.push_back({"definition-incomplete"_code,
                                    table.name + " lacks part of its definition (" + reason + ")",
