@@ -45,6 +45,7 @@ def session_state(dsn):
             connection = stack.enter_context(contextlib.closing(psycopg2.connect(dsn, application_name="shop")))
             stack.callback(connection.rollback)
             cursor = connection.cursor()
+            cursor.execute("LOAD 'plpgsql'")  # its parameters appear on first use
             cursor.execute(SESSION_STATE)
             state.update(cursor.fetchall())
     return state
@@ -71,7 +72,7 @@ def test_slots_are_listed_and_dropped(shop, tmp_path):
     shop.sql("SELECT pg_create_logical_replication_slot('pooled', 'pgoutput')")
     with pooled(shop) as url:
         assert "pooled" in succeed(tmp_path, "slots", "list", url)
-        succeed(tmp_path, "slots", "drop", url, "pooled")
+        succeed(tmp_path, "slots", "drop", url, "pooled", "--yes")
     assert shop.slots() == []
 
 
