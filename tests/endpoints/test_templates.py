@@ -204,4 +204,4 @@ def test_a_fixed_destination_that_a_wildcard_reads_is_warned_of(tmp_path):
     done = run_cli("check-config", cwd=tmp_path)
     assert done.returncode == 0, done.stderr
     warned = "".join(line for line in done.stderr.splitlines() if "loop forever" in line)
-    assert [f"actions.a{n}.to" in warned for n in range(len(cases))] == [loops for *_, loops in cases]
+    assert [f"[messages-loop] actions.a{n}: " in warned for n in range(len(cases))] == [loops for *_, loops in cases]
