@@ -11,6 +11,9 @@ FLEXI_CONDITION("avro-union-ambiguous", warning, per_problem,
 FLEXI_CONDITION("cascade-not-logged", warning, per_problem,
   "A MySQL foreign key may have changed rows, which the binary log omits.",
   "Leave snapshots on, so that the table is read again, or make these changes in the application.")
+FLEXI_CONDITION("column-is-text", note, per_problem,
+  "A created column is text, although most of its values look like numbers or dates.",
+  "Set `null`, `decimal` or `dates`, drop the table, and copy again with `--restart`.")
 FLEXI_CONDITION("column-kept", warning, per_problem,
   "The source has dropped or replaced a column, and the mirror keeps the former one.",
   "Drop it from the mirror when you no longer need it.")
@@ -20,6 +23,9 @@ FLEXI_CONDITION("column-not-copied", warning, per_problem,
 FLEXI_CONDITION("column-types-vary", warning, per_problem,
   "The files of a folder can have different types for one column.",
   "Set the option `types`.")
+FLEXI_CONDITION("columns-left-empty", warning, per_subject,
+  "A PostgreSQL table's column `payload` takes the whole message, so the columns that match its fields stay empty.",
+  "Add `payload=none` to fill the columns, or `payload=payload` to keep the whole message.")
 FLEXI_CONDITION("connections-wait", warning, per_problem,
   "A listening source cannot accept further connections.",
   "Raise `max_connections` or `ulimit -n`.")
@@ -278,6 +284,9 @@ FLEXI_CONDITION("syslog-incomplete", warning, per_subject,
 FLEXI_CONDITION("syslog-unparsed", warning, per_subject,
   "A message is not syslog, and is kept as text.",
   "If that is expected, add `format=text`.")
+FLEXI_CONDITION("table-created", note, per_problem,
+  "`create=yes` has created a table with these columns.",
+  "For other types, create the table yourself, or add `types` to a CSV source.")
 FLEXI_CONDITION("table-kept", warning, per_problem,
   "The source has replaced a table, and the mirror keeps the former one under another name.",
   "Drop it when you no longer need it.")

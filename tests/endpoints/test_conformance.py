@@ -23,8 +23,8 @@ KILLS = int(os.environ.get("FLEXI_TEST_KILLS", 4))  # `make soak` has more
 KILL_DELAYS_SECONDS = (0.002, 0, 0.005, 0.015, 0.001, 0.04)
 
 pytestmark = pytest.mark.extended_if(running=["s3"], run=["embedded", "rabbitmq"])
-# The servers of MongoDB and OpenSearch are large downloads.
-essential = pytest.mark.essential_if(run=["copy"], running=all_systems_except("mongodb", "opensearch"))
+# MongoDB, OpenSearch and DuckDB are large downloads.
+essential = pytest.mark.essential_if(run=["copy"], running=all_systems_except("mongodb", "opensearch", "duckdb"))
 every_mode = in_modes("copy", "embedded", "rabbitmq")
 every_mode_in_soak = in_modes("copy", in_soak=("embedded", "rabbitmq"))
 

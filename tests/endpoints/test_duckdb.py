@@ -71,7 +71,9 @@ def test_all_types_are_read_and_written_exactly(db, tmp_path):
 
 
 def test_nothing_is_rounded_and_refused_rows_are_found(db, tmp_path):
-    db.sql("CREATE TABLE t (n int CHECK (n <> 77), d DECIMAL(4, 2), s STRUCT(a int), ts TIMESTAMP_S, k int DEFAULT 5, message_id text)")
+    db.sql(
+        "CREATE TABLE t (n int CHECK (n <> 77), d DECIMAL(4, 2), s STRUCT(a int), ts TIMESTAMP_S, k int DEFAULT 5, message_id text)"
+    )
     bad = [{"n": 1.5}, {"d": 1.005}, {"s": {"a": 1, "b": 2}}, {"ts": "2026-04-03 10:00:00.5"}]
     assert " 5 failed" in load(tmp_path, "table=t", *bad, *({"n": n} for n in range(3000)), status=1)
     assert db.sql("SELECT n, k FROM t") == [(n, 5) for n in range(3000) if n != 77]
@@ -134,7 +136,9 @@ def test_postgresql_is_mirrored_through_migrations(db, shop, tmp_path):
     assert db.sql("SELECT n, list, raw FROM t LIMIT 1") == [(Decimal("19.90"), ["a", None], b"\0\xff")]
     migrate("""UPDATE sales.bare SET b = 0; UPDATE sales.bare SET b = 1; DELETE FROM t WHERE k = 'A';
         ALTER TABLE t ALTER n TYPE numeric(12,2), ADD c text; UPDATE t SET n = 1e9""")
-    migrate("ALTER TABLE t RENAME a TO x; ALTER TABLE t RENAME b TO a; ALTER TABLE t RENAME x TO b; TRUNCATE sales.bare")
+    migrate(
+        "ALTER TABLE t RENAME a TO x; ALTER TABLE t RENAME b TO a; ALTER TABLE t RENAME x TO b; TRUNCATE sales.bare"
+    )
     migrate("ALTER TABLE t ALTER a TYPE bigint, ADD d int DEFAULT 3")
     migrate("ALTER TABLE t DROP k, ADD PRIMARY KEY (a, b), DROP c, ADD c int; INSERT INTO t (a, b) VALUES (9, 9)")
     db.sql("UPDATE t SET n = 5")

@@ -10,7 +10,11 @@ from mysql_mirror_support import binlog_server  # noqa: F401
 from program import run_cli
 from sql_databases import open_database
 
-TABLES = ("CREATE TABLE keyed (id int PRIMARY KEY, n int)", "CREATE TABLE bare (n int)", "INSERT INTO keyed VALUES (1, 0)")
+TABLES = (
+    "CREATE TABLE keyed (id int PRIMARY KEY, n int)",
+    "CREATE TABLE bare (n int)",
+    "INSERT INTO keyed VALUES (1, 0)",
+)
 
 
 class Scenario:
@@ -61,7 +65,11 @@ class Scenario:
 
     def refusal(self):
         def find():
-            return [row["reason"] for row in self.server.get("/system")["destinations"] if "ahead of" in row.get("reason", "")]
+            return [
+                row["because"]
+                for row in self.server.get("/system")["destinations"]
+                if "ahead of" in row.get("because", "")
+            ]
 
         return until(find, "the mirror refuses older changes")[0]
 
@@ -83,7 +91,9 @@ def test_a_mirror_continues_if_the_backup_has_all_its_changes(request):
     scenario.expect(2)
 
 
-@pytest.mark.parametrize(("source", "mirror"), [("mysql", "postgres"), ("mysql", "mysql"), ("mysql", "mongodb"), ("sqlite", "sqlite")])
+@pytest.mark.parametrize(
+    ("source", "mirror"), [("mysql", "postgres"), ("mysql", "mysql"), ("mysql", "mongodb"), ("sqlite", "sqlite")]
+)
 def test_changes_that_are_read_again_are_refused_until_a_new_snapshot(request, source, mirror):
     scenario = Scenario(request, source, mirror)
     scenario.change(2)

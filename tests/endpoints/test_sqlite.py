@@ -134,7 +134,10 @@ def test_columns_are_added_and_widened(tmp_path, b):
 
 def test_a_long_number_that_comes_later_makes_its_column_text(tmp_path, b):
     rng = random.Random(SEED)
-    numbers = [f"{rng.randrange(-10**14, 10**14)}e{rng.randint(-30, 0)}" for _ in range(200)] + ["0.30000000000000004", "1e300"]
+    numbers = [f"{rng.randrange(-(10**14), 10**14)}e{rng.randint(-30, 0)}" for _ in range(200)] + [
+        "0.30000000000000004",
+        "1e300",
+    ]
     load(tmp_path, "b.db?table=t&create=yes", *(f'{{"n":{n},"price":19.90}}' for n in numbers))
     assert b.sql("SELECT count(*) FROM t WHERE typeof(n) = 'text' OR price <> 19.9") == [(0,)]
     numbers.append("0.12345678901234567890")

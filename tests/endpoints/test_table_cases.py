@@ -3,6 +3,7 @@
 
 import csv
 import pathlib
+import re
 import tomllib
 
 import avro.datafile
@@ -19,7 +20,9 @@ CASES = tomllib.loads((pathlib.Path(__file__).parents[1] / "tables/cases/values.
 
 
 def sql_type(column, engine):
-    return {"decimal": "decimal(10, 2)", "timestamp": "datetime" if engine == "mysql" else "timestamp"}.get(column, column)
+    return {"decimal": "decimal(10, 2)", "timestamp": "datetime" if engine == "mysql" else "timestamp"}.get(
+        column, column
+    )
 
 
 def write_input(path, form, cases):
@@ -93,3 +96,26 @@ def test_a_declared_type_wins_over_inference(request, tmp_path, destination):
         with avro.datafile.DataFileReader(file.open("rb"), avro.io.DatumReader()) as reader:
             rows = [tuple(row.values()) for row in reader]
     assert rows == [("10115", "17", "2026-04-03", 1), ("80331", "18", "2026-04-04", 2)]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_a_copy_tells_its_columns_and_why_one_is_text(request, tmp_path, engine):
+    address = open_database(request, engine).address("t", "create=yes")
+    (tmp_path / "a.csv").write_text('n,size,total,name\n1,5,"1,200.75",Ada\n2,n/a,"3,000.00",Alan\n3,6,,7\n')
+    said = run_copy(tmp_path, "a.csv", address, "--strict").said
+    assert said.count("created with the columns n ") == 1
+    assert re.findall(r'column "(.*)": "(.*)" has made', said) == [("size", "n/a"), ("total", "1,200.75")]
+    (tmp_path / "b.csv").write_text("n,name\nnone,Grace\n")
+    said = run_copy(tmp_path, "b.csv", address).said
+    assert "table-created" not in said
+    assert 'column "n": "none" has made' in said
+
+
+@pytest.mark.parametrize("options", ["", "payload=payload", "payload=none"])
+def test_columns_that_stay_empty_beside_a_payload_are_named(request, tmp_path, options):
+    database = open_database(request, "postgres")
+    database.sql("CREATE TABLE t (id serial, event_id text, type text, payload jsonb)")
+    (tmp_path / "in.jsonl").write_text('{"id":1,"event_id":"e","type":"paid","payload":{}}\n')
+    said = run_copy(tmp_path, "in.jsonl", database.address("t", options)).said
+    assert ('do not fill "event_id", "type"' in said) == (options == "")
+    assert database.sql("SELECT type FROM t") == [("paid" if options == "payload=none" else None,)]

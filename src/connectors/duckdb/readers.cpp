@@ -128,7 +128,7 @@ class RowSource final : public core::Source, private tables::RowScan {
     const bool has_room =
         intake.add({.value = row_},
                    {.partition = "once", .sequence = position.rows, .dedup_key = dedup_key, .schema = schema_});
-    if (!has_room) intake.push(position.str());
+    if (!has_room) intake.push_in_snapshot(position.str(), core::Resumable::no);
   }
 
   const drivers::FileAddress address_;

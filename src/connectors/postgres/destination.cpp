@@ -104,8 +104,20 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
     if (result) result = load_cursor(delivery.writer);
     if (result) result = store(delivery.records);
     else result.error().sent = core::Sent::no;
+    if (result) check_unfilled_columns(delivery.records.front());
     if (result) registration_.note(*table_.connection, table_.oid, delivery.label);
     return result;
+  }
+
+  /// By the first message, and only if the user has not chosen the payload column.
+  void check_unfilled_columns(const core::Outgoing& first) {
+    if (has_checked_columns_ || roles_.payload) return;
+    has_checked_columns_ = true;
+    const auto names = inserter_->unfilled_columns(first);
+    if (names.empty()) return;
+    diagnostics().report("columns-left-empty"_code,
+                         "the column \"payload\" takes the whole message, so its fields do not fill " + names,
+                         "to fill them, add ?payload=none; to accept this, add ?payload=payload");
   }
 
   /// Leaves no inserter if the table has yet to be created.
@@ -113,7 +125,7 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
     FLEXI_TRY(const bool is_continuous, shared_.borrow(table_.connection));
     if (is_continuous) return core::ok();
     forget_table();
-    if (options_.create) builder_.emplace(address_, options_, table_);
+    if (options_.create) builder_.emplace(address_, options_, table_, diagnostics());
     FLEXI_TRY(describe());
     return table_.oid == 0 ? core::ok() : prepare();
   }
@@ -261,7 +273,7 @@ WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text) 
   WriterRegistration registration_;
   std::optional<Fence> fence_;
   InsertLossDetector losses_{options_.round};
-  bool is_claimed_ = false, suspects_record_ = false, has_timed_out_ = false;
+  bool is_claimed_ = false, suspects_record_ = false, has_timed_out_ = false, has_checked_columns_ = false;
   std::optional<Inserter> inserter_;
   std::optional<CursorRow> cursor_;
   Clock::time_point described_at_{};

@@ -70,6 +70,20 @@ Result<std::size_t> Inserter::insert(Records records, const CursorRow* cursor, c
   }
 }
 
+std::string Inserter::unfilled_columns(const core::Outgoing& record) {
+  runtime::JsonMembers fields;
+  if (!target_.payload || !fields.parse(record.record.value_bytes()) || !converter_.convert(record)) return {};
+  std::string names;
+  for (const auto& field : fields.members()) {
+    const auto* column = table_.find_similar(field.name);
+    if (!column || column->has_default || column->is_identity ||
+        std::ranges::count(converter_.row().columns, column) > 0)
+      continue;
+    names += (names.empty() ? "" : ", ") + quoted_name(column->name);
+  }
+  return names;
+}
+
 Result<void> Inserter::rehearse(const core::Outgoing& record) {
   sqlstate_.clear();
   is_retry_ = false;

@@ -39,6 +39,8 @@ class Inserter {
   /// @param cursor null unless the target needs one @return how many; after an error, none are known to be stored
   core::Result<std::size_t> insert(std::span<const core::Outgoing> records, const CursorRow* cursor,
                                    const DefinitionGuard* guard);
+  /// The quoted columns without a default that match its fields, but stay NULL because it goes into the payload column.
+  std::string unfilled_columns(const core::Outgoing& record);
   /// As insert(), but rolls back.
   core::Result<void> rehearse(const core::Outgoing& record);
   /// Whether the last insert() failed because of its guard.

@@ -34,7 +34,8 @@ WITH RECURSIVE resolved(relation, name, declared, generated, is_identity, type, 
 SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_type(type, -1),
        CASE WHEN typcategory = 'S' AND modifier > 4 THEN modifier - 4 END, typcategory::text, generated, is_identity,
        (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace), relkind = 'r' AND relhassubclass,
-       (SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name)
+       (SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name),
+    (SELECT atthasdef FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name)
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
 
 /// Explains why the server refused a connection.
@@ -226,7 +227,8 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
         .category = rows.text(row, 7).front(),
         .is_generated = rows.integer(row, 8) != 0,
         .is_identity = rows.integer(row, 9) != 0,
-        .comment = std::string(rows.text(row, 12))};
+        .comment = std::string(rows.text(row, 12)),
+        .has_default = rows.integer(row, 13) != 0};
   return core::ok();
 }
 

@@ -43,6 +43,7 @@ struct Column {
   bool is_generated = false;   ///< GENERATED ALWAYS
   bool is_identity = false;
   std::string comment{};
+  bool has_default = false;
 
   bool is_string() const { return category == 'S'; }
   bool is_money() const { return base_type == "money"; }

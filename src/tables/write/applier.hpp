@@ -32,7 +32,7 @@ class Applier {
 };
 
 std::unique_ptr<Applier> make_row_applier(TableStore& store, const WriteOptions& options,
-                                          const core::Delivery& delivery);
+                                          const core::Delivery& delivery, const core::Diagnostics& diagnostics);
 std::unique_ptr<Applier> make_change_applier(TableStore& store, const WriteOptions& options,
                                              const core::Delivery& delivery,
                                              drivers::changes::DivergenceDetector& divergence);

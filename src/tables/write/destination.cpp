@@ -66,7 +66,7 @@ class TableDestination final : public core::Destination {
 
   std::unique_ptr<Applier> make_applier(const core::Delivery& delivery) {
     if (options_.is_mirror()) return make_change_applier(*store_, options_, delivery, divergence_);
-    return make_row_applier(*store_, options_, delivery);
+    return make_row_applier(*store_, options_, delivery, diagnostics());
   }
 
   Result<std::string> inspect() {

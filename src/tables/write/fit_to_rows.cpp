@@ -8,6 +8,7 @@
 
 #include "drivers/endpoint/suggestion.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "tables/write/column_report.hpp"
 
 namespace flexi::tables {
 
@@ -44,6 +45,22 @@ class RowsPlan {
     for (const auto& column : columns_)
       if (column.has_changed()) alteration.columns.push_back(column.change);
     return store_.alter(table_, alteration);
+  }
+
+  ColumnReport report_on(const TableDefinition& altered) const {
+    ColumnReport report{.is_new_table = !table_.exists()};
+    for (const auto& column : columns_) {
+      const auto& change = column.change;
+      const auto* stored = altered.find(change.wanted.name);
+      if (!stored || !column.has_changed()) continue;
+      const bool is_text = change.inferred && change.wanted.type == Type::text;
+      report.columns.push_back({.name = stored->name,
+                                .declared_type = stored->declared_type,
+                                .is_inferred_text = is_text,
+                                .had_other_type =
+                                    is_text && change.existing && change.existing->inferred->type.type != Type::other});
+    }
+    return report;
   }
 
  private:
@@ -170,7 +187,7 @@ core::Error not_a_row() {
 }
 
 Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& options, const std::string& id,
-                                      std::span<const core::Outgoing> records) {
+                                      std::span<const core::Outgoing> records, const core::Diagnostics& diagnostics) {
   RowsPlan plan(store, options, id);
   FLEXI_TRY(auto count, plan.cover(records));
   if (!plan.has_changes()) return count;
@@ -180,6 +197,8 @@ Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& opt
   if (!plan.has_changes()) return count;
   if (const auto altered = plan.carry_out(); !altered)
     return core::unavailable(altered.error().message, altered.error().detail);
+  FLEXI_TRY(const auto table, store.describe(options.table));
+  plan.report_on(table).send(diagnostics, records.first(count), options.cells);
   return count;
 }
 

@@ -16,7 +16,8 @@ namespace flexi::tables {
 /// @param id the column for ids in a new table; empty: none
 /// @return how many of the first records it now takes; invalid_argument if no table can take the first
 core::Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& options, const std::string& id,
-                                            std::span<const core::Outgoing> records);
+                                            std::span<const core::Outgoing> records,
+                                            const core::Diagnostics& diagnostics);
 
 core::Error not_a_row();
 

@@ -17,15 +17,17 @@ namespace {
 
 class RowApplier final : public Applier {
  public:
-  RowApplier(TableStore& store, const WriteOptions& options, const core::Delivery& delivery)
-      : store_(store), options_(options), delivery_(delivery), converter_(options.cells, options.empty) {}
+  RowApplier(TableStore& store, const WriteOptions& options, const core::Delivery& delivery,
+             const core::Diagnostics& diagnostics)
+      : store_(store), options_(options), delivery_(delivery), diagnostics_(diagnostics),
+        converter_(options.cells, options.empty) {}
 
   Result<void> probe() override { return open(); }
 
   Result<std::size_t> prepare(std::span<const core::Outgoing> records) override {
     auto count = records.size();
     if (options_.create) {
-      FLEXI_TRY(count, fit_table_to_rows(store_, options_, new_id_column(), records));
+      FLEXI_TRY(count, fit_table_to_rows(store_, options_, new_id_column(), records, diagnostics_));
     }
     FLEXI_TRY(open());
     if (delivery_.writer.empty() && row_.key.empty())
@@ -148,6 +150,7 @@ class RowApplier final : public Applier {
   TableStore& store_;
   const WriteOptions& options_;
   const core::Delivery delivery_;
+  const core::Diagnostics& diagnostics_;
   Converter converter_;
   std::unique_ptr<TargetTable> table_;
   const TargetColumn *id_ = nullptr, *payload_ = nullptr;
@@ -159,8 +162,8 @@ class RowApplier final : public Applier {
 }  // namespace
 
 std::unique_ptr<Applier> make_row_applier(TableStore& store, const WriteOptions& options,
-                                          const core::Delivery& delivery) {
-  return std::make_unique<RowApplier>(store, options, delivery);
+                                          const core::Delivery& delivery, const core::Diagnostics& diagnostics) {
+  return std::make_unique<RowApplier>(store, options, delivery, diagnostics);
 }
 
 }  // namespace flexi::tables

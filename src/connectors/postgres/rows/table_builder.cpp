@@ -5,6 +5,7 @@
 
 #include "connectors/postgres/column_types.hpp"
 #include "connectors/postgres/cursor_row.hpp"
+#include "tables/write/column_report.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -60,6 +61,7 @@ Result<TableBuilder::Fit> TableBuilder::create(Records records, Roles roles) {
     FLEXI_TRY(create_table(planned, roles));
   }
   FLEXI_TRY(run("COMMIT"));
+  report(planned, records, true);
   return std::move(planned.fit);
 }
 
@@ -79,6 +81,7 @@ Result<TableBuilder::Fit> TableBuilder::fit(Records records) {
   FLEXI_TRY(alter_table(planned));
   FLEXI_TRY(describe());
   FLEXI_TRY(run("COMMIT"));
+  report(planned, records, false);
   planned.fit.is_described_again = true;
   return std::move(planned.fit);
 }
@@ -157,6 +160,16 @@ Result<void> TableBuilder::alter_table(Plan& plan) {
     FLEXI_TRY(run("ALTER TABLE " + address_.table + " " + clauses, kTableRewriteTimeout));
   }
   return write_comments(plan);
+}
+
+void TableBuilder::report(const Plan& plan, Records records, bool is_new_table) const {
+  tables::ColumnReport changed{.is_new_table = is_new_table};
+  for (const auto& column : plan.changes)
+    changed.columns.push_back({.name = column.name,
+                               .declared_type = column.wanted.sql(),
+                               .is_inferred_text = column.wanted.inferred.type == tables::Type::text,
+                               .had_other_type = column.stored && !column.stored->has_only_nulls()});
+  changed.send(diagnostics_, records.first(plan.fit.count), options_.cells);
 }
 
 Result<void> TableBuilder::write_comments(const Plan& plan) {

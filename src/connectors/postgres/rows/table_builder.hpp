@@ -35,8 +35,9 @@ class TableBuilder {
   };
 
   /// @param table connected
-  TableBuilder(const TableAddress& address, const WriteOptions& options, Table& table)
-      : address_(address), options_(options), table_(table) {}
+  TableBuilder(const TableAddress& address, const WriteOptions& options, Table& table,
+               const core::Diagnostics& diagnostics)
+      : address_(address), options_(options), table_(table), diagnostics_(diagnostics) {}
 
   /// Reads the table's definition. It has no oid if it does not exist.
   core::Result<void> describe();
@@ -57,11 +58,13 @@ class TableBuilder {
   core::Result<void> create_table(const Plan& plan, Roles roles);
   core::Result<void> alter_table(Plan& plan);
   core::Result<void> write_comments(const Plan& plan);
+  void report(const Plan& plan, Records records, bool is_new_table) const;
   core::Result<pg::Rows> run(const std::string& sql, std::chrono::milliseconds timeout = Inserter::kStatementTimeout);
 
   const TableAddress& address_;
   const WriteOptions& options_;
   Table& table_;
+  const core::Diagnostics& diagnostics_;
   DefinitionGuard guard_;
   std::size_t used_columns_ = 0;  ///< including dropped ones
   std::map<std::string, bool, std::less<>> has_type_;

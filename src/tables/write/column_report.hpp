@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Tells the user which types `create=yes` has chosen, and why a column is text.
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/destination.hpp"
+#include "runtime/text/cell_values.hpp"
+
+namespace flexi::tables {
+
+struct ColumnReport {
+  struct Entry {
+    std::string name, declared_type;
+    bool is_inferred_text = false;
+    bool had_other_type = false;
+  };
+
+  bool is_new_table = false;
+  std::vector<Entry> columns{};  ///< those that were added or changed
+
+  /// @param records from which the types were inferred @param cells the destination's
+  void send(const core::Diagnostics& diagnostics, std::span<const core::Outgoing> records,
+            const runtime::CellOptions& cells) const;
+};
+
+}  // namespace flexi::tables
