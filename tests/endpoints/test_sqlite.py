@@ -162,6 +162,12 @@ def test_an_existing_column_of_number_texts_stays(tmp_path, b):
     assert b.rows() == [("1.50", None), ("2.50", 2.5)]
 
 
+def test_an_automatic_decimal_keeps_its_stored_format(tmp_path, b):
+    load(tmp_path, "b.db?table=t&create=yes", '{"n":1.50}')
+    assert b.types() == {"n": "DECIMAL_AUTO(2)"}
+    assert b.sql("SELECT inferred FROM flexiconnect_tables") == [('{"n":"decimal; padded"}',)]
+
+
 def test_affinity_changes_no_value(tmp_path, b):
     rng = random.Random(SEED)
     numbers = [

@@ -102,7 +102,7 @@ def test_a_declared_type_wins_over_inference(request, tmp_path, destination):
 def test_a_copy_tells_its_columns_and_why_one_is_text(request, tmp_path, engine):
     address = open_database(request, engine).address("t", "create=yes")
     (tmp_path / "a.csv").write_text('n,size,total,name\n1,5,"1,200.75",Ada\n2,n/a,"3,000.00",Alan\n3,6,,7\n')
-    said = run_copy(tmp_path, "a.csv", address, "--strict").said
+    said = run_copy(tmp_path, "a.csv", address, "--strict", "--silence=server-not-durable").said
     assert said.count("created with the columns n ") == 1
     assert re.findall(r'column "(.*)": "(.*)" has made', said) == [("size", "n/a"), ("total", "1,200.75")]
     (tmp_path / "b.csv").write_text("n,name\nnone,Grace\n")
