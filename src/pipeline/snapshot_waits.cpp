@@ -45,7 +45,8 @@ bool SourceReader::push_in_snapshot(std::string_view checkpoint, core::Resumable
     report_notice("the backlog is full, so the remaining rows go to a temporary file, as far as it has room");
   has_reported_deferral_ = true;
   while (!deferred_.empty()) {
-    const bool is_put_aside = room() == 0 && deferred_.spill_newest();
+    // The file may share the journal's disk, whose reserve it must leave alone.
+    const bool is_put_aside = room() == 0 && !waits_for_disk() && deferred_.spill_newest();
     if (is_put_aside) break;
     const bool is_submitted = submit_oldest_deferred();
     if (!is_submitted) return false;
