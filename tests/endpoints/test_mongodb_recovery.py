@@ -92,7 +92,7 @@ def test_the_stored_formats_of_a_mirror(mongo, databases, tmp_path):
     )
     # The copy's own number.
     flow = f"copy {int(owner['owner'].split()[1])} of t in 127.0.0.1:{mongo.server.address[1]}/{databases.source.name}"
-    assert list(cursor) == ["_id", "last_offset"]
+    assert list(cursor) == ["_id", "accepted_until", "last_offset"]
     assert owner == {"_id": "t", "owner": flow}
     assert json.loads(table.pop("definition"))["document"] == "document"
     assert table == {
