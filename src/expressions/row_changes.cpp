@@ -67,13 +67,13 @@ class RowChange::Rewriter {
     Value key = kUnknown, row = kUnknown;
   };
 
-  void warn(const std::string& problem) const {
-    policy_.diagnostics.report("steps-not-mirrored"_code, "table " + in_.table() + ": " + problem);
+  void warn(core::Code code, const std::string& problem, const std::string& remedy = {}) const {
+    policy_.diagnostics.report(code, "table " + in_.table() + ": " + problem, remedy);
   }
 
   core::Result<void> object_to(const std::string& problem) const {
     if (!policy_.rejects) {
-      warn(problem);
+      warn("steps-not-mirrored"_code, problem);
       return core::ok();
     }
     auto error = core::invalid_argument("table " + in_.table() + ": " + problem);
@@ -150,8 +150,10 @@ class RowChange::Rewriter {
 
   core::Result<void> list_unchanged_columns() {
     if (effects_.needs_whole_rows && !policy_.has_whole_rows)
-      warn("an update lacks the unchanged column " + excerpt(change_.unchanged_.front()) +
-           ", so the mirror's row may be incomplete or outdated (give the source table REPLICA IDENTITY FULL)");
+      warn("steps-lack-value"_code,
+           "an update lacks the unchanged column " + excerpt(change_.unchanged_.front()) +
+               ", so the mirror's row may be incomplete or outdated",
+           "give the source table REPLICA IDENTITY FULL");
     if (change_.pass_.undecided.any()) outputs_.clear();
     for (auto& event : outputs_) {
       const auto row = event_member(event, "after");
@@ -239,14 +241,16 @@ class RowChange::Rewriter {
     }
     if (is_same_value(computed, column.value)) return computed;
     if (policy_.keys == MirrorPolicy::Keys::of_source) {
-      warn("the steps do not apply to " + subject() +
-           ", because version 0.3.0 began this mirror with the source's "
-           "values (copy it again with --restart; for a server, see \"Changing the steps\" in the manual)");
+      warn("steps-need-snapshot"_code,
+           "the steps do not apply to " + subject() +
+               ", because version 0.3.0 began this mirror with the source's values",
+           "copy it again with --restart; for a server, see docs/guides/mirror-steps.md");
       return column.value;
     }
     if (policy_.keys == MirrorPolicy::Keys::newly_computed)
-      warn("the steps have changed and compute " + subject() +
-           ", so rows that were copied with other keys stay in the mirror (take a new snapshot of the table)");
+      warn("steps-need-snapshot"_code,
+           "the steps have changed and compute " + subject() + ", so rows with their former keys stay in the mirror",
+           "take a new snapshot of the table");
     if (computed.is_null()) return core::invalid_argument("the steps make " + subject() + " null");
     return computed;
   }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "expressions/change_view.hpp"
 #include "expressions/unknown_values.hpp"
 
 namespace flexi::expressions {
@@ -72,6 +73,14 @@ core::Error unknown_value_error() {
   return error;
 }
 
+/// The second field of `coalesce($.after.a, $.before.a) = …`, which is a condition on the row.
+bool is_compared_fallback(TokenSpan tokens, std::size_t index) {
+  if (index < 4 || !tokens[index - 4].is_any({"coalesce", "ifnull"}) || !tokens[index + 1].is(")")) return false;
+  const auto first = EventField::of(tokens[index - 2].path), second = EventField::of(tokens[index].path);
+  return first.member == "after" && second.member == "before" && first.column == second.column &&
+         tokens[index + 2].is_any({"=", "==", "!=", "<>", "<", "<=", ">", ">=", "in", "not", "like", "between"});
+}
+
 EventUse event_use_of(const Path& path, const Token& next) {
   const auto field = EventField::of(path);
   const bool is_row = field.member == "after";
@@ -102,7 +111,8 @@ RowExpression::RowExpression(std::shared_ptr<const Expression> expression) : exp
   for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
     is_volatile_ |= begins_volatile(TokenSpan(tokens).subspan(i));
     reads_message |= tokens[i].is_any({"payload", "key"});
-    if (tokens[i].kind == Token::Kind::field) use_ |= event_use_of(tokens[i].path, tokens[i + 1]);
+    if (tokens[i].kind == Token::Kind::field && !is_compared_fallback(tokens, i))
+      use_ |= event_use_of(tokens[i].path, tokens[i + 1]);
     if (tokens[i].kind == Token::Kind::string && tokens[i].value.starts_with("$.after")) use_.names_row = true;
     if (const auto extraction = payload_extraction_at(tokens, i)) {
       use_ |= event_use_of(extraction->path, tokens[extraction->end]);
@@ -141,6 +151,11 @@ core::Result<Value> RowExpression::evaluate(Document& document) const {
 core::Result<bool> RowExpression::passes(Document& document) const {
   auto* pass = document.row_pass();
   if (pass && pass->is_recomputing && use_.tests_operation) return true;  // it selects changes, not rows
+  if (pass && pass->is_recomputing && event_member(document, "before").is_unknown()) {
+    auto inserted = document;
+    set_event_member(inserted, "before", {});
+    return passes(inserted);
+  }
   const auto value = evaluate(document);
   if (value) return value.value().text == "true";
   const bool is_unknown = pass && pass->absorb(value.error());

@@ -201,6 +201,11 @@ def test_steps_that_test_the_operation_see_events_as_they_are(tmp_path, steps, c
     assert dict(sqlite(tmp_path / "out.db", "SELECT email, country FROM users")) == countries
 
 
+def test_a_filter_that_falls_back_to_before_selects_rows(tmp_path):
+    apply_events(tmp_path, [insert("ana"), *HISTORY], "where coalesce($.after.country, $.before.country) = 'PT'")
+    assert list(stored(tmp_path / "out.db")) == [("ana", "PT", None)]
+
+
 def test_a_filter_passes_no_delete_of_a_table_that_it_excludes(tmp_path):
     others = [event("d", {"email": "ana"}, {"email": "ana"}, table="other"), event("t", table="other")]
     apply_events(tmp_path, [insert("ana"), *others], f"{FILTER} AND $.source.table = 'users'", options="&table=users")

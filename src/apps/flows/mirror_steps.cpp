@@ -100,9 +100,9 @@ void MirrorSteps::recall(const core::Journal::Snapshot& stored) {
   policy_.keys = MirrorPolicy::Keys::of_source;
   if (effects_->filters && steps_policy())
     policy_.diagnostics
-        .report("steps-not-mirrored"_code,
-                "version 0.3.0 began this mirror, and kept the rows that were deleted or left its filter (copy it "
-                "again with --restart; for a server, see \"Changing the steps\" in the manual)");
+        .report("steps-need-snapshot"_code,
+                "version 0.3.0 began this mirror, and kept the rows that were deleted or left its filter",
+                "copy it again with --restart; for a server, see docs/guides/mirror-steps.md");
 }
 
 bool MirrorSteps::leads_to_mirror(const runtime::NamedAddress& destination) const {
