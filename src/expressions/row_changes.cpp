@@ -221,7 +221,7 @@ class RowChange::Rewriter {
     if (effects_.removed_columns.contains(column.name) && column.name != "_id") return "remove";
     const auto is_constant = [this](const Member& each) { return effects_.constant_columns.contains(each.name); };
     if (std::ranges::all_of(out.key.members(), is_constant)) return "give every row the same value in";
-    const auto* written = in_.has_new_row() ? out.after.find(column.name) : nullptr;
+    const auto* written = in_.has_new_row() && out.has_new_row() ? out.after.find(column.name) : nullptr;
     const bool is_changed = written && !is_same_value(*written, in_.after[column.name]);
     if (contains_unknown(computed) || (is_changed && !is_same_value(*written, computed)))
       return "use another column, a service or a changing value for";
