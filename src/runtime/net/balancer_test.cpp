@@ -234,9 +234,9 @@ core::awaitable<std::vector<boost::asio::ip::address>> answer_later(Names* names
   co_return co_await names->look_up(std::move(name));
 }
 
-core::awaitable<std::vector<Balancer::Endpoint>> endpoints_for_a_call(Balancer& balancer) {
+core::awaitable<void> expect_a_call_to_see(Balancer& balancer, std::vector<Balancer::Endpoint> expected) {
   EXPECT_TRUE(co_await balancer.ready());
-  co_return balancer.endpoints();
+  EXPECT_EQ(balancer.endpoints(), expected);
 }
 
 core::awaitable<void> freeze_for(boost::asio::steady_timer& frozen, std::chrono::hours time) {
@@ -251,7 +251,7 @@ TEST_F(BalancerTest, TheFirstCallAfterAnIdleTimeDoesNotGoToALostHost) {
                     std::bind_front(answer_later, &names, &frozen));
   shards_.run(balancer.refreshed());
   names.addresses["tasks.mail"] = {"10.0.0.2", "10.0.0.4"};
-  EXPECT_EQ(shards_.run(endpoints_for_a_call(balancer)), (std::vector{endpoint("10.0.0.2"), endpoint("10.0.0.4")}));
+  shards_.run(expect_a_call_to_see(balancer, {endpoint("10.0.0.2"), endpoint("10.0.0.4")}));
   shards_.run(scope_.join());
 }
 
@@ -262,7 +262,7 @@ TEST_F(BalancerTest, StaleAddressesAreUsedWhileTheNameServerIsSilent) {
                     std::bind_front(answer_later, &names, &frozen));
   shards_.run(balancer.refreshed());
   shards_.run(freeze_for(frozen, 1h));
-  EXPECT_EQ(shards_.run(endpoints_for_a_call(balancer)), std::vector{endpoint("10.0.0.1")});
+  shards_.run(expect_a_call_to_see(balancer, {endpoint("10.0.0.1")}));
   shards_.run(freeze_for(frozen, 0h));
   shards_.run(scope_.join());
 }
