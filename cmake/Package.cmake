@@ -4,6 +4,11 @@ set(debian ${CMAKE_SOURCE_DIR}/deploy/debian)
 set(doc usr/share/doc/flexiconnect)
 
 flexi_install_program(deb usr/ vendor-completions)
+install(CODE "
+  execute_process(COMMAND \"${CMAKE_SOURCE_DIR}/tools/duckdb\" \"${CMAKE_BINARY_DIR}/duckdb\" COMMAND_ERROR_IS_FATAL ANY)
+" COMPONENT deb)
+install(FILES ${CMAKE_BINARY_DIR}/duckdb/libduckdb.so DESTINATION usr/lib/flexiconnect COMPONENT deb)
+install(FILES ${CMAKE_BINARY_DIR}/duckdb/LICENSE.duckdb DESTINATION ${doc} COMPONENT deb)
 install(FILES ${debian}/flexiconnect.service ${debian}/flexiconnect@.service ${debian}/flexiconnect.socket ${debian}/flexiconnect@broker.socket
         DESTINATION usr/lib/systemd/system COMPONENT deb)
 install(FILES ${debian}/token-key.conf DESTINATION usr/lib/systemd/system/flexiconnect@authentication.service.d COMPONENT deb)

@@ -28,6 +28,17 @@ RUN { objdump -p build/release/flexiconnect | awk '$1 == "NEEDED" { print $2 }' 
    && readelf -p .note.dlopen build/release/flexiconnect | grep -o 'lib[^"]*[.]so[^"]*'; } \
   | while read -r library; do dpkg-query -S "*-linux-gnu/$library" | sed -n '1s/:.*//p'; done | sort -u >/packages && cat /packages
 
+# DuckDB's library, for Parquet. Behind a proxy that re-signs TLS, add --secret id=ca_file,src=FILE.
+FROM ${DEBIAN} AS duckdb
+RUN --mount=type=cache,id=flexiconnect-apt,target=/var/cache/apt,sharing=locked \
+    --mount=type=cache,id=flexiconnect-apt-lists,target=/var/lib/apt/lists,sharing=locked \
+    rm -f /etc/apt/apt.conf.d/docker-clean && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates npm
+COPY tools/duckdb /tools/duckdb
+RUN --mount=type=secret,id=ca_file \
+    if [ -s /run/secrets/ca_file ]; then export npm_config_cafile=/run/secrets/ca_file; fi \
+ && /tools/duckdb /out/usr/local/lib/flexiconnect
+
 FROM ${DEBIAN} AS flexiconnect
 RUN --mount=type=cache,id=flexiconnect-apt,target=/var/cache/apt,sharing=locked \
     --mount=type=cache,id=flexiconnect-apt-lists,target=/var/lib/apt/lists,sharing=locked \
@@ -37,6 +48,7 @@ RUN --mount=type=cache,id=flexiconnect-apt,target=/var/cache/apt,sharing=locked 
  && rm -rf /var/log/* /var/cache/debconf/* \
  && useradd --system --uid 10001 --user-group --no-create-home --home-dir /var/lib/flexiconnect --shell /usr/sbin/nologin flexiconnect \
  && install -d -o flexiconnect -g flexiconnect -m 0700 /var/lib/flexiconnect /var/spool/flexiconnect
+COPY --from=duckdb /out /
 COPY --from=build /out /
 ARG VERSION=dev
 LABEL org.opencontainers.image.title="FlexiConnect" \

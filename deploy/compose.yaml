@@ -50,12 +50,15 @@ services:
       # In production, the broker refuses the example password unless this is yes.
       FLEXI_EXAMPLE_USER: ${EXAMPLE_USER:-auto}
       FLEXI_SPOOL_DIRECTORY: /var/spool/flexiconnect
+      TMPDIR: /var/tmp
       FLEXI_HTTP_TRUSTED_PROXIES: ${EDGE_SUBNET:-172.30.80.0/24}
       FLEXI_HTTP_ALLOWED_ORIGINS: ${ORIGINS:-http://localhost:8081,http://127.0.0.1:8081,https://localhost}
     secrets: [amqp_uri, admin_token]
     volumes:
       - broker-data:/var/lib/flexiconnect
       - broker-spool:/var/spool/flexiconnect
+      # S3 objects and Parquet and Avro files are assembled here. They may be larger than the memory limit.
+      - broker-tmp:/var/tmp
     networks: [edge, services, data]
     ports:
       - "${PUBLISH:-127.0.0.1}:8080:80"
@@ -252,6 +255,7 @@ volumes:
   broker-data: {}
   # What was accepted while RabbitMQ was away is here and nowhere else.
   broker-spool: {}
+  broker-tmp: {}
   postgres-data: {}
   mongo-data: {}
   rabbitmq-data: {}

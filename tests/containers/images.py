@@ -34,7 +34,10 @@ MAILPIT = "github.com/axllent/mailpit@v1.27.11"
 # As the real base image: no documentation, no translations, no package lists.
 SLIM = "rm -rf {0}/var/cache/apt/archives/*.deb {0}/var/lib/apt/lists/* {0}/usr/share/doc/* {0}/usr/share/man/* {0}/usr/share/locale/* {0}/var/log/*"
 SOURCES = ("http://deb.debian.org/debian {0} main", "http://deb.debian.org/debian {0}-updates main", "http://deb.debian.org/debian-security {0}-security main")
-INPUTS = (".dockerignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "cmake", "schemas", "src", "web", "tools/deps", "deploy/Dockerfile", "deploy/Caddyfile")
+INPUTS = (".dockerignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "cmake", "schemas", "src", "web", "tools/deps", "tools/duckdb",
+          "deploy/Dockerfile", "deploy/Caddyfile")
+# Downloads in a build trust what this machine trusts.
+CA_FILE = "id=ca_file,src=/etc/ssl/certs/ca-certificates.crt"
 
 
 def name_of(target, tag="dev"):
@@ -116,7 +119,8 @@ def build_standin(folder, image):
 
 def build_target(target):
     say(f"{name_of(target)} …")
-    docker("build", "--progress=plain", "--file", "deploy/Dockerfile", "--target", target, "--build-arg", "VERSION=dev", "--tag", name_of(target), ".", cwd=ROOT)
+    docker("build", "--progress=plain", "--file", "deploy/Dockerfile", "--target", target, "--build-arg", "VERSION=dev",
+           "--secret", CA_FILE, "--tag", name_of(target), ".", cwd=ROOT)
 
 
 def make():

@@ -73,6 +73,10 @@ def test_history_is_clean(target):
         assert word not in steps, f"{word}: {steps}"
 
 
+def test_duckdb_comes_with_its_licence():
+    assert "Stichting DuckDB Foundation" in inside(name_of(SERVICES[0]), "cat", "/usr/local/lib/flexiconnect/LICENSE.duckdb")
+
+
 def test_only_needed_libraries():
     """Each package beyond the base is what the program's libraries bring, or the authorities' certificates."""
     image = name_of(SERVICES[0])

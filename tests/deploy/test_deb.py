@@ -25,6 +25,15 @@ def test_it_holds_what_a_service_needs(package):
     assert "compile" not in "".join(sorted(package.files())), "no build files"
 
 
+def test_it_writes_parquet_and_has_duckdbs_licence(package, tmp_path):
+    (tmp_path / "in.jsonl").write_text('{"n":1}\n')
+    copy = [package.path("/usr/bin/flexiconnect"), "copy", "in.jsonl", "out.parquet"]
+    subprocess.run(copy, cwd=tmp_path, env={"HOME": str(tmp_path)}, check=True, timeout=60)
+    assert (tmp_path / "out.parquet").read_bytes().endswith(b"PAR1")
+    for name in ("copyright", "LICENSE.duckdb"):
+        assert "Stichting DuckDB Foundation" in package.path(f"/usr/share/doc/flexiconnect/{name}").read_text()
+
+
 def test_its_manual_has_no_dead_link(package):
     check_links(package.path("/usr/share/doc/flexiconnect"))
 

@@ -141,6 +141,13 @@ def test_every_variable_is_a_setting(all_of, workloads):
     assert {name for name in used if name not in known and name.removesuffix("_FILE") not in known} == set()
 
 
+def test_the_broker_has_a_temporary_folder_on_disk(workloads):
+    broker = workloads["broker-service"]
+    [mount] = [each for each in container(broker)["volumeMounts"] if each["mountPath"] == "/var/tmp"]
+    assert not mount.get("readOnly")
+    assert {"name": mount["name"], "emptyDir": {}} in pod(broker)["volumes"]
+
+
 def test_what_is_named_is_there(all_of, workloads):
     if cannot_render():
         pytest.skip(cannot_render()[0])
@@ -148,6 +155,8 @@ def test_what_is_named_is_there(all_of, workloads):
         for source in container(workload)["envFrom"]:
             assert ("ConfigMap", source["configMapRef"]["name"]) in all_of, name
         for volume in pod(workload)["volumes"]:
+            if "emptyDir" in volume:
+                continue
             secret = all_of["Secret", volume["secret"]["secretName"]]
             assert {item["key"] for item in volume["secret"]["items"]} <= set(secret["data"]), name
             files = {f"/run/secrets/flexiconnect/{item['path']}" for item in volume["secret"]["items"]}

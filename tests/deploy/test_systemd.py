@@ -135,6 +135,23 @@ def test_the_process_is_confined(installed):
     assert not writable & {"/", "/etc", "/usr", "/home", "/root", "/var", "/var/lib"}
 
 
+@pytest.mark.parametrize("unit, settings", zip(("flexiconnect", "flexiconnect@broker"), SETTINGS))
+def test_a_confined_process_writes_parquet(installed, unit, settings):
+    """It needs a temporary folder, and DuckDB's library."""
+    file = f"/var/lib/{unit.replace('@', '-')}/orders.parquet"
+    before = installed.run("cat", settings).stdout
+    installed.put(settings, f'{before}\n[actions.orders]\nto = ["file:{file}"]\n')
+    installed.run("systemctl", "stop", "flexiconnect")
+    try:
+        installed.run("systemctl", "start", unit)
+        installed.run("flexiconnect", "send", "orders", "name=Ada", "--ack", "stored", "--token-file", TOKEN)
+        assert installed.run("flexiconnect", "copy", file, "-").stdout == '{"name":"Ada"}\n'
+    finally:
+        installed.put(settings, before)
+        installed.run("systemctl", "stop", unit)
+        installed.run("systemctl", "start", "flexiconnect")
+
+
 def test_with_the_sockets_a_restart_refuses_no_connection(installed):
     installed.run("systemctl", "stop", "flexiconnect")
     installed.run("systemctl", "start", "flexiconnect.socket")

@@ -306,6 +306,23 @@ def test_expired_credentials_are_loaded_again(mock, tmp_path):
     assert mock.read("") == rows(1)
 
 
+def test_connect_notices_an_unusable_temporary_folder(mock, tmp_path):
+    absent = str(tmp_path / "absent")
+    for endpoint in (
+        {"to": mock.url("orders/")},
+        {"to": f"file:{tmp_path}/?format=avro"},
+        {"to": f"file:{tmp_path}/orders.avro"},
+        {"to": f"file:{tmp_path}/{{{{ $.day }}}}.avro"},
+        {"source": mock.url("*.avro")},
+    ):
+        assert check_config(tmp_path, "--connect", **endpoint)[0] == 0
+        code, said = check_config(tmp_path, "--connect", **endpoint, TMPDIR=absent)
+        assert code != 0, endpoint
+        assert absent in said
+        assert "set TMPDIR" in said
+    assert check_config(tmp_path, "--connect", source=mock.url("*.csv"), TMPDIR=absent)[0] == 0
+
+
 def test_mistakes_name_their_remedy(store, tmp_path):
     assert (
         "check the secret key" in check_config(tmp_path, "--connect", to=store.url("", login=f"{KEY_ID}:secret+2@"))[1]

@@ -26,11 +26,11 @@ SEAWEEDFS_VERSION = "4.18"
 
 
 class S3Server:
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, host="127.0.0.1"):
         """`tls` is what certificates.Authority.sign() returns."""
         self.ports, self.tls = Ports(), tls
-        self.port = self.ports.take()
-        self.endpoint = f"http{'s' if tls else ''}://127.0.0.1:{self.port}"
+        self.host, self.port = host, self.ports.take()
+        self.endpoint = f"http{'s' if tls else ''}://{host}:{self.port}"
 
     def url(self, key, options="", login=LOGIN, bucket=BUCKET):
         """Always names this server, so that no test can reach Amazon."""
@@ -173,13 +173,13 @@ class Listener(http.server.ThreadingHTTPServer):
 class Mock(S3Server):
     """`intercept` gets each Request first, and may answer it with a status, a body and headers."""
 
-    def __init__(self, _folder=None, tls=None):
-        super().__init__(tls)
+    def __init__(self, _folder=None, tls=None, host="127.0.0.1"):
+        super().__init__(tls, host)
         self.objects, self.region, self.token, self.page_size = {}, "us-east-1", None, 3
         self.intercept = lambda _request: None
 
     def start(self):
-        self.listener = Listener(("127.0.0.1", self.port), Request)
+        self.listener = Listener((self.host, self.port), Request)
         self.listener.mock, self.listener.connections = self, []
         if self.tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

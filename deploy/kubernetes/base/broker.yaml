@@ -86,7 +86,11 @@ spec:
             - {name: secrets, mountPath: /run/secrets/flexiconnect, readOnly: true}
             - {name: data, mountPath: /var/lib/flexiconnect}
             - {name: spool, mountPath: /var/spool/flexiconnect}
+            - {name: var-tmp, mountPath: /var/tmp}
       volumes:
+        # S3 objects and Parquet and Avro files are assembled here. They may be larger than the memory limit.
+        - name: var-tmp
+          emptyDir: {}
         - name: secrets
           secret:
             secretName: flexiconnect
