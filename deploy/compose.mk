@@ -50,7 +50,7 @@ images: ## build all images as flexiconnect/<service>:latest (REGISTRY=… TAG=�
 	@for image in $(OWN_IMAGES); do echo "$(IMAGES)/$$image:$(TAG)"; \
 	  docker build --file deploy/Dockerfile --target $$image --build-arg VERSION=$(TAG) --tag $(IMAGES)/$$image:$(TAG) . || exit 1; done
 
-up: secrets ## start the containers from existing images, and wait until they are healthy (FLOWS=… SHARED_JOURNAL=yes|no)
+up: secrets ## start the containers from existing images, and wait until they are ready (FLOWS=… SHARED_JOURNAL=yes|no)
 	$(if $(filter yes,$(PRODUCTION)),$(error PRODUCTION is for Swarm; for Compose, add FLEXI_PRODUCTION=true to deploy/.env))
 	$(STACK_OF_CONTAINERS) up -d --no-build
 	@deploy/compose-wait $(WAIT) $(STACK_OF_CONTAINERS)

@@ -44,12 +44,12 @@ swarm-secrets: ## create the stack's missing secrets from the files in deploy/se
 	@deploy/swarm-secrets $(STACK) $(SECRETS)
 	@options=$$(deploy/swarm-options files $(STACK)) && case $$options in *shared-journal*) deploy/swarm-secrets $(STACK) $(SECRETS) journal ;; esac
 
-swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it runs (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host PRODUCTION=yes|no SHARED_JOURNAL=yes|no FLOWS=…)
+swarm-deploy: swarm-secrets ## deploy or update the stack, and wait until it is ready (REGISTRY=… TAG=… PUBLISH_MODE=ingress|host PRODUCTION=yes|no SHARED_JOURNAL=yes|no FLOWS=…)
 	@deploy/swarm-options check-flows $(STACK)
 	options=$$(deploy/swarm-options files $(STACK)) && \
 	  docker stack deploy --prune $(RESOLVE) --compose-file deploy/swarm.yml $$options $(foreach file,$(FILES),--compose-file $(file)) $(STACK)
-	@deploy/swarm-wait $(STACK) $(WAIT)
-	@deploy/swarm-options verify $(STACK)
+	@deploy/swarm-wait $(STACK) $(WAIT); status=$$?; deploy/swarm-options verify $(STACK) && exit $$status
+	@deploy/swarm-ready $(STACK) $(WAIT)
 
 swarm-scale: ## scale SERVICE=… to N=… tasks, and wait until they run
 	$(call swarm_needs,SERVICE N,SERVICE=logger-service N=3)docker service scale $(STACK)_$(SERVICE)=$(N)
@@ -58,10 +58,12 @@ swarm-scale: ## scale SERVICE=… to N=… tasks, and wait until they run
 swarm-update: ## update SERVICE=… to TAG=…, one task at a time; rolls back and fails if the image does not become healthy
 	$(call swarm_needs,SERVICE,SERVICE=broker-service TAG=2)docker service update $(RESOLVE_ONE) --force --detach --image $(IMAGES)/$(patsubst caddy,micro-caddy,$(SERVICE)):$(TAG) $(STACK)_$(SERVICE)
 	@deploy/swarm-wait $(STACK) $(WAIT) $(SERVICE)
+	@deploy/swarm-ready $(STACK) $(WAIT) $(SERVICE)
 
 swarm-rollback: ## roll back the last update of SERVICE=…
 	$(call swarm_needs,SERVICE,SERVICE=broker-service)docker service update --rollback --detach $(STACK)_$(SERVICE)
 	@deploy/swarm-wait $(STACK) $(WAIT) $(SERVICE) rollback
+	@deploy/swarm-ready $(STACK) $(WAIT) $(SERVICE)
 
 swarm-ls: ## list nodes, services and where their tasks run
 	@docker node ls

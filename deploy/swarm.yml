@@ -52,6 +52,13 @@ x-service: &service
     options: {max-size: 10m, max-file: "3"}
   deploy: *deploy
 
+# A new task is healthy once it has reached its database. From then on it need only be alive, so an outage restarts
+# nothing. The broker does not use this: it must be able to start, and to spool, while RabbitMQ is down.
+x-ready-once: &ready-once
+  <<: *health
+  test: ["CMD", "env", "HEALTHCHECK_READY_ONCE=/dev/shm/ready", "flexiconnect", "healthcheck"]
+  start_period: 1m
+
 x-environment: &environment
   FLEXI_PROFILE: container
   FLEXI_ADMIN_TOKEN_FILE: /run/secrets/admin_token
@@ -59,9 +66,12 @@ x-environment: &environment
   FLEXI_HTTP_CLIENT_RESOLVE_INTERVAL: 1s
   FLEXI_GRPC_CLIENT_RESOLVE_INTERVAL: 1s
   FLEXI_RPC_CLIENT_RESOLVE_INTERVAL: 1s
+  # RabbitMQ gives messages to a lost node's consumers for up to three heartbeats, and their callers get 504. That must
+  # end before Swarm has replaced the node's tasks, which takes at least 15 s.
+  FLEXI_AMQP_HEARTBEAT: 4s
 
 # What keeps data: one task, on the node that has its volume, and never two at once.
-x-database-health: &database-health {interval: 5s, timeout: 30s, retries: 6, start_period: 1m}
+x-database-health: &database-health {interval: 5s, timeout: 30s, retries: 6, start_period: 5m}
 
 x-database: &database
   logging: *logging
@@ -136,6 +146,7 @@ services:
       <<: *environment
       AMQP_URI_FILE: /run/secrets/amqp_uri
       FLEXI_SPOOL_DIRECTORY: /var/spool/flexiconnect
+      TMPDIR: /var/tmp
       FLEXI_HTTP_DRAIN_LINGER: *linger
       FLEXI_HTTP_TRUSTED_PROXIES: ${TRUSTED_PROXIES:-10.0.0.0/8}
       FLEXI_HTTP_ALLOWED_ORIGINS: ${ORIGINS:-https://localhost}
@@ -149,10 +160,13 @@ services:
       - {type: volume, target: /var/lib/flexiconnect}
       # What is accepted while RabbitMQ is away; tasks of one node share it, and take over what another left.
       - broker-spool:/var/spool/flexiconnect
+      # S3 objects and Parquet and Avro files are assembled here. They may be larger than the memory limit.
+      - {type: volume, target: /var/tmp}
 
   authentication-service:
     <<: *service
     image: ${IMAGES:-flexiconnect}/authentication-service:${TAG:-latest}
+    healthcheck: *ready-once
     environment:
       <<: *environment
       DSN_FILE: /run/secrets/dsn
@@ -165,6 +179,7 @@ services:
   logger-service:
     <<: *service
     image: ${IMAGES:-flexiconnect}/logger-service:${TAG:-latest}
+    healthcheck: *ready-once
     environment:
       <<: *environment
       MONGO_URI_FILE: /run/secrets/mongo_uri
@@ -174,6 +189,7 @@ services:
   mail-service:
     <<: *service
     image: ${IMAGES:-flexiconnect}/mail-service:${TAG:-latest}
+    healthcheck: *ready-once
     environment:
       <<: *environment
       DSN_FILE: /run/secrets/dsn
@@ -190,6 +206,7 @@ services:
   listener-service:
     <<: *service
     image: ${IMAGES:-flexiconnect}/listener-service:${TAG:-latest}
+    healthcheck: *ready-once
     environment:
       <<: *environment
       AMQP_URI_FILE: /run/secrets/amqp_uri

@@ -121,8 +121,6 @@ class Cluster:
         self.make("swarm-init", f"ADDRESS={self.first.address}")
         self.make("swarm-deploy", "TAG=one")
         self.token = (self.folder / "secrets/admin_token").read_text().strip()
-        eventually(lambda: self.call("POST", "/handle", {"action": "log", "ack": "stored", "log": {"name": "first", "data": "entry"}})[0] == 202, "a stored entry")
-        eventually(lambda: self.call("GET", "/keys")[0] == 200, "the users' database")
         self.key = self.add_key("shop", "mail,log")
 
     def add_key(self, name, actions):

@@ -43,8 +43,10 @@ def nothing_lost(load):
 
 
 def test_every_service_answers_through_the_proxy(cluster):
-    for request in (LOG, LOGIN, MAIL):  # healthy is what lives; the databases may want a moment more
-        eventually(lambda r=request: cluster.call("POST", "/handle", r)[0] == 202, f"an answer to {request}")
+    """These are the first requests of a new stack, and none is repeated."""
+    for request in (MAIL, LOG, LOGIN):
+        status, said = cluster.call("POST", "/handle", request)
+        assert status == 202, said
     assert cluster.call("GET", "/", host=PAGE)[0] == 200
 
 
@@ -81,6 +83,13 @@ def test_the_broker_reaches_the_mail_service_by_the_queue_alone(cluster):
     assert broker.ran("getent", "hosts", "mail-service").returncode != 0
     for address in mail.ran("hostname", "-I").stdout.split():
         assert "pong" not in broker.curl(f"http://{address}/ping", "--connect-timeout", "1").lower(), f"the broker reaches {address}"
+
+
+@pytest.mark.parametrize("extension", ["parquet", "avro"])
+def test_a_broker_can_write_binary_files(cluster, extension):
+    script = f"""echo '{{"n":1}}' | flexiconnect copy - rows.{extension} && flexiconnect copy rows.{extension} -"""
+    done = cluster.first.containers("broker-service")[0].ran("sh", "-c", script)
+    assert done.stdout == '{"n":1}\n', done.stderr
 
 
 def test_secrets_are_in_no_environment_and_no_task_is_root(cluster):
@@ -192,6 +201,36 @@ def test_a_broken_image_is_rolled_back_by_itself(cluster, how):
     nothing_lost(load)
 
 
+def task_names(cluster, *services):
+    return {container.name for service in services for container in cluster.first.containers(service)}
+
+
+def test_a_version_that_cannot_reach_its_database_is_rolled_back(cluster):
+    entrypoint = ["env", "-u", "MONGO_URI_FILE", "MONGO_URI=mongodb://127.0.0.1:1", "flexiconnect", "logger"]
+    cluster.build("flexiconnect/logger-service:astray", f"FROM flexiconnect/logger-service:one\nENTRYPOINT {json.dumps(entrypoint)}\n")
+    before = task_names(cluster, "logger-service")
+    with cluster.load(rate=2, logins=0) as load:
+        code, said = cluster.make("swarm-update", "SERVICE=logger-service", "TAG=astray", check=False)
+    assert code != 0 and "logger-service: rollback" in said and "MongoDB" in said, said
+    assert before <= task_names(cluster, "logger-service")
+    nothing_lost(load)
+
+
+def test_an_outage_restarts_nothing_and_fails_an_update_by_name(cluster):
+    listeners = task_names(cluster, "listener-service")
+    cluster.make("swarm-stop", "SERVICE=rabbitmq")
+    try:
+        # This lasts longer than the failed health checks that would end a task.
+        code, said = cluster.make("swarm-update", "SERVICE=broker-service", "TAG=one", "WAIT=75", check=False)
+        assert code != 0 and "not ready" in said and "broker-service: " in said and "rabbitmq: " in said, said
+        assert cluster.call("POST", "/handle", MAIL | {"ack": "accepted"})[0] == 202, "the new brokers spool"
+        assert task_names(cluster, "listener-service") == listeners
+    finally:
+        cluster.make("swarm-deploy", "TAG=one")
+    assert cluster.call("POST", "/handle", MAIL)[0] == 202
+    assert "-ready-" not in cluster.first.docker("service", "ls")
+
+
 @pytest.fixture
 def shared_flow(cluster):
     """Adds the shared journal to the running stack, whose PostgreSQL volume exists already, and removes it afterwards."""
@@ -204,7 +243,7 @@ def shared_flow(cluster):
     yield flow
     cluster.make("swarm-deploy", "TAG=one")
     assert f"{STACK}_journal-setup" not in cluster.first.docker("service", "ls")
-    eventually(lambda: cluster.call("POST", "/handle", LOGIN)[0] == 202, "a login without the shared journal")
+    assert cluster.call("POST", "/handle", LOGIN)[0] == 202
 
 
 def test_a_flow_survives_a_killed_task_and_a_rolling_update(cluster, shared_flow):

@@ -1,12 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """`make up-build` and what it started: health, confinement, names, ports, volumes, stop."""
 
+import io
+import json
 import socket
 import subprocess
 import time
 
 import httpx
 import pytest
+import s3_server
+from avro.datafile import DataFileReader
+from avro.io import DatumReader
+from parquet_support import load_pyarrow
 from shared_flow import SharedFlow
 from stack import DATABASES, EVERYTHING, PARTS, Stack, docker
 from waiting import eventually
@@ -129,6 +135,24 @@ def test_what_the_spool_has_outlives_the_container(stack, broker):
     assert len(found) == 1 and found[0]["data"] == "kept"
 
 
+def test_up_names_what_a_service_cannot_reach(stack, broker):
+    postgres, authentication = stack.container("postgres"), stack.container("authentication-service")
+
+    def allow_connections(allowed):
+        docker("exec", postgres, "psql", "-U", "postgres", "-c", f"ALTER DATABASE users ALLOW_CONNECTIONS {allowed}")
+
+    allow_connections(False)
+    try:
+        docker("restart", authentication)
+        stack.wait_until("authentication-service")
+        said = stack.make("up", "WAIT=1", check=False)
+    finally:
+        allow_connections(True)
+    assert "not ready within 1 s: authentication-service: " in said and "postgresql: " in said, said
+    stack.make("up")
+    assert broker.post("/handle", json={"action": "auth", "auth": EXAMPLE}).status_code == 202
+
+
 def test_data_outlives_down(stack, broker):
     name = f"kept-{time.time_ns()}"
     assert broker.post("/handle", json={"action": "log", "ack": "stored", "log": {"name": name, "data": "kept"}}).status_code == 202
@@ -200,7 +224,32 @@ def test_the_shared_journal_is_added_to_an_existing_volume(stack, broker):
         for service in ("broker-service", "listener-service", "journal-setup", "postgres"):
             assert password not in docker("inspect", stack.container(service)) + docker("logs", stack.container(service)), service
     finally:
-        stack.make("down", *flow.settings)
-        for file in stack.secrets.glob("journal_*"):
-            file.unlink()
-        stack.make("up")
+        remove_the_shared_journal(stack, flow.settings)
+
+
+def remove_the_shared_journal(stack, settings):
+    stack.make("down", *settings)
+    for file in stack.secrets.glob("journal_*"):
+        file.unlink()
+    stack.make("up")
+
+
+def test_a_flow_writes_lines_parquet_and_avro_to_s3(stack, broker, request):
+    """The mock listens in the engine's own network namespace, where these tests run."""
+    lake = s3_server.Mock(host=stack.inspect("broker-service")["NetworkSettings"]["Networks"]["flexiconnect_edge"]["Gateway"])
+    lake.start()
+    request.addfinalizer(lake.kill)
+    flows, row = stack.folder / "lake.toml", {"name": "Ada", "total": 250}
+    destinations = [lake.url(f"sales.{extension}", "max_age=1s") for extension in ("jsonl", "parquet", "avro")]
+    flows.write_text(f"[actions.sales]\nto = {json.dumps(destinations)}\n")
+    flows.chmod(0o644)
+    settings = ("SHARED_JOURNAL=yes", f"FLOWS={flows}")
+    request.addfinalizer(lambda: remove_the_shared_journal(stack, settings))
+    stack.make("up", *settings)
+    docker("exec", stack.container("broker-service"), "flexiconnect", "check-config", "--role", "broker", "--connect")
+    answer = broker.post("/handle", json={"action": "sales", "sales": row})
+    assert answer.status_code == 202, answer.text
+    eventually(lambda: len(lake.list("sales")) == 3, "an object of each format")
+    assert json.loads(lake.get("sales.jsonl")) == row
+    assert load_pyarrow().parquet.ParquetFile(io.BytesIO(lake.get("sales.parquet"))).read().to_pylist() == [row]
+    assert list(DataFileReader(io.BytesIO(lake.get("sales.avro")), DatumReader())) == [row]
