@@ -156,6 +156,13 @@ def test_a_mirror_has_numeric_columns_until_a_number_is_too_long(tmp_path, shop,
     verify(tmp_path, shop.url(), "sqlite:b.db")
 
 
+def test_whole_numbers_among_fractions_are_not_divided_as_integers(tmp_path, b):
+    load(tmp_path, "b.db?table=t&create=yes", '{"n":130.0,"late":3,"long":9007199254740993,"m":0.5}')
+    load(tmp_path, "b.db?table=t&create=yes", '{"n":1,"late":0.5,"long":0.5,"m":9007199254740993}')
+    assert b.sql("SELECT n / 4, late / 2 FROM t") == [(32.5, 1.5), (0.25, 0.25)]
+    assert b.sql("SELECT long, m FROM t") == [("9007199254740993", "0.5"), ("0.5", "9007199254740993")]
+
+
 def test_an_existing_column_of_number_texts_stays(tmp_path, b):
     load(tmp_path, "b.db?table=t&create=yes&numbers=text", '{"n":1.50}')
     load(tmp_path, "b.db?table=t&create=yes", '{"n":2.50,"m":2.50}')
@@ -164,7 +171,7 @@ def test_an_existing_column_of_number_texts_stays(tmp_path, b):
 
 def test_an_automatic_decimal_keeps_its_stored_format(tmp_path, b):
     load(tmp_path, "b.db?table=t&create=yes", '{"n":1.50}')
-    assert b.types() == {"n": "DECIMAL_AUTO(2)"}
+    assert b.types() == {"n": "DECIMAL_REAL(2)"}
     assert b.sql("SELECT inferred FROM flexiconnect_tables") == [('{"n":"decimal; padded"}',)]
 
 

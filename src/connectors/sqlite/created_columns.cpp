@@ -50,6 +50,7 @@ Column copied_decimal(const Alteration::ColumnChange& change, const Alteration& 
     return Column::decimal_text(name);
   const auto comma = native.find(',');
   const auto scale = comma == native.npos ? 0 : std::strtol(native.c_str() + comma + 1, nullptr, 10);
+  if (has_fixed_scale && scale <= 0) return Column::whole_decimal_auto(name);
   return Column::decimal_auto(name, static_cast<std::size_t>(std::max(scale, 0L)));
 }
 

@@ -31,6 +31,12 @@ Result<Column> lossless_column(Session& session, const std::string& table, const
                                const Column& wanted) {
   if (present.affinity == wanted.affinity) return wanted;
   if (present.auto_scale() && wanted.affinity == Affinity::text) return wanted;
+  if (wanted.auto_scale() && present.affinity != Affinity::text && present.affinity != Affinity::none) {
+    const auto is_long = quoted_name(present.name) + " NOT BETWEEN -9007199254740992 AND 9007199254740992";
+    FLEXI_TRY(const bool has_long_numbers, has_rows(session, table, is_long));
+    if (!has_long_numbers) return wanted;
+    return lossless_column(session, table, present, Column::decimal_text(wanted.name));
+  }
   const auto storage = "typeof(" + quoted_name(present.name) + ")";
   FLEXI_TRY(const bool would_change,
             has_rows(session, table, storage + (wanted.affinity == Affinity::text ? " = 'real'" : " <> 'null'")));
@@ -42,7 +48,7 @@ Result<Column> lossless_column(Session& session, const std::string& table, const
 std::string padded_number(const Value& number, const Value& scale) {
   const bool is_real = number.storage == Value::Class::real;
   if (is_real && std::isinf(number.real)) return real_text(number.real);
-  auto text = is_real ? tables::without_exponent(real_text(number.real)) : std::to_string(number.integer);
+  auto text = is_real ? tables::without_exponent(decimal_text_of(number.real)) : std::to_string(number.integer);
   const auto own_scale = tables::scale_of(text), wanted_scale = static_cast<std::size_t>(scale.integer);
   if (own_scale >= wanted_scale) return text;
   if (own_scale == 0) text += '.';

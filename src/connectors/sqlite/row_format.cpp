@@ -69,7 +69,7 @@ std::string_view append_json_value(std::string& out, const Value& value, Type ty
       break;
     case Value::Class::blob: out.append("\"\\\\x").append(runtime::to_hex(value.bytes)).push_back('"'); break;
     case Value::Class::real:
-      if (std::isfinite(value.real)) out += real_text(value.real);
+      if (std::isfinite(value.real)) out += type == Type::decimal ? decimal_text_of(value.real) : real_text(value.real);
       else if (type == Type::other) return "values of several types, and an infinity that would be taken for text";
       else runtime::append_json_string(out, real_text(value.real));
       break;
@@ -84,6 +84,12 @@ std::string_view append_json_value(std::string& out, const Value& value, Type ty
 }
 
 }  // namespace
+
+std::string decimal_text_of(double number) {
+  auto text = real_text(number);
+  if (text.ends_with(".0")) text.resize(text.size() - 2);
+  return text;
+}
 
 std::string real_text(double number) {
   if (std::isinf(number)) return number > 0 ? "Infinity" : "-Infinity";

@@ -17,6 +17,8 @@ namespace flexi::connectors::sqlite {
 
 /// The shortest text that gives the same number, with a point or an exponent; or "Infinity" or "-Infinity".
 std::string real_text(double number);
+/// Likewise, but a whole number has no point.
+std::string decimal_text_of(double number);
 /// Like "\\x00ff".
 bool is_hex_bytes(std::string_view text);
 /// Stored in checkpoints. Adding a column of NULLs does not change it.

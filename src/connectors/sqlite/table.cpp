@@ -33,6 +33,7 @@ constexpr std::pair<std::string_view, Type> kDeclaredTypes[] = {
     {"BOOL", Type::boolean},
     {"DECIMAL", Type::decimal},
     {"DECIMAL_AUTO", Type::decimal},
+    {"DECIMAL_REAL", Type::decimal},
     {"NUMERIC", Type::decimal},
     {"DATETIME", Type::timestamp},
     {"INT", Type::integer},
@@ -40,7 +41,7 @@ constexpr std::pair<std::string_view, Type> kDeclaredTypes[] = {
     {"SMALLINT", Type::integer},
     {"TINYINT", Type::integer}};
 
-constexpr std::string_view kAutoPrefix = "DECIMAL_AUTO(";
+constexpr std::string_view kAutoPrefix = "DECIMAL_REAL(", kWholeAutoType = "DECIMAL_AUTO";
 
 Affinity affinity_of(std::string_view declared) {
   const auto has = [type = runtime::in_lower_case(declared)](const char* part) { return type.find(part) != type.npos; };
@@ -82,8 +83,11 @@ Column Column::decimal_auto(std::string name, std::size_t scale) {
   return of(std::move(name), std::string(kAutoPrefix) + std::to_string(scale) + ")");
 }
 
+Column Column::whole_decimal_auto(std::string name) { return of(std::move(name), std::string(kWholeAutoType)); }
+
 std::optional<std::size_t> Column::auto_scale() const {
   constexpr std::size_t kMaxScale = 1'000;
+  if (declared == kWholeAutoType) return 0;
   if (!declared.starts_with(kAutoPrefix)) return std::nullopt;
   return std::min<std::size_t>(std::strtoul(declared.c_str() + kAutoPrefix.size(), nullptr, 10), kMaxScale);
 }

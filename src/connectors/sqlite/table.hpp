@@ -29,7 +29,10 @@ struct Column {
   /// It keeps each number's text, which does not sort or compare as a number.
   static Column decimal_text(std::string name) { return of(std::move(name), "DECIMAL_TEXT"); }
   /// It is numeric, until `create=yes` meets a value that needs text. Its numbers are then padded to this scale.
+  /// Its affinity is REAL, because SQLite would otherwise store 130.0 as an integer, and truncate its quotients.
   static Column decimal_auto(std::string name, std::size_t scale);
+  /// Likewise, for a type without fractions. It keeps all 64 bits of an integer.
+  static Column whole_decimal_auto(std::string name);
   /// None: it is no such column.
   std::optional<std::size_t> auto_scale() const;
 };
