@@ -53,8 +53,9 @@ def test_a_strict_copy_that_does_not_start_keeps_its_position(tmp_path):
     append(tmp_path / "in", numbered(0, 1))
     copy(tmp_path, "in", "out")
     append(tmp_path / "in", numbered(1, 2))
-    done = copy(tmp_path, "in", "out", "--strict", "--step", "where true")
-    assert done.returncode == 1 and "[copy-options-changed]" in done.stderr
+    for _ in range(2):
+        done = copy(tmp_path, "in", "out", "--strict", "--step", "where true")
+        assert done.returncode == 1 and "[copy-options-changed]" in done.stderr
     assert lines(tmp_path / "out") == numbered(0, 1)
     copy(tmp_path, "in", "out", "--step", "where true")
     assert lines(tmp_path / "out") == numbered(0, 2)

@@ -72,15 +72,14 @@ class CopyRun {
     FLEXI_TRY(check_earlier_steps());
     announce_changes(record);
     FLEXI_TRY(auto specs, flows_.specs_of(settings.actions));
-    if (must_stop_for_warning())
-      return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::warned, .has_unread = true},
-                         .has_started = false};
+    if (must_stop_for_warning()) return stop_before_reading(record);
     auto& source = specs.front().sources.front();
     adapt_source(source, record);
     signals.async_wait([interrupted = interrupted_](boost::system::error_code, int) { *interrupted = true; });
     if ((earlier_.delivered == 0 && record.checkpoint.empty()) || !request_.take_over.empty()) {
       auto opened = source.open(source.reader(kCopyAction));
       if (!opened) return CopyOutcome{.copied = {}, .has_started = false, .mistake = opened.error()};
+      if (must_stop_for_warning()) return stop_before_reading(record);
       FirstRunCheck check(request_, addresses_, std::move(opened).value());
       const auto ready = await_destinations(check, process.log);
       if (!ready) return CopyOutcome{.copied = {}, .has_started = false, .mistake = ready.error()};
@@ -122,6 +121,15 @@ class CopyRun {
   /// A pipe is read to its end, because no later run could read the rest.
   bool must_stop_for_warning() const {
     return request_.strict && !addresses_.reads_pipe && observer_.diagnostics->has_warned();
+  }
+
+  /// Keeps the earlier run's options on record, so that repeating the command warns again.
+  Result<std::optional<CopyOutcome>> stop_before_reading(CopyRecord record) const {
+    record.steps_digest = record.earlier_steps_digest;
+    record.format_digest = record.earlier_format_digest;
+    FLEXI_TRY(record.save(record.folder));
+    return CopyOutcome{.copied = {.waiting = earlier_.pending, .end = Copied::End::warned, .has_unread = true},
+                       .has_started = false};
   }
 
   /// @return false: it was interrupted
