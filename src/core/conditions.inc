@@ -20,6 +20,9 @@ FLEXI_CONDITION("column-kept", warning, per_problem,
 FLEXI_CONDITION("column-not-copied", warning, per_problem,
   "A generated column is not copied to another kind of database.",
   "Compute it there from the other columns.")
+FLEXI_CONDITION("column-not-in-source", warning, per_problem,
+                "A mirror's step reads a column that the source's tables lack, or spell in another case.",
+                "Correct the name. Until then, a mask or filter does not apply to that column.")
 FLEXI_CONDITION("column-types-vary", warning, per_problem,
   "The files of a folder can have different types for one column.",
   "Set the option `types`.")

@@ -10,8 +10,10 @@
 // key alone, or from `before` if the table has no key. An update that a filter on the row drops becomes a delete.
 // Nothing is remembered between events.
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -38,6 +40,8 @@ struct MirrorPolicy {
   /// The source reads unchanged large values, so an event lacks one only if its row has since been deleted.
   bool has_whole_rows = false;
   core::Diagnostics diagnostics{};
+  /// Set once the source's tables are known to have each column that the steps read, which other tables may lack.
+  std::shared_ptr<std::atomic<bool>> has_all_columns = std::make_shared<std::atomic<bool>>(false);
 };
 
 /// What the steps' text shows.

@@ -44,6 +44,12 @@ core::Diagnostics about_step(const Environment& environment, std::size_t index) 
   return environment.diagnostics.about("step " + std::to_string(index + 1));
 }
 
+/// Empty unless the path is like `$.after.email`.
+std::string_view row_column(const Path& path) {
+  const auto field = expressions::EventField::of(path);
+  return field.member == "after" && field.is_whole_column ? field.column : "";
+}
+
 /// Warns if the first record has a field that the step names without `$.`.
 class ColumnCheck final : public Step {
  public:
@@ -119,6 +125,9 @@ Parsed<void> Chain::add(const std::string& text) {
 }
 
 void Chain::note_row_use(const Step& step, const StepParser& parser) {
+  for (const auto& path : parser.read_fields)
+    if (const auto column = row_column(path); !column.empty())
+      read_columns_.push_back({std::string(column), links_.size() + 1, row_effects_.edits});
   step.add_effects(row_effects_, parser.event_use);
   names_row_ |= parser.event_use.names_row;
   for (const auto& path : parser.written_fields) {
@@ -278,9 +287,11 @@ core::Result<void> Chain::write_outputs(Documents& documents, const Value& input
 }
 
 void Chain::report_warnings() {
+  const bool has_all_columns = environment_.mirror && *environment_.mirror->has_all_columns;
   for (std::size_t i = 0; i < links_.size(); ++i) {
     const auto diagnostics = about_step(environment_, i);
-    for (const auto& field : links_[i].read_fields) field.report_if_never_found(diagnostics);
+    for (const auto& field : links_[i].read_fields)
+      if (!has_all_columns || row_column(field).empty()) field.report_if_never_found(diagnostics);
   }
 }
 

@@ -26,6 +26,13 @@ class Chain final : public core::Steps {
     std::function<void(const StepError&)> failed{};
   };
 
+  /// A column that a step reads from `$.after`.
+  struct ReadColumn {
+    std::string name;
+    std::size_t step = 0;       ///< from 1
+    bool may_be_added = false;  ///< by an earlier step
+  };
+
   /// Also opens the steps, if the environment can read files.
   static Checked<std::unique_ptr<Chain>> compile(std::span<const std::string> texts, Environment environment);
 
@@ -42,6 +49,7 @@ class Chain final : public core::Steps {
   /// Whether a step reads or writes `$.after`.
   bool names_row() const { return names_row_; }
   const expressions::RowEffects& row_effects() const { return row_effects_; }
+  const std::vector<ReadColumn>& read_columns() const { return read_columns_; }
 
  private:
   struct Link {
@@ -79,6 +87,7 @@ class Chain final : public core::Steps {
   Observer observer_;
   KeptTypes kept_types_;
   expressions::RowEffects row_effects_;
+  std::vector<ReadColumn> read_columns_;
   bool names_row_ = false, sets_operation_ = false;
 
   // Of the current run.

@@ -250,6 +250,21 @@ def test_a_new_mirror_is_refused_until_its_steps_are_corrected(tmp_path, step, p
     assert stored(tmp_path / "out.db") == judged(rows, masked)
 
 
+@pytest.mark.parametrize(
+    ("column", "other", "problem"), [("emial", "name", "no table has"), ("email", "Email", "the table staff spells")]
+)
+def test_a_strict_mirror_copies_nothing_past_a_misspelt_mask(tmp_path, column, other, problem):
+    sqlite(tmp_path / "shop.db", USERS, ROWS, f"CREATE TABLE staff ({other} text)")
+    for extra in (["--dry-run"], [], []):
+        assert problem in mirror_file(tmp_path, MASK.replace("email", column), "--strict", *extra, status=1)
+    assert not (tmp_path / "out.db").exists()
+
+
+def test_tables_without_the_masked_column_cause_no_warning(tmp_path):
+    sqlite(tmp_path / "shop.db", USERS, "CREATE TABLE albums (id integer PRIMARY KEY)", "INSERT INTO albums VALUES (1)")
+    assert "warning" not in mirror_file(tmp_path, MASK, "--strict")
+
+
 def test_a_shape_that_masks_the_key_is_refused(tmp_path):
     sqlite(tmp_path / "shop.db", USERS)
     addresses = "sqlite:shop.db?changes=*", "sqlite:out.db?apply=changes&create=yes"

@@ -62,9 +62,10 @@ void print_plan(const MirrorPlan& plan) {
   for (const auto& line : plan.source.problems) std::cout << "  " << printable_lines(line) << "\n";
 }
 
-core::Result<void> add_step_problems(MirrorPlan& plan, const CopyAddresses& addresses) {
+core::Result<void> add_step_problems(MirrorPlan& plan, const CopyAddresses& addresses,
+                                     const core::Diagnostics& diagnostics) {
   const services::broker::CustomActions actions{{kCopyAction, addresses.action}};
-  const auto trial = MirrorSteps(actions, kCopyAction, {}).trial();
+  const auto trial = MirrorSteps(actions, kCopyAction, diagnostics).trial();
   if (!trial) return core::ok();
   FLEXI_TRY(const auto problems, trial->run(addresses.from()));
   plan.source.problems.insert(plan.source.problems.end(), problems.begin(), problems.end());
@@ -82,7 +83,7 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   const auto diagnose = [&] { (void)diagnose_mirror(addresses, core::Diagnostics(diagnostics)); };
   if (options.dry_run) {
     FLEXI_TRY(auto plan, MirrorPlan::of(addresses));
-    FLEXI_TRY(add_step_problems(plan, checked));
+    FLEXI_TRY(add_step_problems(plan, checked, core::Diagnostics(diagnostics)));
     if (!options.json) print_plan(plan);
     diagnose();
     if (options.json) print_plan_json(plan, *diagnostics);

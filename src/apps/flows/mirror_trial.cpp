@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
+#include <set>
 #include <unordered_set>
 #include <utility>
 
@@ -45,6 +46,36 @@ core::Result<TrialFlow> compile_trial(const MirrorTrial& trial) {
     flow.shapes.push_back(std::move(compiled));
   }
   return flow;
+}
+
+/// A mask of a misspelt column masks nothing, so this warns before anything is copied.
+void check_read_columns(const steps::Chain& chain, const std::vector<const tables::Schema*>& selected,
+                        const expressions::MirrorPolicy& policy) {
+  const auto has_documents = [](const auto* table) { return !table->document.empty(); };
+  if (selected.empty() || std::ranges::any_of(selected, has_documents)) return;
+  std::set<std::string> names;
+  for (const auto& read : chain.read_columns()) names.insert(read.name);
+  bool has_all_columns = true;
+  for (const auto& read : chain.read_columns()) {
+    const auto diagnostics = policy.diagnostics.about("step " + std::to_string(read.step));
+    const auto folded = runtime::in_lower_case(read.name);
+    const auto shown = expressions::excerpt(read.name);
+    bool is_found = false;
+    for (const auto* table : selected)
+      for (const auto& column : table->columns) {
+        is_found |= column.name == read.name;
+        if (names.contains(column.name) || runtime::in_lower_case(column.name) != folded) continue;
+        diagnostics.report("column-not-in-source"_code,
+                           "the table " + tables::display_name(table->schema, table->table) + " spells " + shown +
+                               " as " + expressions::excerpt(column.name) + ", which the steps do not read",
+                           "use that spelling too");
+      }
+    has_all_columns &= is_found;
+    if (!is_found && !read.may_be_added)
+      diagnostics.report("column-not-in-source"_code, "no table has the column " + shown,
+                         "check its spelling and case");
+  }
+  *policy.has_all_columns = has_all_columns;
 }
 
 class TableTrial final : private core::Steps::Sink {
@@ -191,14 +222,17 @@ core::Result<std::vector<std::string>> MirrorTrial::run(const std::string& sourc
   FLEXI_TRY(const auto definitions, database->tables());
   const auto included = from.option("changes");
   const tables::Selection selection(included.empty() ? "*" : included, from.option("exclude"));
+  std::vector<const tables::Schema*> selected;
   for (const auto& table : definitions) {
     if (!selection.contains(table.schema, table.table)) continue;
+    selected.push_back(&table);
     TableTrial trial(flow, table);
     trial.try_invented_row();
     // The source reports a table that cannot be read.
     if (is_new) (void)database->read(table, {}, std::bind_front(&TableTrial::try_row, &trial));
     if (!trial.problem().empty()) problems.push_back(trial.problem());
   }
+  check_read_columns(*flow.chain, selected, policy);
   return problems;
 }
 
