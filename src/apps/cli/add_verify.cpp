@@ -132,6 +132,7 @@ void print_verdict(const Verdict& verdict, const std::string& command) {
       << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
       << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables")
       << ":\n  " << printable(command)
+      << "\nIf the mirror has --step flags, add them too, or its rows are copied without their masks and filters."
       << "\nIf a server runs the mirror: flexiconnect sources reset LABEL --table TABLE\n"
       << "If `copy` applies the changes without create=yes, empty its tables and add --restart to that command.\n"
       << "If the mirror waits for a table or row that was removed from it, use --restart instead.\n";

@@ -7,7 +7,7 @@ namespace flexi::connectors::mongodb {
 
 inline constexpr const char* kResetAdvice =
     "To begin again with a snapshot, empty any mirror that lacks create=yes, "
-    "and run `flexiconnect sources reset`, or add `--restart`";
+    "and run `flexiconnect sources reset LABEL`, or add `--restart`";
 
 /// A server that was restored from its files accepts the resume tokens of the history that it has lost. So this looks
 /// for the last event that was read and, if the user may read the oplog, for an entry from after the last snapshot.

@@ -33,7 +33,7 @@ std::string search_path_setting(const drivers::Endpoint& endpoint) {
 std::string_view after_restore(const drivers::Endpoint& from) {
   if (from.option("changes").empty()) return kResumesAtBackup;
   return "stops if its replication slot has advanced since the backup; then empty any mirror, and run `flexiconnect "
-         "sources reset` for a new snapshot";
+         "sources reset LABEL` for a new snapshot";
 }
 
 const Guarantee kSourceGuarantee{

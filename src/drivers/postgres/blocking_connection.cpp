@@ -68,6 +68,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
     const auto words = words_of(connection);
     state = sqlstate_in(words);
     auto error = to_error(state, words);
+    if (state == "55000") error.message = "the database does not accept connections";
     if (words.find("fe_sendauth") != words.npos) state = "28P01";  // libpq has no password to send
     return error;
   }

@@ -38,7 +38,8 @@ std::string default_slot(const std::string& reader, const std::string& database,
 
 core::Error changes_missed(const std::string& cause) {
   constexpr const char* kAdvice =
-      "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset`, or `copy --restart`";
+      "To begin again with a snapshot, empty any mirror and run `flexiconnect sources reset LABEL`, or "
+      "`copy --restart`";
   return core::invalid_argument(cause + ", so changes are missing. " + kAdvice);
 }
 

@@ -258,7 +258,7 @@ Result<void> Migrator::repair(const std::string& name, const std::string& sqlsta
   refusal.message +=
       remedy.empty() ? ". Changes wait until the table accepts it" : ". Changes wait until you run: " + remedy;
   if (remedy.empty() && sqlstate.starts_with("22"))
-    refusal.message += std::string(". If it never can, correct the source's rows") +
+    refusal.message += std::string(". If it never can, correct the source's rows or the steps that change them") +
                        (sqlstate == "22008" ? " (for MySQL's zero dates, add zero_dates=null to its address)" : "") +
                        ", and use --restart";
   return refusal;
