@@ -296,7 +296,7 @@ def test_a_node_that_is_cut_off_and_returns(cluster):
     eventually(lambda: set(tasks(cluster.first).values()) == set(tasks(second).values()) == {1}, "a task of each service on each node")
     with cluster.load(rate=10, logins=0.2) as load:
         time.sleep(11)
-        cut = time.time() - 1  # the cut also hits the requests that are under way
+        cut = time.time()
         cluster.wire.set(2, "down")
         eventually(lambda: set(tasks(cluster.first).values()) == {2}, "two tasks of each service on the node that is left", 180)
         cluster.wait_until_all_run()
