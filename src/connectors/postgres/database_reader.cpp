@@ -172,7 +172,7 @@ class DatabaseReader final : public tables::Database {
     if (!done) connection_.reset();
     if (std::exchange(is_abandoned_, false) || done) return core::ok();
     const auto& error = done.error();
-    if (error.message.starts_with(address_.name)) return core::unavailable(error.message, error.detail);
+    if (error.code == kNotConnected) return core::unavailable(error.message, error.detail);
     if (!pg::is_from_server(error)) return about(address_, core::unavailable(error.message, error.detail));
     const bool is_denied = error.code == pg::kPrivilegeMissing;
     return about(address_,

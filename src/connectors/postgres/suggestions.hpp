@@ -50,7 +50,7 @@ inline std::string suggest_database(std::map<std::string, std::string> keywords,
 /// Adds the suggestion to Table::describe()'s error, after the address, because it ends with SQL.
 inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection,
                                         const TableAddress& address) {
-  if (error.kind == core::ErrorKind::not_found && error.message.starts_with(address.name))
+  if (error.kind == core::ErrorKind::not_found)
     error.message.insert(address.name.size(), suggest_table(connection, address));
   return error;
 }

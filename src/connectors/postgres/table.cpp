@@ -194,7 +194,7 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
     }
     failure = about(address, std::move(opened).error());
   }
-  return failure;
+  return core::with_code(kNotConnected, std::move(failure));
 }
 
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {

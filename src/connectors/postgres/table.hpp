@@ -71,6 +71,9 @@ struct Table {
   bool stores_rows() const { return kind == 'r' || kind == 'p'; }
 };
 
+/// Error::code of connect(), whose errors name the address.
+inline constexpr std::string_view kNotConnected = "not-connected";
+
 /// To the first of its hosts that accepts. @param extra further keywords of libpq's
 core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address,
                                                               const std::function<bool()>& interrupted = {},

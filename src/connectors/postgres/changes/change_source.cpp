@@ -107,7 +107,7 @@ class ChangeSource final : public core::Source {
   using Published = std::optional<std::set<std::uint32_t>>;
 
   core::Error named(core::Error error) const {
-    return error.message.starts_with(address_.name) ? error : about(address_, std::move(error));
+    return error.code == kNotConnected ? error : about(address_, std::move(error));
   }
   const std::string& configured_slot() const { return options_.slot.empty() ? default_slot_ : options_.slot; }
   const std::string& publication_of(const std::string& slot) const {
