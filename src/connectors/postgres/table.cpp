@@ -194,7 +194,8 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
     }
     failure = about(address, std::move(opened).error());
   }
-  return core::with_code(kNotConnected, std::move(failure));
+  failure.code = kNotConnected;
+  return failure;
 }
 
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
