@@ -12,7 +12,7 @@ TEST(Reports, KeepTheStoredFormatOfDiagnostics) {
   core::Members members;
   for (const auto& report : {stored, without_diagnostics}) {
     auto& node = members.nodes.emplace_back();
-    node.id = 2;
+    node.id = "other";
     node.report = report;
   }
   Status status;

@@ -17,8 +17,9 @@ using core::Result;
 
 namespace {
 
-constexpr const char* kCreateCursors = "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer VARCHAR PRIMARY KEY, "
-                                       "last_offset BIGINT, accepted_until BIGINT)";
+constexpr const char* kCreateCursors =
+    "CREATE TABLE IF NOT EXISTS flexiconnect_cursors (writer VARCHAR PRIMARY KEY, "
+    "last_offset BIGINT, accepted_until BIGINT)";
 
 std::string save_cursor_sql(const std::string& name, const tables::WriterCursor& cursor) {
   return "INSERT OR REPLACE INTO flexiconnect_cursors VALUES (" + literal(name) + ", " +
