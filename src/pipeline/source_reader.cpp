@@ -411,7 +411,7 @@ void SourceReader::report_partial_failure(std::string_view reason) {
 
 void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
   const auto& source = spec_.identity.display;
-  diagnostics().report("records-lost"_code, (count == 0 ? "" : "records are lost: ") + std::string(reason));
+  diagnostics().report("records-lost"_code, std::string(count == 0 ? reason : "its server has removed unread records"));
   // Unlike a warning, this account is never shortened or silenced, so that its numbers add up.
   if (count > 0)
     environment_.log
