@@ -187,7 +187,7 @@ def test_a_field_without_its_dollar_sign_draws_a_warning(serve, tmp_path):
     server.expect_ledger(stored=2)
     assert len(lines(tmp_path / "out/orders")) == 2
     assert [
-        log_of(server).count(f"{place} is not the message's field") for place in ("template, action", "shape, id")
+        log_of(server).count(f"{place} is not the message's field") for place in ("template: action", "shape: id")
     ] == [1, 1]
 
 
