@@ -11,5 +11,6 @@ flexi_library(flexi_table_engine
   SOURCES values/converter.cpp values/decimal_text.cpp write/change_applier.cpp write/change_row.cpp write/destination.cpp
           write/fit_to_rows.cpp write/fit_to_source.cpp write/inferred_column.cpp write/options.cpp write/restore_guard.cpp
           write/row_applier.cpp write/target_table.cpp write/table_store.cpp write/column_report.cpp
+          values/server_values.cpp write/message_row.cpp write/roles.cpp write/sample_reads.cpp write/writer_position.cpp
   LINKS flexi_changes flexi_content flexi_endpoint flexi_tables)
 flexi_test(table_engine_test SOURCES write/destination_test.cpp LINKS flexi_table_engine)

@@ -16,6 +16,17 @@ std::string owner_name(std::string_view action, const Schema& source) {
   return std::string(action) + " of " + display_name(source.schema, source.table) + " in " + source.origin;
 }
 
+void join_table(const std::string& flow, bool is_empty, const ClearOptions& options, Ownership& ownership) {
+  if (ownership.owner == flow) return;
+  if (is_empty && ownership.owner.empty() && !options.never_clears()) ownership.owner = flow;
+  else if (!ownership.owner.empty() || ownership.other_writer.empty()) ownership.other_writer = flow;
+}
+
+bool is_shared(const Ownership& ownership, const std::string& flow, const ClearOptions& options) {
+  const auto is_other = [&flow](const std::string& name) { return !name.empty() && name != flow; };
+  return is_other(ownership.owner) || is_other(ownership.other_writer) || options.own == "no";
+}
+
 core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty,
                                const ClearOptions& options, Ownership& ownership) {
   const bool has_other_owner = !ownership.owner.empty() && ownership.owner != flow;

@@ -28,6 +28,11 @@ struct Ownership {
 /// It stays the same when a source is reset. @param action Delivery::action
 std::string owner_name(std::string_view action, const Schema& source);
 
+/// For a flow whose changes begin without a snapshot: it becomes the owner of an empty table, or else another writer.
+void join_table(const std::string& flow, bool is_empty, const ClearOptions& options, Ownership& ownership);
+/// Whether the table may have rows that this flow has not written.
+bool is_shared(const Ownership& ownership, const std::string& flow, const ClearOptions& options);
+
 /// Decides at a snapshot or a truncate, and updates `ownership`, which the caller stores.
 /// @return whether to clear the table; unavailable, naming the options, if the changes must wait
 core::Result<bool> claim_table(const std::string& table, const std::string& flow, bool is_empty,

@@ -10,6 +10,7 @@
 #include "connectors/duckdb/alteration.hpp"
 #include "connectors/duckdb/target_table.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -104,7 +105,7 @@ class DuckdbStore final : public tables::TableStore {
                   joined(values, literal) + ")");
   }
 
-  Result<std::vector<std::string>> table_names() override { return list_tables(*session_); }
+  core::Error missing_table(const std::string& table) override { return no_such_table(table, list_tables(*session_)); }
 
   Result<tables::TableDefinition> describe(const std::string& name) override {
     FLEXI_TRY(const auto table, describe_table(*session_, name));
@@ -118,6 +119,15 @@ class DuckdbStore final : public tables::TableStore {
 
   Result<bool> has_rows(const std::string& table) override { return duckdb::has_rows(*session_, quoted_name(table)); }
   Result<void> clear(const std::string& table) override { return session_->execute(clear_statement(table)); }
+
+  Result<std::vector<tables::SampleDigest>> read_samples(std::span<const std::string> queries) override {
+    std::vector<tables::SampleDigest> digests;
+    for (const auto& query : queries) {
+      FLEXI_TRY(const auto rows, session_->query(query));
+      digests.emplace_back(rows.empty() ? 0 : runtime::murmur64(joined(rows.front(), literal)));
+    }
+    return digests;
+  }
 
   Result<void> check_new_column(std::string_view name, std::size_t index) const override {
     constexpr std::size_t kMaxColumns = 2'000;

@@ -88,13 +88,8 @@ class DuckdbTable final : public tables::TargetTable {
     return sql;
   }
 
-  Result<drivers::changes::RowSamples::Reader> sample_reader() override {
-    const auto read = [this](const std::string& query) -> Result<std::optional<std::uint64_t>> {
-      FLEXI_TRY(const auto rows, session_.query(query));
-      return std::optional<std::uint64_t>(rows.empty() ? 0 : runtime::murmur64(joined(rows.front(), literal)));
-    };
-    const auto columns = joined(table_.columns, [](auto& column) { return column.name + " " + column.declared; });
-    return drivers::changes::RowSamples::Reader{.definition = runtime::murmur64(columns), .read = read};
+  std::optional<std::uint64_t> sample_definition(tables::SampleKind) const override {
+    return runtime::murmur64(joined(table_.columns, [](auto& column) { return column.name + " " + column.declared; }));
   }
 
  private:

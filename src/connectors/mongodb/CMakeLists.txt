@@ -9,3 +9,4 @@ flexi_library(flexi_connector_mongodb
 target_include_directories(flexi_connector_mongodb SYSTEM PRIVATE $<TARGET_PROPERTY:mongo::mongoc_shared,INTERFACE_INCLUDE_DIRECTORIES>)
 flexi_fuzz(extended_json_fuzz SOURCES extended_json_fuzz.cpp LINKS flexi_connector_mongodb mongo::bson_shared)
 flexi_test(mongodb_endpoint_test SOURCES mongodb_test.cpp LINKS flexi_connector_mongodb)
+target_sources(flexi_connector_mongodb PRIVATE bulk_write.cpp)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the
-// same state. Consecutive changes of one kind and collection are one command. In a replica set, only the last command
+// same state. Consecutive changes of one kind and collection are one command. With bulk_write(), all changes are.
+// In a replica set, only the last command
 // of a delivery waits for the majority. Checkpoint: a JSON object that has, for each collection, the fields that its
 // _id is made of, and under "$cursor" that of MirrorCursor.
 //   "$uuid:COLLECTION" has that collection's UUID.
@@ -8,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "connectors/mongodb/bulk_write.hpp"
 #include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/keyless_targets.hpp"
 #include "connectors/mongodb/upserter.hpp"
@@ -80,6 +82,7 @@ class ChangeDestination final : public core::Destination {
     FLEXI_TRY(const auto records, cursor_.admit(*connection_, delivery.records));
     if (records.empty()) return core::ok();
     if (!mirrors_) {
+      FLEXI_TRY(takes_bulk_writes_, takes_bulk_writes(*connection_));
       upserter_.emplace(*connection_);
       mirrors_.emplace(Mirrors::Context{
           .connection = *connection_,
@@ -104,7 +107,11 @@ class ChangeDestination final : public core::Destination {
       return finish_alone(*first.outgoing);
     }
     FLEXI_TRY(const auto ready, choose_targets(*connection_, address_, cursor_, operations));
-    return apply(std::span(operations).first(ready));
+    const auto has_other_table = [&operations](auto& each) { return each.table != operations.front().table; };
+    mirrors_->share_listing(std::ranges::any_of(operations, has_other_table));
+    auto applied = apply(std::span(operations).first(ready));
+    mirrors_->share_listing(false);
+    return applied;
   }
 
   Result<void> finish_alone(core::Outgoing& outgoing) {
@@ -153,10 +160,8 @@ class ChangeDestination final : public core::Destination {
     std::optional<core::Error> refusal;
     std::set<const MirroredTable*> checked;
     while (!refusal && done < operations.size() && (done == 0 || std::chrono::steady_clock::now() < deadline)) {
-      FLEXI_TRY(checked.insert(operations[done].table).second ? mirrors_->check_exists(*operations[done].table)
-                                                              : core::ok());
-      FLEXI_TRY(check_source(operations[done]));
-      FLEXI_TRY(const auto written, write(operations.subspan(done)));
+      FLEXI_TRY(const auto next, next_command(operations.subspan(done), checked));
+      FLEXI_TRY(const auto written, write(next));
       done += written.count;
       if (!written.failure) continue;
       FLEXI_TRY(const bool can_retry, remove_obstacle(*operations[done].table, written.failure->view()));
@@ -196,18 +201,42 @@ class ChangeDestination final : public core::Destination {
     return connection_->is_denied() ? core::ok() : std::move(checked);
   }
 
-  /// Writes the first operations that have one kind and collection.
+  static bool are_alike(const Operation& one, const Operation& other) {
+    return one.table == other.table && one.kind == other.kind;
+  }
+
+  /// The first operations that one command can have. @param checked the collections that are known to exist
+  Result<std::span<const Operation>> next_command(std::span<const Operation> operations,
+                                                  std::set<const MirroredTable*>& checked) {
+    const bool may_differ = takes_bulk_writes_ && unvalidated_.empty();
+    std::size_t count = 0;
+    for (const auto& operation : operations) {
+      if (count > 0 && (has_new_source(operation) || !(may_differ || are_alike(operation, operations.front())))) break;
+      if (!checked.contains(operation.table)) {
+        const auto exists = mirrors_->check_exists(*operation.table);
+        if (!exists && count > 0) break;
+        if (!exists) return exists.error();
+        checked.insert(operation.table);
+      }
+      FLEXI_TRY(check_source(operation));
+      ++count;
+    }
+    return operations.first(count);
+  }
+
   Result<WriteResult> write(std::span<const Operation> operations) {
     const auto& first = operations.front();
+    if (!std::ranges::all_of(operations, [&first](auto& each) { return are_alike(each, first); })) {
+      auto written = bulk_write(*connection_, address_.database, operations);
+      if (written || !is_unknown_command(*connection_)) return written;
+      takes_bulk_writes_ = false;
+      return WriteResult();
+    }
     const auto& collection = first.table->collection;
     FLEXI_TRY(const auto limit, upserter_->max_entries(collection));
     std::vector<View> entries;
-    for (const auto& operation : operations) {
-      if (operation.table != first.table || operation.kind != first.kind || entries.size() == limit ||
-          has_new_source(operation))
-        break;
+    for (const auto& operation : operations.first(std::min(operations.size(), limit)))
       entries.push_back(operation.entry.view());
-    }
     if (first.kind == Operation::Kind::upsert) {
       auto written = upserter_->write(collection, entries, {.bypasses_validation = unvalidated_.contains(collection)});
       if (written || !connection_->is_denied() || unvalidated_.erase(collection) == 0) return written;
@@ -261,6 +290,7 @@ class ChangeDestination final : public core::Destination {
   MirrorCursor cursor_;
   LongCommands long_commands_;
   std::set<std::string> unvalidated_;
+  bool takes_bulk_writes_ = false;
   std::map<std::string, std::string> uuids_;
   std::unique_ptr<Connection> connection_;
   std::optional<Upserter> upserter_;

@@ -94,13 +94,17 @@ Result<Document> Connection::run_on(const char* database, const Document& comman
 }
 
 Result<Document> Connection::write(Document command, bool durable) {
+  return write_on(impl_->database.c_str(), std::move(command), durable);
+}
+
+Result<Document> Connection::write_on(const char* database, Document command, bool durable) {
   // The driver reconnects silently, and mongos hides a failover. Only an unchanged electionId shows that earlier writes
   // were not rolled back.
   durable = durable || impl_->election.empty();
   Document concern;
   durable ? concern.text("w", "majority").boolean("j", true).int64("wtimeout", impl_->timeout.count() * 3 / 4)
           : concern.int32("w", 1);
-  FLEXI_TRY(auto reply, run(command.document("writeConcern", concern)));
+  FLEXI_TRY(auto reply, run_on(database, command.document("writeConcern", concern)));
   const auto id = reply.view()["electionId"];
   const auto election = id ? id_bytes(id) : std::string();
   const bool is_new_primary = std::exchange(impl_->election, election) != election;

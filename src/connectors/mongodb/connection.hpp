@@ -39,6 +39,7 @@ class Connection {
   /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
   /// @return the reply, which may have writeErrors
   core::Result<Document> write(Document command, bool durable);
+  core::Result<Document> write_on(const char* database, Document command, bool durable);
   /// Runs write commands in one transaction, and waits for the majority. @return the reply that has writeErrors, or
   /// else the last
   core::Result<Document> write_atomically(std::span<Document> commands);

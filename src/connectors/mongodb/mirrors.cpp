@@ -60,15 +60,26 @@ Result<void> Mirrors::claim_if_empty(const MirroredTable& table) {
   if (ownership.owner == table.flow) return core::ok();
   FLEXI_TRY(const auto any, find_id(context_.connection, table.collection, {}));
   auto claimed = ownership;
-  if (!any && ownership.owner.empty() && !context_.options.clearing.never_clears()) claimed.owner = table.flow;
-  else if (!ownership.owner.empty() || ownership.other_writer.empty()) claimed.other_writer = table.flow;
+  tables::join_table(table.flow, !any, context_.options.clearing, claimed);
   return save_ownership(context_.connection, table.collection, ownership, claimed);
 }
 
+void Mirrors::share_listing(bool is_shared) {
+  listing_.reset();
+  if (!is_shared) return;
+  // The user may be allowed to list only single ones. Any other error recurs.
+  if (auto listed = list_collections(context_.connection, "")) listing_ = std::move(listed).value();
+}
+
 Result<bool> Mirrors::check_identity(const MirroredTable& table) {
-  FLEXI_TRY(const auto listed, list_collections(context_.connection, table.collection));
-  if (listed.empty()) return false;
-  const auto& uuid = listed.begin()->second.uuid;
+  std::string uuid;
+  if (listing_ && listing_->contains(table.collection)) {
+    uuid = listing_->at(table.collection).uuid;
+  } else {
+    FLEXI_TRY(const auto listed, list_collections(context_.connection, table.collection));
+    if (listed.empty()) return false;
+    uuid = listed.begin()->second.uuid;
+  }
   const auto former = std::exchange(context_.uuids[table.collection], uuid);
   if (!former.empty() && !uuid.empty() && former != uuid)
     context_.diagnostics.report("mirror-restored"_code,
@@ -101,8 +112,7 @@ Result<void> Mirrors::clear(const MirroredTable& table) {
 
 Result<bool> Mirrors::is_shared(const MirroredTable& table) {
   FLEXI_TRY(const auto ownership, load_ownership(context_.connection, table.collection));
-  const auto is_other = [&table](const std::string& flow) { return !flow.empty() && flow != table.flow; };
-  return is_other(ownership.owner) || is_other(ownership.other_writer) || context_.options.clearing.own == "no";
+  return tables::is_shared(ownership, table.flow, context_.options.clearing);
 }
 
 Result<void> Mirrors::apply(const ControlEvent& event) {

@@ -7,6 +7,7 @@
 // it. Recovery: the event is applied again. The new definition is stored last, and the number of finished migration
 // steps after each.
 
+#include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/long_commands.hpp"
 #include "connectors/mongodb/registry.hpp"
 #include "connectors/mongodb/write_options.hpp"
@@ -33,6 +34,8 @@ class Mirrors {
   /// The table that a change names. Without a control event, it has no definition.
   core::Result<MirroredTable*> find(const std::string& schema, const std::string& table);
   core::Result<void> apply(const tables::ControlEvent& event);
+  /// Until the next call, the following two methods use one list of all collections, or else ask for each.
+  void share_listing(bool is_shared);
   /// A write would create a dropped or renamed collection again, without its earlier documents.
   core::Result<void> check_exists(const MirroredTable& table);
   /// Warns if the collection was replaced. For a table without a definition, it follows the writes, which create the
@@ -54,6 +57,7 @@ class Mirrors {
   core::Result<void> migrate(MirroredTable& table, const tables::Schema& next);
 
   const Context context_;
+  std::optional<Collections> listing_;
   std::map<std::string, MirroredTable> tables_;  ///< by tables::display_name() on the source
 };
 

@@ -30,29 +30,27 @@ Family family_of_type(std::string_view type) {
 }
 
 /// MariaDB's JSON is LONGTEXT with a check, which only a result's metadata shows to every user who can read it.
-Result<void> find_json_aliases(Connection& connection, Table& table) {
-  std::vector<std::string> candidates;
-  for (const auto& column : table.columns)
-    if (column.data_type == "longtext") candidates.push_back(column.name);
-  if (candidates.empty() || !connection.is_mariadb()) return core::ok();
-  const auto described =
-      connection.columns_of("SELECT " + quoted_names(candidates) + " FROM " + quoted_name(table.name));
-  if (!described) return described.error();
-  for (auto& column : table.columns) {
-    if (std::ranges::none_of(described.value(), [&](const auto& each) {
-          return each.name == column.name && each.type == "json";
-        }))
-      continue;
-    column.declared = column.data_type = "json";
-    column.family = Family::json;
+Result<void> find_json_aliases(Connection& connection, std::vector<Table>& tables) {
+  if (!connection.is_mariadb()) return core::ok();
+  std::vector<std::string> queries;
+  std::vector<Column*> candidates;
+  for (auto& table : tables)
+    for (auto& column : table.columns) {
+      if (column.data_type != "longtext") continue;
+      candidates.push_back(&column);
+      queries.push_back("SELECT " + quoted_name(column.name) + " FROM " + quoted_name(table.name) + " LIMIT 0");
+    }
+  std::vector<drivers::mysql::Answer> answers;
+  FLEXI_TRY(connection.query_all(queries, answers));
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    if (answers.at(i).columns.at(0).type != "json") continue;
+    candidates[i]->declared = candidates[i]->data_type = "json";
+    candidates[i]->family = Family::json;
   }
   return core::ok();
 }
 
-Result<void> find_unique_keys(Connection& connection, Table& table, const std::string& where) {
-  FLEXI_TRY(const auto parts,
-            connection.query("SELECT index_name, column_name, sub_part FROM information_schema.statistics" + where +
-                             " AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index"));
+void add_unique_keys(Table& table, const drivers::mysql::Rows& parts) {
   for (const auto& part : parts) {
     if (table.unique_keys.empty() || table.unique_keys.back().name != part[0])
       table.unique_keys.push_back({.name = part[0]});
@@ -64,7 +62,18 @@ Result<void> find_unique_keys(Connection& connection, Table& table, const std::s
   };
   for (const auto& unique : table.unique_keys)
     if (table.key.empty() && std::ranges::all_of(unique.columns, is_required)) table.key = unique.columns;
-  return core::ok();
+}
+
+void add_columns(Table& table, const drivers::mysql::Rows& columns) {
+  for (const auto& row : columns) {
+    auto& column = table.columns.emplace_back(Column::of(row[0], row[1]));
+    column.charset = row[2];
+    column.collation = row[3];
+    column.comment = row[4];
+    column.is_required = row[5] == "NO";
+    column.is_generated = !row[6].empty();
+    column.is_auto_increment = row[7].find("auto_increment") != std::string::npos;
+  }
 }
 
 }  // namespace
@@ -152,29 +161,38 @@ std::string suggest_table(Connection& connection, const std::string& name) {
 }
 
 Result<Table> describe_table(Connection& connection, const std::string& name) {
-  const auto where = " WHERE table_schema = DATABASE() AND table_name = " + literal(name);
-  FLEXI_TRY(const auto found, connection.query("SELECT engine, table_rows FROM information_schema.tables" + where));
-  FLEXI_TRY(const auto columns,
-            connection.query("SELECT column_name, column_type, character_set_name, collation_name, column_comment, "
-                             "is_nullable, generation_expression, extra FROM information_schema.columns" +
-                             where + " ORDER BY ordinal_position"));
-  if (found.empty() || columns.empty())
-    return core::not_found("there is no table " + quoted_name(name) + ", or the user has no privilege on it");
-  Table table{.name = name,
-              .storage_engine = found[0][0],
-              .estimated_rows = std::strtoull(found[0][1].c_str(), nullptr, 10)};
-  for (const auto& row : columns) {
-    auto& column = table.columns.emplace_back(Column::of(row[0], row[1]));
-    column.charset = row[2];
-    column.collation = row[3];
-    column.comment = row[4];
-    column.is_required = row[5] == "NO";
-    column.is_generated = !row[6].empty();
-    column.is_auto_increment = row[7].find("auto_increment") != std::string::npos;
+  FLEXI_TRY(auto tables, describe_tables(connection, {&name, 1}));
+  if (!tables.front().columns.empty()) return std::move(tables.front());
+  return core::not_found("there is no table " + quoted_name(name) + ", or the user has no privilege on it");
+}
+
+Result<std::vector<Table>> describe_tables(Connection& connection, std::span<const std::string> names) {
+  constexpr std::size_t kQueriesPerTable = 3;
+  std::vector<std::string> queries;
+  for (const auto& name : names) {
+    const auto where = " WHERE table_schema = DATABASE() AND table_name = " + literal(name);
+    queries.push_back("SELECT engine, table_rows FROM information_schema.tables" + where);
+    queries.push_back("SELECT column_name, column_type, character_set_name, collation_name, column_comment, "
+                      "is_nullable, generation_expression, extra FROM information_schema.columns" +
+                      where + " ORDER BY ordinal_position");
+    queries.push_back("SELECT index_name, column_name, sub_part FROM information_schema.statistics" + where +
+                      " AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index");
   }
-  FLEXI_TRY(find_json_aliases(connection, table));
-  FLEXI_TRY(find_unique_keys(connection, table, where));
-  return table;
+  std::vector<drivers::mysql::Answer> answers;
+  FLEXI_TRY(connection.query_all(queries, answers));
+  std::vector<Table> tables;
+  for (const auto& name : names) {
+    const auto first = kQueriesPerTable * tables.size();
+    auto& table = tables.emplace_back(Table{.name = name});
+    const auto& found = answers.at(first).rows;
+    if (found.empty()) continue;
+    table.storage_engine = found[0][0];
+    table.estimated_rows = std::strtoull(found[0][1].c_str(), nullptr, 10);
+    add_columns(table, answers.at(first + 1).rows);
+    add_unique_keys(table, answers.at(first + 2).rows);
+  }
+  FLEXI_TRY(find_json_aliases(connection, tables));
+  return tables;
 }
 
 Result<std::string> database_identity(Connection& connection) {

@@ -75,6 +75,8 @@ core::Result<std::vector<std::string>> table_names(Connection& connection);
 std::string suggest_table(Connection& connection, const std::string& name);
 /// @return not_found if there is no such table or view
 core::Result<Table> describe_table(Connection& connection, const std::string& name);
+/// One for each name; without columns if it does not exist.
+core::Result<std::vector<Table>> describe_tables(Connection& connection, std::span<const std::string> names);
 /// As tables::Database::identity().
 core::Result<std::string> database_identity(Connection& connection);
 

@@ -5,9 +5,9 @@
 #include <optional>
 #include <set>
 
-#include "connectors/postgres/row_converter.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 #include "drivers/postgres/errors.hpp"
+#include "tables/write/options.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -47,7 +47,7 @@ std::optional<core::Diagnostic> check_payload_column(const Table& table, const S
                             "to confirm that, write ?payload=none"};
   if (!has_payload || columns.is_payload_given) return {};
   for (const auto& [name, column] : table.columns)
-    if (name != columns.payload && name != columns.cursor && name != WriteOptions::kDefaultId)
+    if (name != columns.payload && name != columns.cursor && name != tables::WriteOptions::kDefaultId)
       return core::Diagnostic{"payload-column-guessed"_code,
                               "only its column \"payload\" is read, not " + quoted_name(name),
                               "add ?payload=none for whole rows, or ?payload=payload to confirm"};

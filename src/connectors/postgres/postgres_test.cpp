@@ -5,8 +5,8 @@
 
 #include "connectors/postgres/changes/position.hpp"
 #include "connectors/postgres/progress.hpp"
-#include "connectors/postgres/rows/created_column.hpp"
 #include "connectors/postgres/table.hpp"
+#include "connectors/postgres/write/created_column.hpp"
 #include "tables/control_event.hpp"
 #include "tables/ownership.hpp"
 #include "tables/scan_position.hpp"

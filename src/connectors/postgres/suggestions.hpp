@@ -47,12 +47,11 @@ inline std::string suggest_database(std::map<std::string, std::string> keywords,
                     : "";
 }
 
-/// Adds the suggestion to Table::describe()'s error, after the address, because it ends with SQL.
+/// Adds the suggestion to Table::describe()'s error.
 inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection,
                                         const TableAddress& address) {
-  if (error.kind == core::ErrorKind::not_found)
-    error.message.insert(address.name.size(), suggest_table(connection, address));
-  return error;
+  if (error.kind != core::ErrorKind::not_found) return error;
+  return about(address, core::not_found(missing_table_message(address, suggest_table(connection, address))));
 }
 
 }  // namespace flexi::connectors::postgres

@@ -175,7 +175,7 @@ Result<TableAddress> TableAddress::of_database(const drivers::Endpoint& endpoint
 }
 
 core::Error about(const TableAddress& address, core::Error error) {
-  error.message = address.name + ": " + error.message;
+  if (!address.name.empty()) error.message = address.name + ": " + error.message;
   return error;
 }
 
@@ -200,25 +200,37 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
 
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
   auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
-  if (!found) {
-    if (over.state() == "42501")
-      return core::permission_denied(address.name +
-                                         ": the role lacks a privilege: it needs USAGE on the table's schema",
-                                     found.error().detail);
-    found.error().sent = core::Sent::no;
-    return about(address, std::move(found).error());
-  }
-  const auto& rows = found.value();
-  if (rows.size() == 0)
-    return core::not_found(
-        address.name + ": there is no such table. To fix it: CREATE TABLE " + address.table +
-        " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)");
+  if (!found) return describe_error(address, over, std::move(found).error());
+  if (found.value().size() == 0) return about(address, core::not_found(missing_table_message(address, "")));
+  read(found.value());
+  return core::ok();
+}
+
+std::string missing_table_message(const TableAddress& address, const std::string& suggestion) {
+  return "there is no such table" + suggestion + ". To fix it: CREATE TABLE " + address.table +
+         " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)";
+}
+
+pg::BoundStatement Table::describe_statement(const TableAddress& address) {
+  return {kDescribeColumns, {pg::text(address.table)}};
+}
+
+core::Error Table::describe_error(const TableAddress& address, const BlockingConnection& over, core::Error error) {
+  if (over.state() == "42501")
+    error = core::permission_denied("the role lacks a privilege: it needs USAGE on the table's schema", error.detail);
+  error.sent = core::Sent::no;
+  return about(address, std::move(error));
+}
+
+void Table::read(const pg::Rows& rows) {
+  oid = 0;
+  columns.clear();
+  if (rows.size() == 0) return;
   oid = rows.integer(0, 0);
   kind = rows.text(0, 1).front();
   has_row_security = rows.integer(0, 2) != 0;
   schema = rows.text(0, 10);
   has_children = rows.integer(0, 11) != 0;
-  columns.clear();
   for (int row = 0; row < rows.size(); ++row)
     columns[std::string(rows.text(row, 3))] = {
         .name = std::string(rows.text(row, 3)),
@@ -230,7 +242,6 @@ Result<void> Table::describe(const TableAddress& address, BlockingConnection& ov
         .is_identity = rows.integer(row, 9) != 0,
         .comment = std::string(rows.text(row, 12)),
         .has_default = rows.integer(row, 13) != 0};
-  return core::ok();
 }
 
 const Column* Table::find(std::string_view name) const {

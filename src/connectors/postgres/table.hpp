@@ -64,6 +64,10 @@ struct Table {
   /// Reads the definition. @return not_found, naming the table and the remedy
   core::Result<void> describe(const TableAddress& address) { return describe(address, *connection); }
   core::Result<void> describe(const TableAddress& address, pg::BlockingConnection& over);
+  // Its parts. Without rows, read() leaves no oid.
+  static pg::BoundStatement describe_statement(const TableAddress& address);
+  static core::Error describe_error(const TableAddress& address, const pg::BlockingConnection& over, core::Error error);
+  void read(const pg::Rows& rows);
   /// Null: there is no such column.
   const Column* find(std::string_view name) const;
   /// Also finds `first_name` by "First Name", unless several columns fit.
@@ -81,7 +85,8 @@ core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress
 
 using pg::quoted_literal;
 
-/// Prefixes the error's message with the address.
+std::string missing_table_message(const TableAddress& address, const std::string& suggestion);
+/// Prefixes the error's message with the address, if that has a name.
 core::Error about(const TableAddress& address, core::Error error);
 
 }  // namespace flexi::connectors::postgres

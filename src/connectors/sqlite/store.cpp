@@ -8,6 +8,7 @@
 
 #include "connectors/sqlite/created_columns.hpp"
 #include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/row_format.hpp"
 #include "connectors/sqlite/target_table.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/write/destination.hpp"
@@ -89,7 +90,7 @@ class SqliteStore final : public tables::TableStore {
     return stored.save(*session_, table);
   }
 
-  Result<std::vector<std::string>> table_names() override { return list_tables(*session_); }
+  core::Error missing_table(const std::string& table) override { return no_such_table(table, list_tables(*session_)); }
   Result<tables::TableDefinition> describe(const std::string& table) override {
     return describe_target(*session_, table);
   }
@@ -101,6 +102,19 @@ class SqliteStore final : public tables::TableStore {
 
   Result<bool> has_rows(const std::string& table) override { return sqlite::has_rows(*session_, table); }
   Result<void> clear(const std::string& table) override { return session_->execute(clear_statement(table)); }
+
+  Result<std::vector<tables::SampleDigest>> read_samples(std::span<const std::string> queries) override {
+    std::vector<tables::SampleDigest> digests;
+    for (const auto& query : queries) {
+      auto& digest = digests.emplace_back();
+      auto rows = session_->prepare(query);
+      if (!rows && rows.error().kind == core::ErrorKind::not_found) continue;  // an infinite key has no literal
+      if (!rows) return rows.error();
+      FLEXI_TRY(const bool has_row, rows.value().step());
+      digest = has_row ? row_hash(rows.value().row()) : 0;
+    }
+    return digests;
+  }
 
   Result<void> check_new_column(std::string_view name, std::size_t index) const override {
     constexpr std::size_t kMaxColumns = 2'000;

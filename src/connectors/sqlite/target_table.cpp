@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "connectors/sqlite/migration.hpp"
-#include "connectors/sqlite/sample_reader.hpp"
 #include "connectors/sqlite/storage_class.hpp"
 #include "connectors/sqlite/table_writer.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/murmur.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -63,8 +63,11 @@ class SqliteTable final : public tables::TargetTable {
     return writer_->sample_query(key_);
   }
 
-  Result<drivers::changes::RowSamples::Reader> sample_reader() override {
-    return sqlite::sample_reader(session_, writer_->table());
+  std::optional<std::uint64_t> sample_definition(tables::SampleKind) const override {
+    std::uint64_t digest = 0;
+    for (const auto& column : writer_->table().columns)
+      digest = runtime::murmur64(column.name + " " + column.declared, digest);
+    return digest;
   }
 
  private:

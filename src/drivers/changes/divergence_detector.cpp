@@ -5,7 +5,7 @@
 
 namespace flexi::drivers::changes {
 
-std::string mark_name(std::string_view table) { return "source:" + std::to_string(runtime::murmur64(table)); }
+std::string mark_name(std::string_view table) { return kMarkPrefix + std::to_string(runtime::murmur64(table)); }
 
 std::string with_restart_advice(const std::string& problem) {
   return problem +

@@ -24,6 +24,7 @@
 
 namespace flexi::drivers::changes {
 
+inline constexpr const char* kMarkPrefix = "source:";
 std::string mark_name(std::string_view table);
 /// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them. @param
 /// problem ends where a verb can follow

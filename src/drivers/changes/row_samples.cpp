@@ -16,6 +16,10 @@ namespace {
 constexpr std::ptrdiff_t kMaxSamplesOfAKind = 3;  ///< of one table: with a row, and without
 constexpr int kMaxCountedRows = 10'000;
 
+bool is_storable(const std::string& query) {
+  return query.size() <= RowSamples::kMaxStoredBytes && runtime::is_utf8(query);
+}
+
 }  // namespace
 
 void RowSamples::begin(bool is_only_writer) {
@@ -94,12 +98,33 @@ std::vector<const core::Outgoing*> RowSamples::last_changes() const {
   return records;
 }
 
+std::vector<std::string> RowSamples::queries_to_check(const std::string& table, std::uint64_t definition) const {
+  if (!samples_.contains(table)) return {};
+  std::vector<std::string> queries;
+  for (const auto& sample : samples_.at(table).newest_first) {
+    if (sample.definition != definition) break;
+    queries.push_back(sample.query);
+    if (sample.row != 0) break;
+  }
+  return queries;
+}
+
+std::vector<std::string> RowSamples::queries_to_take(const std::string& table, std::uint64_t definition,
+                                                     const std::string& query) const {
+  if (!is_storable(query)) return {};
+  std::vector queries{query};
+  if (!samples_.contains(table) || std::ranges::none_of(changes_.at(table).rows, &RowChange::removes)) return queries;
+  for (const auto& sample : samples_.at(table).newest_first)
+    if (sample.definition == definition) queries.push_back(sample.query);
+  return queries;
+}
+
 std::string RowSamples::count_query(const std::string& from) {
   return "SELECT count(*) FROM (SELECT 1 FROM " + from + " LIMIT " + std::to_string(kMaxCountedRows) + ") AS counted";
 }
 
 core::Result<void> RowSamples::take(const std::string& table, const Reader& reader, std::string query) {
-  if (query.size() > kMaxStoredBytes || !runtime::is_utf8(query)) return core::ok();
+  if (!is_storable(query)) return core::ok();
   FLEXI_TRY(const auto row, read(table, reader, query));
   if (!row) return core::ok();
   std::vector<Sample> taken{{.definition = reader.definition, .row = *row, .query = std::move(query)}};

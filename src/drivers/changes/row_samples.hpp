@@ -54,6 +54,10 @@ class RowSamples {
   /// For each table, the change whose row take() should read, once all are written.
   std::vector<const core::Outgoing*> last_changes() const;
   core::Result<void> take(const std::string& table, const Reader& reader, std::string query);
+  /// What check() and take() are likely to read, so that a server can be asked for many tables at once.
+  std::vector<std::string> queries_to_check(const std::string& table, std::uint64_t definition) const;
+  std::vector<std::string> queries_to_take(const std::string& table, std::uint64_t definition,
+                                           const std::string& query) const;
   /// What take() reads of a table without a key. @param from the table, as SQL
   static std::string count_query(const std::string& from);
   void commit();

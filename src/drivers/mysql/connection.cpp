@@ -134,6 +134,21 @@ std::string type_of(const MYSQL_FIELD& field) {
   return field.charsetnr == kBinaryCharset && field.type != MYSQL_TYPE_NULL ? "longblob" : "longtext";
 }
 
+std::vector<ResultColumn> result_columns(std::span<const MYSQL_FIELD> fields) {
+  std::vector<ResultColumn> columns;
+  for (const auto& field : fields)
+    columns.push_back({.name = field.name, .type = type_of(field), .collation_id = field.charsetnr});
+  return columns;
+}
+
+Connection::RowHandler collect_into(Rows& rows) {
+  return [&rows](std::span<const Cell> cells) {
+    auto& row = rows.emplace_back();
+    for (const auto& cell : cells) row.emplace_back(cell.value_or(""));
+    return true;
+  };
+}
+
 }  // namespace
 
 bool is_installed() { return libmariadb.is_there(); }
@@ -143,7 +158,7 @@ struct Connection::Impl {
   std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle{nullptr, mysql_close};
   unsigned error_number = 0;
   std::string sql_state;
-  bool is_broken = false;
+  bool is_broken = false, takes_batches = false;
 
   core::Error failure(const WaitLimit& limit) {
     return failure(limit, mysql_errno(handle.get()), mysql_sqlstate(handle.get()), mysql_error(handle.get()));
@@ -160,6 +175,29 @@ struct Connection::Impl {
     if (is_broken) error.sent = core::Sent::maybe;
     else error.kind = kind_of(number, sql_state);
     return error;
+  }
+
+  /// Of the statement whose result has begun.
+  Result<void> read_rows(WaitLimit& limit, const RowHandler& on_row, std::vector<ResultColumn>* columns = nullptr) {
+    auto* session = handle.get();
+    std::vector<Cell> cells(mysql_field_count(session));
+    if (cells.empty()) return core::ok();
+    const std::unique_ptr<MYSQL_RES, void (*)(MYSQL_RES*)> result(mysql_use_result(session), mysql_free_result);
+    if (!result) return failure(limit);
+    if (columns) *columns = result_columns({mysql_fetch_fields(result.get()), cells.size()});
+    while (const auto* row = mysql_fetch_row(result.get())) {
+      const auto* lengths = mysql_fetch_lengths(result.get());
+      for (std::size_t i = 0; i < cells.size(); ++i)
+        cells[i] = row[i] ? Cell(std::in_place, row[i], lengths[i]) : std::nullopt;
+      if (on_row && !on_row(cells)) {
+        ::shutdown(mysql_get_socket(session), SHUT_RDWR);  // freeing the result would otherwise read the rest of it
+        is_broken = true;
+        return core::ok();
+      }
+      limit.renew();
+    }
+    if (mysql_errno(session) != 0 || limit.has_expired()) return failure(limit);
+    return core::ok();
   }
 
   Result<void> connect(const Login& login, bool uses_tls) {
@@ -229,22 +267,44 @@ Result<void> Connection::receive(milliseconds timeout, const RowHandler& handle)
   auto* session = impl_->handle.get();
   WaitLimit limit(timeout, impl_->interrupted);
   if (mysql_read_query_result(session) != 0) return impl_->failure(limit);
-  std::vector<Cell> cells(mysql_field_count(session));
-  if (cells.empty()) return core::ok();
-  const std::unique_ptr<MYSQL_RES, void (*)(MYSQL_RES*)> result(mysql_use_result(session), mysql_free_result);
-  if (!result) return impl_->failure(limit);
-  while (const auto* row = mysql_fetch_row(result.get())) {
-    const auto* lengths = mysql_fetch_lengths(result.get());
-    for (std::size_t i = 0; i < cells.size(); ++i)
-      cells[i] = row[i] ? Cell(std::in_place, row[i], lengths[i]) : std::nullopt;
-    if (handle && !handle(cells)) {
-      ::shutdown(mysql_get_socket(session), SHUT_RDWR);  // freeing the result would otherwise read the rest of it
-      impl_->is_broken = true;
-      return core::ok();
-    }
+  return impl_->read_rows(limit, handle);
+}
+
+Result<void> Connection::allow_batches() {
+  const WaitLimit limit(kTimeout, impl_->interrupted);
+  impl_->takes_batches = mysql_set_server_option(impl_->handle.get(), MYSQL_OPTION_MULTI_STATEMENTS_ON) == 0;
+  if (impl_->takes_batches) return core::ok();
+  auto error = impl_->failure(limit);
+  if (impl_->is_broken) return error;
+  return core::ok();
+}
+
+bool Connection::takes_batches() const { return impl_->takes_batches; }
+
+Result<void> Connection::receive_all(std::vector<Answer>& answers) {
+  auto* session = impl_->handle.get();
+  WaitLimit limit(kTimeout, impl_->interrupted);
+  if (mysql_read_query_result(session) != 0) return impl_->failure(limit);
+  for (;;) {
+    Answer answer;
+    FLEXI_TRY(impl_->read_rows(limit, collect_into(answer.rows), &answer.columns));
+    answer.affected_rows = affected_rows();
+    answer.warning_count = warning_count();
+    answers.push_back(std::move(answer));
+    if ((session->server_status & SERVER_MORE_RESULTS_EXIST) == 0) return core::ok();
     limit.renew();
+    if (mysql_next_result(session) != 0) return impl_->failure(limit);
   }
-  if (mysql_errno(session) != 0 || limit.has_expired()) return impl_->failure(limit);
+}
+
+Result<void> Connection::query_all(std::span<const std::string> statements, std::vector<Answer>& answers) {
+  const std::size_t max_bytes = takes_batches() ? 128 << 10 : 0;
+  for (std::size_t next = 0; next < statements.size();) {
+    auto batch = statements[next++];
+    for (; next < statements.size() && batch.size() < max_bytes; ++next) batch.append(";").append(statements[next]);
+    FLEXI_TRY(send(batch));
+    FLEXI_TRY(receive_all(answers));
+  }
   return core::ok();
 }
 
@@ -262,12 +322,7 @@ Result<void> Connection::set_stall_timeout(milliseconds timeout) {
 
 Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {
   Rows rows;
-  const auto collect = [&rows](std::span<const Cell> cells) {
-    auto& row = rows.emplace_back();
-    for (const auto& cell : cells) row.emplace_back(cell.value_or(""));
-    return true;
-  };
-  FLEXI_TRY(stream(sql, collect, timeout));
+  FLEXI_TRY(stream(sql, collect_into(rows), timeout));
   return rows;
 }
 
@@ -280,10 +335,7 @@ Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
   if (mysql_stmt_prepare(statement, sql.data(), sql.size()) != 0)
     return impl_->failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement),
                           mysql_stmt_error(statement));
-  std::vector<ResultColumn> columns;
-  for (const auto& field : std::span(mariadb_stmt_fetch_fields(statement), mysql_stmt_field_count(statement)))
-    columns.push_back({.name = field.name, .type = type_of(field), .collation_id = field.charsetnr});
-  return columns;
+  return result_columns({mariadb_stmt_fetch_fields(statement), mysql_stmt_field_count(statement)});
 }
 
 Result<void> Connection::send_command(std::uint8_t command, std::string_view payload) {

@@ -37,6 +37,14 @@ struct ResultColumn {
   unsigned collation_id = 0;  ///< the column's own only if character_set_results is NULL
 };
 
+/// The outcome of one of several statements.
+struct Answer {
+  Rows rows{};
+  std::vector<ResultColumn> columns{};
+  std::uint64_t affected_rows = 0;
+  unsigned warning_count = 0;
+};
+
 bool is_installed();
 
 /// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is
@@ -60,6 +68,13 @@ class Connection {
   /// The halves of execute(), between which the caller can prepare the next statement.
   core::Result<void> send(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
   core::Result<void> receive(std::chrono::milliseconds timeout = kTimeout, const RowHandler& handle = {});
+  /// From now on, send() takes several statements with semicolons between them, unless the server refuses that.
+  core::Result<void> allow_batches();
+  bool takes_batches() const;
+  /// As receive(), and appends an answer for each statement. The first error ends the batch.
+  core::Result<void> receive_all(std::vector<Answer>& answers);
+  /// Likewise, in as few round trips as the connection allows.
+  core::Result<void> query_all(std::span<const std::string> statements, std::vector<Answer>& answers);
   /// Makes the server close the session, and so end its transaction, once the client has for this long neither read a
   /// result nor sent a statement.
   core::Result<void> set_stall_timeout(std::chrono::milliseconds timeout);

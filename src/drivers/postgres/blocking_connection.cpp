@@ -23,6 +23,7 @@ struct BlockingConnection::Impl {
   std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
   std::optional<StatementCache> statements;
   std::optional<bool> is_pooled;
+  std::size_t answered_statements = 0;
   // Behind a pooler, what each transaction starts with, in two forms. SET LOCAL causes a warning in a pipeline, and
   // after set_config() the isolation level can no longer be chosen.
   std::string text_preamble;
@@ -119,6 +120,7 @@ Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundState
   Result<std::vector<Rows>> answers = std::vector<Rows>();
   // The last answer is that of the synchronisation point, where a commit can still fail.
   for (impl_->is_synchronised = false; !impl_->is_synchronised;) {
+    if (answers) impl_->answered_statements = std::max(answers.value().size(), preamble.size()) - preamble.size();
     auto answer = read_answer(deadline);
     if (is_broken()) return answer ? lost(words_of(connection)) : std::move(answer).error();
     if (answers && !answer) answers = std::move(answer).error();
@@ -235,20 +237,17 @@ Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeou
   return read_answer(std::chrono::steady_clock::now() + timeout);
 }
 
-Result<std::size_t> BlockingConnection::copy_in(const std::string& sql,
-                                                const std::function<std::string_view()>& next_chunk,
-                                                milliseconds timeout) {
+Result<std::size_t> BlockingConnection::end_copy(milliseconds timeout) {
   auto* connection = impl_->connection.get();
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  FLEXI_TRY(send_text(sql));
-  FLEXI_TRY(read_answer(deadline));
-  for (auto chunk = next_chunk(); !chunk.empty(); chunk = next_chunk()) {
-    if (PQputCopyData(connection, chunk.data(), static_cast<int>(chunk.size())) != 1) return lost(words_of(connection));
-    FLEXI_TRY(flush(deadline));
-  }
   if (PQputCopyEnd(connection, nullptr) != 1) return lost(words_of(connection));
-  FLEXI_TRY(const auto answer, read_answer(deadline));
+  FLEXI_TRY(const auto answer, read_answer(std::chrono::steady_clock::now() + timeout));
   return static_cast<std::size_t>(answer.touched());
+}
+
+std::size_t BlockingConnection::answered_statements() const { return impl_->answered_statements; }
+
+bool BlockingConnection::has_failed_transaction() const {
+  return PQtransactionStatus(impl_->connection.get()) == PQTRANS_INERROR;
 }
 
 Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,

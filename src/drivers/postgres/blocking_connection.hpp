@@ -59,13 +59,15 @@ class BlockingConnection {
   /// run
   core::Result<std::vector<Rows>> ask_all(std::span<const BoundStatement> statements,
                                           std::chrono::milliseconds timeout);
+  /// How many statements of the last ask_all() have succeeded.
+  std::size_t answered_statements() const;
   /// Runs one query, and describes its result.
   core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
-  /// Runs COPY … FROM STDIN. @param next_chunk empty at the end. @return how many rows it has inserted
-  core::Result<std::size_t> copy_in(const std::string& sql, const std::function<std::string_view()>& next_chunk,
-                                    std::chrono::milliseconds timeout);
+  /// Ends a COPY … FROM STDIN, which run() has begun and write_stream() has filled. @return how many rows it has
+  /// inserted
+  core::Result<std::size_t> end_copy(std::chrono::milliseconds timeout);
   /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
   core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,
                               std::chrono::milliseconds idle_timeout);
@@ -98,6 +100,7 @@ class BlockingConnection {
   /// Also notices that the server has closed an idle connection.
   bool is_alive();
   bool is_in_transaction() const;
+  bool has_failed_transaction() const;
   /// As the argument of open().
   void set_interrupted(std::function<bool()> interrupted);
   /// Until a channel that was LISTENed to has something to say, or the time has passed. @return the channels that had

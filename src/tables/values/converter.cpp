@@ -81,7 +81,10 @@ Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& col
   switch (field.kind) {
     case JsonMember::Kind::null: return of_null(field.name, column);
     case JsonMember::Kind::array:
-    case JsonMember::Kind::object: return Value{Value::Kind::json, text};
+    case JsonMember::Kind::object: {
+      FLEXI_TRY(check_elements(text, column));
+      return Value{Value::Kind::json, text};
+    }
     case JsonMember::Kind::string:
       if (is_null(text, column)) return Value();
       if (column.typing == Typing::dynamic) return of_dynamic_string(field, column);
@@ -90,6 +93,7 @@ Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& col
   }
   if (text == "true" || text == "false") return Value{Value::Kind::boolean, text};
   if (text == "null") return Value{Value::Kind::json, text};
+  if (column.is_duration) return read_duration(text);
   if (column.typing == Typing::client && holds_dates(column.type)) return read_date(text, column);  // 20260403
   return Value{Value::Kind::number, text};
 }
@@ -132,7 +136,7 @@ Value Converter::of_hex(std::string_view text) {
 
 Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& column) {
   if (column.type == Type::json) return as_json(field.text);
-  if (column.typing == Typing::server) return read(field.text, column);
+  if (column.typing == Typing::server) return of_server_string(field.text, column);
   const auto was = [&](Type type) {
     const auto* source = source_column(field.name);
     return source && !source->is_array && source->type == type;

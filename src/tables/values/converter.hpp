@@ -54,6 +54,9 @@ struct ColumnRules {
   NullIf null_if = NullIf::never;
   bool takes_switches = false;  ///< a number that also takes "yes" and "no"
   bool takes_bits = false;      ///< the JSON string "101" is binary, and stays text
+  bool is_structured = false;   ///< an array or a record, which the server makes from JSON
+  bool is_duration = false, is_money = false;
+  bool has_several_dates = false;  ///< an array or a range
 };
 
 /// The option `empty` of a destination.
@@ -62,13 +65,21 @@ struct EmptyOption {
   void describe(runtime::OptionVisitor& v);
 };
 
+/// The option `durations` of a destination.
+struct DurationOption {
+  std::string unit = "none";
+
+  bool is_set() const { return unit != "none"; }
+  void describe(runtime::OptionVisitor& v);
+};
+
 /// Lifetime/threads: one thread. Values are valid until the next row or change begins, and while their fields are
 class Converter {
  public:
   Converter() = default;
   /// @param cells the destination's, which take precedence over those of a row's source
-  Converter(runtime::CellOptions cells, EmptyOption empty)
-      : own_cells_(cells), cells_(std::move(cells)), empty_(std::move(empty)) {}
+  Converter(runtime::CellOptions cells, EmptyOption empty, DurationOption durations = {})
+      : own_cells_(cells), cells_(std::move(cells)), empty_(std::move(empty)), durations_(std::move(durations)) {}
 
   core::Result<void> begin_row(const core::Outgoing& outgoing);
   /// @param source the definition of the change's table, or null
@@ -83,18 +94,25 @@ class Converter {
   const runtime::CellOptions& cells() const { return cells_; }
 
  private:
+  /// Errors of values whose elements the server would read in its own way.
+  core::Result<void> check_elements(std::string_view text, const ColumnRules& column) const;
+  core::Result<Value> of_server_string(std::string_view text, const ColumnRules& column);
   Value of_null(std::string_view field, const ColumnRules& column) const;
   bool is_null(std::string_view text, const ColumnRules& column) const;
   const Column* source_column(std::string_view field) const { return source_ ? source_->find(field) : nullptr; }
   core::Result<Value> of_string(const runtime::JsonMember& field, const ColumnRules& column);
   core::Result<Value> of_dynamic_string(const runtime::JsonMember& field, const ColumnRules& column);
   Value of_hex(std::string_view text);
+
+  core::Result<Value> read_duration(std::string_view text);
+  core::Result<Value> read_amount(std::string_view text);
   core::Result<Value> read(std::string_view text, const ColumnRules& column);
   core::Result<Value> read_number(std::string_view text, const ColumnRules& column);
   core::Result<Value> read_date(std::string_view text, const ColumnRules& column);
 
   runtime::CellOptions own_cells_, cells_;
   EmptyOption empty_;
+  DurationOption durations_;
   std::string cell_format_;  ///< from which `cells_` was completed
   ParsedSchemas schemas_;
   const Schema* source_ = nullptr;

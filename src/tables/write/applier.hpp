@@ -6,6 +6,7 @@
 
 #include "core/destination.hpp"
 #include "drivers/changes/divergence_detector.hpp"
+#include "tables/write/fit_to_rows.hpp"
 #include "tables/write/options.hpp"
 #include "tables/write/table_store.hpp"
 
@@ -15,16 +16,17 @@ namespace flexi::tables {
 /// Lifetime/threads: one thread; the arguments of its factory outlive it
 class Applier {
  public:
-  /// Where DDL commits, a record that needs it is `postponed` unless it is the first of its transaction, and is then
-  /// `committed`. It must be repeatable.
-  enum class Outcome { written, postponed, committed };
+  /// A record that is `postponed` must be the first of its transaction. One that has run DDL which commits is
+  /// `committed`, and must be repeatable. One that has scheduled a native migration is `migrating`.
+  enum class Outcome { written, postponed, committed, migrating };
 
   virtual ~Applier() = default;
-  /// Checks the table, and changes nothing.
-  virtual core::Result<void> probe() = 0;
-  /// Called for each transaction, and may run DDL. @return how many of the records it may have; an error concerns the
-  /// first
-  virtual core::Result<std::size_t> prepare(std::span<const core::Outgoing> records) = 0;
+  /// Checks the table, and changes nothing. @return as Destination::probe()
+  virtual core::Result<std::string> probe() = 0;
+  /// Called before the first transaction.
+  virtual core::Result<Deduplication> deduplication() = 0;
+  /// Called for each transaction, and may run DDL. An error concerns the first record.
+  virtual core::Result<TableFit> prepare(std::span<const core::Outgoing> records) = 0;
   virtual core::Result<Outcome> apply(const core::Outgoing& outgoing, bool is_first) = 0;
   virtual core::Result<void> flush() = 0;
   /// Whether the last record, which has failed alone, is a dead letter. Otherwise it waits.

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// Format: for a table without a key or control events, a row of `flexiconnect_cursors` records that it was empty when a
-// snapshot began. Its name is "snapshot:WRITER:" and TableStore::short_name() of "LSN:TABLE".
+// Format: for a table without a key or control events, a SnapshotMark records that it was empty when a snapshot began.
 
 #include <algorithm>
 #include <map>
 #include <set>
-#include <string>
-#include <utility>
+#include <unordered_set>
 
 #include "tables/write/applier.hpp"
 #include "tables/write/change_row.hpp"
 #include "tables/write/fit_to_source.hpp"
+#include "tables/write/sample_reads.hpp"
 
 namespace flexi::tables {
 
 using core::Result;
-using drivers::changes::ChangeEvent;
-using drivers::changes::SourceMark;
 
 namespace {
+
+using drivers::changes::ChangeEvent;
+using drivers::changes::SourceMark;
 
 Operation operation_of(const ChangeEvent& event) {
   if (event.kind == ChangeEvent::Kind::remove) return Operation::remove;
@@ -26,57 +26,89 @@ Operation operation_of(const ChangeEvent& event) {
   return event.unchanged.empty() ? Operation::upsert : Operation::upsert_partial;
 }
 
+/// The text around the table's name, found without parsing the event. Only speed depends on it.
+std::string_view table_hint(std::string_view event) {
+  constexpr std::size_t kSchemaBytes = 24;
+  auto at = event.rfind(R"("table":)");
+  if (at == event.npos) at = event.rfind(R"("collection":)");
+  if (at == event.npos) return {};
+  return event.substr(0, event.find(',', at)).substr(at - std::min(at, kSchemaBytes));
+}
+
 class ChangeApplier final : public Applier {
  public:
   ChangeApplier(TableStore& store, const WriteOptions& options, const core::Delivery& delivery,
                 drivers::changes::DivergenceDetector& divergence)
-      : store_(store), traits_(store.traits()), options_(options), delivery_(delivery), divergence_(divergence),
-        parser_(options.events), row_(store, options, divergence) {}
+      : store_(store), options_(options), delivery_(delivery), divergence_(divergence) {}
 
-  Result<void> probe() override {
-    if (options_.create || options_.table.empty()) return core::ok();
-    FLEXI_TRY(open_existing(options_.table, nullptr));
-    return core::ok();
+  Result<std::string> probe() override {
+    if (options_.create || options_.table.empty()) return std::string();
+    FLEXI_TRY(const auto table, store_.open(options_.table, nullptr));
+    if (!table->definition().exists()) return store_.missing_table(options_.table);
+    return std::string();
   }
 
-  Result<std::size_t> prepare(std::span<const core::Outgoing> records) override {
-    mirrors_.clear();  // another flow may have changed who owns or writes them
+  Result<Deduplication> deduplication() override { return Deduplication::cursor; }
+
+  Result<TableFit> prepare(std::span<const core::Outgoing> records) override {
+    traits_ = store_.traits();
+    close_mirrors();  // another flow may have changed who owns or writes them
+    marks_.reset();
     divergence_.samples().begin(!delivery_.writer.empty() && !traits_.fires_triggers && options_.clear.own != "no");
-    return records.size();
+    const auto fetched = look_ahead(records);
+    if (!fetched) return core::unavailable(fetched.error().message, fetched.error().detail);
+    return TableFit{.count = records.size()};
   }
 
   Result<Outcome> apply(const core::Outgoing& outgoing, bool is_first) override {
-    may_run_ddl_ = is_first || !traits_.ddl_commits;
-    if (outgoing.is_control && !may_run_ddl_) return Outcome::postponed;
-    table_name_.clear();
+    is_first_ = is_first;
+    names_table_ = false;
     auto outcome = outgoing.is_control ? apply_control(outgoing) : apply_change(outgoing);
-    if (!outcome && !table_name_.empty() && outcome.error().code != kUnknownRow)
+    if (!outcome && names_table_ && outcome.error().code != kUnknownRow)
       outcome.error().message.insert(0, "table " + table_name_ + ": ");
     return outcome;
   }
 
   Result<void> flush() override {
     FLEXI_TRY(flush_tables());
+    std::vector<SampleReads::Sampled> sampled;
     for (const auto* outgoing : divergence_.samples().last_changes()) {
-      FLEXI_TRY(take_sample(*outgoing));
+      FLEXI_TRY(auto sample, sample_of(*outgoing));
+      sampled.push_back(std::move(sample));
     }
-    return core::ok();
+    return samples_.take(sampled);
   }
 
   /// A mirror with `create=yes` never skips a change.
   bool rejects(const core::Error& error) const override {
-    return error.kind == core::ErrorKind::invalid_argument && (!options_.create || table_name_.empty());
+    if (error.kind != core::ErrorKind::invalid_argument) return false;
+    return !options_.create || (!names_table_ && !traits_.mirror_waits_at_other_messages);
   }
 
  private:
   struct Mirror {
     RegistryEntry entry{};
     std::unique_ptr<TargetTable> table{};
+    TableNames names{};
     std::string checked_snapshot{};
     std::set<SourceMark> checked_sources{};
+
+    SampleReads::Sampled sampled(SampleKind kind) const { return {names.full, table->sample_definition(kind)}; }
   };
 
+  /// The table of the last change.
+  struct Recent {
+    std::string schema{}, table{};
+    Mirror* mirror = nullptr;
+  };
+
+  bool may_run_ddl() const { return is_first_ || !traits_.ddl_commits; }
   Outcome outcome_of_ddl() const { return traits_.ddl_commits ? Outcome::committed : Outcome::written; }
+
+  void close_mirrors() {
+    recent_.mirror = nullptr;
+    mirrors_.clear();
+  }
 
   Result<void> flush_tables() {
     for (auto& [name, mirror] : mirrors_) {
@@ -85,9 +117,65 @@ class ChangeApplier final : public Applier {
     return core::ok();
   }
 
+  bool is_migration(const core::Outgoing& outgoing) {
+    if (!outgoing.is_control) return false;
+    if (store_.migrations()) return true;
+    const auto event = ControlEvent::of(outgoing);
+    return !event || event.value().kind != ControlEvent::Kind::settled;
+  }
+
+  /// The tables of the changes before the next migration, and how those that get no snapshot are sampled.
+  std::map<std::string, std::optional<SampleKind>> tables_of(std::span<const core::Outgoing> records) {
+    std::map<std::string, std::optional<SampleKind>> tables;
+    std::unordered_set<std::string_view> hints;
+    std::string_view ending;  // all rows of a table's snapshot end alike
+    for (const auto& outgoing : records) {
+      if (is_migration(outgoing)) break;
+      const auto text = outgoing.record.value_bytes();
+      if (!ending.empty() && text.ends_with(ending)) continue;
+      const auto hint = table_hint(text);
+      if (hint.empty()) continue;
+      ending = {hint.data(), text.data() + text.size()};
+      const bool is_new = hints.insert(hint).second;
+      if (!is_new) continue;
+      const auto parsed = parser_.parse_any(outgoing.record);
+      if (!parsed) continue;
+      const auto& event = parsed.value().any_event();
+      if (event.kind == ChangeEvent::Kind::none || event.table.empty()) continue;
+      auto& kind = tables[store_.mirror_name(event.schema, event.table)];
+      if (event.mark.snapshot == 0) kind = parsed.value().keyless ? SampleKind::count : SampleKind::row;
+    }
+    return tables;
+  }
+
+  /// Asks for the definitions and samples of all tables at once, so that round trips do not grow with their number.
+  Result<void> look_ahead(std::span<const core::Outgoing> records) {
+    announced_.clear();
+    if (!options_.table.empty()) return samples_.prefetch_checks({});
+    const auto tables = tables_of(records);
+    for (const auto& [name, kind] : tables) announced_.push_back(name);
+    FLEXI_TRY(store_.prefetch(announced_));
+    FLEXI_TRY(note_other_writer(announced_));
+    std::vector<SampleReads::Sampled> sampled;
+    for (const auto& [name, kind] : tables) {
+      if (!kind) continue;
+      const auto mirror = open_mirror(name);  // an error recurs at the table's first change
+      if (mirror) sampled.push_back(mirror.value()->sampled(*kind));
+    }
+    return samples_.prefetch_checks(sampled);
+  }
+
+  Result<void> note_other_writer(std::span<const std::string> tables) {
+    if (options_.create || tables.empty()) return core::ok();
+    return store_.note_other_writer(tables, delivery_.label);
+  }
+
   Result<void> name_table(std::string_view schema, std::string_view table) {
-    table_name_ = options_.table.empty() ? display_name(schema, table) : options_.table;
-    if (table_name_.empty()) return core::invalid_argument("the change names no table: add it to the address");
+    recent_.mirror = nullptr;
+    if (options_.table.empty() && table.empty())
+      return core::invalid_argument("the change names no table: add it to the address");
+    table_name_ = options_.table.empty() ? store_.mirror_name(schema, table) : options_.table;
+    names_table_ = true;
     if (store_.canonical_name(table_name_).starts_with("flexiconnect_"))
       return core::invalid_argument("the name is reserved");
     return core::ok();
@@ -96,33 +184,56 @@ class ChangeApplier final : public Applier {
   Result<std::unique_ptr<TargetTable>> open_existing(const std::string& name, const Schema* source) {
     FLEXI_TRY(auto table, store_.open(name, source));
     if (table->definition().exists()) return table;
-    return core::not_found("it is missing. Create it with the source's columns and key, or restart from the source "
-                           "database with ?create=yes");
+    if (options_.create)
+      return core::not_found(
+          "it is missing. Tables are created at their snapshot, and only if this flow reads the source "
+          "database itself. Changes wait until you create it, or use --restart");
+    return core::not_found("there is no table of that name. Changes wait until you create it, with the columns and the "
+                           "key of their source. If it was renamed, give it this name until they are applied");
+  }
+
+  Result<Mirror*> open_mirror(const std::string& name) {
+    if (const auto found = mirrors_.find(name); found != mirrors_.end()) return found->second.get();
+    auto mirror = std::make_unique<Mirror>();
+    FLEXI_TRY(mirror->entry, store_.load_entry(name));
+    FLEXI_TRY(mirror->table, open_existing(name, &mirror->entry.definition));
+    mirror->names = store_.names_of(name);
+    if (!std::ranges::binary_search(announced_, name)) {
+      FLEXI_TRY(note_other_writer({&name, 1}));
+    }
+    return mirrors_.emplace(name, std::move(mirror)).first->second.get();
   }
 
   Result<Mirror*> mirror_of(const ChangeEvent& event) {
-    FLEXI_TRY(name_table(event.schema, event.table));
-    if (const auto found = mirrors_.find(table_name_); found != mirrors_.end()) return found->second.get();
-    auto mirror = std::make_unique<Mirror>();
-    FLEXI_TRY(mirror->entry, store_.load_entry(table_name_));
-    FLEXI_TRY(mirror->table, open_existing(table_name_, &mirror->entry.definition));
-    if (!options_.create) {
-      FLEXI_TRY(store_.note_other_writer(table_name_, delivery_.label));
+    if (!recent_.mirror || recent_.table != event.table || recent_.schema != event.schema) {
+      FLEXI_TRY(name_table(event.schema, event.table));
+      FLEXI_TRY(auto* mirror, open_mirror(table_name_));
+      recent_ = {.schema = event.schema, .table = event.table, .mirror = mirror};
     }
-    return mirrors_.emplace(table_name_, std::move(mirror)).first->second.get();
+    names_table_ = true;
+    return recent_.mirror;
   }
 
-  Result<const Row*> convert(const ChangeEvent& event, const Mirror& mirror, const core::Outgoing& outgoing) {
-    return row_.convert(event, mirror.table->definition(), mirror.entry.definition, outgoing.schema);
+  static Result<const Row*> convert(ChangeRow& into, const ChangeEvent& event, const Mirror& mirror,
+                                    const core::Outgoing& outgoing) {
+    return into.convert(event, mirror.table->definition(), mirror.entry.definition, outgoing.schema);
   }
 
   Result<Outcome> apply_control(const core::Outgoing& outgoing) {
-    FLEXI_TRY(const auto event, ControlEvent::of(outgoing));
-    if (event.kind == ControlEvent::Kind::settled) return Outcome::written;
-    FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
+    if (!is_migration(outgoing)) return Outcome::written;
+    auto* native = store_.migrations();
+    if (!may_run_ddl() || (native && !is_first_)) return Outcome::postponed;
+    FLEXI_TRY(auto event, ControlEvent::of(outgoing));
+    if (event.kind != ControlEvent::Kind::settled) {
+      FLEXI_TRY(name_table(event.definition.schema, event.definition.table));
+      divergence_.samples().forget(store_.names_of(table_name_).full);
+    }
     FLEXI_TRY(flush_tables());
-    mirrors_.clear();
-    divergence_.samples().forget(table_name_);
+    close_mirrors();
+    if (native) {
+      native->schedule(std::move(event), delivery_.action);
+      return Outcome::migrating;
+    }
     FLEXI_TRY(fit_table_to_source(store_, options_, table_name_, event, delivery_.action, divergence_));
     return outcome_of_ddl();
   }
@@ -131,21 +242,27 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record));
     if (parsed.keyless) return apply_keyless(*parsed.keyless, outgoing);
     const auto& event = *parsed.event;
-    if (event.kind == ChangeEvent::Kind::none) return Outcome::written;
+    const bool is_truncate = event.kind == ChangeEvent::Kind::truncate;
+    if (event.kind == ChangeEvent::Kind::none || (is_truncate && options_.clear.never_clears()))
+      return Outcome::written;
     FLEXI_TRY(auto* mirror, mirror_of(event));
     FLEXI_TRY(check_source(*mirror, event.mark));
-    if (event.kind == ChangeEvent::Kind::truncate) return truncate(*mirror);
-    FLEXI_TRY(const auto* row, convert(event, *mirror, outgoing));
-    FLEXI_TRY(check_samples(*mirror, event, outgoing));
+    if (is_truncate) return truncate(*mirror);
+    FLEXI_TRY(const auto* row, convert(row_, event, *mirror, outgoing));
+    FLEXI_TRY(check_samples(*mirror, event, outgoing, SampleKind::row));
     FLEXI_TRY(mirror->table->write(*row, operation_of(event)));
     return Outcome::written;
   }
 
   Result<Outcome> truncate(Mirror& mirror) {
-    if (options_.clear.never_clears()) return Outcome::written;
-    if (!may_run_ddl_) return Outcome::postponed;
-    divergence_.samples().forget(table_name_);
-    FLEXI_TRY(mirror.table->flush());
+    const bool is_native = store_.migrations() && store_.migrations()->takes_truncate(table_name_);
+    if (!may_run_ddl() || (is_native && !is_first_)) return Outcome::postponed;
+    divergence_.samples().forget(mirror.names.full);
+    if (is_native) {
+      store_.migrations()->schedule_truncate(table_name_, delivery_.action);
+      return Outcome::migrating;
+    }
+    FLEXI_TRY(flush_tables());
     if (options_.create) {
       FLEXI_TRY(const bool is_filled, store_.has_rows(table_name_));
       const auto flow = owner_name(delivery_.action, mirror.entry.definition);
@@ -158,22 +275,25 @@ class ChangeApplier final : public Applier {
 
   Result<Outcome> apply_keyless(const drivers::changes::KeylessChange& change, const core::Outgoing& outgoing) {
     FLEXI_TRY(auto* mirror, mirror_of(change.any_event()));
-    FLEXI_TRY(check_samples(*mirror, change, outgoing));
+    FLEXI_TRY(check_samples(*mirror, change, outgoing, SampleKind::count));
     if (delivery_.writer.empty())
       return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
-    FLEXI_TRY(check_keyless_snapshot(*mirror, change.snapshot_lsn));
-    if (change.has_before()) {
-      FLEXI_TRY(const auto* before, convert(change.before, *mirror, outgoing));
-      FLEXI_TRY(const bool was_there, mirror->table->remove_one(*before));
-      if (!was_there)
-        return core::invalid_argument(drivers::changes::with_restart_advice(
-            "it has no key, and no row equals the one that was changed: restore the row, or"));
-    }
+    FLEXI_TRY(check_keyless_snapshot(*mirror, change.snapshot_lsn, outgoing));
+    const Row* after = nullptr;
     if (change.has_after()) {
-      FLEXI_TRY(const auto* after, convert(change.after, *mirror, outgoing));
-      FLEXI_TRY(mirror->table->write(*after, Operation::insert));
+      FLEXI_TRY(after, convert(row_, change.after, *mirror, outgoing));
     }
-    return Outcome::written;
+    if (!change.has_before()) {
+      FLEXI_TRY(mirror->table->write(*after, Operation::insert));
+      return Outcome::written;
+    }
+    FLEXI_TRY(const auto* before, convert(former_row_, change.before, *mirror, outgoing));
+    const auto was_there = after ? mirror->table->update_one(*before, *after) : mirror->table->remove_one(*before);
+    if (!was_there) return was_there.error();
+    if (was_there.value()) return Outcome::written;
+    const std::string problem = "it has no key, and lacks the row that was changed: restore the row, or";
+    return core::invalid_argument(options_.create ? drivers::changes::with_restart_advice(problem)
+                                                  : problem + " empty the table and reset the source");
   }
 
   Result<bool> has_rows(Mirror& mirror) {
@@ -182,65 +302,75 @@ class ChangeApplier final : public Applier {
   }
 
   /// @param lsn empty unless the change is a row of a snapshot
-  Result<void> check_keyless_snapshot(Mirror& mirror, std::string_view lsn) {
+  Result<void> check_keyless_snapshot(Mirror& mirror, std::string_view lsn, const core::Outgoing& outgoing) {
     const bool is_defined = options_.create && !mirror.entry.definition.columns.empty();
     if (lsn.empty() || is_defined || mirror.checked_snapshot == lsn) return core::ok();
+    const auto mark = store_.snapshot_mark(table_name_, std::string(lsn));
+    if (outgoing.by_id && mark.offset) return core::ok();  // a replay, whose mark may have been replaced
     mirror.checked_snapshot = lsn;
-    const auto name =
-        "snapshot:" + std::string(delivery_.writer) + ":" + store_.short_name(std::string(lsn) + ":" + table_name_);
+    const auto name = "snapshot:" + std::string(delivery_.writer) + ":" + mark.name;
     FLEXI_TRY(const auto marks, store_.load_cursors(name));
-    if (marks.contains(name)) return core::ok();
+    if (marks.contains(name) && (!mark.offset || mark.offset == marks.at(name).last_offset)) return core::ok();
     FLEXI_TRY(const bool would_repeat, has_rows(mirror));
-    if (!would_repeat) return store_.save_cursor(name, {});
-    return core::unavailable("it has no key, so a snapshot would repeat its rows. To fix it: " +
-                             store_.clear_statement(table_name_));
+    if (!would_repeat) return store_.save_cursor(name, {.last_offset = mark.offset.value_or(-1)});
+    return core::not_found(
+        "a new snapshot would repeat its rows, and without a key that would duplicate them. To fix it: " +
+        store_.clear_statement(table_name_));
   }
 
   Result<void> check_source(Mirror& mirror, SourceMark mark) {
     if (options_.create || delivery_.writer.empty() || mirror.checked_sources.contains(mark)) return core::ok();
     mirror.checked_sources.insert(mark);
     if (options_.clear.never_clears()) return core::ok();
+    if (!marks_) {
+      FLEXI_TRY(marks_, store_.load_cursors(drivers::changes::kMarkPrefix));
+    }
     const auto name = drivers::changes::mark_name(store_.canonical_name(table_name_));
-    FLEXI_TRY(auto marks, store_.load_cursors(name));
-    const auto& row = marks[name];
+    auto& row = (*marks_)[name];
     const SourceMark stored{.source = std::max<std::int64_t>(row.last_offset, 0), .snapshot = row.accepted_until};
     FLEXI_TRY(const auto next, divergence_.check_source(table_name_, stored, mark, [&] { return has_rows(mirror); }));
     if (!next) return core::ok();
-    return store_.save_cursor(name, {.last_offset = next->source, .accepted_until = next->snapshot});
+    row = {.last_offset = next->source, .accepted_until = next->snapshot};
+    return store_.save_cursor(name, row);
   }
 
-  Result<void> check_samples(Mirror& mirror, const auto& change, const core::Outgoing& outgoing) {
-    const bool is_due = divergence_.samples().note(table_name_, change, outgoing);
+  Result<void> check_samples(Mirror& mirror, const auto& change, const core::Outgoing& outgoing, SampleKind kind) {
+    const bool is_due = divergence_.samples().note(mirror.names.full, change, outgoing);
     if (!is_due) return core::ok();
-    FLEXI_TRY(const auto reader, mirror.table->sample_reader());
-    return divergence_.samples().check(table_name_, reader);
+    return samples_.check(mirror.sampled(kind));
   }
 
-  Result<void> take_sample(const core::Outgoing& outgoing) {
+  Result<SampleReads::Sampled> sample_of(const core::Outgoing& outgoing) {
     FLEXI_TRY(const auto parsed, parser_.parse_any(outgoing.record));
     FLEXI_TRY(auto* mirror, mirror_of(parsed.any_event()));
-    std::string query;
+    auto sample = mirror->sampled(parsed.keyless ? SampleKind::count : SampleKind::row);
     if (parsed.keyless) {
-      query = drivers::changes::RowSamples::count_query(store_.quote(table_name_));
-    } else {
-      FLEXI_TRY(const auto* row, convert(*parsed.event, *mirror, outgoing));
-      FLEXI_TRY(query, mirror->table->sample_query(*row));
+      sample.query = drivers::changes::RowSamples::count_query(mirror->names.scope);
+      return sample;
     }
-    FLEXI_TRY(const auto reader, mirror->table->sample_reader());
-    return divergence_.samples().take(table_name_, reader, std::move(query));
+    FLEXI_TRY(const auto* row, convert(row_, *parsed.event, *mirror, outgoing));
+    FLEXI_TRY(sample.query, mirror->table->sample_query(*row));
+    return sample;
   }
 
   TableStore& store_;
-  const TableStore::Traits traits_;
   const WriteOptions& options_;
   const core::Delivery delivery_;
   drivers::changes::DivergenceDetector& divergence_;
-  drivers::changes::ChangeParser parser_;
-  ChangeRow row_;
+  drivers::changes::ChangeParser parser_{options_.events};
+  ChangeRow row_{store_, options_, divergence_}, former_row_{store_, options_, divergence_};
+  SampleReads samples_{store_, divergence_.samples()};
+
+  // Of the current transaction.
+  TableStore::Traits traits_;
+  std::vector<std::string> announced_;  ///< the sorted tables of look_ahead()
   std::map<std::string, std::unique_ptr<Mirror>> mirrors_;
+  std::optional<WriterCursors> marks_;
+
   // Of the last record.
-  std::string table_name_;  ///< empty: it was no change
-  bool may_run_ddl_ = false;
+  Recent recent_;
+  std::string table_name_;
+  bool is_first_ = false, names_table_ = false;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "tables/write/change_row.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "drivers/changes/row_object.hpp"
@@ -18,6 +19,9 @@ Result<const Row*> ChangeRow::convert(const Event& event, const TableDefinition&
   if (!row_.source) row_.source = &registered;
   row_.cells.clear();
   row_.key.clear();
+  row_.is_insert = event.is_insert;
+  row_.is_snapshot = event.mark.snapshot != 0;
+  row_.is_document = event.is_document;
   converter_.begin_change(row_.source);
   divergence_.note(event);
   FLEXI_TRY(add_key(event, table, event.is_document && !registered.document.empty()));
@@ -25,23 +29,41 @@ Result<const Row*> ChangeRow::convert(const Event& event, const TableDefinition&
 
   const auto& document = options_.document.empty() ? registered.document : options_.document;
   FLEXI_TRY(add_document(event, table, document));
-  for (const auto& field : event.after) {
+  if (!document.empty() && row_.cells.size() == table.columns.size()) return &std::as_const(row_);
+  for (std::size_t i = 0; i < event.after.size(); ++i) {
+    const auto& field = event.after[i];
     if (std::ranges::count(event.key, field.name, &JsonMember::name) > 0) continue;
-    const auto* column = table.find_similar(field.name);
-    if (!column && document.empty()) return missing_column(table, field.name);
-    if (!column || column->is_generated || (!document.empty() && row_.has(column))) continue;
+    const auto* column = column_of(table, field.name, event.key.size() + i);
+    if (!column && document.empty()) return unmatched_field(event, table, field.name);
+    if (!column || (column->is_generated && !column->is_identity)) continue;
+    if (!document.empty() && row_.has(column)) continue;
     FLEXI_TRY(add_field(event, field, *column));
   }
   return &std::as_const(row_);
 }
 
+DurationOption ChangeRow::durations_of(const WriteOptions& options) {
+  const bool takes_as_written = options.events.name == "plain" && !options.durations.is_set();
+  return takes_as_written ? DurationOption{.unit = "s"} : options.durations;
+}
+
+/// Most changes have the fields of the one before.
+const TargetColumn* ChangeRow::column_of(const TableDefinition& table, std::string_view field, std::size_t position) {
+  if (position >= recent_columns_.size()) recent_columns_.resize(position + 1);
+  auto& index = recent_columns_[position];
+  if (index < table.columns.size() && table.columns[index].name == field) return &table.columns[index];
+  const auto* column = table.find_similar(field);
+  if (column) index = column->index;
+  return column;
+}
+
 Result<void> ChangeRow::add_key(const Event& event, const TableDefinition& table, bool has_document_keys) {
   for (const auto& field : event.key) {
-    const auto* column = table.find_similar(field.name);
+    const auto* column = column_of(table, field.name, row_.key.size());
     if (!column && field.name == "_id" && table.key.size() == 1) column = table.find(table.key.front());
-    if (!column) return missing_column(table, field.name);
+    if (!column) return unmatched_field(event, table, field.name);
     row_.key.push_back(column);
-    if (has_document_keys) {
+    if (has_document_keys && (column->rules.typing != Typing::server || column->rules.type == Type::text)) {
       row_.add(*column, {Value::Kind::identifier, converter_.keep(document_key(field))});
       continue;
     }
@@ -64,24 +86,30 @@ Result<void> ChangeRow::add_document(const Event& event, const TableDefinition& 
 }
 
 Result<void> ChangeRow::add_field(const Event& event, JsonMember field, const TargetColumn& column) {
-  if (std::ranges::count(event.json_nulls, field.name) > 0) {
+  const auto& rules = column.rules;
+  const bool takes_json_null = rules.typing != Typing::server || rules.type == Type::json;
+  const bool has_unit = rules.is_duration && options_.durations.is_set();
+  if (takes_json_null && std::ranges::count(event.json_nulls, field.name) > 0) {
     field = {.name = field.name, .kind = JsonMember::Kind::scalar, .text = "null"};
-  } else if (event.foreign) {
+  } else if (event.foreign && !has_unit) {
     const drivers::changes::SqlType type{.base = column.base_type, .declared = column.declared_type};
     FLEXI_TRY(field, foreign_values_.fit(*event.foreign, field, type));
     field.text = converter_.keep(std::string(field.text));
   }
-  if (event.is_document) field = unwrapped(field, column);
+  if (event.is_document || rules.typing == Typing::server) field = unwrapped(field, column);
   return row_.add(column, field, converter_);
 }
 
 /// Without MongoDB's Extended JSON.
 JsonMember ChangeRow::unwrapped(const JsonMember& field, const TargetColumn& column) {
+  if (field.kind == JsonMember::Kind::string) return field;
   // A dynamic column keeps the wrappers of binary data and distant dates, and stored keys depend on that.
   const bool keeps_wrapper = column.rules.typing == Typing::dynamic && field.text.ends_with("}}");
   if (column.rules.type == Type::json || keeps_wrapper) return field;
-  auto plain = extended_json_.convert(field, column.base_type, false);
+  auto plain = extended_json_.convert(field, column.base_type, column.rules.is_structured);
   if (!plain) return field;
+  if (column.rules.is_structured)
+    return {.name = field.name, .kind = field.kind, .text = converter_.keep(std::move(*plain))};
   const bool is_number = runtime::is_json_number(*plain) && field.text.find("$oid") == field.text.npos;
   return {.name = field.name,
           .kind = is_number ? JsonMember::Kind::scalar : JsonMember::Kind::string,
@@ -91,8 +119,28 @@ JsonMember ChangeRow::unwrapped(const JsonMember& field, const TargetColumn& col
 core::Error ChangeRow::missing_column(const TableDefinition& table, std::string_view name) const {
   const bool needs_type = table.columns.front().rules.typing != Typing::dynamic;
   return core::not_found("it has no column " + store_.quote(name) + drivers::changes::kIfRestored +
-                         ". Changes wait until you repeat the source's RENAME COLUMN, or run: ALTER TABLE " +
-                         store_.quote(table.name) + " ADD COLUMN " + store_.quote(name) + (needs_type ? " TYPE" : ""));
+                         ". Changes wait until you add it, with the default that it has on the source: ALTER TABLE " +
+                         store_.names_of(table.name).sql + " ADD COLUMN " + store_.quote(name) +
+                         (needs_type ? " TYPE" : ""));
+}
+
+/// A column that the change lacks may be the field's former name. A new one would be NULL in the existing rows.
+core::Error ChangeRow::unmatched_field(const Event& event, const TableDefinition& table, std::string_view name) const {
+  auto error = missing_column(table, name);
+  if (event.is_document) return error;
+  std::set<const TargetColumn*> matched;
+  for (const auto& field : event.key) matched.insert(table.find_similar(field.name));
+  for (const auto& field : event.after) matched.insert(table.find_similar(field.name));
+  for (const auto& unchanged : event.unchanged) matched.insert(table.find_similar(unchanged));
+  std::vector<std::string> candidates;
+  for (const auto& column : table.columns)
+    if (!matched.contains(&column) && (!column.is_generated || column.is_identity))
+      candidates.push_back(store_.quote(column.name));
+  if (candidates.empty()) return error;
+  error.message +=
+      ". If the column was renamed, do not add it, but run: ALTER TABLE " + store_.names_of(table.name).sql +
+      " RENAME COLUMN " + (candidates.size() == 1 ? candidates.front() : "OTHER_NAME") + " TO " + store_.quote(name);
+  return error;
 }
 
 }  // namespace flexi::tables

@@ -20,7 +20,7 @@ class ChangeRow {
   using Event = drivers::changes::ChangeEvent;
 
   ChangeRow(const TableStore& store, const WriteOptions& options, drivers::changes::DivergenceDetector& divergence)
-      : store_(store), options_(options), divergence_(divergence) {}
+      : store_(store), options_(options), divergence_(divergence), converter_({}, {}, durations_of(options)) {}
 
   /// @param registered RegistryEntry::definition
   /// @param schema Outgoing::schema
@@ -33,6 +33,9 @@ class ChangeRow {
   core::Result<void> add_document(const Event& event, const TableDefinition& table, const std::string& name);
   core::Result<void> add_field(const Event& event, runtime::JsonMember field, const TargetColumn& column);
   runtime::JsonMember unwrapped(const runtime::JsonMember& field, const TargetColumn& column);
+  static DurationOption durations_of(const WriteOptions& options);
+  const TargetColumn* column_of(const TableDefinition& table, std::string_view field, std::size_t position);
+  core::Error unmatched_field(const Event& event, const TableDefinition& table, std::string_view name) const;
   core::Error missing_column(const TableDefinition& table, std::string_view name) const;
 
   const TableStore& store_;
@@ -43,6 +46,7 @@ class ChangeRow {
   ParsedSchemas schemas_;
   Converter converter_;
   Row row_;
+  std::vector<std::size_t> recent_columns_;  ///< by the position of a field
 };
 
 }  // namespace flexi::tables

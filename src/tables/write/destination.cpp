@@ -4,12 +4,11 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <optional>
-#include <utility>
 
-#include "tables/mirror_checkpoint.hpp"
+#include "core/destination_traits.hpp"
+#include "drivers/endpoint/first_run.hpp"
 #include "tables/write/applier.hpp"
-#include "tables/write/restore_guard.hpp"
+#include "tables/write/writer_position.hpp"
 
 namespace flexi::tables {
 
@@ -17,7 +16,7 @@ using core::Result;
 
 namespace {
 
-class TableDestination final : public core::Destination {
+class TableDestination final : public core::Destination, public core::RecordDiagnosis, public drivers::FirstRunProbe {
  public:
   TableDestination(std::string name, WriteOptions options, std::unique_ptr<TableStore> store)
       : name_(std::move(name)), options_(std::move(options)), store_(std::move(store)), traits_(store_->traits()) {}
@@ -26,17 +25,19 @@ class TableDestination final : public core::Destination {
   bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
   std::size_t max_batch_records() const override { return traits_.max_batch_records; }
   std::uint64_t skipped_records() const override { return skipped_records_; }
-  void set_fence(std::string_view, std::uint64_t token) override { fence_ = static_cast<std::int64_t>(token); }
-  std::string checkpoint() const override { return applied_.str(divergence_.samples().str()); }
+  void set_fence(std::string_view, std::uint64_t token) override { position_.set_fence(token); }
+  std::string checkpoint() const override { return position_.applied().str(divergence_.samples().str()); }
 
   Result<void> resume(std::string_view checkpoint) override {
-    applied_ = MirrorCheckpoint::parse(checkpoint);
+    position_.resume(MirrorCheckpoint::parse(checkpoint));
     divergence_.samples().resume(MirrorCheckpoint::samples_of(checkpoint));
     return core::ok();
   }
 
   Result<void> deliver(const core::Delivery& delivery) override {
-    auto result = connect_and_store(delivery);
+    suspects_record_ = may_concern_row_ = false;
+    auto result = migration_ ? await_migration(delivery.records) : connect_and_store(delivery);
+    if (result && !migration_) result = store_->release();
     if (result) return result;
     store_->disconnect();
     result.error().message.insert(0, name_ + ": ");
@@ -44,11 +45,24 @@ class TableDestination final : public core::Destination {
     return result;
   }
 
-  Result<std::string> probe() override {
-    auto result = inspect();
+  Result<std::string> probe() override { return end_probe(inspect(false)); }
+  Result<std::string> probe_first_run() override { return end_probe(inspect(true)); }
+
+  bool suspects_record() const override { return suspects_record_; }
+
+  /// Tries a later row and then this one. A mirror that skipped a change would differ from its source.
+  bool is_at_fault(const core::Outgoing& record, std::span<const core::Outgoing> following) override {
+    if (options_.is_mirror() || !may_concern_row_) return false;
+    const auto writer = position_.writer().name;
+    auto applier = make_applier({.records = {}, .writer = writer});
+    const auto is_taken = [&](auto& other) {
+      return Clock::now() < deadline_ && rehearse(*applier, other).has_value();
+    };
+    const bool works = connect(*applier, writer) && std::ranges::any_of(following, is_taken);
+    const bool is_culprit = works && !rehearse(*applier, record) && store_->may_concern_row();
+    applier.reset();
     store_->disconnect();
-    if (!result) result.error().message.insert(0, name_ + ": ");
-    return result;
+    return is_culprit;
   }
 
  private:
@@ -59,9 +73,15 @@ class TableDestination final : public core::Destination {
 
   /// A transaction that is not committed yet.
   struct Attempt {
+    bool may_end_after_ddl = false;
     std::size_t count = 0;  ///< the records that it has begun to write
-    bool is_flushing = false;
+    bool is_flushing = false, is_migration = false;
     TableStore::Counts rows{};
+  };
+
+  /// A native migration that is running.
+  struct Migration {
+    std::optional<std::uint64_t> offset{};  ///< of the record that it stores
   };
 
   std::unique_ptr<Applier> make_applier(const core::Delivery& delivery) {
@@ -69,148 +89,185 @@ class TableDestination final : public core::Destination {
     return make_row_applier(*store_, options_, delivery, diagnostics());
   }
 
-  Result<std::string> inspect() {
+  Result<std::string> inspect(bool is_first_run) {
     FLEXI_TRY(const bool exists, store_->connect_to_probe());
     if (!exists) return std::string("as a new file");
-    FLEXI_TRY(make_applier({})->probe());
-    return std::string();
+    Writer writer{.name = "probe"};
+    const auto applier = make_applier({.records = {}, .writer = writer.name});
+    FLEXI_TRY(auto found, applier->probe());
+    FLEXI_TRY(writer.deduplication, applier->deduplication());
+    FLEXI_TRY(store_->check_privileges(is_first_run ? &writer : nullptr, diagnostics()));
+    return found;
+  }
+
+  Result<std::string> end_probe(Result<std::string> result) {
+    store_->disconnect();
+    if (!result) result.error().message.insert(0, name_ + ": ");
+    return result;
+  }
+
+  Result<void> connect(Applier& applier, std::string_view writer) {
+    FLEXI_TRY(store_->connect(diagnostics()));
+    FLEXI_TRY(const auto deduplication, applier.deduplication());
+    FLEXI_TRY(position_.open(std::string(writer), deduplication));
+    deadline_ = Clock::now() + kTimeSlice;
+    return core::ok();
   }
 
   Result<void> connect_and_store(const core::Delivery& delivery) {
-    writer_ = delivery.writer;
-    FLEXI_TRY(store_->connect(diagnostics()));
-    FLEXI_TRY(lock_writer());
-    FLEXI_TRY(store(*make_applier(delivery), delivery.records));
-    return store_->release();
+    const auto applier = make_applier(delivery);
+    if (auto connected = connect(*applier, delivery.writer); !connected) {
+      connected.error().sent = core::Sent::no;
+      return connected;
+    }
+    action_ = delivery.action;
+    auto stored = store(*applier, delivery.records);
+    if (stored) return stored;
+    const auto& error = stored.error();
+    suspects_record_ =
+        may_concern_row_ || error.sent == core::Sent::maybe || error.kind == core::ErrorKind::deadline_exceeded;
+    return stored;
   }
 
-  Result<void> lock_writer() {
-    if (writer_.empty()) return core::ok();
-    FLEXI_TRY(const bool is_locked, store_->try_lock_writer(writer_));
-    if (is_locked) return core::ok();
-    FLEXI_TRY(load_cursors());  // a former owner must not end its successor's connection
-    return store_->seize_writer(writer_);
-  }
-
-  /// Fails if another process has taken over.
-  Result<WriterCursors> load_cursors() {
-    FLEXI_TRY(auto cursors, store_->load_cursors(writer_));
-    if (fence_ && cursors[fence_name()].last_offset > *fence_)
-      return core::unavailable("another process now owns this destination");
-    return cursors;
-  }
-
-  std::string fence_name() const { return writer_ + "/fence"; }
-
-  /// Reads the cursor, and marks the records that are stored already. @return those that may be written next
-  Result<Records> begin(Records records) {
+  /// Where DDL commits, write() starts the transaction.
+  Result<void> begin() {
     if (!traits_.ddl_commits) {
       FLEXI_TRY(store_->begin());
     }
-    if (writer_.empty()) return records;
-    FLEXI_TRY(auto cursors, load_cursors());
-    if (fence_ && cursors[fence_name()].last_offset != *fence_) {
-      FLEXI_TRY(store_->save_cursor(fence_name(), {.last_offset = *fence_}));
-    }
-    cursor_ = cursors[writer_];
-    if (applied_.writer == writer_ && cursor_.last_offset < applied_.offset)
-      return core::unavailable(MirrorCheckpoint::lost_changes_message("its database was restored, replaced or deleted",
-                                                                      store_->cursor_statement(writer_,
-                                                                                               applied_.offset)));
-
-    const auto& first = records.front();
-    for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1))
-      records.front().stored = true;
-    if (!options_.is_mirror()) return records;
-    auto admitted =
-        restore_guard_.admit(writer_, records, [this](auto& prefix) { return store_->load_cursors(prefix); });
-    if (first.stored) divergence_.samples().clear();
-    return admitted;
+    return position_.load();
   }
 
-  /// A failed statement may have had effects, so its transaction is rolled back, and shortened until the record at
-  /// fault is its first.
+  Result<Records> skip_stored(Records records) {
+    auto rest = position_.skip_stored(records);
+    if (records.front().stored) divergence_.samples().clear();
+    return rest;
+  }
+
   Result<void> store(Applier& applier, Records records) {
-    deadline_ = Clock::now() + kTimeSlice;
-    for (bool has_failed = false; !records.empty();) {
-      FLEXI_TRY(records, begin(records));
+    is_searching_ = false;
+    for (bool follows_ddl = false; !records.empty() && !migration_;) {
+      FLEXI_TRY(begin());
+      FLEXI_TRY(records, skip_stored(records));
       if (records.empty()) return commit({}, {});
-      Attempt attempt;
-      auto written = write(applier, records.first(std::min(records.size(), transaction_records_)), attempt);
-      if (written) {
-        FLEXI_TRY(commit(records.first(attempt.count), attempt.rows));
-        records = records.subspan(attempt.count);
-        if (!has_failed) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
-        if (Clock::now() > deadline_) break;
+      Attempt attempt{.may_end_after_ddl = traits_.ddl_blocks_readers && !follows_ddl};
+      const auto written = write(applier, records.first(std::min(records.size(), transaction_records_)), attempt);
+      follows_ddl = written && attempt.count == 0;
+      if (!written) {
+        FLEXI_TRY(records, recover(applier, records, attempt, written.error()));
         continue;
       }
-      has_failed = true;
-      if (const auto undone = store_->roll_back(); !undone) return written;
-      const auto& error = written.error();
-      if (attempt.count <= 1) return reject_first(applier, records, error);
-      const bool is_last_at_fault = !attempt.is_flushing && error.code != kUnknownRow;
-      transaction_records_ = is_last_at_fault ? attempt.count - 1 : attempt.count / 2;
-      // Deadlocks and lock time-outs concern no particular record.
-      if (error.kind == core::ErrorKind::unavailable && (!is_last_at_fault || Clock::now() > deadline_)) return written;
+      FLEXI_TRY(commit(records.first(attempt.count), attempt));
+      records = records.subspan(attempt.count);
+      if (!is_searching_) transaction_records_ = std::min(2 * transaction_records_, max_batch_records());
+      if (!follows_ddl && Clock::now() > deadline_) break;
     }
     return core::ok();
   }
 
-  /// Ends the delivery, because a rejection must be committed before the cursor passes it.
-  Result<void> reject_first(Applier& applier, Records records, const core::Error& error) {
-    if (!applier.rejects(error)) return error;
-    records.front().reject(core::invalid_argument(error.message));
-    transaction_records_ = std::max(transaction_records_, kRecordsAfterRejection);
-    if (options_.is_mirror()) return core::ok();
-    // Saves a delivery for each of a run of bad rows.
-    for (auto& outgoing : records.subspan(1)) {
-      FLEXI_TRY(const auto alone, begin({&outgoing, 1}));
-      if (alone.empty()) return store_->roll_back();
-      Attempt attempt;
-      const auto written = write(applier, alone, attempt);
-      FLEXI_TRY(store_->roll_back());
-      if (written || !applier.rejects(written.error()) || Clock::now() > deadline_) break;
-      outgoing.reject(core::invalid_argument(written.error().message));
+  /// After a failed transaction. @return the records with which the delivery continues
+  Result<Records> recover(Applier& applier, Records records, const Attempt& attempt, const core::Error& error) {
+    if (const auto undone = store_->roll_back(); !undone) return error;
+    const bool is_alone = attempt.count <= 1, is_transient = core::is_transient(error.kind);
+    const bool was_outdated = store_->expire_definitions();
+    if (error.code == kWriteAgain && Clock::now() < deadline_ + kTimeout) return records;
+    if (was_outdated && (is_alone || is_transient) && error.kind != core::ErrorKind::deadline_exceeded) return records;
+    if (auto* migrations = store_->migrations(); migrations && migrations->schedule_repair(error, is_alone, action_)) {
+      FLEXI_TRY(begin());
+      FLEXI_TRY(commit({}, {.is_migration = true}));
+      return Clock::now() < deadline_ ? records : Records();
     }
-    return core::ok();
+    if (is_alone && applier.rejects(error)) return reject_first(applier, records, error);
+
+    is_searching_ = true;
+    const bool is_last_at_fault = !attempt.is_flushing && error.code != kUnknownRow;
+    if (!is_alone) transaction_records_ = is_last_at_fault ? attempt.count - 1 : attempt.count / 2;
+    // Deadlocks and lock time-outs concern no particular record.
+    const bool waits = is_alone || (is_transient && (!is_last_at_fault || Clock::now() > deadline_));
+    if (!waits) return records;
+    may_concern_row_ = store_->may_concern_row();
+    return error;
+  }
+
+  Result<Records> reject_first(Applier& applier, Records records, const core::Error& error) {
+    records.front().reject(store_->explain_refusal(error));
+    transaction_records_ = std::max(last_committed_, kRecordsAfterRejection);
+    is_searching_ = false;
+    if (options_.is_mirror()) return Records();
+    // Saves a search for each of a run of bad rows.
+    for (records = records.subspan(1); !records.empty() && Clock::now() < deadline_; records = records.subspan(1)) {
+      const auto written = rehearse(applier, records.front());
+      if (written) break;
+      if (!applier.rejects(written.error())) return Records();
+      records.front().reject(store_->explain_refusal(written.error()));
+    }
+    // A rejection must be committed before the cursor passes it.
+    return position_.writer().has_cursor() || Clock::now() > deadline_ ? Records() : records;
+  }
+
+  /// Writes a row, and rolls back.
+  Result<void> rehearse(Applier& applier, const core::Outgoing& outgoing) {
+    Attempt attempt;
+    auto written = begin();
+    if (written) written = write(applier, {&outgoing, 1}, attempt);
+    else written.error().kind = core::ErrorKind::unavailable;
+    FLEXI_TRY(store_->roll_back());
+    return written;
   }
 
   /// Leaves the transaction open.
-  Result<void> write(Applier& applier, Records records, Attempt& attempt) {
-    FLEXI_TRY(const auto limit, applier.prepare(records));
+  Result<void> write(Applier& applier, std::span<const core::Outgoing> records, Attempt& attempt) {
+    FLEXI_TRY(const auto fit, applier.prepare(records));
+    if (fit.is_locked && attempt.may_end_after_ddl) return core::ok();
     if (traits_.ddl_commits) {
       FLEXI_TRY(store_->begin());
     }
     const auto end = Clock::now() + kTimeSlice;
-    for (const auto& outgoing : records.first(limit)) {
+    for (const auto& outgoing : records.first(fit.count)) {
       ++attempt.count;
       FLEXI_TRY(const auto outcome, applier.apply(outgoing, attempt.count == 1));
       if (outcome == Applier::Outcome::postponed) --attempt.count;
+      attempt.is_migration = outcome == Applier::Outcome::migrating;
       if (outcome != Applier::Outcome::written || Clock::now() > end) break;
     }
     attempt.is_flushing = true;
+    // It travels with the last writes, so the cursor row is locked before the commit is sent.
+    FLEXI_TRY(position_.advance(records.first(attempt.count)));
     FLEXI_TRY(applier.flush());
     FLEXI_TRY(attempt.rows, store_->finish_writes());
     return core::ok();
   }
 
-  Result<void> commit(Records records, TableStore::Counts rows) {
-    for (const auto& outgoing : records) cursor_.pass(outgoing);
-    if (!writer_.empty()) {
-      FLEXI_TRY(store_->save_cursor(writer_, cursor_));
+  Result<void> commit(Records records, const Attempt& attempt) {
+    if (attempt.is_migration) {
+      migration_ = Migration{};
+      if (!records.empty()) migration_->offset = records.front().offset;
+      return await_migration(records);
     }
     if (auto committed = store_->commit(); !committed) {
       committed.error().sent = core::Sent::maybe;
       return committed;
     }
+    position_.note_commit();
     // Without records, the samples would be those of a transaction that has failed.
     if (!records.empty()) divergence_.samples().commit();
     for (auto& outgoing : records) outgoing.stored = true;
-    skipped_records_ += rows.skipped;
-    if (rows.dropped > 0)
+    last_committed_ = records.size();
+    skipped_records_ += attempt.rows.skipped;
+    if (attempt.rows.dropped > 0)
       diagnostics().report("row-dropped"_code, "a trigger or constraint has dropped a row, which counts as delivered",
                            "to get a dead letter, replace IGNORE with ABORT");
-    if (options_.is_mirror()) applied_ = {.offset = cursor_.last_offset, .writer = writer_};
+    return core::ok();
+  }
+
+  Result<void> await_migration(Records records) {
+    const auto has_ended = store_->migrations()->commit();
+    if (has_ended && !has_ended.value()) return core::ok();
+    const auto offset = migration_->offset;
+    migration_.reset();
+    if (!has_ended) return has_ended.error();
+    position_.note_commit();
+    const auto migrated = std::ranges::find_if(records, [offset](auto& each) { return each.offset == offset; });
+    if (migrated != records.end()) migrated->stored = true;
     return core::ok();
   }
 
@@ -219,14 +276,16 @@ class TableDestination final : public core::Destination {
   const std::unique_ptr<TableStore> store_;
   const TableStore::Traits traits_;
   drivers::changes::DivergenceDetector divergence_{diagnostics()};
-  RestoreGuard restore_guard_;
-  std::optional<std::int64_t> fence_;
-  std::string writer_;
-  MirrorCheckpoint applied_;
-  WriterCursor cursor_;
-  Clock::time_point deadline_;
-  std::size_t transaction_records_ = 16'384;
+  WriterPosition position_{*store_, options_.is_mirror()};
+  std::optional<Migration> migration_;
+  std::size_t transaction_records_ = 16'384, last_committed_ = 0;
   std::atomic<std::uint64_t> skipped_records_ = 0;
+
+  // Of the last delivery.
+  std::string action_;
+  Clock::time_point deadline_;
+  bool is_searching_ = false;  ///< for a refused record, so transactions do not grow
+  bool suspects_record_ = false, may_concern_row_ = false;
 };
 
 }  // namespace

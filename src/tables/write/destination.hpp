@@ -3,13 +3,8 @@
 
 // Stores rows and changes in order and once, in any TableStore.
 //
-// Invariant: the writer's row of `flexiconnect_cursors` is updated in the transaction of its records, and never passes
-// a rejected record whose outcome is not committed.
-//
-// Format: that row has the name Delivery::writer and a WriterCursor. The row "WRITER/fence" has a cluster's token as
-// its offset.
-//
-// Recovery: after a crash or an unknown outcome, the records that the row covers are not written again.
+// A failed statement may have had effects, so its transaction is rolled back, and shortened until the record at fault
+// is its first. writer_position.hpp has the recovery.
 
 #include <memory>
 #include <string>

@@ -40,7 +40,7 @@ class MemoryTable final : public TargetTable {
   }
   Result<bool> remove_one(const Row&) override { return false; }
   Result<std::string> sample_query(const Row&) override { return std::string(); }
-  Result<drivers::changes::RowSamples::Reader> sample_reader() override { return core::unimplemented("no samples"); }
+  std::optional<std::uint64_t> sample_definition(SampleKind) const override { return {}; }
 
  private:
   std::vector<std::string>& rows_;
@@ -82,7 +82,8 @@ class MemoryStore final : public TableStore {
   Result<bool> has_rows(const std::string&) override { return !open_.rows.empty(); }
 
   Result<void> save_entry(const std::string&, const RegistryEntry&) override { return no_ddl(); }
-  Result<std::vector<std::string>> table_names() override { return no_ddl(); }
+  core::Error missing_table(const std::string&) override { return no_ddl(); }
+  Result<std::vector<SampleDigest>> read_samples(std::span<const std::string>) override { return no_ddl(); }
   Result<TableDefinition> describe(const std::string&) override { return no_ddl(); }
   Result<void> clear(const std::string&) override { return no_ddl(); }
   Result<void> check_new_column(std::string_view, std::size_t) const override { return no_ddl(); }

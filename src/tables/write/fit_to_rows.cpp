@@ -19,14 +19,14 @@ namespace {
 /// The table that some rows need.
 class RowsPlan {
  public:
-  RowsPlan(TableStore& store, const WriteOptions& options, const std::string& id)
-      : store_(store), storage_(store.traits().storage), options_(options), id_(id),
+  RowsPlan(TableStore& store, const WriteOptions& options, const RoleNames& roles)
+      : store_(store), storage_(store.traits().storage), options_(options), roles_(roles),
         converter_(options.cells, options.empty) {}
 
   /// Starts again, from the table's current definition. @return how many of the first records it covers
   Result<std::size_t> cover(std::span<const core::Outgoing> records) {
     FLEXI_TRY(reset());
-    if (!options_.payload.empty()) return records.size();
+    if (!roles_.payload.empty()) return records.size();
     for (std::size_t i = 0; i < records.size(); ++i) {
       const bool is_row = parser_.parse(records[i].record.value_bytes()) && !parser_.members().empty();
       if (!is_row && i == 0) return not_a_row();
@@ -71,7 +71,10 @@ class RowsPlan {
     bool is_key = false;
     bool is_copied = false;  ///< from a schema, by this plan
 
-    bool has_changed() const { return !change.existing || is_copied || change.inferred != change.existing->inferred; }
+    bool has_changed() const {
+      return !change.existing || is_copied || change.inferred != change.existing->inferred ||
+             change.copied_type != change.existing->copied_type;
+    }
   };
 
   Result<void> reset() {
@@ -80,10 +83,15 @@ class RowsPlan {
     columns_.clear();
     by_field_.clear();
     for (const auto& column : table_.columns)
-      columns_.push_back({.change = {.existing = &column, .wanted = {.name = column.name}, .inferred = column.inferred},
+      columns_.push_back({.change = {.existing = &column,
+                                     .wanted = {.name = column.name},
+                                     .inferred = column.inferred,
+                                     .copied_type = column.copied_type},
                           .is_key = std::ranges::count(table_.key, column.name) > 0});
-    if (!table_.exists()) add_role(id_, Role::id);
-    add_role(options_.payload, Role::payload);
+    for (const auto& name : runtime::parse_list(options_.upsert))
+      if (const auto* column = table_.column_of(name, false)) columns_[column->index].is_key = true;
+    if (!table_.exists()) add_role(roles_.id, Role::id);
+    add_role(roles_.payload, Role::payload);
     return core::ok();
   }
 
@@ -93,17 +101,21 @@ class RowsPlan {
   }
 
   void add_column(Alteration::ColumnChange change) {
-    future_.columns.push_back({.name = change.wanted.name, .index = columns_.size()});
+    future_.columns
+        .push_back({.name = change.wanted.name, .index = columns_.size(), .is_created = change.role == Role::field});
     columns_.push_back({.change = std::move(change)});
   }
 
   Result<Planned*> planned_for(std::string_view field) {
     if (const auto found = by_field_.find(field); found != by_field_.end()) return found->second;
-    if (!future_.find_similar(field)) {
+    const auto* column = future_.column_of(field, true);
+    if (!column) {
       FLEXI_TRY(store_.check_new_column(field, columns_.size()));
-      add_column({.wanted = {.name = std::string(field)}, .inferred = InferredColumn()});
+      const auto name = future_.name_for ? future_.name_for(field) : std::string(field);
+      add_column({.wanted = {.name = name}, .inferred = InferredColumn()});
+      column = &future_.columns.back();
     }
-    auto* planned = &columns_[future_.find_similar(field)->index];
+    auto* planned = &columns_[column->index];
     by_field_.emplace(field, planned);
     return planned;
   }
@@ -113,7 +125,7 @@ class RowsPlan {
       FLEXI_TRY(planned_for(field.name));
     }
     for (const auto& name : runtime::parse_list(options_.upsert)) {
-      const auto* column = future_.find_similar(name);
+      const auto* column = future_.column_of(name, false);
       if (!column) return core::invalid_argument(drivers::missing_upsert_field(name, parser_.members()));
       future_.key.push_back(column->name);
       columns_[column->index].is_key = true;
@@ -128,7 +140,11 @@ class RowsPlan {
     FLEXI_TRY(converter_.begin_row(outgoing));
     for (const auto& field : parser_.members()) {
       FLEXI_TRY(auto* column, planned_for(field.name));
-      FLEXI_TRY(fit_declared_type(*column, field.name));
+      if (copied_types_) {
+        FLEXI_TRY(fit_copied_type(column->change, field, outgoing.is_csv_row));
+      } else {
+        FLEXI_TRY(fit_declared_type(*column, field.name));
+      }
       FLEXI_TRY(fit_value(*column, field, outgoing.is_csv_row));
     }
     return core::ok();
@@ -152,6 +168,23 @@ class RowsPlan {
     return core::ok();
   }
 
+  /// Likewise, where the copied type widens with the source's type, and for values without a declared one.
+  Result<void> fit_copied_type(Alteration::ColumnChange& change, const runtime::JsonMember& field, bool is_cell) const {
+    const bool is_undecided = change.inferred && change.inferred->type.type == Type::other;
+    if (!is_undecided && change.copied_type.empty()) return core::ok();
+    const auto* source = converter_.source();
+    if (const auto* declared = source ? source->find(field.name) : nullptr) {
+      change.inferred.reset();
+      return copied_types_->widen_for_column(change.copied_type, change.wanted.name, *source, *declared);
+    }
+    if (is_undecided) return core::ok();
+    const auto type = infer_value(field, is_cell, converter_.cells()).type.type;
+    if (type == Type::other) return core::ok();
+    const auto fitted = copied_types_->widen_for_value(change.copied_type, type);
+    if (fitted) return core::ok();
+    return core::invalid_argument(runtime::cell_problem(change.wanted.name, field.text, fitted.error().message));
+  }
+
   Result<void> fit_value(Planned& column, const runtime::JsonMember& field, bool is_cell) const {
     auto& inferred = column.change.inferred;
     if (!inferred || inferred->type.type == Type::text) return core::ok();
@@ -171,7 +204,8 @@ class RowsPlan {
   TableStore& store_;
   const ValueStorage storage_;
   const WriteOptions& options_;
-  const std::string& id_;
+  const RoleNames& roles_;
+  CopiedTypes* const copied_types_ = store_.copied_types();
   Converter converter_;
   TableDefinition table_, future_;
   std::deque<Planned> columns_;  ///< those of `future_`
@@ -183,23 +217,24 @@ class RowsPlan {
 
 core::Error not_a_row() {
   return core::invalid_argument(
-      "a message must be a JSON object with the fields of a row (to store it whole, add ?payload=COLUMN)");
+      "a message must be a JSON object with the fields of a row (for CSV, add ?format=csv to the source; "
+      "to store it whole, add ?payload=COLUMN)");
 }
 
-Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& options, const std::string& id,
-                                      std::span<const core::Outgoing> records, const core::Diagnostics& diagnostics) {
-  RowsPlan plan(store, options, id);
+Result<TableFit> fit_table_to_rows(TableStore& store, const WriteOptions& options, const RoleNames& roles,
+                                   std::span<const core::Outgoing> records, const core::Diagnostics& diagnostics) {
+  RowsPlan plan(store, options, roles);
   FLEXI_TRY(auto count, plan.cover(records));
-  if (!plan.has_changes()) return count;
+  if (!plan.has_changes()) return TableFit{.count = count};
   // Another flow may have widened it further meanwhile.
   FLEXI_TRY(store.lock_definition(options.table));
   FLEXI_TRY(count, plan.cover(records));
-  if (!plan.has_changes()) return count;
+  if (!plan.has_changes()) return TableFit{.count = count, .is_locked = true};
   if (const auto altered = plan.carry_out(); !altered)
     return core::unavailable(altered.error().message, altered.error().detail);
   FLEXI_TRY(const auto table, store.describe(options.table));
   plan.report_on(table).send(diagnostics, records.first(count), options.cells);
-  return count;
+  return TableFit{.count = count, .is_locked = true};
 }
 
 }  // namespace flexi::tables

@@ -12,12 +12,20 @@
 
 namespace flexi::tables {
 
-/// Creates or widens the table of `options`.
-/// @param id the column for ids in a new table; empty: none
-/// @return how many of the first records it now takes; invalid_argument if no table can take the first
-core::Result<std::size_t> fit_table_to_rows(TableStore& store, const WriteOptions& options, const std::string& id,
-                                            std::span<const core::Outgoing> records,
-                                            const core::Diagnostics& diagnostics);
+struct TableFit {
+  std::size_t count = 0;   ///< how many of the first records it takes
+  bool is_locked = false;  ///< for DDL
+};
+
+/// The columns that a table gets besides those of fields. Empty: none.
+struct RoleNames {
+  std::string id{};  ///< only if it is new
+  std::string payload{};
+};
+
+/// Creates or widens the table of `options`. @return invalid_argument if no table can take the first record
+core::Result<TableFit> fit_table_to_rows(TableStore& store, const WriteOptions& options, const RoleNames& roles,
+                                         std::span<const core::Outgoing> records, const core::Diagnostics& diagnostics);
 
 core::Error not_a_row();
 

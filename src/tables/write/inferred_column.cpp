@@ -36,6 +36,10 @@ void fit_machine_number(InferredColumn& column, std::string_view text, bool had_
 }  // namespace
 
 void InferredColumn::widen(InferredType value, std::string_view text, const ValueStorage& storage) {
+  if (storage.restores_texts) {
+    type = widened(type, value);
+    return;
+  }
   if (!storage.keeps_spelling && (value.type == Type::boolean || !value.layout.empty())) value.is_rewritten = true;
   value.layout.clear();
   const bool had_numbers = type.type == Type::integer || type.type == Type::decimal;

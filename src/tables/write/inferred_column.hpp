@@ -18,6 +18,7 @@ struct ValueStorage {
   bool has_doubles = false;         ///< beside that type, for the numbers that they keep exactly
   bool keeps_spelling = false;      ///< of booleans and times
   bool keeps_number_texts = false;  ///< even of short numbers
+  bool restores_texts = false;      ///< it keeps the scale of any number, and can print a time in InferredType::layout
 };
 
 /// A column that `create=yes` made for values without a schema.

@@ -18,7 +18,11 @@ struct WriteOptions {
 
   std::string table{};  ///< empty: each change goes to the table that it names
   std::string id = kDefaultId, payload{}, upsert{}, apply = "rows", document{};
-  bool create = false, round = false;
+  /// If not empty, this column takes the message provided that the table has it, and `payload` only makes a new table.
+  std::string implied_payload{};
+  bool create = false, round = false, envelope = true;
+  bool creates_id_column = false;  ///< even though it has the default name
+  DurationOption durations{};
   drivers::changes::AppliedFormat events{};
   ClearOptions clear{};
   runtime::CellOptions cells{};

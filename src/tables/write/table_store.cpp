@@ -1,13 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/write/table_store.hpp"
 
+#include "drivers/endpoint/suggestion.hpp"
+
 namespace flexi::tables {
 
-core::Result<void> TableStore::note_other_writer(const std::string& table, std::string_view label) {
-  FLEXI_TRY(auto entry, load_entry(table));
-  if (entry.ownership.owner.empty() || !entry.ownership.other_writer.empty()) return core::ok();
-  entry.ownership.other_writer = label;
-  return save_entry(table, entry);
+core::Result<void> TableStore::save_entry(const std::string&, const RegistryEntry&) {
+  return core::unimplemented("the database has no registry of tables");
+}
+
+core::Result<void> TableStore::rename_columns(const std::string&, const Renames&) {
+  return core::unimplemented("the database cannot rename columns");
+}
+
+core::Result<void> TableStore::note_other_writer(std::span<const std::string> tables, std::string_view label) {
+  for (const auto& table : tables) {
+    FLEXI_TRY(auto entry, load_entry(table));
+    if (entry.ownership.owner.empty() || !entry.ownership.other_writer.empty()) continue;
+    entry.ownership.other_writer = label;
+    FLEXI_TRY(save_entry(table, entry));
+  }
+  return core::ok();
+}
+
+core::Error TableStore::no_such_table(const std::string& table,
+                                      const core::Result<std::vector<std::string>>& existing) {
+  if (!existing) return existing.error();
+  return core::not_found("there is no such table, or the user has no privilege on it. To create it, add ?create=yes" +
+                         drivers::suggestion(table, {existing.value().begin(), existing.value().end()}));
 }
 
 TableStore::Renames TableStore::one_at_a_time(const Renames& renames) {

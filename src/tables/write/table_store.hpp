@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +16,7 @@
 
 #include "core/diagnostics.hpp"
 #include "tables/ownership.hpp"
+#include "tables/write/store_extensions.hpp"
 #include "tables/write/target_table.hpp"
 #include "tables/writer_cursor.hpp"
 
@@ -22,6 +24,32 @@ namespace flexi::tables {
 
 /// Error::code of a failed write that may have had any of the transaction's rows. Otherwise an error concerns the last.
 inline constexpr std::string_view kUnknownRow = "unknown-row";
+/// Error::code of a transaction that the store will write in another way, so that it is repeated at once.
+inline constexpr std::string_view kWriteAgain = "write-again";
+
+/// What keeps a record from being stored twice.
+enum class Deduplication { cursor, ids, key };
+
+struct Writer {
+  std::string name{};         ///< Delivery::writer
+  std::string former_name{};  ///< of a mirror's last change, which differs after a restore of the journal
+  Deduplication deduplication = Deduplication::cursor;
+  bool is_fenced = false;
+
+  bool has_cursor() const { return !name.empty() && deduplication == Deduplication::cursor; }
+};
+
+struct TableNames {
+  std::string sql;    ///< quoted
+  std::string scope;  ///< selects the rows that its own changes have written
+  std::string full;   ///< in checkpoints and warnings
+};
+
+/// The row "snapshot:WRITER:NAME" of `flexiconnect_cursors`.
+struct SnapshotMark {
+  std::string name;
+  std::optional<std::int64_t> offset{};  ///< identifies the snapshot, unless the name does
+};
 
 /// A table's row of `flexiconnect_tables`.
 struct RegistryEntry {
@@ -41,7 +69,8 @@ struct Alteration {
     Column wanted{};
     std::string engine{};  ///< of its native type
     std::optional<InferredColumn> inferred{};
-    Role role = Role::field;  ///< an `id` is unique
+    Role role = Role::field;    ///< an `id` is unique
+    std::string copied_type{};  ///< from CopiedTypes
   };
 
   std::vector<ColumnChange> columns{};
@@ -55,8 +84,14 @@ struct Alteration {
 class TableStore {
  public:
   struct Traits {
-    bool ddl_commits = false;     ///< so do clear(), save_entry() and creating `flexiconnect_cursors`
-    bool fires_triggers = false;  ///< in a mirror
+    bool ddl_commits = false;         ///< so do clear(), save_entry() and creating `flexiconnect_cursors`
+    bool ddl_blocks_readers = false;  ///< so it is committed before the rows that need it
+    bool fires_triggers = false;      ///< in a mirror
+    /// A user who writes by a key or by ids needs no privilege on `flexiconnect_cursors`.
+    bool keys_replace_cursor = false;
+    // Released results that differ.
+    bool upserts_store_ids = false;
+    bool mirror_waits_at_other_messages = false;  ///< with `create=yes`, instead of making them dead letters
     ValueStorage storage{};
     std::size_t max_batch_records = 16'384;
   };
@@ -68,15 +103,25 @@ class TableStore {
 
   virtual ~TableStore() = default;
   virtual Traits traits() const = 0;
+  /// Null: the engine migrates mirrors, with save_entry(), rename_columns() and alter().
+  virtual NativeMigrations* migrations() { return nullptr; }
+  /// Null: alter() chooses the type of a declared column.
+  virtual CopiedTypes* copied_types() { return nullptr; }
 
   // A delivery begins with connect(), and ends with release(), or after an error with disconnect().
   virtual core::Result<void> connect(const core::Diagnostics& diagnostics) = 0;
   /// Connects without side effects. @return false: the first delivery will create the database
   virtual core::Result<bool> connect_to_probe() = 0;
+  /// For a probe. @param first_run the writer of a copy that is about to start, or null
+  virtual core::Result<void> check_privileges(const Writer* /*first_run*/, const core::Diagnostics&) {
+    return core::ok();
+  }
+  /// Before the first transaction of a delivery.
+  virtual core::Result<void> set_writer(const Writer&) { return core::ok(); }
   virtual core::Result<void> release() { return core::ok(); }
   virtual void disconnect() = 0;
 
-  // Locks that last for the delivery. A database whose transactions exclude each other needs none.
+  // Locks that last at least for the transaction. A database whose transactions exclude each other needs none.
   virtual core::Result<bool> try_lock_writer(const std::string& /*writer*/) { return true; }
   /// Ends the connection that has the lock, because a frozen process would keep it for ever.
   virtual core::Result<void> seize_writer(const std::string& /*writer*/) { return core::ok(); }
@@ -90,40 +135,61 @@ class TableStore {
   /// Also without a transaction.
   virtual core::Result<void> roll_back() = 0;
 
+  // After a failed transaction has been rolled back.
+  /// @return whether it may have relied on a definition from an earlier delivery, which is now read again
+  virtual bool expire_definitions() { return false; }
+  /// Whether one row can cause its error, although that is no known refusal.
+  virtual bool may_concern_row() const { return false; }
+  /// The reason for the dead letter of its only record.
+  virtual core::Error explain_refusal(const core::Error& error) { return core::invalid_argument(error.message); }
+
   /// The rows of `flexiconnect_cursors` whose names start with the prefix. Creates that table if it is missing.
   virtual core::Result<WriterCursors> load_cursors(const std::string& prefix) = 0;
   virtual core::Result<void> save_cursor(const std::string& name, const WriterCursor& cursor) = 0;
   /// Empty if the table has none.
   virtual core::Result<RegistryEntry> load_entry(const std::string& table) = 0;
-  virtual core::Result<void> save_entry(const std::string& table, const RegistryEntry& entry) = 0;
-  /// Sets Ownership::other_writer, if the table has an entry without one that the user may write.
-  virtual core::Result<void> note_other_writer(const std::string& table, std::string_view label);
+  virtual core::Result<void> save_entry(const std::string& table, const RegistryEntry& entry);
+  /// Sets Ownership::other_writer, of each table that has an entry without one that the user may write.
+  virtual core::Result<void> note_other_writer(std::span<const std::string> tables, std::string_view label);
 
-  virtual core::Result<std::vector<std::string>> table_names() = 0;
+  /// The table that takes the changes of a source's table.
+  virtual std::string mirror_name(std::string_view schema, std::string_view table) const {
+    return display_name(schema, table);
+  }
+  /// A server reads at once what load_entry() and open() will need for these mirrors.
+  virtual core::Result<void> prefetch(std::span<const std::string> /*tables*/) { return core::ok(); }
+  /// @return not_found, with the remedy
+  virtual core::Error missing_table(const std::string& table) = 0;
   /// Without columns if the table does not exist.
   virtual core::Result<TableDefinition> describe(const std::string& table) = 0;
   /// Likewise. @param source of a mirror, or null; outlives the result
   virtual core::Result<std::unique_ptr<TargetTable>> open(const std::string& table, const Schema* source) = 0;
   virtual core::Result<bool> has_rows(const std::string& table) = 0;
   virtual core::Result<void> clear(const std::string& table) = 0;
+  /// Runs queries of TargetTable::sample_query() and RowSamples::count_query(); a server does so in one round trip.
+  virtual core::Result<std::vector<SampleDigest>> read_samples(std::span<const std::string> queries) = 0;
   /// @param index how many columns precede it @return invalid_argument if there cannot be such a column
   virtual core::Result<void> check_new_column(std::string_view name, std::size_t index) const = 0;
   virtual core::Result<void> alter(const TableDefinition& table, const Alteration& alteration) = 0;
   /// The old and new names take effect together.
-  virtual core::Result<void> rename_columns(const std::string& table, const Renames& renames) = 0;
+  virtual core::Result<void> rename_columns(const std::string& table, const Renames& renames);
 
   // SQL that errors offer to the user.
   virtual std::string quote(std::string_view name) const = 0;
+  virtual TableNames names_of(const std::string& table) const { return {quote(table), quote(table), table}; }
   virtual std::string clear_statement(const std::string& table) const = 0;
   virtual std::string cursor_statement(const std::string& name, std::int64_t offset) const = 0;
+  virtual std::string cursor_table() const { return "flexiconnect_cursors"; }
 
   // Parts of the names in `flexiconnect_cursors`, so they never change.
   /// The same for two names of one table.
-  virtual std::string canonical_name(const std::string& table) const { return table; }
-  /// @param text may be longer than a name can be
-  virtual std::string short_name(const std::string& text) const { return text; }
+  virtual std::string canonical_name(const std::string& table) const { return names_of(table).full; }
+  virtual SnapshotMark snapshot_mark(const std::string& table, const std::string& lsn) const {
+    return {lsn + ":" + table};
+  }
 
  protected:
+  static core::Error no_such_table(const std::string& table, const core::Result<std::vector<std::string>>& existing);
   /// With interim names, because columns may swap theirs.
   static Renames one_at_a_time(const Renames& renames);
 };

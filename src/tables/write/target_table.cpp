@@ -4,21 +4,48 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/text/search_terms.hpp"
+
 namespace flexi::tables {
+
+namespace {
+
+std::string with_underscores(std::string name) {
+  std::ranges::replace(name, ' ', '_');
+  std::ranges::replace(name, '-', '_');
+  return name;
+}
+
+}  // namespace
 
 const TargetColumn* TableDefinition::find(std::string_view column) const {
   auto found = std::ranges::find(columns, column, &TargetColumn::name);
-  if (found == columns.end())
+  if (found == columns.end() && fold)
     found = std::ranges::find(columns, fold(column), [this](auto& each) { return fold(each.name); });
   return found == columns.end() ? nullptr : &*found;
 }
 
 const TargetColumn* TableDefinition::find_similar(std::string_view field) const {
   if (const auto* column = find(field)) return column;
-  std::string simple(field);
-  std::ranges::replace(simple, ' ', '_');
-  std::ranges::replace(simple, '-', '_');
-  return find(simple);
+  if (fold) return find(with_underscores(std::string(field)));
+  const auto wanted = with_underscores(runtime::folded(field));
+  const auto matches = [&wanted](auto& column) { return with_underscores(runtime::folded(column.name)) == wanted; };
+  return std::ranges::count_if(columns, matches) == 1 ? &*std::ranges::find_if(columns, matches) : nullptr;
+}
+
+const TargetColumn* TableDefinition::column_of(std::string_view field, bool creates) const {
+  if (!name_for) return find_similar(field);
+  if (const auto* own = find(name_for(field)); own && (creates || own->is_created)) return own;
+  if (creates && std::ranges::all_of(columns, &TargetColumn::is_created)) return nullptr;
+  const auto* similar = find_similar(field);
+  return similar && creates && similar->is_created ? nullptr : similar;
+}
+
+core::Result<bool> TargetTable::update_one(const Row& before, const Row& after) {
+  FLEXI_TRY(const bool was_there, remove_one(before));
+  if (!was_there) return false;
+  FLEXI_TRY(write(after, Operation::insert));
+  return true;
 }
 
 core::Error Row::Cell::refusal(core::Error error) const {

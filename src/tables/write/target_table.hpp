@@ -24,6 +24,10 @@ struct TargetColumn {
   bool keeps_value_types = false;  ///< 1 and "1" are different keys
   std::optional<InferredColumn> inferred{};
   bool follows_schema = false;  ///< `create=yes` copied its type from a source, and may change it again
+  bool is_identity = false;     ///< even if it is generated, it can take a given value
+  bool has_default = false;
+  bool is_created = false;    ///< for a field, where names keep their case; so it takes no other field, and has no role
+  std::string copied_type{};  ///< from CopiedTypes
 };
 
 using Key = std::vector<const TargetColumn*>;
@@ -32,14 +36,18 @@ struct TableDefinition {
   std::string name;
   std::vector<TargetColumn> columns{};
   std::vector<std::string> key{};
-  /// Gives the same text for two names of one column.
+  /// Gives the same text for two names of one column. Null: names keep their case.
   std::string (*fold)(std::string_view name) = nullptr;
+  /// The name of the column that `create=yes` makes for a field. Null: the field's own.
+  std::string (*name_for)(std::string_view field) = nullptr;
 
   bool exists() const { return !columns.empty(); }
   /// Null: there is none.
   const TargetColumn* find(std::string_view column) const;
-  /// A space or hyphen also matches an underscore.
+  /// Ignores case, unless several columns would match. A space or hyphen also matches an underscore.
   const TargetColumn* find_similar(std::string_view field) const;
+  /// For the fields of rows. @param creates a field that only resembles a created column gets its own
+  const TargetColumn* column_of(std::string_view field, bool creates) const;
 };
 
 struct Row {
@@ -55,6 +63,8 @@ struct Row {
   std::vector<Cell> cells{};
   Key key{};
   const Schema* source = nullptr;
+  // Of a change.
+  bool is_insert = false, is_snapshot = false, is_document = false;
 
   bool has(const TargetColumn* column) const;
   core::Result<void> add(const TargetColumn& column, const runtime::JsonMember& field, Converter& converter);
@@ -63,11 +73,22 @@ struct Row {
   }
 };
 
+/// The columns that have a role when rows are written.
+struct Roles {
+  const TargetColumn* id = nullptr;
+  const TargetColumn* payload = nullptr;  ///< takes the whole message
+  Key key{};                              ///< of an upsert
+};
+
+enum class SampleKind { row, count };
+/// Of a sample's result. 0: it has no row. None: it cannot be read.
+using SampleDigest = std::optional<std::uint64_t>;
+
 enum class Operation {
   insert,
   insert_new,      ///< skips a row whose key exists
   upsert,          ///< columns that the row lacks keep their values
-  upsert_partial,  ///< likewise, and those may be required columns
+  upsert_partial,  ///< likewise, and those may be required; for Row::is_insert it need not create the row
   replace,         ///< columns that the row lacks get their defaults
   remove,          ///< the row has only its key
 };
@@ -81,15 +102,24 @@ class TargetTable {
   virtual const TableDefinition& definition() const = 0;
   /// @return not_found, with the remedy, unless they are a unique key
   virtual core::Result<void> check_key(const Key& key) = 0;
+  /// Before rows, as opposed to changes, are written.
+  virtual core::Result<void> set_roles(const Roles&) { return core::ok(); }
   /// @return invalid_argument if the row is refused; conflict if a column would change its value
   virtual core::Result<void> write(const Row& row, Operation operation) = 0;
-  /// Deletes one row that has all these values. @return whether there was one
-  virtual core::Result<bool> remove_one(const Row& row) = 0;
   virtual core::Result<void> flush() = 0;
+  /// After the last flush() of rows, makes constraints fail now instead of at the commit.
+  virtual core::Result<void> check_deferred() { return core::ok(); }
+
+  // Only for mirrors.
+  /// Deletes one row that has all these values. @return whether there was one
+  virtual core::Result<bool> remove_one(const Row&) { return core::unimplemented("the table is no mirror"); }
+  /// Likewise, gives one row new values.
+  virtual core::Result<bool> update_one(const Row& before, const Row& after);
 
   /// Selects the stored values of the row's columns by its key, without parameters.
-  virtual core::Result<std::string> sample_query(const Row& row) = 0;
-  virtual core::Result<drivers::changes::RowSamples::Reader> sample_reader() = 0;
+  virtual core::Result<std::string> sample_query(const Row&) { return std::string(); }
+  /// As RowSamples::Reader::definition. None: the table cannot be sampled.
+  virtual std::optional<std::uint64_t> sample_definition(SampleKind) const { return {}; }
 };
 
 }  // namespace flexi::tables

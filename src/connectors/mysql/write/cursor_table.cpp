@@ -30,8 +30,8 @@ Result<tables::WriterCursors> load_cursors(WriteSession& session, const std::str
 Result<void> save_cursor(WriteSession& session, const std::string& writer, const tables::WriterCursor& cursor) {
   const auto values = "last_offset = " + std::to_string(cursor.last_offset) +
                       ", accepted_until = " + std::to_string(cursor.accepted_until);
-  return session.execute("INSERT INTO flexiconnect_cursors SET writer = " + literal(writer) + ", " + values +
-                         " ON DUPLICATE KEY UPDATE " + values);
+  return session.defer("INSERT INTO flexiconnect_cursors SET writer = " + literal(writer) + ", " + values +
+                       " ON DUPLICATE KEY UPDATE " + values);
 }
 
 }  // namespace flexi::connectors::mysql

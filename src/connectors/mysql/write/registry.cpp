@@ -6,17 +6,20 @@ namespace flexi::connectors::mysql {
 using core::Result;
 using tables::RegistryEntry;
 
-Result<RegistryEntry> load_entry(WriteSession& session, const std::string& table) {
-  const auto rows =
-      session.query("SELECT owner, other_writer, definition, renaming_from FROM flexiconnect_tables WHERE name = " +
-                    literal(table));
-  if (!rows && rows.error().kind != core::ErrorKind::not_found) return rows.error();
-  if (!rows || rows.value().empty()) return RegistryEntry();
-  const auto& row = rows.value().front();
-  FLEXI_TRY(auto definition, tables::Schema::parse(row[2]));
-  return RegistryEntry{.ownership = {.owner = row[0], .other_writer = row[1]},
-                       .definition = std::move(definition),
-                       .renaming_from = row[3]};
+Result<std::vector<RegistryEntry>> load_entries(WriteSession& session, std::span<const std::string> names) {
+  std::vector<std::string> queries;
+  for (const auto& name : names)
+    queries.push_back("SELECT owner, other_writer, definition, renaming_from FROM flexiconnect_tables WHERE name = " +
+                      literal(name));
+  const auto answers = session.query_all(queries);
+  if (!answers && answers.error().kind != core::ErrorKind::not_found) return answers.error();
+  std::vector<RegistryEntry> entries(names.size());
+  for (std::size_t i = 0; answers && i < names.size(); ++i)
+    for (const auto& row : answers.value().at(i).rows) {
+      entries[i] = {.ownership = {.owner = row[0], .other_writer = row[1]}, .renaming_from = row[3]};
+      FLEXI_TRY(entries[i].definition, tables::Schema::parse(row[2]));
+    }
+  return entries;
 }
 
 Result<void> save_entry(WriteSession& session, const std::string& table, const RegistryEntry& entry) {
@@ -29,9 +32,11 @@ Result<void> save_entry(WriteSession& session, const std::string& table, const R
                          literal(definition.str()) + ", " + literal(renaming_from) + ")");
 }
 
-Result<void> register_other_writer(WriteSession& session, const std::string& table, std::string_view label) {
+Result<void> register_other_writer(WriteSession& session, std::span<const std::string> names, std::string_view label) {
+  std::string list;
+  for (const auto& name : names) list.append(list.empty() ? "" : ", ").append(literal(name));
   auto done = session.execute("UPDATE flexiconnect_tables SET other_writer = " + literal(label) +
-                              " WHERE other_writer = '' AND name = " + literal(table));
+                              " WHERE other_writer = '' AND name IN (" + list + ")");
   if (!done &&
       (done.error().kind == core::ErrorKind::not_found || done.error().kind == core::ErrorKind::permission_denied))
     return core::ok();

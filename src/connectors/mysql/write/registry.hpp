@@ -13,9 +13,11 @@
 namespace flexi::connectors::mysql {
 
 // As in tables::TableStore.
-core::Result<tables::RegistryEntry> load_entry(WriteSession& session, const std::string& table);
+core::Result<std::vector<tables::RegistryEntry>> load_entries(WriteSession& session,
+                                                              std::span<const std::string> names);
 core::Result<void> save_entry(WriteSession& session, const std::string& table, const tables::RegistryEntry& entry);
-core::Result<void> register_other_writer(WriteSession& session, const std::string& table, std::string_view label);
+core::Result<void> register_other_writer(WriteSession& session, std::span<const std::string> names,
+                                         std::string_view label);
 core::Result<void> lock_definition(WriteSession& session, const std::string& table);
 
 }  // namespace flexi::connectors::mysql

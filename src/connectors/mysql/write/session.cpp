@@ -20,6 +20,17 @@ core::Error of_unknown_row(core::Error error) {
   return error;
 }
 
+core::Error refusal_by(const std::string& table, const std::string& reason) {
+  return of_unknown_row(core::invalid_argument("the table " + table +
+                                               " refuses the row: " + reason.substr(0, reason.rfind(" at row "))));
+}
+
+/// For a statement that has no user's rows, so that none becomes a dead letter.
+core::Error of_no_row(core::Error error) {
+  if (error.kind == core::ErrorKind::invalid_argument) error.kind = core::ErrorKind::unavailable;
+  return error;
+}
+
 bool is_error_of_row(unsigned number, std::string_view state) {
   constexpr unsigned kWithoutOwnState[] = {
       1265,        // truncated, or not a value of the ENUM
@@ -44,27 +55,47 @@ bool is_harmless_warning(std::string_view code) {
 }  // namespace
 
 Result<void> WriteSession::configure(bool checks_foreign_keys) {
-  FLEXI_TRY(execute(
-      std::string("SET innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, unique_checks = 1, foreign_key_checks = ") +
-      (checks_foreign_keys ? "1" : "0")));
-  FLEXI_TRY(const auto limit, query("SELECT @@max_allowed_packet - 16"));
-  max_statement_bytes_ = std::strtoull(limit.at(0)[0].c_str(), nullptr, 10);
+  const std::string statements[] = {
+      "SET innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, unique_checks = 1, foreign_key_checks = " +
+          std::string(checks_foreign_keys ? "1" : "0"),
+      "SELECT @@max_allowed_packet - 16"};
+  FLEXI_TRY(const auto answers, query_all(statements));
+  max_statement_bytes_ = std::strtoull(answers.at(1).rows.at(0)[0].c_str(), nullptr, 10);
   return core::ok();
 }
 
-core::Error WriteSession::refusal(const std::string& reason) {
-  return of_unknown_row(core::invalid_argument("the table " + table_ +
-                                               " refuses the row: " + reason.substr(0, reason.rfind(" at row "))));
+Result<void> WriteSession::write(const std::string& table, const std::string& sql, std::uint64_t expected_rows) {
+  if (sql.size() <= max_statement_bytes_) return add({.table = table, .expected_rows = expected_rows}, sql);
+  return refusal_by(table, "its statement has " + std::to_string(sql.size()) +
+                               " bytes: raise the server's max_allowed_packet");
 }
 
-Result<void> WriteSession::write(const std::string& table, const std::string& sql, std::uint64_t expected_rows) {
-  FLEXI_TRY(finish_write());
-  table_ = table;
-  if (sql.size() > max_statement_bytes_)
-    return refusal("its statement has " + std::to_string(sql.size()) + " bytes: raise the server's max_allowed_packet");
+Result<void> WriteSession::defer(const std::string& sql) { return add({}, sql); }
+
+Result<void> WriteSession::add(Statement statement, const std::string& sql) {
+  constexpr std::size_t kMaxBatchBytes = 512 << 10, kLargeStatementBytes = 64 << 10;
+  constexpr std::string_view kShowWarnings = ";SHOW WARNINGS";
+  if (batch_.size() + kShowWarnings.size() + sql.size() >= std::min(kMaxBatchBytes, max_statement_bytes_)) {
+    FLEXI_TRY(send_batch());
+  }
+  if (!collected_.empty()) {
+    // The next statement clears them.
+    collected_.back().shows_warnings = !collected_.back().table.empty();
+    batch_.append(collected_.back().shows_warnings ? kShowWarnings : "").append(";");
+  }
+  batch_ += sql;
+  collected_.push_back(std::move(statement));
+  if (sql.size() >= kLargeStatementBytes || !connection_.takes_batches()) return send_batch();
+  return core::ok();
+}
+
+Result<void> WriteSession::send_batch() {
+  auto statements = std::exchange(collected_, {});
+  const auto sql = std::exchange(batch_, {});
+  if (statements.empty()) return core::ok();
+  FLEXI_TRY(receive_batch());
   FLEXI_TRY(connection_.send(sql));
-  is_writing_ = true;
-  expected_rows_ = expected_rows;
+  running_ = std::move(statements);
   return core::ok();
 }
 
@@ -80,37 +111,72 @@ Result<void> WriteSession::write_invalid_enums(const std::string& table, const s
 }
 
 Result<void> WriteSession::finish_write() {
-  if (!std::exchange(is_writing_, false)) return core::ok();
-  if (const auto written = connection_.receive(); !written) {
-    const auto& message = written.error().message;
-    if (connection_.is_broken()) return written;
-    if (!is_error_of_row(connection_.error_number(), connection_.sql_state()))
-      return of_unknown_row(core::unavailable(message));
-    // See TableWriter::conflict_clause().
-    if (message.find("18446744073709551615 + ") == message.npos) return refusal(message);
-    return refusal(
-        "it collides with a row that has another key, either in another unique index or because the key's collation "
-        "ignores case, accents or trailing spaces. Drop that index, or give the key a binary NO PAD collation");
+  FLEXI_TRY(send_batch());
+  return receive_batch();
+}
+
+Result<void> WriteSession::receive_batch() {
+  const auto statements = std::exchange(running_, {});
+  if (statements.empty()) return core::ok();
+  std::vector<drivers::mysql::Answer> answers;
+  auto received = connection_.receive_all(answers);
+  std::size_t next = 0;
+  for (const auto& statement : statements) {
+    const auto own = next;
+    next += statement.shows_warnings ? 2 : 1;
+    if (next > answers.size() && received)
+      return core::unavailable("the server has run only some of several statements");
+    if (next > answers.size()) return failure_of(statement, std::move(received).error());
+    const auto& answer = answers[own];
+    skipped_rows_ += statement.expected_rows - std::min(statement.expected_rows, answer.affected_rows);
+    if (statement.table.empty() || answer.warning_count == expected_truncations_) continue;
+    auto warnings = std::move(answers[next - 1].rows);
+    if (!statement.shows_warnings) {
+      FLEXI_TRY(warnings, connection_.query("SHOW WARNINGS"));
+    }
+    FLEXI_TRY(check_warnings(statement.table, answer.warning_count, warnings));
   }
-  skipped_rows_ += expected_rows_ - std::min(expected_rows_, connection_.affected_rows());
-  if (connection_.warning_count() == expected_truncations_) return core::ok();
-  const auto count = connection_.warning_count();
-  FLEXI_TRY(const auto warnings, connection_.query("SHOW WARNINGS"));
-  if (warnings.empty()) return refusal("it causes a warning, which max_error_count = 0 hides");
+  return received;
+}
+
+core::Error WriteSession::failure_of(const Statement& statement, core::Error error) const {
+  if (connection_.is_broken()) return error;
+  if (statement.table.empty() || !is_error_of_row(connection_.error_number(), connection_.sql_state()))
+    return of_unknown_row(core::unavailable(error.message));
+  // The server's words for TableWriter::conflict_clause().
+  if (error.message.find("18446744073709551615 + ") == std::string::npos)
+    return refusal_by(statement.table, error.message);
+  return refusal_by(
+      statement.table,
+      "it collides with a row that has another key, either in another unique index or because the key's collation "
+      "ignores case, accents or trailing spaces. Drop that index, or give the key a binary NO PAD collation");
+}
+
+Result<void> WriteSession::check_warnings(const std::string& table, unsigned count,
+                                          const drivers::mysql::Rows& warnings) const {
+  if (warnings.empty()) return refusal_by(table, "it causes a warning, which max_error_count = 0 hides");
   std::vector<std::string> reasons;
   for (const auto& warning : warnings)
     if (!is_harmless_warning(warning[1])) reasons.push_back(warning[2]);
-  if (expected_truncations_ == 0) return reasons.empty() ? core::ok() : Result<void>(refusal(reasons.front()));
+  if (expected_truncations_ == 0 && reasons.empty()) return core::ok();
+  if (expected_truncations_ == 0) return refusal_by(table, reasons.front());
   if (reasons.size() == expected_truncations_ && warnings.size() == count) return core::ok();
   std::string all = "it causes more warnings than its empty ENUM values explain";
   for (const auto& reason : reasons) all += "; " + reason;
-  return refusal(all);
+  return refusal_by(table, all);
+}
+
+Result<std::vector<drivers::mysql::Answer>> WriteSession::query_all(std::span<const std::string> statements) {
+  FLEXI_TRY(finish_write());
+  std::vector<drivers::mysql::Answer> answers;
+  if (auto asked = connection_.query_all(statements, answers); !asked) return of_no_row(std::move(asked).error());
+  return answers;
 }
 
 Result<drivers::mysql::Rows> WriteSession::query(const std::string& sql) {
   FLEXI_TRY(finish_write());
   auto rows = connection_.query(sql);
-  if (!rows && rows.error().kind == core::ErrorKind::invalid_argument) rows.error().kind = core::ErrorKind::unavailable;
+  if (!rows) return of_no_row(std::move(rows).error());
   return rows;
 }
 
@@ -127,6 +193,8 @@ Result<void> WriteSession::run_ddl(const std::string& sql) {
 }
 
 Result<void> WriteSession::roll_back() {
+  batch_.clear();
+  collected_.clear();
   if (auto finished = finish_write(); connection_.is_broken() && !finished) return finished;
 
   skipped_rows_ = 0;
@@ -134,16 +202,6 @@ Result<void> WriteSession::roll_back() {
 }
 
 std::uint64_t WriteSession::take_skipped_rows() { return std::exchange(skipped_rows_, 0); }
-
-Result<Table> WriteSession::describe(const std::string& name) {
-  FLEXI_TRY(finish_write());
-  auto table = describe_table(connection_, name);
-  if (!table && table.error().kind == core::ErrorKind::not_found) return Table{.name = name};
-  if (!table || table.value().storage_engine == "InnoDB") return table;
-  if (table.value().storage_engine.empty()) return core::not_found(name + " is a view: name its table");
-  return core::not_found("storing rows once needs InnoDB's transactions. To fix it: ALTER TABLE " + quoted_name(name) +
-                         " ENGINE = InnoDB");
-}
 
 Result<bool> WriteSession::has_rows(const std::string& table, const std::string& condition) {
   FLEXI_TRY(const auto rows, query("SELECT 1 FROM " + quoted_name(table) + " WHERE " + condition + " LIMIT 1"));

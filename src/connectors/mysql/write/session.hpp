@@ -8,9 +8,9 @@
 
 namespace flexi::connectors::mysql {
 
-/// A destination's connection during one delivery. The server runs each write while the next is being prepared, so any
-/// call can return the error of the previous write. That is invalid_argument if the server refused a row, or warned
-/// that it has changed one.
+/// A destination's connection during one delivery. Writes are sent in batches, and the server runs one while the next
+/// is being prepared. So any call can return the error of an earlier write. That is invalid_argument if the server
+/// refused a row, or warned that it has changed one.
 class WriteSession {
  public:
   explicit WriteSession(Connection& connection) : connection_(connection) {}
@@ -23,15 +23,16 @@ class WriteSession {
   /// further one is a refusal.
   core::Result<void> write_invalid_enums(const std::string& table, const std::string& sql, std::uint64_t expected_rows,
                                          std::size_t invalid_enums);
+  /// Sends a statement that stores no user's rows along with the writes.
+  core::Result<void> defer(const std::string& sql);
   core::Result<void> finish_write();
+  core::Result<std::vector<drivers::mysql::Answer>> query_all(std::span<const std::string> statements);
   core::Result<drivers::mysql::Rows> query(const std::string& sql);
   core::Result<void> execute(const std::string& sql);
   /// Commits, and may take an hour.
   core::Result<void> run_ddl(const std::string& sql);
   core::Result<void> roll_back();
 
-  /// @return without columns if it does not exist; an error if it has no transactions
-  core::Result<Table> describe(const std::string& name);
   core::Result<bool> has_rows(const std::string& table, const std::string& condition = "true");
 
   Connection& connection() const { return connection_; }
@@ -40,13 +41,24 @@ class WriteSession {
   std::uint64_t take_skipped_rows();
 
  private:
-  core::Error refusal(const std::string& reason);
+  struct Statement {
+    std::string table{};  ///< empty: it is no write of rows
+    std::uint64_t expected_rows = 0;
+    bool shows_warnings = false;  ///< SHOW WARNINGS follows it
+  };
+
+  core::Result<void> add(Statement statement, const std::string& sql);
+  core::Result<void> send_batch();
+  core::Result<void> receive_batch();
+  core::Error failure_of(const Statement& statement, core::Error error) const;
+  core::Result<void> check_warnings(const std::string& table, unsigned count,
+                                    const drivers::mysql::Rows& warnings) const;
 
   Connection& connection_;
-  std::string table_;
+  std::string batch_;
+  std::vector<Statement> collected_, running_;
   std::size_t max_statement_bytes_ = 0, expected_truncations_ = 0;
-  std::uint64_t expected_rows_ = 0, skipped_rows_ = 0;
-  bool is_writing_ = false;
+  std::uint64_t skipped_rows_ = 0;
 };
 
 }  // namespace flexi::connectors::mysql

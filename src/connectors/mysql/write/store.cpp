@@ -25,6 +25,13 @@ std::string pool_key_of(const drivers::mysql::Login& login) {
                                   login.sslcert, login.sslkey});
 }
 
+std::uint64_t sample_digest(const drivers::mysql::Rows& rows) {
+  std::uint64_t digest = 0;
+  for (const auto& row : rows)
+    for (const auto& cell : row) digest = runtime::murmur64(cell, digest + 1);
+  return digest;
+}
+
 class MysqlStore final : public tables::TableStore {
  public:
   explicit MysqlStore(WriteOptions options)
@@ -67,10 +74,12 @@ class MysqlStore final : public tables::TableStore {
   }
 
   Result<bool> try_lock_writer(const std::string& writer) override {
+    if (has_writer_lock_) return true;
     FLEXI_TRY(const auto lock,
               session_->query("SELECT get_lock(" + literal(writer) + ", 0), is_used_lock(" + literal(writer) + ")"));
     lock_holder_ = lock.at(0)[1];
-    return lock.at(0)[0] == "1";
+    has_writer_lock_ = lock.at(0)[0] == "1";
+    return has_writer_lock_;
   }
 
   Result<void> seize_writer(const std::string& writer) override {
@@ -83,10 +92,11 @@ class MysqlStore final : public tables::TableStore {
 
   Result<void> lock_definition(const std::string& table) override {
     described_.clear();
+    entries_.clear();
     return mysql::lock_definition(*session_, table);
   }
 
-  Result<void> begin() override { return session_->execute("BEGIN"); }
+  Result<void> begin() override { return session_->defer("BEGIN"); }
   Result<Counts> finish_writes() override {
     FLEXI_TRY(session_->finish_write());
     return Counts{.skipped = session_->take_skipped_rows()};
@@ -105,16 +115,29 @@ class MysqlStore final : public tables::TableStore {
   }
   Result<tables::RegistryEntry> load_entry(const std::string& table) override {
     if (!options_.create) return tables::RegistryEntry();  // such a user needs no privilege on the registry
-    return mysql::load_entry(*session_, table);
+    if (auto fetched = entries_.extract(table)) return std::move(fetched.mapped());
+    FLEXI_TRY(auto entries, load_entries(*session_, {&table, 1}));
+    return std::move(entries.front());
   }
   Result<void> save_entry(const std::string& table, const tables::RegistryEntry& entry) override {
     return mysql::save_entry(*session_, table, entry);
   }
-  Result<void> note_other_writer(const std::string& table, std::string_view label) override {
-    return register_other_writer(*session_, table, label);
+  Result<void> note_other_writer(std::span<const std::string> names, std::string_view label) override {
+    return register_other_writer(*session_, names, label);
   }
 
-  Result<std::vector<std::string>> table_names() override { return mysql::table_names(*connection_); }
+  core::Error missing_table(const std::string& table) override {
+    return no_such_table(table, table_names(*connection_));
+  }
+
+  Result<void> prefetch(std::span<const std::string> names) override {
+    entries_.clear();
+    FLEXI_TRY(describe_unknown(names));
+    if (!options_.create) return core::ok();
+    FLEXI_TRY(auto entries, load_entries(*session_, names));
+    for (std::size_t i = 0; i < names.size(); ++i) entries_[names[i]] = std::move(entries[i]);
+    return core::ok();
+  }
 
   Result<tables::TableDefinition> describe(const std::string& name) override {
     FLEXI_TRY(const auto* table, find(name));
@@ -129,6 +152,20 @@ class MysqlStore final : public tables::TableStore {
 
   Result<bool> has_rows(const std::string& table) override { return session_->has_rows(table); }
   Result<void> clear(const std::string& table) override { return session_->run_ddl(clear_statement(table)); }
+  Result<std::vector<tables::SampleDigest>> read_samples(std::span<const std::string> queries) override {
+    FLEXI_TRY(session_->finish_write());
+    std::vector<tables::SampleDigest> digests;
+    while (digests.size() < queries.size()) {
+      std::vector<drivers::mysql::Answer> answers;
+      const auto asked = connection_->query_all(queries.subspan(digests.size()), answers);
+      for (const auto& answer : answers) digests.emplace_back(sample_digest(answer.rows));
+      if (asked) break;
+      if (asked.error().kind != core::ErrorKind::permission_denied) return asked.error();
+      digests.emplace_back();
+    }
+    return digests;
+  }
+
   Result<void> check_new_column(std::string_view name, std::size_t index) const override {
     return mysql::check_new_column(name, index);
   }
@@ -152,29 +189,61 @@ class MysqlStore final : public tables::TableStore {
   std::string cursor_statement(const std::string& name, std::int64_t offset) const override {
     return "REPLACE INTO flexiconnect_cursors VALUES (" + literal(name) + ", " + std::to_string(offset) + ", 0)";
   }
-  std::string short_name(const std::string& text) const override { return std::to_string(runtime::murmur64(text)); }
+  tables::SnapshotMark snapshot_mark(const std::string& table, const std::string& lsn) const override {
+    return {std::to_string(runtime::murmur64(lsn + ":" + table))};
+  }
 
  private:
+  struct Described {
+    Table table;
+    std::string trigger;  ///< one that is forbidden, or empty
+  };
+
   const drivers::mysql::Login& login() const { return options_.address.login; }
   bool forbids_triggers() const { return options_.is_mirror() && options_.triggers != "all"; }
 
   /// @param connection null: it opens one
   Result<void> start_session(std::unique_ptr<Connection> connection) {
     described_.clear();
+    entries_.clear();
+    has_writer_lock_ = false;
     connection_ = std::move(connection);
     if (!connection_) {
       FLEXI_TRY(connection_, options_.address.connect());
+      FLEXI_TRY(connection_->allow_batches());
     }
     session_.emplace(*connection_);
     return core::ok();
   }
 
-  Result<const Table*> find(const std::string& name) {
-    if (!described_.contains(name)) {
-      FLEXI_TRY(auto table, session_->describe(name));
-      described_.emplace(name, std::move(table));
+  Result<void> describe_unknown(std::span<const std::string> names) {
+    std::vector<std::string> unknown, queries;
+    for (const auto& name : names) {
+      if (described_.contains(name)) continue;
+      unknown.push_back(name);
+      if (forbids_triggers())
+        queries.push_back("SELECT trigger_name FROM information_schema.triggers WHERE "
+                          "event_object_schema = DATABASE() AND event_object_table = " +
+                          literal(name));
     }
-    return &described_.at(name);
+    if (unknown.empty()) return core::ok();
+    FLEXI_TRY(const auto triggers, session_->query_all(queries));
+    FLEXI_TRY(auto found, describe_tables(*connection_, unknown));
+    for (std::size_t i = 0; i < unknown.size(); ++i) {
+      const bool has_trigger = forbids_triggers() && !triggers.at(i).rows.empty();
+      described_[unknown[i]] = {.table = std::move(found[i]), .trigger = has_trigger ? triggers[i].rows[0][0] : ""};
+    }
+    return core::ok();
+  }
+
+  /// @return without columns if it does not exist; an error if it has no transactions
+  Result<const Table*> find(const std::string& name) {
+    FLEXI_TRY(describe_unknown({&name, 1}));
+    const auto& table = described_.at(name).table;
+    if (table.columns.empty() || table.storage_engine == "InnoDB") return &table;
+    if (table.storage_engine.empty()) return core::not_found(name + " is a view: name its table");
+    return core::not_found("storing rows once needs InnoDB's transactions. To fix it: ALTER TABLE " +
+                           quoted_name(name) + " ENGINE = InnoDB");
   }
 
   Result<void> run_clauses(const Table& table, const std::vector<std::string>& clauses) {
@@ -207,14 +276,11 @@ class MysqlStore final : public tables::TableStore {
   }
 
   Result<void> check_triggers(const std::string& table) {
-    if (!forbids_triggers()) return core::ok();
-    FLEXI_TRY(const auto triggers, session_->query("SELECT trigger_name FROM information_schema.triggers WHERE "
-                                                   "event_object_schema = DATABASE() AND event_object_table = " +
-                                                   literal(table)));
-    if (triggers.empty()) return core::ok();
+    const auto& trigger = described_.at(table).trigger;
+    if (trigger.empty()) return core::ok();
     return core::conflict(
         "a trigger could repeat effects that arrive as changes. Add ?triggers=all, or run: DROP TRIGGER " +
-        quoted_name(triggers[0][0]));
+        quoted_name(trigger));
   }
 
   const WriteOptions options_;
@@ -223,7 +289,9 @@ class MysqlStore final : public tables::TableStore {
   // Of the current delivery.
   std::unique_ptr<Connection> connection_;
   std::optional<WriteSession> session_;
-  std::map<std::string, const Table> described_;
+  std::map<std::string, Described> described_;
+  std::map<std::string, tables::RegistryEntry> entries_;  ///< from prefetch(), until they are loaded
+  bool has_writer_lock_ = false;
   std::string lock_holder_;
 };
 

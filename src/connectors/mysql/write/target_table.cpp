@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "connectors/mysql/write/column_types.hpp"
-#include "connectors/mysql/write/sample_reader.hpp"
 #include "connectors/mysql/write/table_writer.hpp"
+#include "runtime/text/murmur.hpp"
 #include "runtime/text/search_terms.hpp"
 
 namespace flexi::connectors::mysql {
@@ -70,9 +70,11 @@ class MysqlTable final : public tables::TargetTable {
     return writer_.sample_query(literals_);
   }
 
-  Result<drivers::changes::RowSamples::Reader> sample_reader() override {
-    FLEXI_TRY(session_.finish_write());
-    return mysql::sample_reader(session_, table_);
+  std::optional<std::uint64_t> sample_definition(tables::SampleKind) const override {
+    std::uint64_t digest = 0;
+    for (const auto& column : table_.columns)
+      digest = runtime::murmur64(column.name + " " + column.declared + " " + column.collation, digest);
+    return digest;
   }
 
  private:

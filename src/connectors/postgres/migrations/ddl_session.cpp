@@ -42,6 +42,18 @@ Result<std::string> DdlSession::attempt(const std::string& sql) {
   return result.error().detail;
 }
 
+Result<std::vector<std::string>> DdlSession::attempt_all(const std::vector<std::string>& statements) {
+  std::vector<std::string> reasons(statements.size());
+  if (statements.empty()) return reasons;
+  std::string all;
+  for (const auto& sql : statements) all += sql + ";";
+  FLEXI_TRY(const auto first_reason, attempt(all));
+  for (std::size_t i = 0; i < statements.size() && !first_reason.empty(); ++i) {
+    FLEXI_TRY(reasons[i], attempt(statements[i]));
+  }
+  return reasons;
+}
+
 Result<std::optional<tables::Schema>> DdlSession::describe(const std::string& table) {
   FLEXI_TRY(const auto oid, ask("SELECT to_regclass($1::text)::oid::bigint", {pg::text(table)}));
   if (oid.is_null(0, 0)) return std::optional<tables::Schema>();

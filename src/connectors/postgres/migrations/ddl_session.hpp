@@ -26,6 +26,8 @@ class DdlSession {
   core::Result<bool> is_true(const std::string& condition, const std::vector<pg::Value>& values = {});
   /// The transaction continues if the server refuses the statement. @return its reason; empty: it has run
   core::Result<std::string> attempt(const std::string& sql);
+  /// As attempt() for each, and in one round trip unless one is refused.
+  core::Result<std::vector<std::string>> attempt_all(const std::vector<std::string>& statements);
   /// The SQLSTATE of the last attempt() that was refused.
   const std::string& refused_state() const { return refused_state_; }
   /// None: there is no such table.

@@ -50,6 +50,11 @@ Result<Schema> translate(Schema definition, const std::string& schema, const std
   return definition;
 }
 
+bool is_missing_partition(const Schema& actual, const tables::NativeObject& object) {
+  return object.kind == "partition" && find_object(actual, "partition_key") &&
+         !find_object(actual, object.kind, object.name);
+}
+
 /// The statements that remove what only the mirror has, and that may have caused this error.
 std::string refusal_remedy(const MirroredTable& table, const Schema& actual, const std::string& sqlstate,
                            const std::string& message) {
@@ -61,8 +66,7 @@ std::string refusal_remedy(const MirroredTable& table, const Schema& actual, con
           message.find(object.name) != message.npos)
         add(object_statement(kind.drop, table.name, object));
   for (const auto& object : table.definition.objects)
-    if (sqlstate == "23514" && object.kind == "partition" && find_object(actual, "partition_key") &&
-        !find_object(actual, object.kind, object.name))
+    if (sqlstate == "23514" && is_missing_partition(actual, object))
       add("CREATE TABLE " + object.name + " PARTITION OF " + object.definition);
   for (const auto& column : table.definition.columns)
     if (const auto* own = actual.find(column.name);
@@ -224,7 +228,8 @@ Result<void> Migrator::truncate(const std::string& name) {
   return registry_.store(table);
 }
 
-Result<void> Migrator::repair(const std::string& name, const std::string& sqlstate, core::Error refusal) {
+Result<void> Migrator::repair(const std::string& name, const std::string& sqlstate, const std::string& reason,
+                              core::Error refusal) {
   FLEXI_TRY(auto table, find(name));
   FLEXI_TRY(const auto actual, session_.describe(name));
   if (!actual) return refusal;
@@ -235,10 +240,9 @@ Result<void> Migrator::repair(const std::string& name, const std::string& sqlsta
     return altered == actual ? Result<void>(refusal) : core::ok();
   }
   // The error names the object, unless that belongs to a partition or a domain.
-  const auto is_named = [&refusal](auto& object) {
+  const auto is_named = [&reason](auto& object) {
     return !object.name.empty() &&
-           refusal.detail.find(object.name.starts_with('"') ? object.name : quoted_name(object.name)) !=
-               std::string::npos;
+           reason.find(object.name.starts_with('"') ? object.name : quoted_name(object.name)) != std::string::npos;
   };
   const bool names_one = sqlstate != "23502" && std::ranges::any_of(actual->objects, is_named);
   FLEXI_TRY(const bool has_dropped, migration.drop_objects([&](auto& kind, auto& object) {
@@ -252,8 +256,9 @@ Result<void> Migrator::repair(const std::string& name, const std::string& sqlsta
                         refusal.detail + ")"});
     return core::ok();
   }
-  const auto remedy = refusal_remedy(table, *actual, sqlstate, refusal.detail);
-  if (remedy.find(" PARTITION OF ") != remedy.npos)
+  const auto remedy = refusal_remedy(table, *actual, sqlstate, reason);
+  const auto is_missing = [&](auto& object) { return is_missing_partition(*actual, object); };
+  if (sqlstate == "23514" && std::ranges::any_of(table.definition.objects, is_missing))
     refusal.message += ". If a restore has left a partition detached, use ATTACH PARTITION instead of creating it";
   refusal.message +=
       remedy.empty() ? ". Changes wait until the table accepts it" : ". Changes wait until you run: " + remedy;

@@ -31,8 +31,10 @@ class Migrator {
   core::Result<void> truncate(const std::string& name);
   /// After the table has refused a change: creates its key, or drops constraints that the source did not have at that
   /// time.
+  /// @param reason the server's words
   /// @return `refusal` with a remedy, if neither applies
-  core::Result<void> repair(const std::string& name, const std::string& sqlstate, core::Error refusal);
+  core::Result<void> repair(const std::string& name, const std::string& sqlstate, const std::string& reason,
+                            core::Error refusal);
 
  private:
   core::Result<void> define(const tables::ControlEvent& event);

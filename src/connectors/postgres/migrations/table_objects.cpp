@@ -2,6 +2,7 @@
 #include "connectors/postgres/migrations/table_objects.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "connectors/postgres/changes/json_values.hpp"
 #include "core/diagnostics.hpp"
@@ -83,10 +84,6 @@ Result<void> create_prerequisite(DdlSession& session, const NativeObject& object
     if (!reason.empty())
       session.findings.push_back({"definition-incomplete"_code, "the mirror lacks an extension (" + reason + ")",
                                   "To add it, have a superuser run: " + definition});
-  } else if (kind == "sequence") {
-    // A sequence's present value may be outside its new bounds until it is set.
-    FLEXI_TRY(session.attempt("CREATE SEQUENCE IF NOT EXISTS " + name + " " + definition + "; ALTER SEQUENCE " + name +
-                              " " + definition));
   } else if (kind == "schema" || kind == "enum" || kind == "type" || kind == "composite") {
     FLEXI_TRY(const bool exists, session.is_true(std::string(kind == "schema" ? "to_regnamespace" : "to_regtype") +
                                                      "($1::text) IS NOT NULL",
@@ -125,14 +122,28 @@ std::string quoted_names(const std::vector<std::string>& names) {
 }
 
 Result<void> create_prerequisites(DdlSession& session, const tables::Schema& definition) {
+  std::vector<std::string> sequences;
+  std::set<std::string> schemas;
   for (const auto& object : definition.objects) {
+    if (object.kind == "schema" && schemas.contains(object.name)) continue;
+    if (object.kind == "schema") schemas.insert(object.name);
+    if (object.kind == "sequence") {
+      // Its present value may be outside its new bounds until it is set.
+      const auto sequence = object.name + " " + object.definition;
+      sequences.push_back("CREATE SEQUENCE IF NOT EXISTS " + sequence + "; ALTER SEQUENCE " + sequence);
+    } else if (object.kind == "type") {  // a domain's default may use one
+      FLEXI_TRY(session.attempt_all(sequences));
+      sequences.clear();
+    }
     FLEXI_TRY(create_prerequisite(session, object));
   }
+  FLEXI_TRY(session.attempt_all(sequences));
   return core::ok();
 }
 
 Result<void> set_sequences(DdlSession& session, const std::string& registry, const tables::Schema& settled,
                            bool never_lowers) {
+  std::vector<std::string> names, statements;
   for (const auto& [kind, name, definition] : settled.objects) {
     if (kind == "unreadable")
       session.findings.push_back({"sequence-behind"_code,
@@ -150,10 +161,14 @@ Result<void> set_sequences(DdlSession& session, const std::string& registry, con
         (definition.ends_with("true") ? "" : " next") + "' FROM pg_sequence WHERE seqrelid = " + sequence + " AND (" +
         is_ahead + " AND " + (never_lowers ? "true" : was_used) +
         ") IS NOT TRUE ON CONFLICT (name, flow) DO UPDATE SET omitted = EXCLUDED.omitted";
-    FLEXI_TRY(const auto reason, session.attempt(sql));
-    if (!reason.empty())
-      session.findings.push_back({"sequence-behind"_code, "the sequence " + name + " is not set (" + reason + ")"});
+    names.push_back(name);
+    statements.push_back(sql);
   }
+  FLEXI_TRY(const auto reasons, session.attempt_all(statements));
+  for (std::size_t i = 0; i < names.size(); ++i)
+    if (!reasons[i].empty())
+      session.findings.push_back({"sequence-behind"_code,
+                                  "the sequence " + names[i] + " is not set (" + reasons[i] + ")"});
   return core::ok();
 }
 

@@ -76,19 +76,27 @@ Result<void> TableRegistry::unsettle_all() {
   return session_->run("UPDATE " + table_ + " SET is_settled = false WHERE is_settled");
 }
 
-void WriterRegistration::note(pg::BlockingConnection& connection, std::int64_t table, std::string_view label) {
+void WriterRegistration::note(std::int64_t table, std::string_view label) {
+  if (label.empty() || registered_.contains(table)) return;
+  noted_.insert(table);
+  label_ = label;
+}
+
+void WriterRegistration::store(pg::BlockingConnection& connection) {
   constexpr std::chrono::seconds kRetryInterval{5};
   const auto now = std::chrono::steady_clock::now();
-  if (now < retry_at_ || registered_.contains(table)) return;
+  if (now < retry_at_ || noted_.empty()) return;
+  retry_at_ = now + kRetryInterval;
   const auto found = find_registry(connection);
-  constexpr const char* kRow =
-      R"( SELECT format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""')), $2::text, false, true
-FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = $1::oid ON CONFLICT DO NOTHING)";
-  if (found && !found.value().empty() &&
-      connection.ask("INSERT INTO " + found.value() + kRow, {pg::number(table), pg::text(std::string(label))},
-                     kRegistryTimeout))
-    registered_.insert(table);
-  else retry_at_ = now + kRetryInterval;
+  if (!found || found.value().empty()) return;
+  std::vector<std::string> oids;
+  for (const auto oid : noted_) oids.push_back(std::to_string(oid));
+  const auto sql = "INSERT INTO " + found.value() + " SELECT *, $2::text, false, true FROM (" + kSelectRegisteredName +
+                   " WHERE c.oid = ANY($1::text[]::oid[])) AS names ON CONFLICT DO NOTHING";
+  const auto stored = connection.ask(sql, {pg::text_array(oids), pg::text(label_)}, kRegistryTimeout);
+  if (!stored) return;
+  registered_.merge(noted_);
+  retry_at_ = {};
 }
 
 }  // namespace flexi::connectors::postgres

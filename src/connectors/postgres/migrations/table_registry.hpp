@@ -25,6 +25,11 @@ struct MirroredTable {
   tables::Schema omitted{};
 };
 
+/// MirroredTable::name of the table `c`.
+inline constexpr const char* kSelectRegisteredName = R"(
+SELECT format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""'))
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace)";
+
 /// Its name for SQL. Empty: there is none that the role may write.
 core::Result<std::string> find_registry(pg::BlockingConnection& connection);
 
@@ -53,12 +58,14 @@ class TableRegistry {
 /// rows.
 class WriterRegistration {
  public:
+  void note(std::int64_t table, std::string_view label);
   /// Outside a transaction, after each delivery. Until the database has a registry that the role may write, it looks
   /// again every few seconds.
-  void note(pg::BlockingConnection& connection, std::int64_t table, std::string_view label);
+  void store(pg::BlockingConnection& connection);
 
  private:
-  std::set<std::int64_t> registered_;
+  std::set<std::int64_t> noted_, registered_;
+  std::string label_;
   std::chrono::steady_clock::time_point retry_at_{};
 };
 

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/write/batched_table.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+Result<void> BatchedTable::add(const RowChange& change, PendingChanges::Operation operation) {
+  constexpr std::size_t kMinCopyRows = 128;  // a COPY costs two more round trips
+  const bool is_new = operation == PendingChanges::Operation::copy;
+  if (is_new && pending_.size() == 0 && session_.is_copying(this) && change.row.columns == copied_columns_)
+    return session_.copy_row(change.row);
+  const bool has_joined = pending_.add(change, operation);
+  if (!has_joined) {
+    FLEXI_TRY(flush());
+    pending_.add(change, operation);
+  }
+  if (is_new && pending_.size() >= kMinCopyRows) return begin_copy();
+  return pending_.size() < session_.row_limit() ? core::ok() : flush();
+}
+
+Result<void> BatchedTable::flush() {
+  if (pending_.size() == 0) return core::ok();
+  return send(pending_.take());
+}
+
+Result<void> BatchedTable::begin_copy() {
+  const auto changes = pending_.take();
+  copied_columns_.assign(changes.columns().begin(), changes.columns().end());
+  FLEXI_TRY(session_.begin_copy(this, copy_statement(address_, copied_columns_), copy_handlers()));
+  Result<void> copied = core::ok();
+  changes.for_each_row([&](const Row& row) {
+    if (copied) copied = session_.copy_row(row);
+  });
+  return copied;
+}
+
+}  // namespace flexi::connectors::postgres

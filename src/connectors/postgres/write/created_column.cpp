@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/write/created_column.hpp"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "connectors/postgres/column_types.hpp"
+#include "runtime/text/murmur.hpp"
+
+namespace flexi::connectors::postgres {
+
+namespace {
+
+constexpr std::string_view kInferredMark = "flexiconnect: inferred ", kCopiedMark = "flexiconnect: copied ";
+
+/// "timestamp(3) with time zone" → "timestamp with time zone"
+std::string without_type_modifier(std::string_view type) {
+  const auto open = type.find('(');
+  return open == type.npos ? std::string(type)
+                           : std::string(type.substr(0, open)).append(type.substr(type.rfind(')') + 1));
+}
+
+/// @param layout tables::InferredType::layout
+std::string timestamp_as_written(const std::string& column, const std::string& layout) {
+  const auto length = std::min(layout.find_first_of("Z+-", 11), layout.size());
+  const auto zone = layout.substr(length);
+  const auto offset = zone == "Z" ? "+00:00" : zone.size() == 3 ? zone + ":00" : zone;
+  const auto local = zone.empty() ? column : column + " AT TIME ZONE INTERVAL " + quoted_literal(offset);
+  return "left(to_char(" + local + ", 'YYYY-MM-DD\"" + layout[10] + "\"HH24:MI:SS.US'), " + std::to_string(length) +
+         ") || " + quoted_literal(zone);
+}
+
+}  // namespace
+
+std::optional<CreatedType> CreatedType::of(const Column& column) {
+  std::optional<CreatedType> type;
+  if (column.comment.starts_with(kCopiedMark)) type = CreatedType{.copied = column.comment.substr(kCopiedMark.size())};
+  if (column.comment.starts_with(kInferredMark))
+    if (const auto inferred = tables::InferredType::parse(column.comment.substr(kInferredMark.size())))
+      type = CreatedType{.inferred = *inferred};
+  return type && type->sql() == column.declared_type ? type : std::nullopt;
+}
+
+std::string CreatedType::sql() const {
+  return copied.empty() ? postgres_type({.name = "", .type = inferred.type}) : copied;
+}
+
+std::string CreatedType::comment() const {
+  return copied.empty() ? std::string(kInferredMark) + inferred.str() : std::string(kCopiedMark) + copied;
+}
+
+std::string CreatedType::conversion(const std::string& quoted_column, const CreatedType& wanted) const {
+  if (has_only_nulls()) return "NULL";
+  if (inferred.type == tables::Type::date) return "to_char(" + quoted_column + "::timestamp, 'YYYY-MM-DD')";
+  if (inferred.layout.empty()) return quoted_column + "::" + wanted.sql();
+  // Another writer may have stored more digits than the layout has.
+  const auto text = timestamp_as_written(quoted_column, inferred.layout);
+  return "CASE WHEN (" + text + ")::" + sql() + " = " + quoted_column + " THEN " + text + " ELSE to_json(" +
+         quoted_column + ") #>> '{}' END";
+}
+
+bool is_created(const Column& column) {
+  return column.comment.starts_with(kInferredMark) || column.comment.starts_with(kCopiedMark);
+}
+
+std::string column_name_for(std::string_view field) {
+  constexpr std::size_t kMaxNameBytes = 63, kKeptBytes = 52;
+  constexpr std::array<std::string_view, 6> kSystemColumns{"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"};
+  std::string name(field);
+  if (std::ranges::count(kSystemColumns, field.substr(0, field.find_last_not_of('_') + 1)) > 0) name += '_';
+  if (!name.empty() && name.size() <= kMaxNameBytes && name.find('\0') == name.npos) return name;
+  auto length = std::min({name.size(), name.find('\0'), kKeptBytes});
+  while (length > 0 && (name[length] & 0xc0) == 0x80) --length;
+  return name.substr(0, length) + "_" + std::to_string(runtime::murmur64(field) % 10'000'000'000);
+}
+
+std::string covering_type(std::string_view current, std::string_view wanted) {
+  if (current == wanted || current == "text") return std::string(current);
+  if (current.ends_with("[]") && wanted.ends_with("[]")) {
+    const auto element = covering_type(current.substr(0, current.size() - 2), wanted.substr(0, wanted.size() - 2));
+    return element.empty() ? "" : element + "[]";
+  }
+  // Without a modifier, each type holds the values of those before it.
+  static const std::vector<std::vector<std::string_view>> kFamilies{
+      {"smallint", "integer", "bigint", "numeric"},
+      {"real", "double precision"},
+      {"character varying", "text"},
+      {"jsonb", "json"},
+      {"bit varying"},
+      {"date", "timestamp without time zone"},
+      {"timestamp with time zone"},
+      {"time without time zone"},
+      {"time with time zone"},
+      {"interval"}};
+  const auto one = without_type_modifier(current), other = without_type_modifier(wanted);
+  for (const auto& family : kFamilies)
+    if (const auto wider = std::max(std::ranges::find(family, one), std::ranges::find(family, other));
+        wider != family.end())
+      return std::string(*wider);
+  return {};
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <functional>
+#include <future>
+#include <vector>
+
+#include "connectors/postgres/migrations/migrator.hpp"
+#include "connectors/postgres/write/mirror_catalog.hpp"
+#include "connectors/postgres/write/mirror_table.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Runs each migration on a thread of its own, which has the connection meanwhile.
+/// Lifetime/threads: the session's; the arguments of the constructor outlive it
+class MigrationRunner final : public tables::NativeMigrations {
+ public:
+  MigrationRunner(MirrorContext mirror, MirrorCatalog& catalog, const CursorTable& cursors)
+      : mirror_(mirror), catalog_(catalog), cursors_(cursors) {}
+
+  void schedule(tables::ControlEvent event, std::string_view action) override;
+  bool takes_truncate(const std::string& table) const override;
+  void schedule_truncate(const std::string& table, std::string_view action) override;
+  bool schedule_repair(const core::Error& error, bool is_alone, std::string_view action) override;
+  core::Result<bool> commit() override;
+
+ private:
+  using Findings = std::vector<core::Diagnostic>;
+
+  void schedule_migrator(std::string_view action, std::function<core::Result<void>(Migrator&)> work);
+  core::Result<Findings> run();
+
+  const MirrorContext mirror_;
+  MirrorCatalog& catalog_;
+  const CursorTable& cursors_;
+  Migrator::Context context_{.table = mirror_.options.address.plain, .clear = mirror_.options.clear};
+  std::function<core::Result<void>(DdlSession&)> work_;
+  std::future<core::Result<Findings>> running_;
+};
+
+}  // namespace flexi::connectors::postgres

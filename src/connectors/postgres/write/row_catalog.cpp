@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/write/row_catalog.hpp"
+
+#include "connectors/postgres/column_types.hpp"
+#include "connectors/postgres/write/cursor_table.hpp"
+#include "core/error_codes.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+using pg::quoted_name;
+
+namespace {
+
+/// A new type rewrites the table.
+constexpr std::chrono::hours kTableRewriteTimeout{1};
+
+const std::string kSelectFingerprint = R"(
+SELECT md5(string_agg(ROW(attrelid, attname, atttypid, atttypmod, xmin, col_description(attrelid, attnum))::text, ''
+                      ORDER BY attnum)) AS fingerprint, count(*) FILTER (WHERE attisdropped)
+FROM pg_attribute WHERE attnum > 0 AND attrelid = to_regclass($1::text))";
+
+void append_clause(std::string& list, const std::string& clause) {
+  list.append(list.empty() ? "" : ", ").append(clause);
+}
+
+CreatedType wanted_type(const tables::Alteration::ColumnChange& change) {
+  if (change.inferred) return {.inferred = change.inferred->type};
+  return {.copied = change.copied_type};
+}
+
+}  // namespace
+
+Result<void> RowCatalog::load() {
+  if (is_current_) return core::ok();
+  const auto explain = [this](core::Error error) {
+    return Table::describe_error(address_, session_.connection(), std::move(error));
+  };
+  // The fingerprint is read first: after a change in between, the guard fails.
+  FLEXI_TRY(const auto found, session_.ask({kSelectFingerprint, {pg::text(address_.table)}}, explain));
+  if (fingerprint_.empty() || fingerprint_ != found.text(0, 0)) {
+    FLEXI_TRY(const auto columns, session_.ask(Table::describe_statement(address_), explain));
+    table_.read(columns);
+    layout_ = TableLayout::of(address_.table, table_, TableLayout::Input::rows);
+    fingerprint_ = found.text(0, 0);
+    dropped_columns_ = static_cast<std::size_t>(found.integer(0, 1));
+    ++version_;
+  }
+  is_current_ = true;
+  return core::ok();
+}
+
+void RowCatalog::forget() {
+  expire();
+  fingerprint_.clear();
+  has_type_.clear();
+}
+
+void RowCatalog::queue_guard() {
+  if (table_.stores_rows()) session_.queue("LOCK " + address_.table + " IN ROW EXCLUSIVE MODE");
+  const auto check = [](std::size_t matches, auto&) -> Result<void> {
+    if (matches > 0) return core::ok();
+    return core::with_code(tables::kWriteAgain, core::unavailable("the table's definition keeps changing"));
+  };
+  const auto sql = "SELECT FROM (" + kSelectFingerprint + ") AS present WHERE fingerprint = $2::text";
+  session_.queue({sql, {pg::text(address_.table), pg::text(fingerprint_)}}, {.on_done = check});
+}
+
+Result<void> RowCatalog::lock() {
+  // Readers queue behind a waiting lock, so the wait is short.
+  FLEXI_TRY(run("SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = '59min'"));
+  if (table_.oid == 0) {
+    FLEXI_TRY(run(kLockCreation));
+    expire();
+    FLEXI_TRY(load());
+  }
+  if (table_.oid == 0) return core::ok();
+  FLEXI_TRY(run("LOCK " + address_.table));
+  expire();
+  return core::ok();
+}
+
+Result<void> RowCatalog::check_new_column(std::string_view name, std::size_t index) const {
+  constexpr std::size_t kMaxColumns = 1'600;
+  if (index + dropped_columns_ < kMaxColumns) return core::ok();
+  return core::invalid_argument(
+      "the field " + quoted_name(name) +
+      " needs a column, but a table has at most 1,600: remove fields, or nest them in an object");
+}
+
+Result<void> RowCatalog::check_create_privilege() {
+  constexpr const char* kSelectGrant = R"(
+SELECT format('GRANT CREATE ON SCHEMA %I TO %I', nspname, current_user)
+FROM pg_namespace, parse_ident($1::text) AS parts
+WHERE nspname = coalesce(parts[cardinality(parts) - 1], current_schema()::text)
+  AND NOT has_schema_privilege(oid, 'CREATE'))";
+  const auto grant = session_.ask({kSelectGrant, {pg::text(address_.table)}});
+  if (!grant || grant.value().size() == 0) return core::ok();
+  return core::permission_denied("the role may not create the table. To fix it: " +
+                                 std::string(grant.value().text(0, 0)));
+}
+
+Result<void> RowCatalog::widen_for_column(std::string& type, const std::string& column, const tables::Schema& source,
+                                          const tables::Column& declared) {
+  FLEXI_TRY(const auto wanted, type_for(source, declared));
+  if (auto covering = type.empty() ? wanted : covering_type(type, wanted); !covering.empty()) {
+    type = std::move(covering);
+    return core::ok();
+  }
+  const auto name = quoted_name(column);
+  return core::unavailable("the column " + name + " is " + type + ", but the source's is now " + wanted +
+                           ". To fix it: ALTER TABLE " + address_.table + " ALTER " + name + " TYPE " + wanted +
+                           " USING " + name + "::" + wanted);
+}
+
+Result<void> RowCatalog::widen_for_value(std::string& type, tables::Type value) const {
+  if (value == tables::Type::json) return core::ok();
+  if (value == tables::Type::timestamptz && (type == "date" || type.ends_with("without time zone")))
+    return core::invalid_argument("has a time zone, which the column would drop");
+  if (auto covering = covering_type(type, postgres_type({.name = "", .type = value})); !covering.empty())
+    type = std::move(covering);
+  return core::ok();
+}
+
+Result<std::string> RowCatalog::type_for(const tables::Schema& schema, const tables::Column& column) {
+  const auto& native = column.native_type;
+  if (schema.engine != "postgresql" || native.empty()) return postgres_type(column);
+  auto known = has_type_.find(native);
+  if (known == has_type_.end()) {
+    FLEXI_TRY(const auto found,
+              run("SELECT FROM pg_type WHERE typtype <> 'p' AND oid = to_regtype(" + quoted_literal(native) + ")"));
+    known = has_type_.emplace(native, found.size() > 0).first;
+  }
+  return known->second ? native : postgres_type(column);
+}
+
+Result<void> RowCatalog::alter(const tables::Alteration& alteration) {
+  forget();
+  return table_.oid == 0 ? create_table(alteration) : alter_table(alteration);
+}
+
+Result<void> RowCatalog::create_schema() {
+  const auto length = address_.table.size() - quoted_name(address_.plain).size();
+  if (length == 0) return core::ok();
+  const auto schema = address_.table.substr(0, length - 1);
+  FLEXI_TRY(const auto found, run("SELECT to_regnamespace(" + quoted_literal(schema) + ")"));
+  if (!found.is_null(0, 0)) return core::ok();
+  FLEXI_TRY(run("CREATE SCHEMA " + schema));
+  return core::ok();
+}
+
+Result<void> RowCatalog::create_table(const tables::Alteration& alteration) {
+  using Role = tables::Alteration::ColumnChange::Role;
+  FLEXI_TRY(create_schema());
+  std::string clauses, comments, key;
+  for (const auto& change : alteration.columns) {
+    if (change.role != Role::field) continue;
+    append_clause(clauses, quoted_name(change.wanted.name) + " " + wanted_type(change).sql());
+    comments += comment_statement(change.wanted.name, wanted_type(change));
+  }
+  for (const auto& change : alteration.columns)
+    if (change.role != Role::field)
+      append_clause(clauses, quoted_name(change.wanted.name) + (change.role == Role::id ? " text UNIQUE" : " json"));
+  for (const auto& name : alteration.key) append_clause(key, quoted_name(name));
+  if (!key.empty()) append_clause(clauses, "PRIMARY KEY (" + key + ")");
+  FLEXI_TRY(run("CREATE TABLE " + address_.table + " (" + clauses + ")"));
+  if (comments.empty()) return core::ok();
+  FLEXI_TRY(run(comments));
+  return core::ok();
+}
+
+Result<void> RowCatalog::alter_table(const tables::Alteration& alteration) {
+  std::string clauses, comments;
+  for (const auto& change : alteration.columns) {
+    // Another flow has just created the table without it.
+    if (change.role != tables::Alteration::ColumnChange::Role::field) return core::ok();
+    const auto name = quoted_name(change.wanted.name);
+    const auto stored = change.existing ? CreatedType::of(*layout_.own(change.existing)) : std::nullopt;
+    auto wanted = wanted_type(change);
+    if (stored && stored->has_only_nulls()) {  // unless someone else has written to it
+      const auto sql =
+          "SET LOCAL row_security = off; SELECT FROM " + address_.table + " WHERE " + name + " IS NOT NULL LIMIT 1";
+      FLEXI_TRY(const auto values, run(sql, kTableRewriteTimeout));
+      if (values.size() > 0) wanted = {.inferred = {.type = tables::Type::text}};
+    }
+    if (!stored) append_clause(clauses, "ADD COLUMN " + name + " " + wanted.sql());
+    else if (stored->sql() != wanted.sql())
+      append_clause(clauses, "ALTER " + name + " TYPE " + wanted.sql() + " USING " + stored->conversion(name, wanted));
+    comments += comment_statement(change.wanted.name, wanted);
+  }
+  if (!clauses.empty()) {
+    FLEXI_TRY(run("ALTER TABLE " + address_.table + " " + clauses, kTableRewriteTimeout));
+  }
+  FLEXI_TRY(run(comments));
+  return core::ok();
+}
+
+std::string RowCatalog::comment_statement(const std::string& column, const CreatedType& type) const {
+  return "COMMENT ON COLUMN " + address_.table + "." + quoted_name(column) + " IS " + quoted_literal(type.comment()) +
+         ";";
+}
+
+Result<pg::Rows> RowCatalog::run(const std::string& sql, std::chrono::milliseconds timeout) {
+  FLEXI_TRY(session_.send());
+  auto rows = session_.connection().run(sql, timeout);
+  if (rows || session_.connection().is_broken()) return rows;
+  return core::unavailable(rows.error().detail + ". Rows wait until create=yes can run: " + sql);
+}
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The definition of a table that takes rows, and the DDL of `create=yes`.
+//
+// Invariant: with `create=yes`, each transaction that inserts has checked the definition under a lock, so no flow
+// writes by a definition that another has changed.
+
+#include <map>
+#include <string>
+
+#include "connectors/postgres/write/created_column.hpp"
+#include "connectors/postgres/write/options.hpp"
+#include "connectors/postgres/write/session.hpp"
+#include "tables/write/table_store.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// Lifetime/threads: the session's; the arguments of the constructor outlive it
+class RowCatalog final : public tables::CopiedTypes {
+ public:
+  RowCatalog(WriteSession& session, const WriteOptions& options) : session_(session), address_(options.address) {}
+
+  /// Reads the definition, unless it is known.
+  core::Result<void> load();
+  /// Without an oid if it does not exist.
+  const Table& table() const { return table_; }
+  const TableLayout& layout() const { return layout_; }
+  /// Changes whenever the definition is read.
+  std::uint64_t version() const { return version_; }
+  /// The next load() compares it with the catalog.
+  void expire() { is_current_ = false; }
+  void forget();
+  /// Makes the transaction fail with kWriteAgain if the definition has changed.
+  void queue_guard();
+
+  // As in tables::TableStore.
+  core::Result<void> lock();
+  core::Result<void> check_new_column(std::string_view name, std::size_t index) const;
+  core::Result<void> alter(const tables::Alteration& alteration);
+  core::Result<void> check_create_privilege();
+
+  core::Result<void> widen_for_column(std::string& type, const std::string& column, const tables::Schema& source,
+                                      const tables::Column& declared) override;
+  core::Result<void> widen_for_value(std::string& type, tables::Type value) const override;
+
+ private:
+  core::Result<std::string> type_for(const tables::Schema& schema, const tables::Column& column);
+  core::Result<void> create_schema();
+  core::Result<void> create_table(const tables::Alteration& alteration);
+  core::Result<void> alter_table(const tables::Alteration& alteration);
+  std::string comment_statement(const std::string& column, const CreatedType& type) const;
+  core::Result<pg::Rows> run(const std::string& sql,
+                             std::chrono::milliseconds timeout = WriteSession::kStatementTimeout);
+
+  WriteSession& session_;
+  const TableAddress& address_;
+  Table table_;
+  TableLayout layout_;
+  std::string fingerprint_;
+  std::uint64_t version_ = 0;
+  std::size_t dropped_columns_ = 0;
+  bool is_current_ = false;
+  std::map<std::string, bool, std::less<>> has_type_;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connectors/postgres/write/session.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "connectors/postgres/write/statements.hpp"
+#include "tables/write/table_store.hpp"
+
+namespace flexi::connectors::postgres {
+
+using core::Result;
+
+void WriteSession::disconnect() {
+  clear();
+  shared_.discard(std::move(connection_));
+}
+
+void WriteSession::clear() {
+  statements_.clear();
+  handlers_.clear();
+  chunk_.clear();
+  copy_ = {};
+  load_ = 0;
+}
+
+void WriteSession::begin(std::string_view settings) {
+  failure_ = {};
+  queue("BEGIN ISOLATION LEVEL READ COMMITTED");
+  queue(std::string("SELECT ").append(kDurableCommit).append(settings));
+}
+
+Result<void> WriteSession::commit() {
+  FLEXI_TRY(send());
+  // The server would answer the COMMIT of such a transaction with a rollback, and no error.
+  if (connection_->has_failed_transaction()) return core::unavailable("a statement of the transaction has failed");
+  FLEXI_TRY(connection_->run("COMMIT", kStatementTimeout));
+  return core::ok();
+}
+
+Result<void> WriteSession::roll_back() {
+  if (copy_.owner && !connection_->is_broken()) (void)connection_->end_copy(kStatementTimeout);
+  clear();
+  if (connection_->is_broken()) return core::unavailable("the connection to the database was lost");
+  if (!connection_->is_in_transaction()) return core::ok();
+  FLEXI_TRY(connection_->run("ROLLBACK", kStatementTimeout));
+  return core::ok();
+}
+
+void WriteSession::queue(pg::BoundStatement statement, Handlers handlers) {
+  statements_.push_back(std::move(statement));
+  handlers_.push_back(std::move(handlers));
+}
+
+void WriteSession::queue(std::string sql) { queue({.sql = std::move(sql)}, {}); }
+
+Result<void> WriteSession::queue_rows(pg::BoundStatement statement, std::size_t rows, Handlers handlers) {
+  constexpr std::size_t kRowsPerStatement = 16;  // what planning one costs
+  queue(std::move(statement), std::move(handlers));
+  load_ += rows + kRowsPerStatement;
+  return load_ < row_limit_ ? core::ok() : send();
+}
+
+Result<void> WriteSession::send() {
+  FLEXI_TRY(exchange(kStatementTimeout));
+  return core::ok();
+}
+
+Result<pg::Rows> WriteSession::ask(pg::BoundStatement statement, OnError on_error) {
+  queue(std::move(statement), {.on_error = std::move(on_error)});
+  FLEXI_TRY(auto answers, exchange(kStatementTimeout));
+  return std::move(answers.back());
+}
+
+Result<std::vector<pg::Rows>> WriteSession::ask_all(std::vector<pg::BoundStatement> statements,
+                                                    const OnError& on_error) {
+  constexpr std::chrono::milliseconds kTimePerQuery{20};
+  const auto count = std::ssize(statements);
+  for (auto& statement : statements) queue(std::move(statement), {.on_error = on_error});
+  FLEXI_TRY(auto answers, exchange(kStatementTimeout + count * kTimePerQuery));
+  answers.erase(answers.begin(), answers.end() - count);
+  return answers;
+}
+
+Result<std::vector<pg::Rows>> WriteSession::exchange(std::chrono::milliseconds timeout) {
+  const auto statements = std::exchange(statements_, {});
+  const auto handlers = std::exchange(handlers_, {});
+  FLEXI_TRY(end_copy());
+  if (statements.empty()) return std::vector<pg::Rows>();
+  const auto start = Clock::now();
+  auto answers = connection_->ask_all(statements, timeout);
+  adapt_limit(std::exchange(load_, 0), Clock::now() - start);
+  if (!answers) {
+    const auto failed = std::min(connection_->answered_statements(), handlers.size() - 1);
+    return fail(std::move(answers).error(), handlers[failed].on_error);
+  }
+  for (std::size_t i = 0; i < handlers.size(); ++i) {
+    if (!handlers[i].on_done) continue;
+    FLEXI_TRY(handlers[i].on_done(static_cast<std::size_t>(answers.value()[i].touched()), statements[i]));
+  }
+  return answers;
+}
+
+Result<void> WriteSession::begin_copy(const void* owner, const std::string& sql, Handlers handlers) {
+  FLEXI_TRY(send());
+  if (auto begun = connection_->run(sql, kStatementTimeout); !begun)
+    return fail(std::move(begun).error(), handlers.on_error);
+  copy_ = {.owner = owner, .handlers = std::move(handlers), .start = Clock::now()};
+  return core::ok();
+}
+
+Result<void> WriteSession::copy_row(const Row& row) {
+  constexpr std::size_t kChunkBytes = 32 << 10;  // the server inserts one chunk while the next is encoded
+  for (const auto& cell : row.cells) {
+    if (cell) append_copy_field(chunk_, *cell, '\t');
+    else chunk_ += "\\N\t";
+  }
+  chunk_.back() = '\n';
+  ++copy_.rows;
+  ++load_;
+  return chunk_.size() < kChunkBytes ? core::ok() : send_chunk();
+}
+
+Result<void> WriteSession::send_chunk() {
+  auto sent = connection_->write_stream(chunk_, kStatementTimeout);
+  chunk_.clear();
+  if (sent) return sent;
+  return fail(std::move(sent).error(), {});
+}
+
+Result<void> WriteSession::end_copy() {
+  if (!copy_.owner) return core::ok();
+  FLEXI_TRY(send_chunk());
+  const auto copy = std::exchange(copy_, {});
+  auto stored = connection_->end_copy(kStatementTimeout);
+  load_ -= copy.rows;
+  adapt_limit(copy.rows, Clock::now() - copy.start);
+  if (!stored) return fail(std::move(stored).error(), copy.handlers.on_error);
+  if (!copy.handlers.on_done) return core::ok();
+  return copy.handlers.on_done(copy.rows - std::min(copy.rows, stored.value()), {});
+}
+
+core::Error WriteSession::fail(core::Error error, const OnError& on_error) {
+  failure_ = {.sqlstate = connection_->state(), .fields = connection_->error_fields()};
+  error.code = tables::kUnknownRow;
+  if (on_error && !connection_->is_broken()) return on_error(std::move(error));
+  if (!core::is_transient(error.kind)) error.kind = core::ErrorKind::unavailable;
+  return error;
+}
+
+/// Statements that are sent together share one timeout, so slow triggers get fewer rows.
+void WriteSession::adapt_limit(std::size_t load, Clock::duration time) {
+  constexpr std::size_t kMinRows = 16, kMaxRows = 32'768;
+  const auto seconds = std::chrono::duration<double>(time).count();
+  if (load == 0 || (load < row_limit_ && seconds < 1)) return;
+  const auto affordable = static_cast<double>(load) / std::max(seconds, 0.1);
+  row_limit_ = std::clamp(static_cast<std::size_t>(affordable), kMinRows, kMaxRows);
+}
+
+}  // namespace flexi::connectors::postgres

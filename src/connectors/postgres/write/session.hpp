@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "connectors/postgres/shared_connection.hpp"
+#include "connectors/postgres/write/row.hpp"
+
+namespace flexi::connectors::postgres {
+
+/// A destination's connection. Statements are queued, and sent together when an answer is needed, so any call can
+/// return the error of an earlier one.
+/// Lifetime/threads: one thread at a time; the address outlives it
+class WriteSession {
+ public:
+  static constexpr std::chrono::milliseconds kStatementTimeout{3'500};
+
+  using OnError = std::function<core::Error(core::Error)>;
+  struct Handlers {
+    OnError on_error{};  ///< without one, the error concerns no row
+    /// May run further statements. @param count of the rows that it has written or selected
+    std::function<core::Result<void>(std::size_t count, const pg::BoundStatement&)> on_done{};
+  };
+
+  WriteSession(const TableAddress& address, std::function<bool()> interrupted)
+      : shared_(address, std::move(interrupted)) {}
+
+  /// @return whether what was read from the database before still holds
+  core::Result<bool> connect() { return shared_.borrow(connection_); }
+  void release() { shared_.give_back(std::move(connection_)); }
+  void disconnect();
+  /// Only after send().
+  pg::BlockingConnection& connection() const { return *connection_; }
+
+  /// @param settings further expressions that the transaction begins with, each after a comma
+  void begin(std::string_view settings);
+  core::Result<void> commit();
+  core::Result<void> roll_back();
+
+  void queue(pg::BoundStatement statement, Handlers handlers);
+  void queue(std::string sql);
+  /// Sends the queue if that takes the server long enough.
+  core::Result<void> queue_rows(pg::BoundStatement statement, std::size_t rows, Handlers handlers);
+  core::Result<void> send();
+  core::Result<pg::Rows> ask(pg::BoundStatement statement, OnError on_error = {});
+  /// For queries, which have more time the more they are.
+  core::Result<std::vector<pg::Rows>> ask_all(std::vector<pg::BoundStatement> statements, const OnError& on_error = {});
+
+  /// The COPY lasts until another statement follows, or until it has row_limit() rows.
+  /// @param handlers on_done gets the number of rows that the table has dropped
+  core::Result<void> begin_copy(const void* owner, const std::string& sql, Handlers handlers);
+  bool is_copying(const void* owner) const { return copy_.owner == owner && statements_.empty() && load_ < row_limit_; }
+  core::Result<void> copy_row(const Row& row);
+  /// How many rows the server should get at once.
+  std::size_t row_limit() const { return row_limit_; }
+
+  /// Of the statement that has ended the last transaction.
+  struct Failure {
+    std::string sqlstate{};
+    pg::BlockingConnection::ErrorFields fields{};
+  };
+  const Failure& failure() const { return failure_; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  struct Copy {
+    const void* owner = nullptr;  ///< null: none is running
+    Handlers handlers{};
+    Clock::time_point start{};
+    std::size_t rows = 0;
+  };
+
+  core::Result<std::vector<pg::Rows>> exchange(std::chrono::milliseconds timeout);
+  core::Result<void> send_chunk();
+  core::Result<void> end_copy();
+  core::Error fail(core::Error error, const OnError& on_error);
+  void adapt_limit(std::size_t load, Clock::duration time);
+  void clear();
+
+  SharedConnection shared_;
+  SharedConnection::Pointer connection_;
+  std::vector<pg::BoundStatement> statements_;
+  std::vector<Handlers> handlers_;  ///< one for each of those
+  Copy copy_;
+  std::string chunk_;
+  std::size_t load_ = 0, row_limit_ = 1'024;  ///< in rows whose answer has not been read
+  Failure failure_;
+};
+
+}  // namespace flexi::connectors::postgres

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/write/message_row.hpp"
+
+#include <algorithm>
+
+#include "drivers/wire/content.hpp"
+#include "runtime/text/json.hpp"
+#include "tables/write/fit_to_rows.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+
+void MessageRow::set_table(const TableDefinition& table, const Roles& roles) {
+  table_ = &table;
+  roles_ = roles;
+  field_names_.clear();
+  row_.key = roles.key.empty() && roles.id ? Key{roles.id} : roles.key;
+}
+
+Result<void> MessageRow::convert(const core::Outgoing& outgoing) {
+  FLEXI_TRY(converter_.begin_row(outgoing));
+  row_.cells.clear();
+  row_.source = converter_.source();
+  if (roles_.payload && !is_exported_row(outgoing)) {
+    row_.add(*roles_.payload, payload_value(outgoing.record));
+  } else {
+    FLEXI_TRY(add_fields(outgoing));
+  }
+  if (roles_.id && !row_.has(roles_.id)) row_.add(*roles_.id, {Value::Kind::identifier, outgoing.id});
+  if (row_.cells.empty()) return core::invalid_argument("the row has no values");
+  return core::ok();
+}
+
+std::string MessageRow::unfilled_columns(const core::Outgoing& outgoing) const {
+  runtime::JsonMembers fields;
+  if (!fields.parse(outgoing.record.value_bytes())) return {};
+  std::string names;
+  for (const auto& field : fields.members()) {
+    const auto* column = table_->find_similar(field.name);
+    if (!column || column->has_default || column->is_identity || row_.has(column)) continue;
+    names += (names.empty() ? "" : ", ") + store_.quote(column->name);
+  }
+  return names;
+}
+
+/// A CSV row that has a cell for the payload column, and none without a column, as in an export of the same table.
+bool MessageRow::is_exported_row(const core::Outgoing& outgoing) {
+  if (!outgoing.is_csv_row || options_.implied_payload.empty() || roles_.payload->rules.type == Type::bytes)
+    return false;
+  if (!parser_.parse(outgoing.record.value_bytes())) return false;
+  const auto column_of = [this](const runtime::JsonMember& field) { return table_->find_similar(field.name); };
+  return std::ranges::count(parser_.members(), roles_.payload, column_of) == 1 &&
+         std::ranges::count(parser_.members(), nullptr, column_of) == 0;
+}
+
+Value MessageRow::payload_value(const core::Record& record) {
+  const auto type = roles_.payload->rules.type;
+  const auto text = record.value_bytes();
+  if (!record.value && (type == Type::bytes || !options_.envelope)) return {};
+  if (type == Type::bytes) return {Value::Kind::bytes, text};
+  if (options_.envelope || !runtime::is_utf8(text))
+    return {Value::Kind::json, converter_.keep(drivers::wire::payload_of(record).text)};
+  if (type != Type::json) return {Value::Kind::text, text};
+  return runtime::is_json(text) ? Value{Value::Kind::json, text} : converter_.as_json(text);
+}
+
+Result<void> MessageRow::add_fields(const core::Outgoing& outgoing) {
+  if (!parser_.parse(outgoing.record.value_bytes()) || parser_.members().empty()) return not_a_row();
+  const auto& fields = parser_.members();
+  if (!std::ranges::equal(fields, field_names_, {}, &runtime::JsonMember::name)) {
+    FLEXI_TRY(match_columns());
+  }
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    const auto* column = field_columns_[i];
+    if (!column) continue;
+    FLEXI_TRY(row_.add(*column, fields[i], converter_));
+    if (column->is_generated) {
+      FLEXI_TRY(check_generated(outgoing.is_csv_row));
+    } else if (column == roles_.id && row_.cells.back().value.text.empty()) {
+      row_.cells.pop_back();
+    }
+  }
+  return core::ok();
+}
+
+/// For the last cell, which it removes if that is empty.
+Result<void> MessageRow::check_generated(bool is_cell) {
+  const auto& cell = row_.cells.back();
+  const auto& column = *cell.column;
+  if (column.is_identity && std::ranges::count(roles_.key, &column) > 0) return core::ok();
+  if (is_cell && cell.value.kind == Value::Kind::null) {
+    row_.cells.pop_back();
+    return core::ok();
+  }
+  const auto remedy =
+      column.is_identity ? " (to keep such values, add ?upsert=" + column.name + ")" : ": remove the field in a step";
+  return cell.refusal(core::invalid_argument("is for a GENERATED ALWAYS column" + remedy));
+}
+
+Result<void> MessageRow::match_columns() {
+  const auto& fields = parser_.members();
+  field_names_.clear();
+  field_columns_.clear();
+  for (const auto& field : fields) {
+    const auto* column = table_->column_of(field.name, options_.create);
+    if (!column)
+      return core::invalid_argument("the table has no column " + store_.quote(field.name) +
+                                    " (?create=yes adds new columns)");
+    if (const auto earlier = std::ranges::find(field_columns_, column); earlier != field_columns_.end()) {
+      const auto other = fields[static_cast<std::size_t>(earlier - field_columns_.begin())].name;
+      // A server that reads JSON keeps the last of two members with one name.
+      if (other != field.name || column->rules.typing != Typing::server)
+        return core::invalid_argument("the two fields " + store_.quote(other) + " and " + store_.quote(field.name) +
+                                      " both match the column " + store_.quote(column->name) +
+                                      ": rename or remove one in a step");
+      *earlier = nullptr;
+    }
+    field_columns_.push_back(column);
+  }
+  for (const auto& field : fields) field_names_.emplace_back(field.name);
+  return core::ok();
+}
+
+}  // namespace flexi::tables

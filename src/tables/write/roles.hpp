@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Finds the columns for ids, whole messages and upserts, as the options and a table's definition decide.
+
+#include "tables/write/options.hpp"
+#include "tables/write/table_store.hpp"
+
+namespace flexi::tables {
+
+/// @param table exists @return not_found, with the remedy, if it does not suit the options
+core::Result<Roles> find_roles(const TableStore& store, TargetTable& table, const WriteOptions& options);
+/// The column of WriteOptions::implied_payload, or null.
+const TargetColumn* find_implied_payload(const TableDefinition& table, const WriteOptions& options);
+
+}  // namespace flexi::tables

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Optional parts of a TableStore.
+
+#include <string>
+#include <string_view>
+
+#include "core/result.hpp"
+#include "tables/control_event.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::tables {
+
+/// A database that creates and alters its mirrors itself. A migration is scheduled in a transaction without other
+/// changes, runs when that commits, and can outlast a delivery.
+class NativeMigrations {
+ public:
+  virtual ~NativeMigrations() = default;
+
+  /// @param action Delivery::action
+  virtual void schedule(ControlEvent event, std::string_view action) = 0;
+  /// Whether a truncate of this open table is a migration. Otherwise TableStore::clear() does it.
+  virtual bool takes_truncate(const std::string& table) const = 0;
+  virtual void schedule_truncate(const std::string& table, std::string_view action) = 0;
+  /// After a failed transaction, for the next one. @param is_alone it had one change
+  /// @return whether a migration may help
+  virtual bool schedule_repair(const core::Error& error, bool is_alone, std::string_view action) = 0;
+  /// Replaces TableStore::commit(). @return false: it is still running, and the store may only be asked this again
+  virtual core::Result<bool> commit() = 0;
+};
+
+/// A database in which `create=yes` copies a source's exact types. They are written in its SQL.
+class CopiedTypes {
+ public:
+  virtual ~CopiedTypes() = default;
+
+  /// @param type empty: the column has none yet @return unavailable, with the remedy, if no type holds both
+  virtual core::Result<void> widen_for_column(std::string& type, const std::string& column, const Schema& source,
+                                              const Column& declared) = 0;
+  /// @return an error for runtime::cell_problem(), if the column would change such a value
+  virtual core::Result<void> widen_for_value(std::string& type, Type value) const = 0;
+};
+
+}  // namespace flexi::tables

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/write/writer_position.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+
+Result<void> WriterPosition::open(std::string name, Deduplication deduplication) {
+  const bool is_fenced = fence_ && !name.empty();
+  writer_ = {
+      .name = std::move(name), .former_name = applied_.writer, .deduplication = deduplication, .is_fenced = is_fenced};
+  return store_.set_writer(writer_);
+}
+
+Result<void> WriterPosition::load() {
+  if (!writer_.has_cursor() && !writer_.is_fenced) return core::ok();
+  FLEXI_TRY(lock());
+  FLEXI_TRY(auto cursors, load_cursors());
+  if (fence_ && cursors[fence_name()].last_offset != *fence_) {
+    FLEXI_TRY(store_.save_cursor(fence_name(), {.last_offset = *fence_}));
+  }
+  cursor_ = cursors[writer_.name];
+  return check_applied();
+}
+
+Result<void> WriterPosition::lock() {
+  FLEXI_TRY(const bool is_locked, store_.try_lock_writer(writer_.name));
+  if (is_locked) return core::ok();
+  FLEXI_TRY(load_cursors());  // a former owner must not end its successor's connection
+  return store_.seize_writer(writer_.name);
+}
+
+Result<WriterCursors> WriterPosition::load_cursors() {
+  FLEXI_TRY(auto cursors, store_.load_cursors(writer_.name));
+  if (fence_ && cursors[fence_name()].last_offset > *fence_)
+    return core::unavailable("another process now owns this destination");
+  return cursors;
+}
+
+/// Every time, because a dump can be restored while the connection stays open.
+Result<void> WriterPosition::check_applied() {
+  if (!is_mirror_ || applied_.writer.empty()) return core::ok();
+  auto stored = cursor_;
+  if (applied_.writer != writer_.name) {
+    FLEXI_TRY(auto cursors, store_.load_cursors(applied_.writer));
+    stored = cursors[applied_.writer];
+  }
+  if (stored.last_offset >= applied_.offset) return core::ok();
+  return core::unavailable(MirrorCheckpoint::lost_changes_message(
+      "its database was restored or replaced, or failed over to a standby that was behind",
+      store_.cursor_statement(applied_.writer, applied_.offset)));
+}
+
+Result<WriterPosition::Records> WriterPosition::skip_stored(Records records) {
+  if (!writer_.has_cursor()) return records;
+  for (; !records.empty() && cursor_.covers(records.front()); records = records.subspan(1))
+    records.front().stored = true;
+  if (!is_mirror_) return records;
+  return restore_guard_.admit(writer_.name, records, [this](auto& prefix) { return store_.load_cursors(prefix); });
+}
+
+Result<void> WriterPosition::advance(std::span<const core::Outgoing> records) {
+  if (!writer_.has_cursor()) return core::ok();
+  for (const auto& outgoing : records) cursor_.pass(outgoing);
+  return store_.save_cursor(writer_.name, cursor_);
+}
+
+void WriterPosition::note_commit() {
+  if (is_mirror_ && cursor_.last_offset >= 0) applied_ = {.offset = cursor_.last_offset, .writer = writer_.name};
+}
+
+}  // namespace flexi::tables

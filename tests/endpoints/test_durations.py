@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A number for an interval column needs a unit."""
+
+import contextlib
+import datetime
+import sqlite3
+
+import pytest
+from change_support import logical_server, shop  # noqa: F401, I001  first: it extends the import path
+from copying import run_copy
+from mirror_support import Mirror
+
+
+def seconds(shop):
+    return [span / datetime.timedelta(seconds=1) for (span,) in shop.sql("SELECT span FROM t ORDER BY id")]
+
+
+@pytest.mark.parametrize(
+    ("unit", "converted"), [("none", []), ("s", [1_500_000, -2000]), ("us", [1.5, -0.002]), ("ns", [0.0015, -0.000002])]
+)
+def test_rows(shop, tmp_path, unit, converted):
+    shop.sql("CREATE TABLE t (id serial, span interval)")
+    (tmp_path / "in.jsonl").write_text('{"span":0}\n{"span":"00:01:30"}\n{"span":1.5e6}\n{"span":"-2000"}\n')
+    url = shop.url(f"/t?durations={unit}" if converted else "/t")
+    said = run_copy(tmp_path, "in.jsonl", url, status=0 if converted else 1).said
+    assert ("?durations=" in said) == (not converted)
+    assert seconds(shop) == [0, 90, *converted]
+
+
+def test_a_mirror_waits_for_the_unit(shop, tmp_path):
+    with contextlib.closing(sqlite3.connect(tmp_path / "app.db")) as source:
+        source.executescript("CREATE TABLE t (id integer PRIMARY KEY, span bigint); INSERT INTO t VALUES (1, 90500000)")
+    shop.sql("CREATE TABLE t (id bigint PRIMARY KEY, span interval)")
+    mirror = Mirror(shop, shop, tmp_path)
+    mirror.source_url = str(tmp_path / "app.db")
+    mirror.waits("?durations=")
+    mirror.target_url += "?durations=us"
+    mirror.drain()
+    assert seconds(shop) == [90.5]

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The round trips of a mirror do not grow with the number of its tables."""
+
+import json
+import random
+import urllib.parse
+
+import pytest
+from change_support import Database, logical_server, mongo  # noqa: F401, I001  first: it extends the import path
+from copying import append_lines, copying, run_copy
+from gate import Gate
+from mirror_support import LOST_CHANGES, Mirror
+from mysql_mirror_support import binlog_server  # noqa: F401
+from sql_databases import open_database
+from waiting import eventually
+
+TABLES = [f"t{n}" for n in range(100)]
+
+
+class CountingGate(Gate):
+    """Counts how often a client sends again after the server has spoken."""
+
+    def __init__(self, url):
+        self.direct = url
+        self.round_trips = self.answered = 0
+        super().__init__(("127.0.0.1", urllib.parse.urlsplit(url).port))
+
+    def url(self):
+        self.filter(lambda: self.watch)
+        return self.direct.replace(f":{self.target[1]}/", f":{self.port}/")
+
+    def watch(self, chunk):
+        self.round_trips += self.bytes["down"] > self.answered
+        self.answered = self.bytes["down"]
+        return chunk
+
+
+def random_changes(seed):
+    """Each is a table, an id, and a value or None for a delete."""
+    r = random.Random(seed)
+    return [(TABLES[n % 100], r.randint(1, 8), r.choice([n, n, n, None])) for n in range(1000)]
+
+
+def final_rows(changes):
+    latest = {(table, key): value for table, key, value in changes}
+    return sorted((*row, value) for row, value in latest.items() if value is not None)
+
+
+def event(table, key, value):
+    row = {"op": "d"} if value is None else {"op": "u", "after": {"id": key, "v": value}}
+    return json.dumps(row | {"key": {"id": key}, "source": {"table": table}}).encode()
+
+
+def stored_rows(database):
+    return sorted(map(tuple, database.sql(" UNION ALL ".join(f"SELECT '{t}', id, v FROM {t}" for t in TABLES))))
+
+
+def mirror_a_backlog(server, folder, url):
+    """The rows that the mirror must have, and the round trips for the backlog, those of the login included."""
+    source, earlier, backlog = Database(server), random_changes(1), random_changes(2)
+    source.sql(";".join(f"CREATE TABLE {table} (id serial PRIMARY KEY, v int)" for table in TABLES))
+    mirror = Mirror(source, source, folder)
+    with CountingGate(url) as gate:
+        mirror.target_url = gate.url()
+        for changes in ([], earlier, backlog):
+            statements = [
+                f"DELETE FROM {table} WHERE id = {key}"
+                if value is None
+                else f"INSERT INTO {table} VALUES ({key}, {value}) ON CONFLICT (id) DO UPDATE SET v = {value}"
+                for table, key, value in changes
+            ]
+            source.sql(";".join(["SELECT", *statements]))
+            gate.round_trips = 0
+            assert LOST_CHANGES not in mirror.drain()
+    return final_rows(earlier + backlog), gate.round_trips
+
+
+@pytest.mark.timing
+@pytest.mark.extended
+@pytest.mark.parametrize("engine", ["postgres", "mysql"])
+def test_a_mirror_catches_up_in_few_round_trips(request, logical_server, tmp_path, engine):
+    database = open_database(request, engine)
+    rows, round_trips = mirror_a_backlog(logical_server, tmp_path, database.address(options="sslmode=disable"))
+    assert stored_rows(database) == rows
+    print("round trips:", round_trips)
+    assert 5 < round_trips <= 50
+
+
+@pytest.mark.timing
+@pytest.mark.extended
+def test_a_mirror_in_mongodb_does_too(logical_server, mongo, tmp_path):
+    if mongo.client.server_info()["versionArray"][0] < 8:
+        pytest.skip("needs bulkWrite of MongoDB 8: FLEXI_TEST_VERSIONS=newest")
+    rows, round_trips = mirror_a_backlog(logical_server, tmp_path, mongo.url("", "directConnection=true"))
+    assert sorted((table, each["id"], each["v"]) for table in TABLES for each in mongo.database[table].find()) == rows
+    print("round trips:", round_trips)
+    assert 5 < round_trips <= 50
+
+
+@pytest.mark.timing
+@pytest.mark.parametrize("engine", ["postgres", "mysql"])
+def test_changes_for_existing_tables_take_few_round_trips(request, tmp_path, engine):
+    database, changes = open_database(request, engine), random_changes(3)
+    for table in TABLES:
+        database.sql(f"CREATE TABLE {table} (id int PRIMARY KEY, v int UNIQUE)")
+    with CountingGate(database.address(options="apply=changes&sslmode=disable")) as gate:
+        for part in (changes[-100:], [(table, key, value and -value) for table, key, value in changes]):
+            append_lines(tmp_path / "in", [event(*change) for change in part])
+            gate.round_trips = 0
+            assert LOST_CHANGES not in run_copy(tmp_path, "in", gate.url()).said
+    assert stored_rows(database) == final_rows(part)
+    print("round trips:", gate.round_trips)
+    assert 5 < gate.round_trips <= 50
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql"])
+def test_a_refused_change_among_several_tables_is_the_only_dead_letter(request, tmp_path, engine):
+    database = open_database(request, engine)
+    for table in "abc":
+        database.sql(f"CREATE TABLE {table} (id int PRIMARY KEY, v int CHECK (v <> 40))")
+    append_lines(tmp_path / "in", [event("abc"[n % 3], n, n) for n in range(90)])
+    said = run_copy(tmp_path, "in", database.address(options="apply=changes"), status=1).said
+    assert "1 failed" in said
+    assert "table b refuses" in said.replace('"', "")
+    assert sorted(v for table in "abc" for (v,) in database.sql(f"SELECT v FROM {table}")) == [
+        n for n in range(90) if n != 40
+    ]
+
+
+def test_a_column_that_was_widened_meanwhile_refuses_nothing(request, tmp_path):
+    database = open_database(request, "postgres")
+    database.sql("CREATE TABLE t (id int PRIMARY KEY, v int)")
+    append_lines(tmp_path / "in", [event("t", 1, 1)])
+    with copying(tmp_path, "in?follow=yes", database.address(options="apply=changes")) as copy:
+        eventually(lambda: database.sql("SELECT id FROM t"), "the first change arrives")
+        database.sql("ALTER TABLE t ALTER v TYPE text")
+        append_lines(tmp_path / "in", [event("t", 1, "one")])
+        eventually(lambda: database.sql("SELECT v FROM t") == [("one",)], "the second arrives")
+        assert copy.stop() == 0
