@@ -55,24 +55,28 @@ def stored_rows(database):
     return sorted(map(tuple, database.sql(" UNION ALL ".join(f"SELECT '{t}', id, v FROM {t}" for t in TABLES))))
 
 
-def mirror_a_backlog(server, folder, url):
-    """The rows that the mirror must have, and the round trips for the backlog, those of the login included."""
-    source, earlier, backlog = Database(server), random_changes(1), random_changes(2)
+def statement(table, key, value):
+    if value is None:
+        return f"DELETE FROM {table} WHERE id = {key}"
+    return f"INSERT INTO {table} VALUES ({key}, {value}) ON CONFLICT (id) DO UPDATE SET v = {value}"
+
+
+def round_trips_of_a_backlog(server, folder, url, read_rows):
+    source, applied = Database(server), []
     source.sql(";".join(f"CREATE TABLE {table} (id serial PRIMARY KEY, v int)" for table in TABLES))
     mirror = Mirror(source, source, folder)
     with CountingGate(url) as gate:
         mirror.target_url = gate.url()
-        for changes in ([], earlier, backlog):
-            statements = [
-                f"DELETE FROM {table} WHERE id = {key}"
-                if value is None
-                else f"INSERT INTO {table} VALUES ({key}, {value}) ON CONFLICT (id) DO UPDATE SET v = {value}"
-                for table, key, value in changes
-            ]
-            source.sql(";".join(["SELECT", *statements]))
-            gate.round_trips = 0
-            assert LOST_CHANGES not in mirror.drain()
-    return final_rows(earlier + backlog), gate.round_trips
+        mirror.drain()
+        with mirror.running() as running:
+            for changes in (random_changes(1), random_changes(2)):
+                applied.extend(changes)
+                gate.round_trips = 0
+                gate.delay(0.01)
+                source.sql(";".join(statement(*change) for change in changes))
+                eventually(lambda: read_rows() == final_rows(applied), "it is equal", interval=0.5)
+            assert LOST_CHANGES not in running.said()
+    return gate.round_trips
 
 
 @pytest.mark.timing
@@ -80,8 +84,8 @@ def mirror_a_backlog(server, folder, url):
 @pytest.mark.parametrize("engine", ["postgres", "mysql"])
 def test_a_mirror_catches_up_in_few_round_trips(request, logical_server, tmp_path, engine):
     database = open_database(request, engine)
-    rows, round_trips = mirror_a_backlog(logical_server, tmp_path, database.address(options="sslmode=disable"))
-    assert stored_rows(database) == rows
+    url = database.address(options="sslmode=disable")
+    round_trips = round_trips_of_a_backlog(logical_server, tmp_path, url, lambda: stored_rows(database))
     print("round trips:", round_trips)
     assert 5 < round_trips <= 50
 
@@ -91,8 +95,11 @@ def test_a_mirror_catches_up_in_few_round_trips(request, logical_server, tmp_pat
 def test_a_mirror_in_mongodb_does_too(logical_server, mongo, tmp_path):
     if mongo.client.server_info()["versionArray"][0] < 8:
         pytest.skip("needs bulkWrite of MongoDB 8: FLEXI_TEST_VERSIONS=newest")
-    rows, round_trips = mirror_a_backlog(logical_server, tmp_path, mongo.url("", "directConnection=true"))
-    assert sorted((table, each["id"], each["v"]) for table in TABLES for each in mongo.database[table].find()) == rows
+
+    def read_rows():
+        return sorted((table, each["id"], each["v"]) for table in TABLES for each in mongo.database[table].find())
+
+    round_trips = round_trips_of_a_backlog(logical_server, tmp_path, mongo.url("", "directConnection=true"), read_rows)
     print("round trips:", round_trips)
     assert 5 < round_trips <= 50
 

@@ -51,8 +51,10 @@ class RoleFinder {
  private:
   Result<const TargetColumn*> column_of_option(const std::string& option, const std::string& name) const {
     if (const auto* column = definition_.column_of(name, false)) return column;
-    return core::not_found("the option " + option + " names the column " + store_.quote(name) +
-                           ", which the table does not have");
+    auto error = core::not_found("the option " + option + " names the column " + store_.quote(name) +
+                                 ", which the table does not have");
+    error.code = kUnknownColumn;
+    return error;
   }
 
   Result<const TargetColumn*> payload_column() const {

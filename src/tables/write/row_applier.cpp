@@ -17,7 +17,10 @@ class RowApplier final : public Applier {
       : store_(store), options_(options), delivery_(delivery), diagnostics_(diagnostics), message_(store, options) {}
 
   Result<std::string> probe() override {
-    FLEXI_TRY(open());
+    auto opened = open();
+    // A misspelt key is a mistake in the address, which no copy should wait for.
+    if (!opened && opened.error().code == kUnknownColumn) opened.error().kind = core::ErrorKind::invalid_argument;
+    if (!opened) return opened.error();
     return std::string(table_->definition().exists() ? "" : "as a new table");
   }
 

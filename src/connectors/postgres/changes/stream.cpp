@@ -77,7 +77,8 @@ class ChangeStream {
     FLEXI_TRY(is_between_transactions ? migrations_.advance() : core::ok());
     const bool is_caught_up = is_between_transactions && migrations_.has_settled() && position_.lsn >= end_at_start_ &&
                               (is_idle || intake_.is_draining());
-    if ((has_unpushed() && (is_idle || now > pushed_at_ + kLongestLinger)) || (is_caught_up && intake_.is_draining())) {
+    if ((has_unpushed() && (is_idle || now > pushed_at_ + longest_linger())) ||
+        (is_caught_up && intake_.is_draining())) {
       FLEXI_TRY(push());
     }
     if (is_caught_up) intake_.report_caught_up();
@@ -99,6 +100,12 @@ class ChangeStream {
   /// Not at the start, because an error in the stream may come at every attempt.
   void report_connected() {
     if (!std::exchange(is_connected_, true)) intake_.report_connected();
+  }
+
+  /// While further changes are certain to follow, larger batches save the destination's round trips.
+  Clock::duration longest_linger() const {
+    if (reader_.in_transaction() || position_.lsn < end_at_start_) return 1s;
+    return kLongestLinger;
   }
 
   bool has_unpushed() const { return position_.count != pushed_count_; }
