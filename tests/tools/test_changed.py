@@ -62,7 +62,7 @@ def test_a_connector_selects_its_own_tests():
         ("docs/reference/matrix.md", "system/test_matrix.py"),
         ("src/connectors/file/journal.cpp", "chaos/test_delivery_kills.py"),
         ("src/connectors/mysql/destination.cpp", "cluster/test_mysql_"),
-        ("src/connectors/postgres/destination.cpp", "cluster/test_tables.py"),
+        ("src/connectors/postgres/write/store.cpp", "cluster/test_tables.py"),
         ("tools/test-all", "tools/"),
         ("web/index.html", "system/test_page"),
         ("src/connectors/postgres/changes/slots.cpp", "src/connectors/postgres"),
