@@ -47,11 +47,11 @@ inline std::string suggest_database(std::map<std::string, std::string> keywords,
                     : "";
 }
 
-/// Adds the suggestion to Table::describe()'s error.
+/// Adds the suggestion to Table::describe()'s error, after the address, because it ends with SQL.
 inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection,
                                         const TableAddress& address) {
   if (error.kind != core::ErrorKind::not_found) return error;
-  return about(address, core::not_found(missing_table_message(address, suggest_table(connection, address))));
+  return core::not_found(address.name + suggest_table(connection, address) + ": " + missing_table_message(address));
 }
 
 }  // namespace flexi::connectors::postgres

@@ -201,13 +201,13 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
   auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) return describe_error(address, over, std::move(found).error());
-  if (found.value().size() == 0) return about(address, core::not_found(missing_table_message(address, "")));
+  if (found.value().size() == 0) return about(address, core::not_found(missing_table_message(address)));
   read(found.value());
   return core::ok();
 }
 
-std::string missing_table_message(const TableAddress& address, const std::string& suggestion) {
-  return "there is no such table" + suggestion + ". To fix it: CREATE TABLE " + address.table +
+std::string missing_table_message(const TableAddress& address) {
+  return "there is no such table. To fix it: CREATE TABLE " + address.table +
          " (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, message_id text UNIQUE, payload json)";
 }
 

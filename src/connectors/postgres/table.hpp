@@ -85,7 +85,7 @@ core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress
 
 using pg::quoted_literal;
 
-std::string missing_table_message(const TableAddress& address, const std::string& suggestion);
+std::string missing_table_message(const TableAddress& address);
 /// Prefixes the error's message with the address, if that has a name.
 core::Error about(const TableAddress& address, core::Error error);
 

@@ -184,12 +184,12 @@ class ChangeApplier final : public Applier {
   Result<std::unique_ptr<TargetTable>> open_existing(const std::string& name, const Schema* source) {
     FLEXI_TRY(auto table, store_.open(name, source));
     if (table->definition().exists()) return table;
+    const auto problem = "there is no table " + store_.names_of(name).sql;
     if (options_.create)
-      return core::not_found(
-          "it is missing. Tables are created at their snapshot, and only if this flow reads the source "
-          "database itself. Changes wait until you create it, or use --restart");
-    return core::not_found("there is no table of that name. Changes wait until you create it, with the columns and the "
-                           "key of their source. If it was renamed, give it this name until they are applied");
+      return core::not_found(problem + ". Tables are created at their snapshot, and only if this flow reads the "
+                                       "source database itself. Changes wait until you create it, or use --restart");
+    return core::not_found(problem + ". Changes wait until you create it, with the columns and the key of their "
+                                     "source. If it was renamed, give it this name until they are applied");
   }
 
   Result<Mirror*> open_mirror(const std::string& name) {

@@ -73,7 +73,8 @@ class RoleFinder {
     const auto name = store_.quote(options_.id);
     if (!id)
       return core::not_found("the table has no column for the messages' ids. To fix it: ALTER TABLE " +
-                             store_.names_of(options_.table).sql + " ADD COLUMN " + name + " varchar(255) UNIQUE");
+                             store_.names_of(options_.table).sql + " ADD COLUMN " + name + " " + store_.id_type() +
+                             " UNIQUE");
     if (id->holds_ids) return table_.check_key({id});
     return core::not_found("the column " + name + " is " + id->declared_type +
                            ", which cannot hold ids of 32 or more characters: change it to text, or add ?id=none");

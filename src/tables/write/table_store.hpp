@@ -179,6 +179,7 @@ class TableStore {
   virtual TableNames names_of(const std::string& table) const { return {quote(table), quote(table), table}; }
   virtual std::string clear_statement(const std::string& table) const = 0;
   virtual std::string cursor_statement(const std::string& name, std::int64_t offset) const = 0;
+  virtual std::string id_type() const { return "varchar(255)"; }
   virtual std::string cursor_table() const { return "flexiconnect_cursors"; }
 
   // Parts of the names in `flexiconnect_cursors`, so they never change.

@@ -170,7 +170,8 @@ class PostgresStore final : public tables::TableStore {
     if (options_.is_mirror())
       return core::not_found("there is no such table" + suggestion +
                              ". Create it with the columns and the key of the changes' source");
-    return core::not_found("?create=yes is not set, and " + missing_table_message(options_.address, suggestion));
+    const auto subject = suggestion.empty() ? "" : options_.table + suggestion + ": ";
+    return core::not_found(subject + "?create=yes is not set, and " + missing_table_message(options_.address));
   }
 
   Result<tables::TableDefinition> describe(const std::string&) override {
@@ -234,6 +235,7 @@ class PostgresStore final : public tables::TableStore {
   }
 
   std::string clear_statement(const std::string& table) const override { return "TRUNCATE " + names_of(table).scope; }
+  std::string id_type() const override { return "text"; }
   std::string cursor_table() const override { return cursors_.name(); }
 
   std::string cursor_statement(const std::string& name, std::int64_t offset) const override {
