@@ -86,7 +86,6 @@ def test_a_mirror_catches_up_in_few_round_trips(request, logical_server, tmp_pat
     database = open_database(request, engine)
     url = database.address(options="sslmode=disable")
     round_trips = round_trips_of_a_backlog(logical_server, tmp_path, url, lambda: stored_rows(database))
-    print("round trips:", round_trips)
     assert 5 < round_trips <= 50
 
 
@@ -100,7 +99,6 @@ def test_a_mirror_in_mongodb_does_too(logical_server, mongo, tmp_path):
         return sorted((table, each["id"], each["v"]) for table in TABLES for each in mongo.database[table].find())
 
     round_trips = round_trips_of_a_backlog(logical_server, tmp_path, mongo.url("", "directConnection=true"), read_rows)
-    print("round trips:", round_trips)
     assert 5 < round_trips <= 50
 
 
@@ -116,7 +114,6 @@ def test_changes_for_existing_tables_take_few_round_trips(request, tmp_path, eng
             gate.round_trips = 0
             assert LOST_CHANGES not in run_copy(tmp_path, "in", gate.url()).said
     assert stored_rows(database) == final_rows(part)
-    print("round trips:", gate.round_trips)
     assert 5 < gate.round_trips <= 50
 
 
