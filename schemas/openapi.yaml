@@ -2802,6 +2802,7 @@ components:
           dead_letters: {type: integer, minimum: 0, description: In the journal}
           state: {type: string, enum: [ok, failing, parked, paused]}
           because: {type: string, description: "Why it is failing, parked or paused"}
+          paused_by: {type: string, enum: [operator, receiver], description: "`receiver`: it answered 410 Gone"}
           owner: {type: string, description: "The process that writes to it, with a shared journal"}
           last_error: {type: string}
           last_error_at: {type: string, format: date-time}

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/stored_reason.hpp"
+
 namespace flexi::core {
 
 namespace {
@@ -34,7 +36,7 @@ std::string cause_of(std::string_view reason) {
     const auto digits_end = std::min(text.find_first_not_of(kDecimalDigits, at), text.size());
     if (digits_end > at) {
       // An HTTP status tells causes apart.
-      cause += cause.ends_with("answered ") ? text.substr(at, digits_end - at) : "#";
+      cause += cause.ends_with(kStatusTag) ? text.substr(at, digits_end - at) : "#";
       at = digits_end;
     } else if (text[at] == '"' && cause.ends_with("\": ")) {  // the value in `column "total": "n/a"`
       cause += "\"…\"";

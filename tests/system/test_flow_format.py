@@ -47,6 +47,7 @@ def test_stored_pauses_and_attempts_are_read(serve, make_webhook, tmp_path):
     webhook = make_webhook()
     server = serve(action(to=[{"name": "erp", "url": webhook.url}], retention="36500d"))
     assert "410" in server.rows("destinations", "paused")[0]["because"]
+    assert server.rows("destinations", "paused")[0]["paused_by"] == "receiver"
     assert server.get("/flows/messages/paused")["destinations"][0]["timeline"][1]["response"] == "moved"
     server.cli("flows", "resume", "orders")
     server.expect_ledger(accepted=1, stored=1)

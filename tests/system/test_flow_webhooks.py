@@ -94,7 +94,8 @@ def test_410_pauses_the_destination_until_it_is_resumed(serve, make_webhook):
     webhook = make_webhook((410, b"", {}))
     server = serve(erp(webhook))
     message = server.send({})
-    assert "410" in expect_destination(server, state="paused", pending=1, dead_letters=0)["because"]
+    paused = expect_destination(server, state="paused", paused_by="receiver", pending=1, dead_letters=0)
+    assert "410" in paused["because"]
     webhook.always = None
     server.restart()
     expect_destination(server, state="paused", pending=1)

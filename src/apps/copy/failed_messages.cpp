@@ -5,6 +5,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "core/stored_reason.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
 
@@ -14,12 +15,6 @@ using core::Result;
 
 namespace {
 
-/// Without the error's kind.
-std::string plain_reason(const core::DeadLetter& letter) {
-  const auto colon = letter.reason.find(": ");
-  return colon == std::string::npos ? letter.reason : letter.reason.substr(colon + 2);
-}
-
 std::string reject_line(const core::DeadLetter& letter) {
   std::string payload;
   runtime::append_without_whitespace(payload, letter.payload);
@@ -27,7 +22,7 @@ std::string reject_line(const core::DeadLetter& letter) {
   json.begin_object()
       .field("id", letter.id.str())
       .field("destination", letter.action.substr(letter.action.find('@') + 1));
-  return json.field("reason", plain_reason(letter)).key("payload").raw(payload).end_object().take() + "\n";
+  return json.field("reason", core::without_kind(letter.reason)).key("payload").raw(payload).end_object().take() + "\n";
 }
 
 }  // namespace
@@ -46,7 +41,7 @@ Result<std::vector<std::string>> last_reasons(pipeline::Pipeline& pipeline) {
   FLEXI_TRY(const auto page, pipeline.list_dead_letters(kShownReasons, ""));
   std::vector<std::string> reasons;
   for (auto letter = page.letters.rbegin(); letter != page.letters.rend(); ++letter)
-    reasons.push_back(plain_reason(*letter));
+    reasons.emplace_back(core::without_kind(letter->reason));
   return reasons;
 }
 

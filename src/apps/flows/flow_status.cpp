@@ -5,6 +5,7 @@
 
 #include "apps/flows/table_progress.hpp"
 #include "core/error_codes.hpp"
+#include "core/pause_reason.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 
@@ -48,6 +49,11 @@ bool is_shown(const pipeline::DestinationStatus& row) {
   return !row.parked || row.counts.pending + row.counts.delayed + row.counts.dead > 0;
 }
 
+void write_pause(JsonWriter& json, const std::string& stored) {
+  json.field("state", "paused").field("because", stored);
+  json.field("paused_by", stored == core::kPausedAsGone ? "receiver" : "operator");
+}
+
 void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatus& row) {
   const auto& counts = row.counts;
   json.field("action", row.action)
@@ -57,7 +63,7 @@ void write_destination_fields(JsonWriter& json, const pipeline::DestinationStatu
   json.field("pending", counts.pending).field("delayed", counts.delayed).field("dead_letters", counts.dead);
   if (row.parked)
     json.field("state", "parked").field("because", "it is no longer configured: see `flexiconnect backlog --help`");
-  else if (!row.paused.empty()) json.field("state", "paused").field("because", row.paused);
+  else if (!row.paused.empty()) write_pause(json, row.paused);
   else if (!row.failure.empty())
     json.field("state", "failing").field("because", core::without_subject(row.failure, row.destination));
   else json.field("state", "ok");

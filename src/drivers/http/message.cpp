@@ -4,6 +4,7 @@
 #include <charconv>
 #include <ctime>
 
+#include "core/stored_reason.hpp"
 #include "drivers/http/client.hpp"
 #include "drivers/http/libcurl.hpp"
 #include "runtime/text/base64.hpp"
@@ -58,7 +59,7 @@ std::optional<std::chrono::milliseconds> Response::retry_after() const {
 core::Error Response::error(std::string_view reason) const {
   const auto text = reason.empty() ? excerpt_of(body) : std::string(reason);
   return {.kind = kind_of(status),
-          .message = "the server answered " + std::to_string(status) + (text.empty() ? "" : ": " + text),
+          .message = core::describe_status("the server", status) + (text.empty() ? "" : ": " + text),
           .detail = {},
           .retry_after = retry_after(),
           .sent = status >= 500 ? core::Sent::maybe : core::Sent::no,

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "core/pause_reason.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/config/units.hpp"
 
@@ -34,9 +33,7 @@ std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
   return rows;
 }
 
-bool is_paused_by_receiver(const dom::object& row) {
-  return text_of(row, "state") == "paused" && text_of(row, "because") == core::kPausedAsGone;
-}
+bool is_paused_by_receiver(const dom::object& row) { return text_of(row, "paused_by") == "receiver"; }
 
 void add_parts(const dom::object& system, std::vector<Condition>& all) {
   dom::object parts;

@@ -5,6 +5,7 @@
 
 #include "core/hops.hpp"
 #include "core/timestamp.hpp"
+#include "core/stored_reason.hpp"
 #include "drivers/wire/body_text.hpp"
 #include "drivers/wire/caller.hpp"
 #include "drivers/wire/json_codec.hpp"
@@ -99,7 +100,7 @@ core::Error read_failure(const bhttp::response<bhttp::string_body>& message, con
   const auto named = core::error_kind_from(text_of(message["X-Flexi-Error"]));
   error.kind = named.value_or(kind_of_status(status));
   error.message = envelope ? envelope.value().message : std::string();
-  if (error.message.empty()) error.message = "the service answered " + std::to_string(status);
+  if (error.message.empty()) error.message = core::describe_status("the service", status);
   // A server that closes with its 503 is the one that goes, not what it serves; a proxy's 502 to 504 carries no kind.
   error.answered = named ? *named != core::ErrorKind::unavailable || message.keep_alive() : status < 502 || status > 504;
   // What another program's failure left behind can't be known.
