@@ -13,6 +13,20 @@ std::int64_t room_of_chained_action(const Flow& flow) {
   return limits.max_messages - quota.messages;
 }
 
+/// @return the first items, which may pass the steps now
+core::Result<std::span<Window::Item>> check_inputs(CursorState& cursor, std::span<Window::Item> items) {
+  const auto& check = cursor.destination()->check_inputs;
+  if (!check) return items;
+  std::vector<core::Entry> entries;
+  Texts texts;
+  for (auto& item : items) {
+    entries.push_back(item.entry());
+    (void)unwrap(entries.back(), texts);  // the run of the steps reports a failure
+  }
+  FLEXI_TRY(const auto count, check(entries, cursor.window().progress().checkpoint));
+  return items.first(count);
+}
+
 }  // namespace
 
 /// Gives the inputs of one run of the steps their outcomes.
@@ -105,6 +119,7 @@ core::Result<core::Timestamp> OutputSender::send() {
 }
 
 core::Result<void> OutputSender::run_steps(std::span<Item> items, Forwarder& forwarder, std::size_t room) {
+  FLEXI_TRY(items, check_inputs(cursor_, items));
   auto& steps = *cursor_.destination()->steps;
   for (StepSink sink(*this, forwarder, room); !items.empty() && sink.takes_more();) {
     sink.load(items);

@@ -73,6 +73,10 @@ struct DestinationSpec {
   std::string owner{};   ///< Delivery::action, by which a mirror owns its tables; empty: the action's name
   /// Receives each new reason why `ordered` is down; null: the log does.
   std::function<void(const core::Error&)> on_failure{};
+  /// Sees the inputs of `steps` first, including control events. The checkpoint is committed with the cursor.
+  /// @return how many may pass now, at least one. After an Error, all wait
+  using InputCheck = std::function<core::Result<std::size_t>(std::span<const core::Entry>, std::string& checkpoint)>;
+  InputCheck check_inputs{};
   std::vector<std::string> origin_names{};  ///< what its expressions pass to origin()
   bool warns_of_known_ids = true;           ///< when `ordered` skips a new record
   /// Gives Outgoing::cell_format; null: the stored one applies.

@@ -9,7 +9,7 @@ import random
 import sqlite3
 
 import pytest
-from change_support import logical_server, mongo  # noqa: F401, I001  first: it extends the import path
+from change_support import logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
 from copying import execute_sql
 from flow_support import action, make_webhook, serve, until  # noqa: F401
 from mirror_support import mirror  # noqa: F401
@@ -297,6 +297,81 @@ def test_a_mirror_from_0_3_0_keeps_its_keys_until_it_is_restarted(tmp_path):
     assert stored(tmp_path / "out.db") == judged(rows, filtered)
     assert "warning" not in mirror_file(tmp_path, FILTER, MASK, "--restart")
     assert stored(tmp_path / "out.db") == judged(rows, masked_and_filtered)
+
+
+RENAME, NEW_MASK = "ALTER TABLE users RENAME COLUMN email TO mail", MASK.replace("email", "mail")
+RENAMED = 'table users: the column "email" seems to have been renamed to "mail"'
+
+
+def check_renamed_mask(folder, sql, source, *migration):
+    """The table is empty until the migration, and another one keeps the former name."""
+    for table in ("users", "staff"):
+        sql(f"CREATE TABLE {table} (id int PRIMARY KEY, email text)")
+    mirror_file(folder, MASK, source=source)
+    for statement in (RENAME, *migration, "INSERT INTO users (id, mail) VALUES (1, 'ana')"):
+        sql(statement)
+    for steps in ([MASK], [MASK, "where $.after.mail != ''"]):
+        assert mirror_file(folder, *steps, source=source, status=1).count(RENAMED) == 1
+        assert sqlite(folder / "out.db", "SELECT * FROM users") == []
+    mirror_file(folder, MASK, NEW_MASK, source=source)
+    assert sqlite(folder / "out.db", "SELECT mail FROM users") == [(sha("ana"),)]
+
+
+@pytest.mark.parametrize("migration", [[], ["ALTER TABLE users ADD email text"]], ids=["renamed", "replaced"])
+def test_a_renamed_column_waits_for_its_mask(tmp_path, migration):
+    check_renamed_mask(tmp_path, lambda sql: sqlite(tmp_path / "shop.db", sql), "shop.db", *migration)
+
+
+def test_a_renamed_column_of_postgresql_waits_for_its_mask(shop, tmp_path):
+    check_renamed_mask(tmp_path, shop.sql, shop.url(), "ALTER TABLE users ADD email text, ADD age int")
+
+
+def test_a_renamed_column_of_mysql_waits_for_its_mask(binlog_server, tmp_path):
+    source = MysqlDatabase(binlog_server)
+    check_renamed_mask(tmp_path, source.sql, source.url())
+
+
+@pytest.mark.parametrize("step", ["remove $.after.country", "set $.after.country = 'none'", FILTER])
+def test_events_without_definitions_stop_at_a_renamed_column(tmp_path, step):
+    renamed = event("c", {"email": "eva"}, after={"email": "eva", "notes": "PT"})
+    assert 'renamed to "notes"' in apply_events(tmp_path, [insert("ana"), renamed], step, status=1)
+    assert sqlite(tmp_path / "out.db", "SELECT email FROM users") == [("ana",)]
+
+
+def test_other_migrations_pass_a_mask(tmp_path):
+    sqlite(tmp_path / "shop.db", USERS, ROWS)
+    for change in ("ADD age int", "RENAME country TO region", "DROP notes", "ADD city text"):
+        sqlite(tmp_path / "shop.db", f"ALTER TABLE users {change}")
+        mirror_file(tmp_path, MASK.replace("email", "notes"))
+    assert sqlite(tmp_path / "out.db", "SELECT region, city FROM users WHERE email = 'eva'") == [("ES", None)]
+
+
+def test_a_server_continues_once_a_renamed_column_has_a_mask(serve, tmp_path):
+    source, out = tmp_path / "shop.db", tmp_path / "out.db"
+    sqlite(source, VISITS.replace("visits", "users"), ROWS)
+
+    def configuration(step):
+        to = [f"sqlite:{out}?apply=changes&create=yes"]
+        return action("read", [f"sqlite:{source}?changes=*"], steps=[step], to=to)
+
+    def copied():
+        has_table = sqlite(out, "SELECT 1 FROM sqlite_schema WHERE name = 'users'")
+        return {value for row in has_table and sqlite(out, "SELECT * FROM users") for value in row}
+
+    server = serve(configuration(MASK))
+    until(lambda: sha("ana") in copied(), "the snapshot has arrived")
+    sqlite(source, RENAME, "INSERT INTO users (mail) VALUES ('ivo')")
+    assert until(lambda: server.rows("destinations", "failing"), "the steps stop")[0]["because"].startswith(RENAMED)
+    assert not {"ana", "ivo"} & copied()
+    server.reload(configuration(NEW_MASK))
+    until(lambda: sha("ivo") in copied(), "the waiting row has arrived")
+
+
+def test_the_columns_of_masked_tables_keep_their_stored_format(tmp_path):
+    sqlite(tmp_path / "shop.db", "CREATE TABLE users (email text)")
+    mirror_file(tmp_path, MASK)
+    line = b'{"engine":"sqlite","table":"users","columns":[{"name":"email","type":"other"}]}\n'
+    assert line in b"".join(progress for (progress,) in execute_sql(tmp_path, "SELECT progress FROM journal_cursors"))
 
 
 def random_statements(chance, table):

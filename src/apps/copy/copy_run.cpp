@@ -169,9 +169,33 @@ class CopyRun {
     return core::ok();
   }
 
+  /// Only other steps can get past its refusal, so waiting would not help.
+  void watch_input_check(pipeline::DestinationSpec& steps) const {
+    steps.on_failure = observer_.failure;
+    steps.check_inputs =
+        [check = std::move(steps.check_inputs),
+         is_refused = is_input_refused_](std::span<const core::Entry> inputs, std::string& checkpoint) {
+          auto checked = check(inputs, checkpoint);
+          *is_refused = !checked;
+          return checked;
+        };
+  }
+
+  /// Empty while the steps' earlier outputs are being delivered.
+  std::string refusal_of_steps(const pipeline::Status& status) const {
+    if (!*is_input_refused_) return {};
+    std::string refusal;
+    for (const auto& row : status.destinations) {
+      if (row.is_steps) refusal = row.failure;
+      else if (row.counts.pending > 0 && !row.parked && row.failure.empty()) return {};
+    }
+    return refusal;
+  }
+
   Result<void> start(std::vector<pipeline::FlowSpec> specs, const CopyRecord& record) {
     files_.replace_destinations(specs.front());
     for (int number = 1; auto& destination : specs.front().destinations) {
+      if (destination.check_inputs) watch_input_check(destination);
       if (destination.steps) continue;
       destination.identity.name = std::to_string(number++);
       if (destination.ordered && destination.ordered->takes_control_events())
@@ -213,6 +237,11 @@ class CopyRun {
       if ((*interrupted_ || is_strict_and_stuck) && !give_up_at) give_up_at = now + kDeliveryGrace;
       if (!request_.steps.empty() && blocks_steps(status)) {
         source_failure_ = kQuotaOfFailures;
+        end_ = Copied::End::source_failed;
+        break;
+      }
+      if (auto refusal = refusal_of_steps(status); !refusal.empty()) {
+        source_failure_ = std::move(refusal);
         end_ = Copied::End::source_failed;
         break;
       }
@@ -390,6 +419,7 @@ class CopyRun {
   std::int64_t control_events_ = 0;  ///< delivered in this run; a stopped sender no longer reports them
   pipeline::Limits limits_;
   Copied::End end_ = Copied::End::running;
+  const std::shared_ptr<std::atomic<bool>> is_input_refused_ = std::make_shared<std::atomic<bool>>(false);
   std::string source_failure_;
 };
 

@@ -8,6 +8,7 @@
 #include "apps/flows/chained_actions.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/mailed_rows.hpp"
+#include "apps/flows/rename_guard.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "apps/flows/webhook_client.hpp"
 #include "expressions/ambiguous_names.hpp"
@@ -239,6 +240,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   environment.mirror = mirror.steps_policy();
   auto chain = steps::Chain::compile(options.steps, std::move(environment));
   if (!chain) return core::invalid_argument("actions." + action + ".steps: " + chain.error().text());
+  auto guard = mirror.steps_policy() ? make_rename_guard(*chain.value()) : nullptr;
 
   // In a cluster, only a process with the newest address runs a cursor, so that old and new steps do not take turns.
   const std::string kind(pipeline::kStepsKind);
@@ -250,6 +252,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
                    .display = kind,
                    .label = action + "@" + kind},
       .steps = steps::in_parallel(std::move(chain).value())};
+  spec.check_inputs = std::move(guard);
   for (const auto& text : options.steps) add_origin_names(spec, text);
   spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/rename_guard.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "expressions/change_view.hpp"
+#include "tables/schema.hpp"
+
+namespace flexi::apps {
+
+namespace {
+
+class RenameGuard {
+ public:
+  explicit RenameGuard(const steps::Chain& chain) : masked_(chain.row_effects().written_columns) {
+    masked_.insert(chain.row_effects().removed_columns.begin(), chain.row_effects().removed_columns.end());
+    masked_.erase("");  // the whole row
+    named_ = masked_;
+    for (const auto& column : chain.read_columns()) named_.insert(column.name);
+  }
+
+  bool names_columns() const { return !named_.empty(); }
+
+  core::Result<std::size_t> check(std::span<const core::Entry> inputs, std::string& checkpoint) {
+    FLEXI_TRY(load(checkpoint));
+    for (std::size_t i = 0; i < inputs.size(); ++i) {
+      auto table = inputs[i].is_control ? changed_definition(inputs[i]) : changed_row(inputs[i]);
+      if (!table) continue;
+      if (i > 0) return i;
+      FLEXI_TRY(check_columns(*table));
+      tables_[table->table] = *table;
+      checkpoint.clear();
+      for (const auto& [name, each] : tables_) checkpoint += each.str() + "\n";
+      loaded_ = checkpoint;
+    }
+    return inputs.size();
+  }
+
+ private:
+  using Schema = tables::Schema;
+
+  core::Result<void> load(const std::string& checkpoint) {
+    if (checkpoint == loaded_) return core::ok();
+    std::map<std::string, Schema> stored;
+    std::istringstream lines(checkpoint);
+    for (std::string line; std::getline(lines, line);) {
+      FLEXI_TRY(const auto table, Schema::parse(line));
+      stored[table.table] = table;
+    }
+    tables_ = std::move(stored);
+    loaded_ = checkpoint;
+    return core::ok();
+  }
+
+  const Schema* known_table(const std::string& name) const {
+    const auto found = tables_.find(name);
+    return found == tables_.end() ? nullptr : &found->second;
+  }
+
+  bool has_named_column(const auto& columns) const {
+    return std::ranges::any_of(columns, [this](const auto& column) { return named_.contains(column.name); });
+  }
+
+  /// @return none if the checkpoint needs no change
+  std::optional<Schema> changed_definition(const core::Entry& control) const {
+    const auto parsed = Schema::parse(control.schema);
+    if (!parsed || !parsed.value().document.empty()) return std::nullopt;
+    const auto& definition = parsed.value();
+    Schema table{.engine = definition.engine, .table = tables::display_name(definition.schema, definition.table)};
+    for (const auto& column : definition.columns)
+      if (column.generated.empty()) table.columns.push_back({.name = column.name, .number = column.number});
+    const auto* known = known_table(table.table);
+    if (known ? *known == table : !has_named_column(table.columns)) return std::nullopt;
+    return table;
+  }
+
+  /// Only a mirror that creates its tables gets definitions. @return none if the checkpoint needs no change
+  std::optional<Schema> changed_row(const core::Entry& input) {
+    arena_.clear();
+    expressions::Document event(input, "", arena_);
+    const auto change = expressions::ChangeView::of(event);
+    // The documents of a collection need not have the same fields.
+    if (!change || !change->has_new_row() || change->source.find("collection")) return std::nullopt;
+    const auto* known = known_table(change->table());
+    const auto members = change->after.members();
+    if (known ? has_columns(*known, members) : !has_named_column(members)) return std::nullopt;
+    Schema table{.table = change->table()};
+    for (const auto& member : members) table.columns.push_back({.name = std::string(member.name)});
+    for (const auto name : expressions::event_names(event, "unchanged"))
+      table.columns.push_back({.name = std::string(name)});
+    return table;
+  }
+
+  static bool has_columns(const Schema& table, std::span<const expressions::Member> members) {
+    if (std::ranges::equal(members, table.columns, {}, &expressions::Member::name, &tables::Column::name)) return true;
+    return std::ranges::all_of(members, [&table](const auto& member) { return table.find(member.name) != nullptr; });
+  }
+
+  /// The columns that may now hold the values of `column`, which is one of `former`.
+  static std::vector<std::string> successors(const tables::Column& column, const Schema& former, const Schema& table) {
+    const auto numbered = std::ranges::find(table.columns, column.number, &tables::Column::number);
+    const auto* namesake = table.find(column.name);
+    if (column.number != 0 && numbered != table.columns.end()) {
+      // A restored or reset source numbers its columns anew.
+      const auto* other = former.find(numbered->name);
+      const bool is_renumbered = namesake && other && namesake->number != other->number;
+      return {is_renumbered ? column.name : numbered->name};
+    }
+    // SQLite has no numbers, but only appends columns. One that has moved towards the end is therefore a new one.
+    const bool is_replaced =
+        namesake && table.engine == "sqlite" && namesake - table.columns.data() > &column - former.columns.data();
+    if (namesake && !is_replaced) return {column.name};
+    std::vector<std::string> added;
+    for (const auto& each : table.columns)
+      if (!former.find(each.name)) added.push_back(each.name);
+    return added;
+  }
+
+  core::Result<void> check_columns(const Schema& table) const {
+    const auto* former = known_table(table.table);
+    if (!former) return core::ok();
+    for (const auto& column : former->columns) {
+      if (!named_.contains(column.name)) continue;
+      const auto& handled = masked_.contains(column.name) ? masked_ : named_;
+      for (const auto& name : successors(column, *former, table))
+        if (!handled.contains(name)) return refusal(table.table, column.name, name);
+    }
+    return core::ok();
+  }
+
+  static core::Error refusal(const std::string& table, const std::string& former_name, const std::string& name) {
+    const auto shown = expressions::excerpt(name);
+    return core::conflict("table " + table + ": the column " + expressions::excerpt(former_name) +
+                          " seems to have been renamed to " + shown +
+                          ", which the steps would not mask or filter. Changes wait until the steps use the new name "
+                          "(to copy " +
+                          shown + " as it is, add a step that sets it to itself)");
+  }
+
+  std::set<std::string, std::less<>> masked_, named_;
+  std::string loaded_;  ///< the checkpoint that tables_ holds
+  std::map<std::string, Schema> tables_;
+  expressions::Arena arena_{64 << 10};
+};
+
+}  // namespace
+
+pipeline::DestinationSpec::InputCheck make_rename_guard(const steps::Chain& chain) {
+  const auto guard = std::make_shared<RenameGuard>(chain);
+  if (!guard->names_columns()) return nullptr;
+  return std::bind_front(&RenameGuard::check, guard);
+}
+
+}  // namespace flexi::apps
