@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/compression.hpp"
 
-#define ZLIB_CONST
 #include <zlib.h>
 #include <zstd.h>
 
@@ -30,7 +29,7 @@ class GzipDecompressor final : public Decompressor {
       if (input.empty()) return std::size_t{0};
       inflateReset(&stream_);
     }
-    stream_.next_in = reinterpret_cast<const Bytef*>(input.data());
+    stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(input.data()));
     stream_.avail_in = static_cast<uInt>(input.size());
     stream_.next_out = reinterpret_cast<Bytef*>(output.data());
     stream_.avail_out = static_cast<uInt>(output.size());

@@ -139,3 +139,14 @@ def test_a_new_use_finds_the_fault_of_a_template_that_has_passed(tree, monkeypat
     (tree.root / "src/core/use.cpp").write_text('#include "half.hpp"\ndouble use() { return half(1); }\n')
     for _ in range(2):
         assert "src/core/half.hpp:2: result of integer division" in tree.check()[1]
+
+
+def test_files_that_conflict_are_all_linted(tree, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tree.root / "build/cache"))
+    for name in "abc":
+        (tree.root / f"src/core/{name}.cpp").write_text("static double half(int x) { return 1.0 * (x / 2); }\n")
+    (tree.root / "src/core/d.cpp").write_text("int broken() { return missing; }\n")
+    for _ in range(2):
+        said = tree.check()[1]
+        assert said.count("bugprone-integer-division") == 3 and "redefinition" not in said
+        assert "d.cpp:1: use of undeclared identifier" in said
