@@ -22,6 +22,8 @@ import rabbitmq as rabbit  # noqa: E402
 import selection  # noqa: E402
 from waiting import eventually  # noqa: E402
 
+os.environ.setdefault("FLEXI_TEST_IN_MEMORY", "yes")  # see supervised.server_folder
+
 # CI leaves these out unless they are essential, and the browser tests too. Each is the start of a test's id.
 SLOW = (
     "chaos/test_destinations.py",

@@ -8,8 +8,7 @@ import subprocess
 
 import pytest
 import yaml
-from go_programs import environment as go_environment
-from go_programs import go
+from go_programs import go, tool_environment
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMPOSE, OVERRIDE = ROOT / "deploy/compose.yaml", ROOT / "tests/containers/override.yaml"
@@ -63,7 +62,7 @@ def test_compose_v2_reads_it(tmp_path):
         pytest.skip("no go here, which builds Compose v2's reader")
     program = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests" / COMPOSE_V2.replace("/", "_") / "cmd"
     if not program.exists():
-        built = run(go(), "install", COMPOSE_V2, env=go_environment() | {"GOBIN": str(program.parent)})
+        built = run(go(), "install", COMPOSE_V2, env=tool_environment() | {"GOBIN": str(program.parent)})
         if built.returncode:
             pytest.skip(f"go install {COMPOSE_V2} failed: {built.stderr.strip().splitlines()[-1]}")
     done = run(program, COMPOSE)

@@ -6,6 +6,7 @@ import json
 import types
 
 import kafka_server
+import postgresql
 import pytest
 from bson import json_util
 from change_support import Database, Pair, drain, logical_server, mongo, other, shop  # noqa: F401, I001  first: it extends the import path
@@ -41,6 +42,7 @@ def captured(java, logical_server, kafka, tmp_path_factory):
     source.sql(
         f"{TABLES}; CREATE PUBLICATION everything FOR ALL TABLES; ALTER DATABASE {source.name} SET wal_sender_timeout = 0"
     )
+    source.sql("ALTER USER postgres PASSWORD %s", postgresql.PASSWORD)  # JDBC may refuse postgresql.cheap_verifier()
     insert(source, "t", COMMON, 0)
     kafka.create("ours")
     for mode, settings in MODES.items():

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What programs and settings of users rest on, as facts that can be compared: {name: {name: … value}}."""
 
+import functools
 import pathlib
 import re
 import subprocess
@@ -30,6 +31,7 @@ def help_of(*command):
     return done.stdout
 
 
+@functools.cache
 def command_line():
     """Every command with its options, and what kind of value each takes."""
     found, todo = {"": {name: kind for _, name, kind in OPTION.findall(program.run_cli("--help-all").stdout)}}, [()]

@@ -43,6 +43,11 @@ def environment() -> dict[str, str]:
     return os.environ | {"GOFLAGS": "-buildvcs=false"}
 
 
+def tool_environment() -> dict[str, str]:
+    """For a tool that runs only briefly, so that inlining and debug information would cost more than they give."""
+    return os.environ | {"GOFLAGS": "-buildvcs=false -gcflags=all=-l -ldflags=-w", "GOGC": "400"}
+
+
 def program(name: str) -> tuple[pathlib.Path | None, str | None]:
     """tests/go/<name>, built into the user's cache; or why there is none."""
     compiler = go()
@@ -65,7 +70,7 @@ def program(name: str) -> tuple[pathlib.Path | None, str | None]:
             built = subprocess.run(
                 [compiler, "build", "-o", str(binary) + ".new", f"./{name}"],
                 cwd=SOURCES,
-                env=environment(),
+                env=tool_environment(),
                 capture_output=True,
                 text=True,
                 timeout=BUILD_SECONDS,

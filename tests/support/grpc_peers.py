@@ -9,8 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from go_programs import environment as go_environment
-from go_programs import go
+from go_programs import go, tool_environment
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("FLEXI_BINARY", ROOT / "build/quick/flexiconnect")).resolve().parent
@@ -138,7 +137,7 @@ def go_tool(name):
     with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not binary.exists():
-            built = subprocess.run([go(), "install", GO_TOOLS[name]], env=go_environment() | {"GOBIN": str(folder)},
+            built = subprocess.run([go(), "install", GO_TOOLS[name]], env=tool_environment() | {"GOBIN": str(folder)},
                                    capture_output=True, text=True, timeout=900)
             if built.returncode != 0:
                 return None, f"not run: go install {GO_TOOLS[name]} failed: {built.stderr.strip().splitlines()[-1] if built.stderr.strip() else ''}"

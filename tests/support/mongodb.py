@@ -32,14 +32,13 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
 import conda_forge
 from go_programs import environment as go_environment
 from go_programs import go, version_of
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
-from supervised import Supervised
+from supervised import Supervised, server_folder
 
 FERRETDB = "github.com/FerretDB/FerretDB@v1.24.2"
 MIN_GO = (1, 21)  # the first that fetches the newer toolchain which FerretDB requires
@@ -410,7 +409,7 @@ def main():
         except Unavailable as why:
             print(why, file=sys.stderr)
             sys.exit(77)
-    folder = arguments.folder or pathlib.Path(tempfile.mkdtemp(prefix="flexi-mongodb-"))
+    folder = arguments.folder or server_folder("mongodb")
     folder.mkdir(parents=True, exist_ok=True)
     made, ports = plan(folder)
     if arguments.plan:

@@ -4,15 +4,14 @@
 It has TLS and a binary log, and defaults that a client must not inherit: a lax sql_mode, latin1, and a time zone."""
 
 import os
-import pathlib
 import shutil
 import subprocess
-import tempfile
 
 import conda_forge
 import pymysql
 from certificates import Authority
 from rabbitmq import Ports
+from supervised import server_folder
 from waiting import eventually
 
 MYSQL_VERSION = os.environ.get("FLEXI_TEST_MYSQL", "")
@@ -35,7 +34,7 @@ class Server:
         self.process = None
 
     def __enter__(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-mysql-"))
+        self.folder = server_folder("mysql")
         self.authority = Authority(self.folder / "tls")
         self.signed = self.authority.sign("server", "DNS:localhost,IP:127.0.0.1")
         storage = [

@@ -14,8 +14,11 @@ From Python: Server. It ends with whoever started it, however that ends. Runs as
 """
 
 import argparse
+import base64
 import contextlib
 import ctypes
+import hashlib
+import hmac
 import json
 import os
 import pathlib
@@ -26,13 +29,12 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import uuid
 
 import conda_forge
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
-from supervised import Supervised
+from supervised import Supervised, server_folder
 
 START_SECONDS = 60  # about 2 on a quiet machine, with a new cluster
 PASSWORD = "flexi-test-secret"
@@ -63,6 +65,15 @@ def servant():
         with contextlib.suppress(KeyError):
             return pwd.getpwnam(name)
     return None
+
+
+def cheap_verifier():
+    """PASSWORD for SCRAM (RFC 5802) with one round. The usual 4,096 are a large part of a connection's cost."""
+    salt = os.urandom(16)
+    salted = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), salt, 1)
+    stored_key = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
+    server_key = hmac.digest(salted, b"Server Key", "sha256")
+    return "SCRAM-SHA-256$1:{}${}:{}".format(*(base64.b64encode(part).decode() for part in (salt, stored_key, server_key)))
 
 
 def plan(folder, durable, standby_of=None):
@@ -110,7 +121,7 @@ class Supervisor:
                 os.chown(path, servant().pw_uid, servant().pw_gid)
         (self.folder / "tls" / "server.key").chmod(0o600)
         secret = self.folder / "password"
-        secret.write_text(PASSWORD)
+        secret.write_text(PASSWORD if self.made["durable"] else cheap_verifier())
         secret.chmod(0o644)
         if primary := self.made.get("standby_of"):
             self.command("pg_basebackup", "-D", self.data, "-d", dsn_of(self.made, "postgres", port=primary), "-R", "-X", "stream", "-c", "fast", "--no-sync")
@@ -307,7 +318,7 @@ class Server(Supervised):
         """One or more statements, committed. @return the last one's rows"""
         import psycopg2
 
-        connection = psycopg2.connect(self.dsn_of(database), connect_timeout=30)
+        connection = psycopg2.connect(self.dsn_of(database), connect_timeout=30, sslmode="allow", gssencmode="disable")
         try:
             connection.autocommit = True
             with connection.cursor() as cursor:
@@ -349,7 +360,7 @@ def main():
         words = arguments.words[1:] if arguments.words[:1] == ["--"] else arguments.words
         with Server() as server:
             sys.exit(subprocess.call(words, env=os.environ | environment(server.made)))
-    folder = arguments.folder or pathlib.Path(tempfile.mkdtemp(prefix="flexi-postgresql-"))
+    folder = arguments.folder or server_folder("postgresql")
     folder.mkdir(parents=True, exist_ok=True)
     made, ports = plan(folder, arguments.durable, arguments.standby_of)
     if arguments.plan:

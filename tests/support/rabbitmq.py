@@ -34,7 +34,7 @@ import tempfile
 import time
 
 import conda_forge
-from supervised import Supervised
+from supervised import Supervised, server_folder
 
 PREFIX = conda_forge.prefix("rabbitmq-server")
 # Debian's /usr/sbin/rabbitmq-server insists on user and folder of the service.
@@ -171,6 +171,7 @@ def erlang_environment(made):
     return {
         "PATH": PATH, "LANG": "C.UTF-8", "HOME": str(folder),
         "ERL_EPMD_PORT": str(made["epmd"]), "ERL_EPMD_ADDRESS": "127.0.0.1", "ERL_CRASH_DUMP_SECONDS": "0",
+        "ERL_FLAGS": "+sbwt none +sbwtdcpu none +sbwtdio none",  # idle schedulers would spin on the tests' cores
         "RABBITMQ_CONF_ENV_FILE": str(folder / "no-environment"), "RABBITMQ_CONFIG_FILE": str(folder / "rabbitmq.config"),
         "RABBITMQ_ADVANCED_CONFIG_FILE": str(folder / "no-advanced.config"), "RABBITMQ_NODENAME": made["node"],
         "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1", "RABBITMQ_NODE_PORT": str(made["port"]), "RABBITMQ_DIST_PORT": str(made["dist"]),
@@ -475,7 +476,7 @@ def main():
         words = arguments.words[1:] if arguments.words[:1] == ["--"] else arguments.words
         with Server() as server:
             sys.exit(subprocess.call(words, env=os.environ | environment(server.made)))
-    folder = arguments.folder or pathlib.Path(tempfile.mkdtemp(prefix="flexi-rabbitmq-"))
+    folder = arguments.folder or server_folder("rabbitmq")
     folder.mkdir(parents=True, exist_ok=True)
     made, ports = plan(folder)
     if arguments.plan:

@@ -2,10 +2,25 @@
 """A server of a test's own, kept by a process that ends with whoever started it: what rabbitmq.py, postgresql.py and mongodb.py share from Python."""
 
 import json
+import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
+
+MEMORY_FOLDER, MIN_FREE_BYTES = "/dev/shm", 8 << 30
+
+
+def server_folder(name):
+    """A new folder for a server's data. With FLEXI_TEST_IN_MEMORY=yes it is in memory if there is ample room, because syncing and deleting
+    files takes longer than most tests. A killed server loses nothing by that."""
+    parent = None
+    if os.environ.get("FLEXI_TEST_IN_MEMORY") == "yes" and os.access(MEMORY_FOLDER, os.W_OK):
+        mount = os.statvfs(MEMORY_FOLDER)
+        if mount.f_bavail * mount.f_frsize >= MIN_FREE_BYTES and not mount.f_flag & os.ST_NOEXEC:
+            parent = MEMORY_FOLDER
+    return pathlib.Path(tempfile.mkdtemp(prefix=f"flexi-{name}-", dir=parent))
 
 
 class Supervised:
@@ -22,7 +37,7 @@ class Supervised:
         return self.begin()
 
     def begin(self, watched_pid=None):
-        self.own_folder = tempfile.mkdtemp(prefix=f"flexi-{self.name}-")
+        self.own_folder = str(server_folder(self.name))
         command = [sys.executable, sys.modules[type(self).__module__].__file__, "serve", "--folder", self.own_folder, *self.options()]
         if watched_pid:
             command += ["--watch", str(watched_pid), "--remove"]
