@@ -12,7 +12,7 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and from CMake 3.28 on sc
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(FLEXI_QUICK "Compile in a fraction of the time a program that is several times slower, for a first start and for tests" OFF)
 if(FLEXI_QUICK)
-  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -g1")
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0")  # line tables would add a tenth to the time
   add_link_options(-no-pie)  # the tests start thousands of processes, and each would relocate the whole program
 else()
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
@@ -171,6 +171,10 @@ function(flexi_bench name)
   endif()
   add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})
   add_dependencies(benchmarks ${name})
+  # grpc++ adds -pthread, which the precompiled header was made without.
+  if(ARG_LINKS MATCHES "flexi_" AND NOT ARG_LINKS MATCHES "flexi_flags|grpcpp")
+    target_precompile_headers(${name} REUSE_FROM flexi_core)
+  endif()
   target_link_libraries(${name} PRIVATE ${ARG_LINKS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
