@@ -35,7 +35,13 @@ using ByteSink = std::function<core::Result<void>(std::string_view bytes)>;
 /// bytes. Lifetime/threads: one thread at a time
 class FileWriter {
  public:
+  using Visit = std::function<core::Result<void>(const FileRecord&)>;
+  /// Visits all accepted records again, in order.
+  using Replay = std::function<core::Result<void>(const Visit&)>;
+
   virtual ~FileWriter() = default;
+  /// From a caller that stores the records anyway, before the first. Only finish() may use it.
+  virtual void offer_replay(const Replay& /*replay*/) {}
   /// Takes the option `types`, before the first record. @return invalid_argument
   virtual core::Result<void> fix_types(std::string_view /*text*/) { return core::invalid_argument(kTypesNotTaken); }
   /// @return invalid_argument: this record is left out, and others may follow. After any other error the file must be

@@ -66,4 +66,22 @@ core::Result<void> TemporaryFile::copy_to(const ByteSink& sink) const {
   }
 }
 
+core::Result<ExtentFile::Extent> ExtentFile::append(std::string_view bytes) {
+  const std::lock_guard lock(mutex_);
+  if (!file_) {
+    FLEXI_TRY(file_, TemporaryFile::create());
+  }
+  const auto offset = ::lseek(file_->fd(), 0, SEEK_CUR);
+  if (offset < 0) return temporary_file_failure();
+  FLEXI_TRY(file_->append(bytes));
+  return Extent{.offset = static_cast<std::size_t>(offset), .size = bytes.size()};
+}
+
+core::Result<void> ExtentFile::read(Extent extent, std::string& bytes) const {
+  bytes.resize(extent.size);
+  const auto count = ::pread(file_ ? file_->fd() : -1, bytes.data(), bytes.size(), static_cast<off_t>(extent.offset));
+  if (count != std::ssize(bytes)) return temporary_file_failure();
+  return core::ok();
+}
+
 }  // namespace flexi::formats

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -31,6 +34,22 @@ class TemporaryFile {
  private:
   explicit TemporaryFile(int fd) : fd_(fd) {}
   int fd_;
+};
+
+/// Pieces in a TemporaryFile, which is created for the first.
+/// Lifetime/threads: several threads at once
+class ExtentFile {
+ public:
+  struct Extent {
+    std::size_t offset = 0, size = 0;
+  };
+
+  core::Result<Extent> append(std::string_view bytes);
+  core::Result<void> read(Extent extent, std::string& bytes) const;
+
+ private:
+  std::mutex mutex_;
+  std::optional<TemporaryFile> file_;
 };
 
 }  // namespace flexi::formats

@@ -375,3 +375,51 @@ def test_a_wrong_page_checksum_refuses_the_file(pa, tmp_path, layout):
     assert run_copy(tmp_path, file, "-").stdout.count(b"\n") == 400
     (tmp_path / "damaged.parquet").write_bytes(file.read_bytes().replace(b"<390>", b"<391>"))
     assert "checksum is wrong" in run_copy(tmp_path, "damaged.parquet", "-", status=1).said
+
+
+@pytest.mark.parametrize("address", ["out/a.parquet", "out/?format=parquet"], ids=["file", "folder"])
+def test_types_widen_after_a_row_group_was_encoded(pa, tmp_path, address):
+    padding, count = "x" * 60_000, 600
+    lines = [
+        f'{{"n":{n},"mixed":1.50,"at":"2026-04-03 10:00","o":{{"a":["\\n"]}},"p":"{padding}"}}\n' for n in range(count)
+    ]
+    lines[400] = '{"n":0.25,"mixed":"free","at":"soon","o":{"b":true},"late":1}\n'
+    (tmp_path / "out").mkdir()
+    if address.endswith(".parquet"):
+        run_copy(tmp_path, "-", address, stdin=lines.pop(0).replace("2026-04-03 10:00", "2026-04-03").encode())
+    (tmp_path / "in.jsonl").write_text("rejected\n" + "".join(lines))
+    run_copy(tmp_path, "in.jsonl", address, status=1)
+    [file] = tmp_path.glob("out/*.parquet")
+    assert pa.parquet.read_metadata(file).num_row_groups == 3
+    usual = {"mixed": "1.50", "at": "2026-04-03 10:00", "o": {"a": ["\n"], "b": None}, "late": None}
+    wanted = [{"n": n, **usual} for n in range(count)]
+    wanted[400] = {"n": 0.25, "mixed": '"free"', "at": "soon", "o": {"a": None, "b": True}, "late": 1}
+    if address.endswith(".parquet"):
+        wanted[0]["at"] = "2026-04-03"
+    assert read(pa, file).drop_columns("p").to_pylist() == wanted
+
+
+def test_runs_dictionaries_and_statistics_are_right(pa, tmp_path):
+    """Readers skip row groups by their statistics, so wrong ones lose rows."""
+    rng, columns = random.Random(1), {}
+    for kind, make in [*inferable_types(pa, rng), *declared_types(pa, rng), (pa.uuid(), lambda: rng.randbytes(16))]:
+        values, pool = [], [None, *(make() for _ in range(rng.choice([1, 3, 40])))]
+        while len(values) < 700:
+            values += [rng.choice(pool)] * rng.choice([1, 1, 1, 7, 8, 23, 24, 31])
+        columns[str(kind)] = pa.array(values[:700], kind)
+    pa.parquet.write_table(pa.table(columns), tmp_path / "in.parquet")
+    given = run_copy(tmp_path, "in.parquet", "out.parquet", "-").stdout
+    assert read(pa, tmp_path / "out.parquet").equals(pa.table(columns))
+    assert run_copy(tmp_path, "out.parquet", "-").stdout == given
+    ours, theirs = (pa.parquet.read_metadata(tmp_path / name).row_group(0) for name in ("out.parquet", "in.parquet"))
+    for n, name in enumerate(columns):
+        found, wanted = ours.column(n).statistics, theirs.column(n).statistics
+        assert (found.min, found.max, found.null_count) == (wanted.min, wanted.max, wanted.null_count), name
+        assert ours.column(n).has_dictionary_page == (name != "bool")
+
+
+def test_cells_take_the_types_of_the_option(pa, tmp_path):
+    (tmp_path / "in.csv").write_text('j,r,b\n"{""a"":1}",NaN,\\x00ff\nword,1e5,\n')
+    run_copy(tmp_path, "in.csv", "out.parquet?types=j:json,r:double,b:bytes")
+    found = read(pa, tmp_path / "out.parquet").to_pydict()
+    assert (found["j"], str(found["r"]), found["b"]) == (['{"a":1}', '"word"'], "[nan, 100000.0]", [b"\0\xff", None])

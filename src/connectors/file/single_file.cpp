@@ -53,6 +53,31 @@ Result<void> SingleFile::add_stored(const formats::FileRecord& record) {
                            "; use the former options, or move the file away");
 }
 
+Result<void> SingleFile::read_existing(const FileVersions& versions, const formats::FileWriter::Visit& visit) const {
+  if (!versions.file()) return core::ok();
+  const auto unreadable = [this](std::string_view reason) {
+    return core::unavailable((name_ + " can't be added to: ").append(reason));
+  };
+  const auto reader = formats::container_format(options_.format, name_)->open_reader(versions.file().fd(), 0);
+  if (!reader) return unreadable(reader.error().message);
+  for (;;) {
+    const auto next = reader.value()->next();
+    if (!next) return unreadable(next.error().message);
+    const auto& record = next.value();
+    if (!record) return core::ok();
+    if (!record->defect.empty()) return unreadable(record->defect);
+    FLEXI_TRY(visit({.value = record->value, .schema = record->schema}));
+  }
+}
+
+/// Runs within finish(), whose lock keeps the existing file unchanged.
+Result<void> SingleFile::replay(const formats::FileWriter::Visit& visit) {
+  FLEXI_TRY(const auto versions, FileVersions::read(path_));
+  if (versions.hash() != base_hash_) return core::unavailable(name_ + " was changed while rows were added to it");
+  FLEXI_TRY(read_existing(versions, visit));
+  return staged_.replay(std::nullopt, visit);
+}
+
 Result<void> SingleFile::start_writer(const FileVersions& versions, std::optional<std::uint64_t> resumed_at) {
   FLEXI_TRY(refuse_foreign(versions));
   FLEXI_TRY(early_output_, formats::TemporaryFile::create());
@@ -61,21 +86,8 @@ Result<void> SingleFile::start_writer(const FileVersions& versions, std::optiona
   };
   FLEXI_TRY(writer_, formats::make_file_writer(options_, name_, sink));
   base_hash_ = versions.hash();
-  if (versions.file()) {
-    const auto unreadable = [this](std::string_view reason) {
-      return core::unavailable((name_ + " can't be added to: ").append(reason));
-    };
-    const auto reader = formats::container_format(options_.format, name_)->open_reader(versions.file().fd(), 0);
-    if (!reader) return unreadable(reader.error().message);
-    for (;;) {
-      const auto next = reader.value()->next();
-      if (!next) return unreadable(next.error().message);
-      const auto& record = next.value();
-      if (!record) break;
-      if (!record->defect.empty()) return unreadable(record->defect);
-      FLEXI_TRY(add_stored({.value = record->value, .schema = record->schema}));
-    }
-  }
+  writer_->offer_replay([this](const formats::FileWriter::Visit& visit) { return replay(visit); });
+  FLEXI_TRY(read_existing(versions, [this](const formats::FileRecord& record) { return add_stored(record); }));
   new_records_ = 0;
   return staged_.replay(resumed_at, [this](const formats::FileRecord& record) {
     ++new_records_;

@@ -37,6 +37,8 @@ class SingleFile final : public core::Destination {
   /// Gives a new writer the file's records and the staged ones.
   core::Result<void> start_writer(const FileVersions& versions, std::optional<std::uint64_t> resumed_at);
   core::Result<void> add_stored(const formats::FileRecord& record);
+  core::Result<void> read_existing(const FileVersions& versions, const formats::FileWriter::Visit& visit) const;
+  core::Result<void> replay(const formats::FileWriter::Visit& visit);
   core::Result<void> stage(const core::Delivery& delivery);
 
   const std::string name_, path_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/avro/block_codec.hpp"
 
-#include <snappy-c.h>
 #include <zlib.h>
 
 #include <algorithm>
@@ -9,16 +8,10 @@
 #include <span>
 
 #include "formats/compression.hpp"
-#include "runtime/late_library.hpp"
+#include "formats/snappy.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::formats::avro {
-
-FLEXI_LATE_LIBRARY(libsnappy, "libsnappy.so.1", "Avro files with the codec snappy");
-FLEXI_LATE(libsnappy, snappy_compress);
-FLEXI_LATE(libsnappy, snappy_max_compressed_length);
-FLEXI_LATE(libsnappy, snappy_uncompress);
-FLEXI_LATE(libsnappy, snappy_uncompressed_length);
 
 namespace {
 
@@ -57,11 +50,7 @@ bool inflate_block(std::string_view stored, std::string& block) {
 
 bool decompress_snappy(std::string_view stored, std::string& block) {
   const auto data = stored.substr(0, stored.size() - std::min(stored.size(), kChecksumBytes));
-  std::size_t size = 0;
-  if (snappy_uncompressed_length(data.data(), data.size(), &size) != SNAPPY_OK || size > kMaxBlockBytes) return false;
-  block.resize(size);
-  return snappy_uncompress(data.data(), data.size(), block.data(), &size) == SNAPPY_OK &&
-         stored.ends_with(snappy_checksum(block));
+  return uncompress_snappy(data, kMaxBlockBytes, block) && stored.ends_with(snappy_checksum(block));
 }
 
 bool decompress_zstandard(std::string_view stored, std::string& block) {
@@ -92,12 +81,10 @@ core::Result<Codec> codec_named(std::string_view name) {
 core::Result<std::string> compress_block(std::string_view block, Codec codec) {
   if (codec == Codec::null) return std::string(block);
   if (codec == Codec::zstandard) return formats::compress(block, Compression::zstd);
-  auto size = codec == Codec::snappy ? snappy_max_compressed_length(block.size()) : compressBound(block.size());
+  if (codec == Codec::snappy) return compress_snappy(block) + snappy_checksum(block);
+  auto size = compressBound(block.size());
   std::string stored(size, '\0');
-  if (codec == Codec::snappy) {
-    if (snappy_compress(block.data(), block.size(), stored.data(), &size) == SNAPPY_OK)
-      return stored.erase(size) + snappy_checksum(block);
-  } else if (compress2(zlib_bytes(stored), &size, zlib_bytes(block), block.size(), Z_BEST_SPEED) == Z_OK) {
+  if (compress2(zlib_bytes(stored), &size, zlib_bytes(block), block.size(), Z_BEST_SPEED) == Z_OK) {
     return stored.substr(2, size - 2 - kChecksumBytes);  // without zlib's header and trailer
   }
   return core::unavailable("an Avro block can't be compressed: there is not enough memory");

@@ -9,6 +9,7 @@
 
 #include "formats/parquet/times.hpp"
 #include "runtime/text/cell_values.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -114,9 +115,17 @@ bool fits(const ColumnType& type, const Token& value, Conversion conversion) {
   }
 }
 
-void append_bytes_of(std::string& out, std::string_view text) {
+std::string_view stored_bytes(Kind kind, const Token& value, std::string& buffer) {
+  const auto text = value.text;
+  if (kind == Kind::text || value.is != Token::Is::string) return text;
+  buffer.clear();
+  if (kind != Kind::bytes) {
+    runtime::append_json_string(buffer, text);
+    return buffer;
+  }
   for (std::size_t i = 2; i + 1 < text.size(); i += 2)
-    out += static_cast<char>(nibble_of(text[i]) * 16 + nibble_of(text[i + 1]));
+    buffer += static_cast<char>(nibble_of(text[i]) * 16 + nibble_of(text[i + 1]));
+  return buffer;
 }
 
 Token key_token(const ColumnType& key, std::string_view name) {

@@ -24,8 +24,8 @@ bool fits(const ColumnType& type, const Token& value, Conversion conversion);
 
 /// For a type that has value_bytes(). @return none if the value does not fit
 std::optional<Wide> bits_of(const ColumnType& type, const Token& value);
-/// @param text fits Kind::bytes
-void append_bytes_of(std::string& out, std::string_view text);
+/// For text, bytes and JSON. @param value fits the type @return a view of the value or of the buffer
+std::string_view stored_bytes(Kind kind, const Token& value, std::string& buffer);
 /// A member's name as the key of a map.
 Token key_token(const ColumnType& key, std::string_view name);
 

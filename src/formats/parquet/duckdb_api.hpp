@@ -27,8 +27,6 @@ struct Appender;
 struct Chunk;
 struct Vector;
 struct Type;
-struct TableFunction;
-struct CallInfo;
 
 struct Rows {
   std::uint64_t opaque[6];
@@ -86,7 +84,6 @@ FLEXI_DUCKDB(appender_destroy, Failed(Appender**))
 
 FLEXI_DUCKDB(vector_size, Index())
 FLEXI_DUCKDB(create_data_chunk, Chunk*(Type**, Index))
-FLEXI_DUCKDB(vector_reference_vector, void(Vector*, Vector*))
 FLEXI_DUCKDB(destroy_data_chunk, void(Chunk**))
 FLEXI_DUCKDB(data_chunk_get_size, Index(Chunk*))
 FLEXI_DUCKDB(data_chunk_set_size, void(Chunk*, Index))
@@ -118,19 +115,6 @@ FLEXI_DUCKDB(struct_type_child_count, Index(Type*))
 FLEXI_DUCKDB(struct_type_child_name, char*(Type*, Index))
 FLEXI_DUCKDB(struct_type_child_type, Type*(Type*, Index))
 
-FLEXI_DUCKDB(create_table_function, TableFunction*())
-FLEXI_DUCKDB(destroy_table_function, void(TableFunction**))
-FLEXI_DUCKDB(table_function_set_name, void(TableFunction*, const char*))
-FLEXI_DUCKDB(table_function_set_extra_info, void(TableFunction*, void*, void (*)(void*)))
-FLEXI_DUCKDB(table_function_set_bind, void(TableFunction*, void (*)(CallInfo*)))
-FLEXI_DUCKDB(table_function_set_init, void(TableFunction*, void (*)(CallInfo*)))
-FLEXI_DUCKDB(table_function_set_function, void(TableFunction*, void (*)(CallInfo*, Chunk*)))
-FLEXI_DUCKDB(register_table_function, Failed(Connection*, TableFunction*))
-FLEXI_DUCKDB(bind_get_extra_info, void*(CallInfo*))
-FLEXI_DUCKDB(bind_add_result_column, void(CallInfo*, const char*, Type*))
-FLEXI_DUCKDB(function_get_extra_info, void*(CallInfo*))
-FLEXI_DUCKDB(function_set_error, void(CallInfo*, const char*))
-
 #undef FLEXI_DUCKDB
 
 struct Deleter {
@@ -142,7 +126,6 @@ struct Deleter {
   void operator()(Appender* appender) const { appender_destroy(&appender); }
   void operator()(Chunk* chunk) const { destroy_data_chunk(&chunk); }
   void operator()(Type* type) const { destroy_logical_type(&type); }
-  void operator()(TableFunction* function) const { destroy_table_function(&function); }
   void operator()(Rows* rows) const { destroy_result(std::unique_ptr<Rows>(rows).get()); }
 };
 template <class Handle>

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Apache Parquet. DuckDB encodes and decodes the pages. We convert between its vectors and JSON, because its JSON
-// reader rounds decimals.
+// Apache Parquet. We encode the pages, and DuckDB decodes them.
 
 #include <cstdint>
 #include <memory>

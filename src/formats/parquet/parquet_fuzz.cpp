@@ -8,6 +8,7 @@
 
 #include "formats/parquet/arrow_schema.hpp"
 #include "formats/parquet/conversion.hpp"
+#include "formats/parquet/group_encoder.hpp"
 #include "formats/parquet/page_checksums.hpp"
 #include "formats/parquet/table_layout.hpp"
 #include "runtime/text/json.hpp"
@@ -31,13 +32,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       std::abort();
   }
   const auto types = layout.types();
-  for (JsonTokens tokens; spool.next(row).value();) {
+  if (std::string pages; !encode_group(spool, types, Codec::none, pages)) std::abort();
+  for (auto left = spool.size(); left > 0; --left) {
+    spool.next(row).value();
     for (const auto& field : row) {
       const auto& type = types[field.column];
       const auto value = stored_value(field, type.kind);
-      const auto* token = type.children.empty() || value.is == Token::Is::null ? &value : tokens.parse(value.text);
-      if (!token || !fits(type, *token, field.column < fixed.size() ? Conversion::requested : Conversion::exact))
-        std::abort();
+      const auto* token = field.nested ? field.nested : &value;
+      if (!fits(type, *token, field.column < fixed.size() ? Conversion::requested : Conversion::exact)) std::abort();
     }
   }
   return 0;

@@ -2,13 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "core/bytes.hpp"
 #include "core/result.hpp"
+#include "formats/parquet/byte_buffer.hpp"
 #include "formats/parquet/json_tokens.hpp"
 #include "formats/temporary_file.hpp"
 
@@ -18,26 +19,42 @@ namespace flexi::formats::parquet {
 struct Field {
   std::size_t column = 0;
   Token value{};                           ///< without what it contains
+  const Token* nested = nullptr;           ///< the value with what it contains, if that is anything
   std::optional<std::string_view> cell{};  ///< the CSV cell that it was read from
 };
 
-/// Holds a file's rows until their types are known. It is first written, and then read once.
+/// Holds the parsed rows of one row group. It is first written, and then read once, which frees its memory. A copy that
+/// was made between the two can be read again.
 class RowSpool {
  public:
+  /// @param file takes the full blocks, and outlives it; null: they stay in memory
+  explicit RowSpool(ExtentFile* file = nullptr) : file_(file) {}
+
   core::Result<void> append(const std::vector<Field>& row);
-  /// @param row valid until the next call @return false at the end
-  core::Result<bool> next(std::vector<Field>& row);
+  /// Ends appending, and moves the last rows to the file, if there is one.
+  core::Result<void> flush();
+  std::size_t size() const { return rows_; }
+  std::size_t bytes() const { return bytes_; }
+  /// Call it size() times. @param row valid until the next call
+  core::Result<void> next(std::vector<Field>& row);
 
  private:
-  core::Result<bool> read_block();
+  struct Block {
+    std::shared_ptr<ByteBuffer> bytes{};  ///< null: they are in the file
+    ExtentFile::Extent extent{};
+  };
 
-  std::optional<TemporaryFile> file_;
-  std::vector<std::size_t> block_sizes_;  ///< in the file
-  std::string open_block_;
+  core::Result<void> read_block();
+  const Token* read_nested(const Token& value, std::uint32_t size);
+
+  ExtentFile* file_;
+  std::vector<Block> blocks_;
+  std::size_t rows_ = 0, bytes_ = 0;
+
   std::size_t blocks_read_ = 0;
-  std::int64_t read_offset_ = 0;
-  std::string read_block_;
-  core::ByteReader unread_{{}};
+  std::string loaded_;
+  std::string_view unread_;
+  std::vector<Token> tokens_;
 };
 
 }  // namespace flexi::formats::parquet

@@ -6,7 +6,6 @@
 
 #include "formats/parquet/conversion.hpp"
 #include "runtime/config/typed_values.hpp"
-#include "runtime/text/cell_format.hpp"
 #include "tables/inference.hpp"
 
 namespace flexi::formats::parquet {
@@ -15,6 +14,25 @@ namespace {
 
 bool field_fits(const ColumnType& type, const Field& field, const Token& member, Conversion conversion) {
   return member.size > 1 ? fits(type, member, conversion) : fits(type, stored_value(field, type.kind), conversion);
+}
+
+tables::ColumnRules rules_of(const ColumnType& type) {
+  // fits() reads bytes and nested values.
+  const auto common = type.kind == Kind::bytes || !type.children.empty() ? tables::Type::other : type.to_column().type;
+  return {.type = common,
+          .typing =
+              common == tables::Type::real ? tables::Typing::server : tables::Typing::client,  // for NaN in a cell
+          .null_if = tables::usual_null_rule(common)};
+}
+
+Token::Is token_kind(tables::Value::Kind kind) {
+  switch (kind) {
+    case tables::Value::Kind::null: return Token::Is::null;
+    case tables::Value::Kind::boolean: return Token::Is::boolean;
+    case tables::Value::Kind::number: return Token::Is::number;
+    case tables::Value::Kind::json: return Token::Is::opaque;
+    default: return Token::Is::string;
+  }
 }
 
 std::size_t node_count(const ColumnType& type) {
@@ -28,7 +46,7 @@ std::size_t node_count(const ColumnType& type) {
 void TableLayout::fix_types(const std::vector<ColumnType>& types) {
   for (const auto& type : types) {
     by_lower_name_.emplace(runtime::in_lower_case(type.name), columns_.size());
-    columns_.push_back({.name = type.name, .declared = type, .is_fixed = true});
+    columns_.push_back({.name = type.name, .declared = type, .is_fixed = true, .rules = rules_of(type)});
   }
 }
 
@@ -49,8 +67,7 @@ core::Result<void> TableLayout::add(const FileRecord& record, std::vector<Field>
 }
 
 core::Result<void> TableLayout::adopt_conventions(const FileRecord& record) {
-  if (record.cell_format != cell_format_)
-    cells_ = runtime::with_cell_format({}, cell_format_.assign(record.cell_format));
+  FLEXI_TRY(converter_.begin_row({.record = {}, .is_csv_row = record.is_csv_row, .cell_format = record.cell_format}));
   if (record.schema == schema_text_) return core::ok();
   FLEXI_TRY(schema_, schemas_.get(record.schema));
   schema_text_ = record.schema;
@@ -73,11 +90,12 @@ core::Result<void> TableLayout::assign_columns(const Token& object, bool has_cel
     field.column = index;
     field.value.is = member->is;
     field.value.text = member->text;
-    if (has_cells && member->is == Token::Is::string) read_cell(field);
-    if (column.is_fixed && !field_fits(*column.declared, field, *member, Conversion::requested))
-      return core::invalid_argument(runtime::cell_problem(column.name, member->text,
-                                                          "does not fit " + column.declared->str() +
-                                                              " (change the option types)"));
+    if (member->size > 1) field.nested = member;
+    if (column.is_fixed) {
+      FLEXI_TRY(convert(field, *member));
+    } else if (has_cells && member->is == Token::Is::string) {
+      infer_cell(field);
+    }
   }
   if (columns_.empty())
     return core::invalid_argument("the first message for a Parquet file must have at least one field");
@@ -102,20 +120,26 @@ core::Result<std::size_t> TableLayout::find_or_add_column(std::string_view name)
   return columns_.size() - 1;
 }
 
-void TableLayout::read_cell(Field& field) {
+core::Result<void> TableLayout::convert(Field& field, const Token& member) {
+  const auto& column = columns_[field.column];
+  const auto refusal = [&](const std::string& problem) {
+    return core::invalid_argument(runtime::cell_problem(column.name, member.text, problem));
+  };
+  if (member.is == Token::Is::string) {
+    const auto value = converter_.convert({member.name, runtime::JsonMember::Kind::string, member.text}, column.rules);
+    if (!value) return refusal(value.error().message);
+    field.value = {.is = token_kind(value.value().kind), .text = value.value().text};
+  }
+  if (field_fits(*column.declared, field, member, Conversion::requested)) return core::ok();
+  return refusal("does not fit " + column.declared->str() + " (change the option types)");
+}
+
+void TableLayout::infer_cell(Field& field) {
   auto& value = field.value;
   auto [inferred, rewritten] =
-      tables::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, cells_);
-  if (!cells_.is_null(value.text)) field.cell = value.text;
-  // 007 and 1e5 are numbers only on request.
-  if (const auto& column = columns_[field.column];
-      inferred.type == tables::Type::text && column.is_fixed && column.declared->value_bytes() > 0) {
-    if (auto number = runtime::read_number(value.text, cells_)) {
-      inferred = {.type = tables::Type::decimal, .is_rewritten = true};
-      rewritten = std::move(number).value();
-    }
-  }
-  if (inferred.is_rewritten) value.text = rewritten_cells_[field.column] = std::move(rewritten);
+      tables::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, converter_.cells());
+  if (!converter_.cells().is_null(value.text)) field.cell = value.text;
+  if (inferred.is_rewritten) value.text = converter_.keep(std::move(rewritten));
   if (inferred.type == tables::Type::other) value.is = Token::Is::null;
   if (inferred.type == tables::Type::boolean) value.is = Token::Is::boolean;
   if (inferred.type == tables::Type::integer || inferred.type == tables::Type::decimal) value.is = Token::Is::number;

@@ -17,6 +17,7 @@
 #include "formats/parquet/value_profile.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/parsed_schemas.hpp"
+#include "tables/values/converter.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -39,8 +40,9 @@ class TableLayout {
     std::string name{};
     std::optional<ColumnType> declared{};
     bool is_fixed = false;
-    bool is_all_text = true;    ///< strings and cells
-    bool is_json_null = false;  ///< see tables::kJsonNullKind
+    tables::ColumnRules rules{};  ///< if it is fixed
+    bool is_all_text = true;      ///< strings and cells
+    bool is_json_null = false;    ///< see tables::kJsonNullKind
     std::uint64_t last_record = 0, last_schema = 0;
     std::size_t most_objects = 0;  ///< in one value, with its nulls
     ValueProfile profile{};
@@ -49,7 +51,9 @@ class TableLayout {
   core::Result<void> adopt_conventions(const FileRecord& record);
   core::Result<void> assign_columns(const Token& object, bool has_cells, std::vector<Field>& row);
   core::Result<std::size_t> find_or_add_column(std::string_view name);
-  void read_cell(Field& field);
+  /// To the type that the user has fixed.
+  core::Result<void> convert(Field& field, const Token& member);
+  void infer_cell(Field& field);
   void apply_schema(Column& column) const;
   void observe(Field& field, const Token& member);
 
@@ -58,11 +62,10 @@ class TableLayout {
   std::size_t spare_nodes_ = kMaxNestedNodes;
   std::uint64_t record_number_ = 0, schema_number_ = 0;
   JsonTokens tokens_;
-  std::map<std::size_t, std::string> rewritten_cells_;  ///< by column
-  std::string schema_text_, cell_format_;
+  std::string schema_text_;
   tables::ParsedSchemas schemas_;
   const tables::Schema* schema_ = nullptr;
-  runtime::CellOptions cells_;
+  tables::Converter converter_;
 };
 
 /// What a column of this type stores for the field. Text keeps a cell as it was written.

@@ -6,7 +6,6 @@
 #include <new>
 
 #include "formats/parquet/conversion.hpp"
-#include "runtime/text/json.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -30,9 +29,7 @@ duck::Owned<duck::Type> duckdb_type_of(const ColumnType& type) {
 }
 
 VectorWriter::VectorWriter(const ColumnType& type)
-    : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
-  for (const auto& child : children_) row_bytes_ += has_entries() ? 0 : child.row_bytes_;
-}
+    : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {}
 
 void VectorWriter::attach(duck::Vector* vector) {
   vector_ = vector;
@@ -65,8 +62,8 @@ void VectorWriter::set_nulls_before(duck::Index row) {
   }
 }
 
-std::size_t VectorWriter::set(duck::Index row, const Token& value) {
-  if (value.is == Token::Is::null) return 0;
+void VectorWriter::set(duck::Index row, const Token& value) {
+  if (value.is == Token::Is::null) return;
   set_nulls_before(row);
   ++rows_;
   if (value_bytes_ == 0)
@@ -75,34 +72,24 @@ std::size_t VectorWriter::set(duck::Index row, const Token& value) {
                              : set_fields(row, value);
   const auto bits = bits_of(type_, value).value();
   std::memcpy(static_cast<char*>(data_) + row * value_bytes_, &bits, value_bytes_);
-  return 0;
 }
 
-std::size_t VectorWriter::set_string(duck::Index row, const Token& value) {
-  auto text = value.text;
-  if (type_.kind != Kind::text && value.is == Token::Is::string) {
-    buffer_.clear();
-    if (type_.kind == Kind::bytes) append_bytes_of(buffer_, text);
-    else runtime::append_json_string(buffer_, text);
-    text = buffer_;
-  }
+void VectorWriter::set_string(duck::Index row, const Token& value) {
+  const auto text = stored_bytes(type_.kind, value, buffer_);
   // Simdjson has validated the UTF-8.
   duck::unsafe_vector_assign_string_element_len(vector_, row, text.data(), text.size());
-  return text.size();
 }
 
-std::size_t VectorWriter::set_fields(duck::Index row, const Token& object) {
-  std::size_t bytes = 0, field = 0;
+void VectorWriter::set_fields(duck::Index row, const Token& object) {
+  std::size_t field = 0;
   for (const auto* member = object.first(); member != object.next(); member = member->next()) {
     field = type_.find_field(member->name, field);
-    bytes += children_.at(field++).set(row, *member);
+    children_.at(field++).set(row, *member);
   }
-  return bytes;
 }
 
-std::size_t VectorWriter::set_entries(duck::Index row, const Token& container) {
+void VectorWriter::set_entries(duck::Index row, const Token& container) {
   const auto offset = entries_;
-  std::size_t bytes = 0;
   for (const auto* entry = container.first(); entry != container.next(); entry = entry->next()) {
     if (entries_ == reserved_entries_) {
       reserved_entries_ = std::max(2 * entries_, duck::vector_size());
@@ -110,12 +97,10 @@ std::size_t VectorWriter::set_entries(duck::Index row, const Token& container) {
         throw std::bad_alloc();
       attach_children();
     }
-    if (type_.kind == Kind::map)
-      bytes += children_.front().set(entries_, key_token(type_.children.front(), entry->name));
-    bytes += children_.back().row_bytes_ + children_.back().set(entries_++, *entry);
+    if (type_.kind == Kind::map) children_.front().set(entries_, key_token(type_.children.front(), entry->name));
+    children_.back().set(entries_++, *entry);
   }
   static_cast<duck::ListEntry*>(data_)[row] = {.offset = offset, .length = entries_ - offset};
-  return bytes;
 }
 
 }  // namespace flexi::formats::parquet

@@ -20,23 +20,20 @@ class VectorWriter {
   explicit VectorWriter(const ColumnType& type);
 
   void attach(duck::Vector* vector);
-  /// Rows increase, and those that are left out are null. @param value fits the type @return about how many bytes it
-  /// takes beyond row_bytes()
-  std::size_t set(duck::Index row, const Token& value);
+  /// Rows increase, and those that are left out are null. @param value fits the type
+  void set(duck::Index row, const Token& value);
   void end(duck::Index rows);
-  std::size_t row_bytes() const { return row_bytes_; }
 
  private:
   void attach_children();
   void set_nulls_before(duck::Index row);
-  std::size_t set_string(duck::Index row, const Token& value);
-  std::size_t set_fields(duck::Index row, const Token& object);
-  std::size_t set_entries(duck::Index row, const Token& container);
+  void set_string(duck::Index row, const Token& value);
+  void set_fields(duck::Index row, const Token& object);
+  void set_entries(duck::Index row, const Token& container);
   bool has_entries() const { return type_.kind == Kind::list || type_.kind == Kind::map; }
 
   const ColumnType& type_;
   const std::size_t value_bytes_;
-  std::size_t row_bytes_ = sizeof(duck::String);
   std::vector<VectorWriter> children_;
   duck::Vector* vector_ = nullptr;
   void* data_ = nullptr;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <string>
-#include <thread>
+// A full row group is encoded at once, with the types that the rows so far require. If later rows change a type, the
+// earlier groups are encoded again at the end. That takes their original rows, because a wider type may keep a value's
+// text: they come from the caller's replay, or else from a temporary file.
+#include <memory>
 #include <utility>
 #include <vector>
 
-#include "formats/parquet/chunk_feed.hpp"
+#include "formats/parquet/encoded_groups.hpp"
 #include "formats/parquet/parquet.hpp"
 #include "formats/parquet/row_spool.hpp"
-#include "formats/parquet/session.hpp"
 #include "formats/parquet/table_layout.hpp"
 #include "formats/temporary_file.hpp"
 
@@ -15,10 +16,22 @@ namespace flexi::formats::parquet {
 
 namespace {
 
+constexpr std::size_t kRowGroupBytes = std::size_t{16} << 20;
+
+Codec page_codec(std::string_view name) {
+  if (name == "snappy") return Codec::snappy;
+  if (name == "zstd") return Codec::zstd;
+  return name == "gzip" ? Codec::gzip : Codec::none;
+}
+
 class ParquetWriter final : public FileWriter {
  public:
-  ParquetWriter(std::string_view codec, ByteSink sink)
-      : codec_(codec == "none" ? "uncompressed" : codec), sink_(std::move(sink)) {}
+  ParquetWriter(std::string_view codec, ByteSink sink) : sink_(std::move(sink)), encoded_(page_codec(codec)) {}
+
+  void offer_replay(const Replay& replay) override {
+    replay_ = replay;
+    open_rows_ = new_spool();
+  }
 
   core::Result<void> fix_types(std::string_view text) override {
     const auto types = parse_fields(text);
@@ -27,7 +40,8 @@ class ParquetWriter final : public FileWriter {
           "option types must be like id:int64,total:decimal(12,2): the types are boolean, int8 to int64, uint8 to "
           "uint64, float, double, decimal(P,S), text, bytes, uuid, json, date, time, timestamp, timestamptz (these "
           "three also with _ns), list(T), map(K,V) and struct(NAME:T,...)");
-    layout_.fix_types(*types);
+    fixed_types_ = *types;
+    layout_.fix_types(fixed_types_);
     return core::ok();
   }
 
@@ -40,39 +54,71 @@ class ParquetWriter final : public FileWriter {
 
   core::Result<void> add(const FileRecord& record) override {
     FLEXI_TRY(layout_.add(record, row_));
-    has_rows_ = true;
-    return spool_.append(row_);
+    FLEXI_TRY(open_rows_.append(row_));
+    if (open_rows_.bytes() < kRowGroupBytes) return core::ok();
+    FLEXI_TRY(open_rows_.flush());
+    return close_group();
   }
 
   core::Result<void> finish() override {
-    if (!has_rows_) return core::ok();
-    FLEXI_TRY(const auto file, TemporaryFile::create());
-    if (const auto encoded = encode(file); !encoded)
-      return core::unavailable("Parquet can't be written to a temporary file: " + encoded.error().message);
-    const std::jthread release([this] { spool_ = {}; });  // freeing its pages takes about as long as the copy
-    return file.copy_to(sink_);
+    FLEXI_TRY(close_group());
+    if (group_rows_.empty()) return core::ok();
+    FLEXI_TRY(encode_outdated());
+    return encoded_.write_file(types_, sink_);
   }
 
  private:
-  /// The size of a row group bounds the memory. DuckDB limits it only if it need not preserve the order, which its one
-  /// thread does anyway.
-  core::Result<void> encode(const TemporaryFile& file) {
-    FLEXI_TRY(duck::load());
-    ChunkFeed rows(spool_, layout_.types());
-    FLEXI_TRY(auto session, Session::open(file.fd(), "4GiB"));
-    FLEXI_TRY(rows.register_with(session));
-    FLEXI_TRY(session.execute("SET preserve_insertion_order = false"));
-    return session.execute("COPY (FROM spooled_rows()) TO " + session.file() +
-                           " (FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES " +
-                           std::to_string(ChunkFeed::kRowGroupBytes) + ", COMPRESSION " + codec_ + ")");
+  RowSpool new_spool() { return RowSpool(replay_ ? nullptr : &spool_file_); }
+
+  core::Result<void> close_group() {
+    if (open_rows_.size() == 0) return core::ok();
+    const auto number = group_rows_.size();
+    if (auto types = layout_.types(); !types_ || types != *types_) {
+      types_ = std::make_shared<const std::vector<ColumnType>>(std::move(types));
+      outdated_groups_ = number;
+    }
+    group_rows_.push_back(open_rows_.size());
+    if (!replay_) spooled_.push_back(open_rows_);
+    return encoded_.encode(number, std::exchange(open_rows_, new_spool()), types_);
   }
 
-  const std::string codec_;
+  core::Result<void> encode_outdated() {
+    if (replay_ && outdated_groups_ > 0) return replay_outdated();
+    for (std::size_t number = 0; number < outdated_groups_; ++number) {
+      FLEXI_TRY(encoded_.encode(number, std::move(spooled_[number]), types_));
+    }
+    return core::ok();
+  }
+
+  core::Result<void> replay_outdated() {
+    TableLayout layout;  // the same records give it the same fields
+    layout.fix_types(fixed_types_);
+    std::size_t number = 0;
+    const auto add_again = [&](const FileRecord& record) -> core::Result<void> {
+      if (number == outdated_groups_) return core::ok();
+      FLEXI_TRY(layout.add(record, row_));
+      FLEXI_TRY(open_rows_.append(row_));
+      if (open_rows_.size() < group_rows_[number]) return core::ok();
+      return encoded_.encode(number++, std::exchange(open_rows_, new_spool()), types_);
+    };
+    FLEXI_TRY(replay_(add_again));
+    if (number < outdated_groups_) return core::unavailable("the rows of a Parquet file can't be read again");
+    return core::ok();
+  }
+
   const ByteSink sink_;
+  Replay replay_;
+  std::vector<ColumnType> fixed_types_;
   TableLayout layout_;
-  RowSpool spool_;
   std::vector<Field> row_;
-  bool has_rows_ = false;
+  ExtentFile spool_file_;
+  RowSpool open_rows_{&spool_file_};
+
+  std::vector<std::size_t> group_rows_;
+  std::vector<RowSpool> spooled_;    ///< of each group, unless there is a replay
+  EncodedGroups::Types types_;       ///< of the last group
+  std::size_t outdated_groups_ = 0;  ///< so many of the first have other types
+  EncodedGroups encoded_;            ///< last, because its threads read the spool
 };
 
 }  // namespace

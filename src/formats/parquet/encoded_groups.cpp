@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "formats/parquet/encoded_groups.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <exception>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "formats/parquet/group_encoder.hpp"
+
+namespace flexi::formats::parquet {
+
+namespace {
+
+constexpr std::size_t kMaxEncoders = 3;
+
+/// The right to encode a group. All files of the process share the limit, because it bounds their memory.
+class EncoderSlot {
+ public:
+  EncoderSlot() {
+    std::unique_lock lock(mutex_);
+    freed_.wait(lock, [] { return used_ < kMaxEncoders; });
+    ++used_;
+  }
+  EncoderSlot(const EncoderSlot&) = delete;
+  ~EncoderSlot() {
+    const std::lock_guard lock(mutex_);
+    --used_;
+    freed_.notify_one();
+  }
+
+ private:
+  static inline std::mutex mutex_;
+  static inline std::condition_variable freed_;
+  static inline std::size_t used_ = 0;
+};
+
+}  // namespace
+
+core::Result<void> EncodedGroups::encode(std::size_t number, RowSpool rows, Types types) {
+  FLEXI_TRY(collect(kMaxEncoders - 1));
+  auto work = [this, number, rows = std::move(rows), types = std::move(types),
+               slot = std::make_unique<EncoderSlot>()]() mutable {
+    const auto held = std::move(slot);  // the future keeps the captures
+    return encode_now(number, std::move(rows), types);
+  };
+  pending_.push_back(std::async(std::launch::async, std::move(work)));
+  return core::ok();
+}
+
+core::Result<EncodedGroups::Encoded> EncodedGroups::encode_now(std::size_t number, RowSpool rows,
+                                                               const Types& types) try {
+  std::string pages;
+  FLEXI_TRY(auto metadata, encode_group(std::move(rows), *types, codec_, pages));
+  FLEXI_TRY(const auto extent, file_.append(pages));
+  return Encoded{.number = number, .metadata = std::move(metadata), .extent = extent};
+} catch (const std::exception& exception) {
+  return core::internal("a Parquet row group can't be encoded", exception.what());
+}
+
+core::Result<void> EncodedGroups::collect(std::size_t max_pending) {
+  while (pending_.size() > max_pending) {
+    auto oldest = std::move(pending_.front());
+    pending_.pop_front();
+    FLEXI_TRY(auto group, oldest.get());
+    metadata_.resize(std::max(metadata_.size(), group.number + 1));
+    extents_.resize(metadata_.size());
+    metadata_[group.number] = std::move(group.metadata);
+    extents_[group.number] = group.extent;
+  }
+  return core::ok();
+}
+
+core::Result<void> EncodedGroups::write_file(const Types& types, const ByteSink& sink) {
+  constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
+  FLEXI_TRY(collect(0));
+  FLEXI_TRY(sink(kFileMagic));
+  std::string piece;
+  for (const auto& extent : extents_) {
+    for (std::size_t done = 0; done < extent.size; done += piece.size()) {
+      FLEXI_TRY(file_.read({extent.offset + done, std::min(kPieceBytes, extent.size - done)}, piece));
+      FLEXI_TRY(sink(piece));
+    }
+  }
+  return sink(encode_footer(*types, metadata_, codec_));
+}
+
+}  // namespace flexi::formats::parquet

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <future>
+#include <memory>
+#include <vector>
+
+#include "core/result.hpp"
+#include "formats/file_writer.hpp"
+#include "formats/parquet/metadata.hpp"
+#include "formats/parquet/row_spool.hpp"
+#include "formats/temporary_file.hpp"
+
+namespace flexi::formats::parquet {
+
+/// Encodes the row groups of one file on other threads, and keeps them in a temporary file.
+/// Lifetime/threads: one thread at a time; the destructor waits for the others
+class EncodedGroups {
+ public:
+  using Types = std::shared_ptr<const std::vector<ColumnType>>;
+
+  explicit EncodedGroups(Codec codec) : codec_(codec) {}
+
+  /// Adds or replaces a group. It waits for a free thread. @return the failure of an earlier group
+  core::Result<void> encode(std::size_t number, RowSpool rows, Types types);
+  /// @param types those of every group
+  core::Result<void> write_file(const Types& types, const ByteSink& sink);
+
+ private:
+  struct Encoded {
+    std::size_t number;
+    GroupMetadata metadata;
+    ExtentFile::Extent extent;
+  };
+
+  core::Result<Encoded> encode_now(std::size_t number, RowSpool rows, const Types& types);
+  core::Result<void> collect(std::size_t max_pending);
+
+  const Codec codec_;
+  ExtentFile file_;
+  std::vector<GroupMetadata> metadata_;
+  std::vector<ExtentFile::Extent> extents_;
+  std::deque<std::future<core::Result<Encoded>>> pending_;
+};
+
+}  // namespace flexi::formats::parquet
