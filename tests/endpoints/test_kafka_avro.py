@@ -106,6 +106,36 @@ def test_references_are_fetched(topic):
     assert exact_lines(topic.copy_out().stdout) == [{"total": {"cents": 1}}]
 
 
+@pytest.mark.parametrize("root", ["record", "union"])
+def test_a_schema_with_references_is_kept(kafka, registry, tmp_path, root):
+    def reference(name):
+        return {"name": f"shop.{name}", "subject": f"{root}-{name}", "version": 1}
+
+    unit = {"type": "enum", "name": "Unit", "namespace": "shop", "symbols": ["EUR"]}
+    price = record("Price", cents="int", unit="Unit") | {"namespace": "shop", "doc": "net"}
+    inlined = price | record("Price", cents="int", unit=unit)
+    schema, standalone, body = ["string", "shop.Price"], ["string", inlined], b"\2\2\0"
+    if root == "record":
+        schema, standalone, body = (
+            record(a="shop.Price", b="shop.Price"),
+            record(a=inlined, b="shop.Price"),
+            b"\2\0\4\0",
+        )
+    registry.register(f"{root}-Unit", unit)
+    registry.register(f"{root}-Price", price, references=[reference("Unit")])
+    topic, same = (Topic(kafka, registry, f"{root}-{name}", tmp_path) for name in ("given", "same"))
+    topic.produce([registry.register(topic.subject, schema, references=[reference("Price")]) + body])
+    with contextlib.closing(Mock()) as other:
+        other.register(f"{root}-Price", record("shop.Price", cents="long", unit="string"))
+        foreign = Topic(kafka, other, f"{root}-foreign", tmp_path)
+        run_copy(tmp_path, topic.url, same.url, foreign.url, "out.avro", "--peek", "--drain")
+        for target, wanted in ((same, schema), (foreign, standalone)):
+            [message] = (each.value() for each in kafka.consume(target.name))
+            assert (target.registry.schema_of(message), message[5:]) == (wanted, body)
+    assert registry.ask("GET", f"/subjects/{same.subject}/versions/latest")["references"] == [reference("Price")]
+    assert read_file(tmp_path / "out.avro") == (standalone, [decode(standalone, body)])
+
+
 def test_a_message_that_is_not_avro_fails_alone(topic):
     prefix = topic.registry.register(topic.subject, NUMBERED)
     topic.produce([prefix + b"\2", b'{"n":2}', b"\0\0\1\0\0\2", prefix, prefix + b"\2\2", prefix + b"\6"])

@@ -153,6 +153,7 @@ bool Decoder::read(const Type& written, const Type& wanted, int depth) {
     case Kind::array:
     case Kind::map: return read_items(written, type, depth + 1);
     case Kind::record:
+      if (written.logical == Logical::big_decimal && type.logical == written.logical) return read_scaled_decimal();
       return &written == &type ? read_record(type, depth + 1) : read_evolved_record(written, type, depth + 1);
     default: *json_ += "null"; return true;
   }
@@ -162,8 +163,9 @@ bool Decoder::read_integer(const Type& written, const Type& wanted) {
   const auto number = take_long(input_);
   if (!number || (written.kind == Kind::int32 && !std::in_range<std::int32_t>(*number))) return false;
   const auto& meaning = meaning_of(written, wanted);
-  const auto text =
-      meaning.logical == Logical::none ? std::string() : temporal_text(*number, meaning.logical, meaning.per_second);
+  std::string text;
+  if (!meaning.debezium_name.empty()) text = debezium_text(*number, meaning);
+  else if (meaning.logical != Logical::none) text = temporal_text(*number, meaning.logical, meaning.per_second);
   if (!text.empty()) json_->append(1, '"').append(text).append(1, '"');
   else if (wanted.kind == Kind::float32) append_real(*json_, static_cast<float>(*number));
   else if (wanted.kind == Kind::float64) append_real(*json_, static_cast<double>(*number));
@@ -202,6 +204,14 @@ bool Decoder::read_bytes(const Type& written, const Type& wanted) {
                                                    : append_big_decimal(*json_, *bytes))) {
     set_defect("a decimal is malformed, or has more than 1,000 digits");
   }
+  return true;
+}
+
+bool Decoder::read_scaled_decimal() {
+  const auto scale = take_long(input_);
+  const auto unscaled = take_bytes(input_);
+  if (!scale || !unscaled) return false;
+  if (!append_decimal(*json_, *unscaled, *scale)) set_defect("a decimal is malformed, or has more than 1,000 digits");
   return true;
 }
 

@@ -36,6 +36,7 @@ class Decoder {
   template <class Real>
   bool read_real(const Type& wanted);
   bool read_bytes(const Type& written, const Type& wanted);
+  bool read_scaled_decimal();
   bool read_symbol(const Type& written, const Type& wanted);
   bool read_items(const Type& written, const Type& wanted, int depth);
   bool read_record(const Type& type, int depth);

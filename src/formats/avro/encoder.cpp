@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/avro/encoder.hpp"
 
+#include <algorithm>
 #include <span>
 
 #include "formats/avro/binary.hpp"
+#include "formats/avro/table_schema.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::formats::avro {
@@ -38,9 +40,9 @@ void Encoder::reset(const JsonValue& value, std::string& out) {
 core::Result<void> Encoder::encode(const Schema& schema, const Row& row, std::string& out) {
   const auto start = out.size();
   reset(*row.value, out);
-  if (put(schema.root(), *row.value, {.fit = schema.is_derived() ? Fit::exact : Fit::counts, .cells = row.cells}) &&
-      out.size() <= max_size_)
-    return core::ok();
+  const auto place = schema.is_derived() ? Place{.cells = row.cells}
+                                         : Place{.fit = Fit::counts, .cells = row.cells, .converter = row.converter};
+  if (put(schema.root(), *row.value, place) && out.size() <= max_size_) return core::ok();
   auto error = core::invalid_argument(problem());
   out.resize(start);
   return error;
@@ -181,14 +183,29 @@ bool Encoder::put_field(const Field& field, const JsonValue* value, Place place)
 }
 
 bool Encoder::put_cell(const Type& type, const JsonValue& cell, Place place) {
+  if (put_converted(type, type.without_null(), cell, place)) return true;
   const Cell meaning(cell, *place.cells);
   auto typed = meaning.value();
   // A date keeps its spelling.
   const bool stays_text = typed.kind == JsonValue::Kind::string && type.without_null().kind == Kind::string;
   if ((!stays_text && put(type, typed, place)) || put(type, cell, place)) return true;
-  // Only the user's schema can say that 1e5 is a number.
-  typed.kind = JsonValue::Kind::number;
-  return place.fit == Fit::counts && runtime::is_json_number(typed.text) && put(type, typed, place);
+  return std::ranges::any_of(type.branches, [&](auto* branch) { return put_converted(type, *branch, cell, place); });
+}
+
+bool Encoder::put_converted(const Type& type, const Type& branch, const JsonValue& cell, Place place) {
+  using Converted = tables::Value::Kind;
+  if (!place.converter) return false;
+  const auto common = common_type_of(branch);
+  if (tables::usual_null_rule(common) != tables::NullIf::blank_cell) return false;  // no number, date or boolean
+  const auto value = place.converter->convert({cell.name, runtime::JsonMember::Kind::string, cell.text},
+                                              {.type = common, .null_if = tables::NullIf::blank_cell});
+  if (!value) return false;
+  auto typed = cell;
+  typed.text = value.value().text;
+  if (value.value().kind == Converted::null) typed.kind = JsonValue::Kind::null;
+  if (value.value().kind == Converted::boolean) typed.kind = JsonValue::Kind::boolean;
+  if (value.value().kind == Converted::number) typed.kind = JsonValue::Kind::number;
+  return put(type, typed, place);
 }
 
 }  // namespace flexi::formats::avro

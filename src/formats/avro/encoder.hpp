@@ -27,6 +27,7 @@ class Encoder {
     Fit fit = Fit::exact;
     int depth = 0;
     const runtime::CellOptions* cells = nullptr;  ///< of a record's members
+    tables::Converter* converter = nullptr;  ///< null: the schema follows the cells, instead of declaring their types
   };
   void reset(const JsonValue& value, std::string& out);
   bool put(const Type& type, const JsonValue& value, Place place);
@@ -37,6 +38,8 @@ class Encoder {
   bool put_record(const Type& type, const JsonValue& value, Place place);
   bool put_field(const Field& field, const JsonValue* value, Place place);
   bool put_cell(const Type& type, const JsonValue& cell, Place place);
+  /// @param branch the type itself, or one of its union
+  bool put_converted(const Type& type, const Type& branch, const JsonValue& cell, Place place);
   bool mismatch(const Type& type, const JsonValue& value);
   bool fail(std::string_view problem, std::string_view field);
   std::string problem() const;

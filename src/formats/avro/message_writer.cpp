@@ -3,6 +3,7 @@
 
 #include "formats/avro/binary.hpp"
 #include "formats/avro/schema_builder.hpp"
+#include "formats/avro/standalone_schema.hpp"
 #include "formats/avro/table_schema.hpp"
 
 namespace flexi::formats::avro {
@@ -48,9 +49,16 @@ Result<void> MessageWriter::refresh() {
   return core::ok();
 }
 
-Result<const RegisteredSchema*> MessageWriter::registered_original(std::string_view text) {
+Result<const RegisteredSchema*> MessageWriter::registered_original(const tables::Schema& table) {
+  const auto text = original_schema(&table);
   if (const auto found = originals_.find(text); found != originals_.end()) return &found->second;
   FLEXI_TRY(auto schema, Schema::parse(text));
+  if (const auto registration = original_registration(table); !registration.empty()) {
+    // Another registry may lack the referenced subjects, hide them, or have other types under their names.
+    const auto resolved = registry_.resolve(registration);
+    if (must_wait(resolved) && resolved.error().kind != core::ErrorKind::permission_denied) return resolved.error();
+    if (resolved && standalone_text(*resolved.value()) == text) schema = resolved.value();
+  }
   const auto added = registry_.add(choice_.subject, std::move(schema));
   if (must_wait(added)) return added.error();
   if (originals_.size() == kMaxOriginals) originals_.clear();
@@ -73,8 +81,8 @@ Result<std::string> MessageWriter::encode(const RegisteredSchema& registered, co
 
 Result<std::string> MessageWriter::encode(const FileRecord& record) {
   FLEXI_TRY(const auto row, parser_.parse(record));
-  if (const auto text = original_schema(row.table); !text.empty() && !choice_.fixed && !choice_.is_latest) {
-    FLEXI_TRY(const auto* original, registered_original(text));
+  if (!original_schema(row.table).empty() && !choice_.fixed && !choice_.is_latest) {
+    FLEXI_TRY(const auto* original, registered_original(*row.table));
     if (auto message = encode(*original, row)) return message;
   }
   return encode(current_, row);

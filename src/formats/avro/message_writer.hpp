@@ -30,7 +30,7 @@ class MessageWriter {
 
  private:
   core::Result<void> refresh();
-  core::Result<const RegisteredSchema*> registered_original(std::string_view text);
+  core::Result<const RegisteredSchema*> registered_original(const tables::Schema& table);
   core::Result<std::string> encode(const RegisteredSchema& registered, const Row& row);
   core::Result<std::string> encode(const FileRecord& record);
   /// Encodes the records that have no message yet. @return whether all have one now

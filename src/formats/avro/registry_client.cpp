@@ -32,6 +32,13 @@ std::optional<RegistryAddress> RegistryAddress::parse(std::string_view url, runt
   return address;
 }
 
+std::string registration_of(const Schema& schema) {
+  runtime::JsonWriter json;
+  json.begin_object().field("schema", schema.text());
+  if (schema.has_references()) json.key("references").raw(schema.listed_references());
+  return json.end_object().take();
+}
+
 RegistryClient::RegistryClient(RegistryAddress address, std::function<bool()> cancelled)
     : address_(std::move(address)), name_("the schema registry " + address_.url), cancelled_(std::move(cancelled)),
       http_({.tls = address_.tls, .idle_timeout = kRegistryTimeout}) {}
@@ -104,7 +111,7 @@ Result<SchemaPtr> RegistryClient::schema_in(const JsonValue& answer) {
                                   ", not Avro");
   References references;
   FLEXI_TRY(fetch_references(answer, references));
-  return Schema::parse(answer["schema"].text, references.texts);
+  return Schema::parse(answer["schema"].text, references.texts, answer["references"].json);
 }
 
 Result<std::uint32_t> RegistryClient::id_in(const JsonValue& answer) const {
@@ -133,8 +140,15 @@ Result<RegisteredSchema> RegistryClient::latest(const std::string& subject) {
   return RegisteredSchema{.id = id, .schema = std::move(schema).value()};
 }
 
+Result<SchemaPtr> RegistryClient::resolve(std::string_view registration) {
+  JsonTree tree;
+  const auto* json = tree.parse(registration);
+  if (!json) return core::invalid_argument("the message's Avro schema is damaged");
+  return schema_in(*json);
+}
+
 Result<RegisteredSchema> RegistryClient::add(const std::string& subject, SchemaPtr schema) {
-  const auto body = runtime::JsonWriter().begin_object().field("schema", schema->text()).end_object().take();
+  const auto body = registration_of(*schema);
   FLEXI_TRY(auto answer, request(subject_path(subject), body));  // looking it up needs no permission to write
   if (!answer) {
     FLEXI_TRY(answer, request(subject_path(subject) + "/versions", body));

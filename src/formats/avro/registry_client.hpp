@@ -36,6 +36,9 @@ struct RegisteredSchema {
   SchemaPtr schema{};  ///< null: there is none
 };
 
+/// The schema and its list of references, as a registry takes them.
+std::string registration_of(const Schema& schema);
+
 /// Its errors are invalid_argument only if they concern one schema. All others concern the registry, and records must
 /// wait. Lifetime/threads: one thread at a time, which it blocks
 class RegistryClient {
@@ -44,6 +47,8 @@ class RegistryClient {
 
   core::Result<SchemaPtr> by_id(std::uint32_t id);
   core::Result<RegisteredSchema> latest(const std::string& subject);
+  /// What a registration_of() means with this registry's subjects.
+  core::Result<SchemaPtr> resolve(std::string_view registration);
   /// Adds a version, unless the subject has the schema already.
   core::Result<RegisteredSchema> add(const std::string& subject, SchemaPtr schema);
   /// For a subject that must exist.

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/avro/row.hpp"
 
-#include "runtime/text/cell_format.hpp"
-
 namespace flexi::formats::avro {
 
 core::Result<Row> RowParser::parse(const FileRecord& record) {
   const auto* value = tree_.parse(record.value);
   if (!value)
     return core::invalid_argument("the message can't be written as Avro: it " + std::string(JsonTree::kRefusal));
-  FLEXI_TRY(const auto* table, schemas_.get(record.schema));
-  if (record.is_csv_row) cells_ = runtime::with_cell_format({}, record.cell_format);
-  return Row{.value = value, .table = table, .cells = record.is_csv_row ? &cells_ : nullptr};
+  FLEXI_TRY(converter_.begin_row({.record = {},
+                                  .is_csv_row = record.is_csv_row,
+                                  .cell_format = record.cell_format,
+                                  .schema = record.schema}));
+  return Row{.value = value,
+             .table = converter_.source(),
+             .cells = record.is_csv_row ? &converter_.cells() : nullptr,
+             .converter = &converter_};
 }
 
 Cell::Cell(const JsonValue& cell, const runtime::CellOptions& options)

@@ -10,7 +10,7 @@
 #include "formats/file_writer.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/inference.hpp"
-#include "tables/parsed_schemas.hpp"
+#include "tables/values/converter.hpp"
 
 namespace flexi::formats::avro {
 
@@ -19,6 +19,7 @@ struct Row {
   const JsonValue* value = nullptr;
   const tables::Schema* table = nullptr;        ///< null: it has no declared types
   const runtime::CellOptions* cells = nullptr;  ///< null: its strings are not CSV cells
+  tables::Converter* converter = nullptr;       ///< for its cells
 };
 
 class RowParser {
@@ -28,8 +29,7 @@ class RowParser {
 
  private:
   JsonTree tree_;
-  tables::ParsedSchemas schemas_;
-  runtime::CellOptions cells_;
+  tables::Converter converter_;
 };
 
 /// What a CSV cell means.

@@ -16,7 +16,8 @@ namespace {
 std::optional<std::int64_t> integer_for(const Type& type, const JsonValue& value, Fit fit) {
   const bool is_temporal = type.logical != Logical::none;
   if (is_temporal && value.kind == JsonValue::Kind::string)
-    return temporal_count(value.text, type.logical, type.per_second);
+    return type.debezium_name.empty() ? temporal_count(value.text, type.logical, type.per_second)
+                                      : debezium_count(value.text, type);
   if (value.kind != JsonValue::Kind::number || (is_temporal && fit < Fit::counts)) return std::nullopt;
   const auto number = parse_long(value.text);
   return number || fit == Fit::natural ? number : parse_long(ExactNumber::of(value.text).unscaled(19, 0).value_or(""));
@@ -45,8 +46,9 @@ std::optional<std::string> decimal_bytes(const Type& type, std::string_view text
     bytes.insert(0, static_cast<std::size_t>(type.size) - bytes.size(), unscaled->starts_with('-') ? '\xff' : '\0');
   if (!has_own_scale) return bytes;
   std::string both;
+  if (type.kind == Kind::record) append_long(both, scale);  // Debezium's order
   append_bytes(both, bytes);
-  append_long(both, scale);
+  if (type.kind != Kind::record) append_long(both, scale);
   return both;
 }
 
@@ -106,6 +108,12 @@ bool encode_scalar(const Type& type, const JsonValue& value, Fit fit, std::strin
         return false;
       append_bytes(out, logical == Logical::json ? value.json : value.text);
       return true;
+    }
+    case Kind::record: {
+      if (type.logical != Logical::big_decimal || value.kind != JsonValue::Kind::number) return false;
+      const auto fields = decimal_bytes(type, value.text, fit);
+      if (fields) out += *fields;
+      return fields.has_value();
     }
     case Kind::enumeration: {
       const auto symbol = type.positions.find(value.text);

@@ -42,6 +42,35 @@ constexpr LogicalName kLogicalNames[] = {
     {"local-timestamp-micros", Kind::int64, Logical::local_timestamp, 1'000'000},
     {"local-timestamp-nanos", Kind::int64, Logical::local_timestamp, 1'000'000'000}};
 
+/// Kafka Connect's converter has these in the property "connect.name".
+constexpr LogicalName kDebeziumNames[] = {
+    {"io.debezium.time.Date", Kind::int32, Logical::date},
+    {"io.debezium.time.Time", Kind::int32, Logical::time, 1'000},
+    {"io.debezium.time.MicroTime", Kind::int64, Logical::time, 1'000'000},
+    {"io.debezium.time.NanoTime", Kind::int64, Logical::time, 1'000'000'000},
+    {"io.debezium.time.Timestamp", Kind::int64, Logical::local_timestamp, 1'000},
+    {"io.debezium.time.MicroTimestamp", Kind::int64, Logical::local_timestamp, 1'000'000},
+    {"io.debezium.time.NanoTimestamp", Kind::int64, Logical::local_timestamp, 1'000'000'000},
+    {"io.debezium.time.MicroDuration", Kind::int64, Logical::elapsed, 1'000'000},
+    {"io.debezium.time.NanoDuration", Kind::int64, Logical::elapsed, 1'000'000'000},
+    {kZonedTimestamp, Kind::string, Logical::none},
+    {"io.debezium.data.VariableScaleDecimal", Kind::record, Logical::big_decimal},
+    {"org.apache.kafka.connect.data.Date", Kind::int32, Logical::date},
+    {"org.apache.kafka.connect.data.Time", Kind::int32, Logical::time, 1'000},
+    {"org.apache.kafka.connect.data.Timestamp", Kind::int64, Logical::timestamp, 1'000}};
+
+void read_debezium_type(Type& type) {
+  const auto* found = std::ranges::find(kDebeziumNames, (*type.definition)["connect.name"].text, &LogicalName::name);
+  if (found == std::end(kDebeziumNames) || found->kind != type.kind) return;
+  const auto& fields = type.fields;
+  const bool has_scale_and_value =
+      fields.size() == 2 && fields[0].type->kind == Kind::int32 && fields[1].type->kind == Kind::bytes;
+  if (type.kind == Kind::record && !has_scale_and_value) return;
+  type.logical = found->logical;
+  type.per_second = found->per_second;
+  type.debezium_name = found->name;
+}
+
 core::Error invalid_schema(std::string_view problem, std::string_view name = {}) {
   auto message = "the Avro schema " + std::string(problem);
   if (!name.empty()) runtime::append_json_string(message += ' ', name.substr(0, 100));
@@ -76,6 +105,7 @@ std::string qualified_name(std::string_view name, std::string_view space) {
 }  // namespace
 
 std::string Type::str() const {
+  if (!debezium_name.empty()) return std::string(debezium_name);
   if (logical == Logical::decimal) return "decimal(" + std::to_string(precision) + "," + std::to_string(scale) + ")";
   if (logical != Logical::none)
     return std::string(logical == Logical::json ? "json" : (*definition)["logicalType"].text);
@@ -96,8 +126,10 @@ const Type& Type::without_null() const {
   return *(branches.front()->kind == Kind::null ? branches.back() : branches.front());
 }
 
-Result<SchemaPtr> Schema::parse(std::string_view text, std::span<const std::string> references) {
+Result<SchemaPtr> Schema::parse(std::string_view text, std::span<const std::string> references,
+                                std::string_view listed) {
   auto schema = std::make_shared<Schema>();
+  schema->listed_references_ = listed;
   for (const auto& reference : references) {
     FLEXI_TRY(schema->read_document(reference));
   }
@@ -146,6 +178,7 @@ Result<const Type*> Schema::read_type(const JsonValue& json, std::string_view sp
     FLEXI_TRY(read_named(type, space));
   }
   FLEXI_TRY(read_logical_type(type));
+  if (type.logical == Logical::none) read_debezium_type(type);
   return &type;
 }
 

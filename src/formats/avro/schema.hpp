@@ -25,6 +25,8 @@ inline constexpr std::string_view kDerivedNamespace = "flexiconnect";
 inline constexpr std::string_view kNameProperty = "flexiconnect.name";  ///< of a field whose name Avro does not allow
 inline constexpr std::string_view kJsonProperty = "flexiconnect.json";  ///< of a string that holds any JSON value
 
+inline constexpr std::string_view kZonedTimestamp = "io.debezium.time.ZonedTimestamp";
+
 enum class Kind {
   null,
   boolean,
@@ -41,7 +43,19 @@ enum class Kind {
   record,
   choice
 };
-enum class Logical { none, decimal, big_decimal, uuid, date, time, timestamp, local_timestamp, duration, json };
+enum class Logical {
+  none,
+  decimal,
+  big_decimal,
+  uuid,
+  date,
+  time,
+  timestamp,
+  local_timestamp,
+  duration,
+  json,
+  elapsed
+};
 
 struct Type;
 
@@ -65,7 +79,8 @@ struct Type {
   std::vector<const Type*> branches{};                  ///< of a union
   const Type* items = nullptr;                          ///< of an array or a map
   std::int64_t size = 0, precision = 0, scale = 0;
-  std::int64_t per_second = 0;  ///< of a time or a timestamp
+  std::int64_t per_second = 0;       ///< of a time or a timestamp
+  std::string_view debezium_name{};  ///< if that gives it its meaning, instead of a logical type
 
   /// For messages: "long", "decimal(10,2)", "null or string".
   std::string str() const;
@@ -80,13 +95,15 @@ using SchemaPtr = std::shared_ptr<const Schema>;
 /// Immutable. As the specification requires, an unknown or invalid logical type is ignored.
 class Schema {
  public:
-  /// @param references schemas whose named types it may use, each after those that it uses itself @return
-  /// invalid_argument
-  static core::Result<SchemaPtr> parse(std::string_view text, std::span<const std::string> references = {});
+  /// @param references schemas whose named types it may use, each after those that it uses itself
+  /// @param listed how a registry lists the direct ones, as JSON @return invalid_argument
+  static core::Result<SchemaPtr> parse(std::string_view text, std::span<const std::string> references = {},
+                                       std::string_view listed = {});
 
   const Type& root() const { return *root_; }
   std::string_view text() const { return documents_.back().text; }
   bool has_references() const { return documents_.size() > 1; }
+  std::string_view listed_references() const { return listed_references_; }
   /// It has our name and our form: each field is optional, and no type is used twice.
   bool is_derived() const { return is_derived_; }
   const std::deque<Type>& types() const { return types_; }
@@ -102,6 +119,7 @@ class Schema {
   core::Result<void> read_field(Type& record, const JsonValue& json, std::string_view space);
 
   std::deque<Document> documents_;
+  std::string listed_references_;
   std::deque<Type> types_;
   std::map<std::string_view, const Type*> named_;
   const Type* root_ = nullptr;

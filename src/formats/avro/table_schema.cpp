@@ -4,16 +4,65 @@
 #include <algorithm>
 #include <vector>
 
+#include "formats/avro/registry_client.hpp"
+#include "formats/avro/standalone_schema.hpp"
+
 namespace flexi::formats::avro {
 
 namespace {
 
-constexpr std::string_view kSchemaObject = "avro schema";
+constexpr std::string_view kSchemaObject = "avro schema", kRegistrationObject = "avro registration";
+
+/// Spells types as Parquet's option `types` does, so that nested values keep theirs:
+/// list(struct("total":decimal(9,2))).
+class TypeNotation {
+ public:
+  std::string of(const Type& optional) {
+    constexpr std::size_t kMaxLevels = 12, kMaxBytes = 1 << 20;  // a named type may be used many times
+    const auto& type = optional.without_null();
+    if ((!type.items && type.fields.empty()) || type.logical != Logical::none)
+      return type.kind == Kind::choice && open_.empty() ? "union" : of_scalar(type);
+    if (open_.size() == kMaxLevels || bytes_ > kMaxBytes || std::ranges::count(open_, &type) > 0) return "json";
+    open_.push_back(&type);
+    std::string text = type.items ? (type.kind == Kind::array ? "list(" : "map(text,") + of(*type.items) : "struct(";
+    for (const auto& field : type.fields) {
+      text += &field == type.fields.data() ? "\"" : ",\"";
+      for (const char c : field.json_name) text.append(c == '"' ? 2 : 1, c);
+      text.append("\":").append(of(*field.type));
+    }
+    open_.pop_back();
+    bytes_ += text.size();
+    return text + ")";
+  }
+
+ private:
+  static std::string of_scalar(const Type& type) {
+    const std::string unit = type.per_second > 1'000'000 ? "_ns" : "";
+    if (type.logical == Logical::time) return "time" + unit;
+    if (type.logical == Logical::timestamp || type.debezium_name == kZonedTimestamp) return "timestamptz" + unit;
+    if (type.logical == Logical::local_timestamp) return "timestamp" + unit;
+    switch (common_type_of(type)) {
+      case tables::Type::integer: return type.kind == Kind::int32 ? "int32" : "int64";
+      case tables::Type::text: return "text";
+      case tables::Type::bytes: return "bytes";
+      case tables::Type::date: return "date";
+      case tables::Type::json: return "json";
+      default: return type.str();
+    }
+  }
+
+  std::vector<const Type*> open_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace
 
 tables::Type common_type_of(const Type& type) {
   using Common = tables::Type;
   if (type.per_second > 1'000'000) return Common::text;  // databases would round nanoseconds
+  if (type.debezium_name == kZonedTimestamp) return Common::timestamptz;
   switch (type.logical) {
+    case Logical::elapsed: return Common::text;
     case Logical::decimal:
     case Logical::big_decimal: return Common::decimal;
     case Logical::uuid: return Common::uuid;
@@ -39,52 +88,9 @@ tables::Type common_type_of(const Type& type) {
   }
 }
 
-/// Spells types as Parquet's option `types` does, so that nested values keep theirs:
-/// list(struct("total":decimal(9,2))).
-class TypeNotation {
- public:
-  std::string of(const Type& optional) {
-    constexpr std::size_t kMaxLevels = 12, kMaxBytes = 1 << 20;  // a named type may be used many times
-    const auto& type = optional.without_null();
-    if (!type.items && type.fields.empty())
-      return type.kind == Kind::choice && open_.empty() ? "union" : of_scalar(type);
-    if (open_.size() == kMaxLevels || bytes_ > kMaxBytes || std::ranges::count(open_, &type) > 0) return "json";
-    open_.push_back(&type);
-    std::string text = type.items ? (type.kind == Kind::array ? "list(" : "map(text,") + of(*type.items) : "struct(";
-    for (const auto& field : type.fields) {
-      text += &field == type.fields.data() ? "\"" : ",\"";
-      for (const char c : field.json_name) text.append(c == '"' ? 2 : 1, c);
-      text.append("\":").append(of(*field.type));
-    }
-    open_.pop_back();
-    bytes_ += text.size();
-    return text + ")";
-  }
-
- private:
-  static std::string of_scalar(const Type& type) {
-    const std::string unit = type.per_second > 1'000'000 ? "_ns" : "";
-    if (type.logical == Logical::timestamp) return "timestamptz" + unit;
-    if (type.logical == Logical::local_timestamp) return "timestamp" + unit;
-    switch (common_type_of(type)) {
-      case tables::Type::integer: return type.kind == Kind::int32 ? "int32" : "int64";
-      case tables::Type::text: return "text";
-      case tables::Type::bytes: return "bytes";
-      case tables::Type::time: return "time";
-      case tables::Type::json: return "json";
-      default: return type.str();
-    }
-  }
-
-  std::vector<const Type*> open_;
-  std::size_t bytes_ = 0;
-};
-
-}  // namespace
-
 std::string table_schema_of(const Schema& schema) {
   const auto& record = schema.root().without_null();
-  if (record.kind != Kind::record) return {};
+  if (record.kind != Kind::record && record.kind != Kind::choice) return {};
   tables::Schema table{.engine = "avro", .table = record.name.substr(record.name.rfind('.') + 1)};
   TypeNotation notation;
   for (const auto& field : record.fields) {
@@ -98,10 +104,13 @@ std::string table_schema_of(const Schema& schema) {
                              .is_array = is_array,
                              .native_type = notation.of(type)});
   }
-  if (!schema.has_references())
-    table.objects.push_back({.kind = std::string(kSchemaObject),
+  const auto text = standalone_text(schema);
+  if (text.empty()) return table.str();
+  table.objects.push_back({.kind = std::string(kSchemaObject), .name = record.name, .definition = text});
+  if (schema.has_references())
+    table.objects.push_back({.kind = std::string(kRegistrationObject),
                              .name = record.name,
-                             .definition = std::string(schema.text())});
+                             .definition = registration_of(schema)});
   return table.str();
 }
 
@@ -109,6 +118,11 @@ std::string_view original_schema(const tables::Schema* table) {
   return table && !table->objects.empty() && table->objects.front().kind == kSchemaObject
              ? table->objects.front().definition
              : std::string_view();
+}
+
+std::string_view original_registration(const tables::Schema& table) {
+  const auto found = std::ranges::find(table.objects, kRegistrationObject, &tables::NativeObject::kind);
+  return found == table.objects.end() ? std::string_view() : found->definition;
 }
 
 }  // namespace flexi::formats::avro

@@ -9,10 +9,13 @@
 
 namespace flexi::formats::avro {
 
-/// tables::Schema::str() of decoded records. It includes the Avro schema, unless that has references. Empty: they are
-/// not records.
+tables::Type common_type_of(const Type& type);
+
+/// tables::Schema::str() of decoded records. It includes standalone_text(). Empty: they are not records.
 std::string table_schema_of(const Schema& schema);
 /// That Avro schema. Empty: the row is from another source, or a step has changed it.
 std::string_view original_schema(const tables::Schema* table);
+/// Its registration_of(), if it had references.
+std::string_view original_registration(const tables::Schema& table);
 
 }  // namespace flexi::formats::avro

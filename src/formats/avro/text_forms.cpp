@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "drivers/changes/debezium/connect_type.hpp"
 #include "drivers/changes/debezium/times.hpp"
 #include "runtime/text/hex.hpp"
 
@@ -24,6 +25,32 @@ std::optional<std::string> parse_hex(std::string_view digits) {
     bytes += static_cast<char>(byte);
   }
   return digits.empty() ? std::optional(bytes) : std::nullopt;
+}
+
+/// The sum of the parts of "PT1H2M3.5S" or "-838:59:59", without their signs. It does not check the syntax.
+__int128_t nanos_in(std::string_view text) {
+  constexpr std::size_t kMaxLength = 30, kMaxDigits = 10;
+  constexpr std::int64_t kSecond = drivers::changes::kNanosPerSecond;
+  __int128_t total = 0;
+  std::int64_t number = 0, fraction_unit = 0;
+  std::size_t digits = 0, colons = 0;
+  for (const char c : text.substr(0, kMaxLength)) {
+    if (c == '.') {
+      fraction_unit = kSecond;
+    } else if (c == 'H' || c == 'M' || c == ':') {
+      colons += c == ':';
+      total += __int128_t{number} * kSecond * (c == 'H' || colons == 1 ? 3600 : 60);
+      number = 0;
+      digits = 0;
+    } else if (c >= '0' && c <= '9' && fraction_unit > 0) {
+      fraction_unit /= 10;
+      total += __int128_t{fraction_unit} * (c - '0');
+    } else if (c >= '0' && c <= '9' && digits < kMaxDigits) {
+      number = number * 10 + (c - '0');
+      ++digits;
+    }
+  }
+  return total + __int128_t{number} * kSecond;
 }
 
 }  // namespace
@@ -51,6 +78,32 @@ std::optional<std::int64_t> temporal_count(std::string_view text, Logical type, 
   const auto count = static_cast<__int128_t>(instant->seconds) * per_second + instant->nanos / unit;
   if (instant->nanos % unit != 0 || count < INT64_MIN || count > INT64_MAX) return std::nullopt;
   return static_cast<std::int64_t>(count);
+}
+
+std::string debezium_text(std::int64_t count, const Type& type) {
+  using Connect = drivers::changes::ConnectType;
+  if (type.logical == Logical::timestamp) return temporal_text(count, type.logical, type.per_second);
+  Connect connect{.kind = Connect::Kind::timestamp, .per_second = type.per_second};
+  if (type.logical == Logical::date) connect.kind = Connect::Kind::date;
+  if (type.logical == Logical::time) connect.kind = Connect::Kind::time;
+  if (type.logical == Logical::elapsed) connect.kind = Connect::Kind::duration;
+  return drivers::changes::decode_time_count(connect, count).value_or("");
+}
+
+std::optional<std::int64_t> debezium_count(std::string_view text, const Type& type) {
+  namespace changes = drivers::changes;
+  const bool is_negative = text.find('-') != text.npos;
+  if (type.logical != Logical::time && (text == "infinity" || text == "-infinity")) {
+    if (type.logical == Logical::date) return is_negative ? changes::kNegativeInfiniteDate : changes::kInfiniteDate;
+    if (type.logical == Logical::elapsed) return is_negative ? INT64_MIN : INT64_MAX;
+    return is_negative ? changes::kNegativeInfiniteTimestamp : changes::kInfiniteTimestamp;
+  }
+  if (type.logical == Logical::time || type.logical == Logical::elapsed) {
+    const auto magnitude = nanos_in(text) / (changes::kNanosPerSecond / type.per_second);
+    const auto count = static_cast<std::int64_t>(is_negative ? -magnitude : magnitude);
+    if (debezium_text(count, type) == text) return count;
+  }
+  return type.logical == Logical::elapsed ? std::nullopt : temporal_count(text, type.logical, type.per_second);
 }
 
 std::optional<std::string> parse_bytes(std::string_view text) {

@@ -20,6 +20,10 @@ std::string temporal_text(std::int64_t count, Logical type, std::int64_t per_sec
 /// None if the text is not ISO 8601, would be rounded, or has or lacks a zone contrary to the type.
 std::optional<std::int64_t> temporal_count(std::string_view text, Logical type, std::int64_t per_second);
 
+/// The same for Debezium's types, which also have infinities, durations, and times outside the day.
+std::string debezium_text(std::int64_t count, const Type& type);
+std::optional<std::int64_t> debezium_count(std::string_view text, const Type& type);
+
 /// @param text such as \x00ff
 std::optional<std::string> parse_bytes(std::string_view text);
 /// A default in a schema has one character for each byte.

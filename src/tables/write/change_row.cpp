@@ -15,7 +15,8 @@ using runtime::JsonMember;
 Result<const Row*> ChangeRow::convert(const Event& event, const TableDefinition& table, const Schema& registered,
                                       std::string_view schema) {
   FLEXI_TRY(row_.source, schemas_.get(schema));
-  if (!row_.source) row_.source = &registered;
+  // A format's schema describes the event, and not its row.
+  if (!row_.source || row_.source->engine == "avro" || row_.source->engine == "parquet") row_.source = &registered;
   row_.cells.clear();
   row_.key.clear();
   converter_.begin_change(row_.source);

@@ -85,18 +85,6 @@ Decoded decode_decimal(const JsonNode& value, std::optional<std::int64_t> scale)
              : std::nullopt;
 }
 
-Decoded decode_time_count(const ConnectType& type, std::int64_t count) {
-  if (type.kind == TypeKind::date)
-    return Instant{.seconds = std::clamp(count, kNegativeInfiniteDate, kInfiniteDate) * kSecondsPerDay}.date();
-  if (type.per_second == 0) return std::nullopt;
-  if (type.kind == TypeKind::time) return time_text(count, type.per_second);
-  if (type.kind == TypeKind::duration && (count == INT64_MAX || count == INT64_MIN))
-    return count > 0 ? "infinity" : "-infinity";
-  if (type.kind == TypeKind::duration) return duration_text(count, type.per_second);
-  if (count >= kInfiniteTimestamp || count <= kNegativeInfiniteTimestamp) return count > 0 ? "infinity" : "-infinity";
-  return Instant::of(count, type.per_second).timestamp(false);
-}
-
 Decoded decode_time(const ConnectType& type, const JsonNode& value) {
   const auto& text = value.text;
   if (const auto count = parse_int64(text)) return decode_time_count(type, *count);
@@ -143,6 +131,18 @@ Decoded decode_children(const ConnectType& type, const JsonNode& value) {
 }
 
 }  // namespace
+
+Decoded decode_time_count(const ConnectType& type, std::int64_t count) {
+  if (type.kind == TypeKind::date)
+    return Instant{.seconds = std::clamp(count, kNegativeInfiniteDate, kInfiniteDate) * kSecondsPerDay}.date();
+  if (type.per_second == 0) return std::nullopt;
+  if (type.kind == TypeKind::time) return time_text(count, type.per_second);
+  if (type.kind == TypeKind::duration && (count == INT64_MAX || count == INT64_MIN))
+    return count > 0 ? "infinity" : "-infinity";
+  if (type.kind == TypeKind::duration) return duration_text(count, type.per_second);
+  if (count >= kInfiniteTimestamp || count <= kNegativeInfiniteTimestamp) return count > 0 ? "infinity" : "-infinity";
+  return Instant::of(count, type.per_second).timestamp(false);
+}
 
 ConnectType ConnectType::of(const JsonNode& schema) {
   ConnectType type{.field = schema["field"].text, .name = schema[schema["name"].is_null() ? "type" : "name"].text};

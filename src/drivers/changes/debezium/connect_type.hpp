@@ -50,6 +50,9 @@ struct ConnectType {
   std::optional<std::string> decode(const JsonNode& value) const;
 };
 
+/// The text of a date, time, timestamp or duration. None: the type is no count.
+std::optional<std::string> decode_time_count(const ConnectType& type, std::int64_t count);
+
 /// As an element of a PostgreSQL array or hstore: quoted, or NULL.
 std::string element_literal(const JsonNode& string);
 

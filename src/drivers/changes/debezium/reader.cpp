@@ -7,6 +7,7 @@
 #include "drivers/changes/debezium/times.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_values.hpp"
+#include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::drivers::changes {
@@ -20,7 +21,8 @@ constexpr std::size_t kMaxCachedSchemaBytes = 4 << 20, kMaxPlaceholderBytes = 10
 
 bool is_unavailable(const JsonMember& field) {
   const auto is_placeholder = [](std::string_view text) {
-    return text == kUnavailableText || text == kUnavailableBytes || text == kUnavailableMap;
+    static const auto kFromAvro = "\\x" + runtime::to_hex(kUnavailableText);
+    return text == kUnavailableText || text == kFromAvro || text == kUnavailableBytes || text == kUnavailableMap;
   };
   if (field.kind != JsonMember::Kind::array && field.kind != JsonMember::Kind::object)
     return is_placeholder(field.text);
