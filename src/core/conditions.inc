@@ -116,6 +116,9 @@ FLEXI_CONDITION("id-types-mixed", warning, per_problem,
 FLEXI_CONDITION("index-truncated", warning, per_problem,
   "A truncate deletes all documents of an OpenSearch index.",
   "If other sources share the index, add `truncate=no`.")
+FLEXI_CONDITION("index-value-inexact", warning, per_subject,
+  "A search index keeps a value in its document, but searches and aggregations see another value or none.",
+  "Create an index with another type for that field.")
 FLEXI_CONDITION("json-member-dropped", warning, per_problem,
   "A JSON value repeats a member's name, and `jsonb` keeps only the last.",
   "Use a `json` column, or accept this with `round=yes`.")
@@ -140,6 +143,9 @@ FLEXI_CONDITION("lookup-empty", warning, per_problem,
 FLEXI_CONDITION("lookup-replaces-field", warning, per_problem,
   "A `lookup` step overwrites a field of the message.",
   "To keep both, write `as $.name`.")
+FLEXI_CONDITION("mapping-unavailable", warning, per_subject,
+  "The mapping of a search index cannot be read or extended, so the server guesses the types of new fields.",
+  "Grant these rights, or add `mapping=server`.")
 FLEXI_CONDITION("messages-loop", warning, per_problem,
   "An action's source also reads what its destination writes.",
   "Narrow the source, or filter those messages out.")

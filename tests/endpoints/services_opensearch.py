@@ -315,3 +315,72 @@ def test_a_cluster_polls_an_api_into_an_index(search, cluster, make_api):
     cluster.settle()
     cluster.freeze(cluster.owner("orders@index"), add_and_compare)
     add_and_compare()
+
+
+def matching(search, index, **query):
+    search.call("POST", f"{index}/_refresh")
+    return sorted(hit["_id"] for hit in search.call("POST", f"{index}/_search", {"query": query})["hits"]["hits"])
+
+
+def field_types(search, index):
+    _, newest = max(search.call("GET", f"{index}/_mapping").items())
+    return {name: field.get("type") for name, field in newest["mappings"]["properties"].items()}
+
+
+def test_types_of_cells_survive(search, tmp_path):
+    header, options = "id;price;zip;code;at;late;note\n", "?types=zip:text,code:text&decimal=,&dates=dmy"
+    (tmp_path / "a.csv").write_text(header + "1;9;10115;2026-04-03;03.04.2026 17:30;;x\n2;100;80331;2026-04-04;;;\n")
+    (tmp_path / "b.csv").write_text(header + "3;50,50;01067;none;01.05.2026;5;\n4;n/a;1;x;;;\n")
+    run_copy(tmp_path, "a.csv" + options, search.url("cells?key=id"), "--strict")
+    said = run_copy(tmp_path, "b.csv" + options, search.url("cells?key=id")).said
+    assert '"n/a" is not indexed' in said
+    numbers, texts = dict.fromkeys(["id", "price", "late"], "double"), dict.fromkeys(["zip", "code", "note"], "text")
+    assert field_types(search, "cells") == numbers | texts | {"at": "date"}
+    assert matching(search, "cells", range={"price": {"gt": 50}}) == ["2", "3"]
+    assert matching(search, "cells", range={"at": {"gt": "2026-04-03T17:00", "lt": "2026-04-04"}}) == ["1"]
+    assert matching(search, "cells", term={"price.keyword": "n/a"}) == ["4"]
+    assert [row["note"] for row in search.documents("cells").values()] == ["x", "", "", ""]
+
+
+def test_types_of_json_numbers_survive(search, tmp_path):
+    url = search.url("numbers?key=k")
+    load(tmp_path, url, {"k": "a", "items": [{"price": 5}], "total": 1234567.88, "big": 2**60, "v": "2026-04-03"})
+    load(tmp_path, url, {"k": "b", "items": [{"price": 5.5}], "total": 1234567.89, "big": 2**60 + 1, "v": "beta"})
+    for name, bound in {"items.price": 5, "total": 1234567.88, "big": 2**60}.items():
+        assert matching(search, "numbers", range={name: {"gt": bound}}) == ["b"], name
+    assert "is rounded" in load(tmp_path, url, {"k": "c", "total": 2**53 + 1})
+
+
+def test_types_of_a_table_survive(search, shop, tmp_path):
+    shop.sql("CREATE TABLE t AS SELECT 1 id, 5::numeric price, '2026-04-03'::text code, now() at, true paid")
+    run_copy(tmp_path, shop.url("/t"), search.url("rows"), "--drain")
+    assert field_types(search, "rows") == {
+        "id": "long",
+        "price": "double",
+        "code": "text",
+        "at": "date",
+        "paid": "boolean",
+    }
+
+
+def test_types_of_the_user_stay(search, tmp_path):
+    template = {"mappings": {"properties": {"n": {"type": "integer"}, "closed": {"dynamic": False, "type": "object"}}}}
+    search.call("PUT", "_index_template/own", {"index_patterns": ["own"], "template": template})
+    assert "loses its fraction" in load(tmp_path, search.url("own"), {"n": 1.5, "m": 1, "closed": {"a": 1}})
+    assert field_types(search, "own") == {"n": "integer", "m": "double", "closed": "object"}
+    search.create("ruled", dynamic_templates=[{"all": {"match": "*", "mapping": {"type": "keyword"}}}])
+    for index, options, wanted in (("ruled", "", "keyword"), ("guessed", "?mapping=server", "long")):
+        load(tmp_path, search.url(index + options), {"n": 1})
+        assert field_types(search, index) == {"n": wanted}
+    load(tmp_path, search.url("{{ $.to }}"), {"to": "manual-typed", "n": 1}, failed=1)
+
+
+def test_types_survive_a_rollover(search, tmp_path):
+    search.call("PUT", "series-000001", {"aliases": {"series": {"is_write_index": True}}})
+    append(tmp_path / "in.jsonl", ['{"n":1}'])
+    with copying(tmp_path, "in.jsonl?follow=yes", search.url("series")):
+        eventually(lambda: search.documents("series"), "the first arrives")
+        search.call("POST", "series/_rollover")
+        append(tmp_path / "in.jsonl", ['{"n":2}'])
+        eventually(lambda: search.documents("series-000002"), "the second arrives")
+    assert field_types(search, "series") == {"n": "double"}

@@ -150,3 +150,9 @@ def test_a_retry_looks_for_its_documents_before_a_rollover(make_api, tmp_path, m
     said = run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b"{}\n").said
     assert (len(written), "may be stored twice" in said) == ((1, False) if may_read else (2, True))
     assert [request.path for request in api.requests if request.body][:3] == ["/_bulk", "/x-2/_mget", "/x-3/_mget"]
+
+
+def test_a_login_that_may_only_write_still_stores(make_api, tmp_path):
+    api = make_api(lambda request: {"items": [{"create": STORED}]} if request.body else (403, b"", {}))
+    assert "[mapping-unavailable]" in run_copy(tmp_path, "-", f"opensearch://{api.host}/x", stdin=b'{"n":1}\n').said
+    assert json_lines(api.requests[-1].body)[1] == {"n": 1}

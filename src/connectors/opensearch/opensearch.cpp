@@ -18,6 +18,7 @@
 #include <map>
 #include <set>
 
+#include "connectors/opensearch/field_types.hpp"
 #include "connectors/opensearch/index_history.hpp"
 #include "connectors/opensearch/rollover.hpp"
 #include "connectors/opensearch/server.hpp"
@@ -59,6 +60,7 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     if (result && !entries.empty())
       result = entries.front().operation.kind == Kind::truncate ? truncate(entries.front()) : write(entries);
     reader_.clear();
+    types_.clear();
     track_doubt(delivery.records, result);
     if (result) return result;
     auto error = named(result.error());
@@ -179,8 +181,21 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
     return core::ok();
   }
 
+  Result<void> prepare_types(std::span<Entry> entries) {
+    if (!options_.maps_fields()) return core::ok();
+    std::map<std::string_view, std::vector<FieldTypes::Document>> by_index;
+    for (auto& entry : entries)
+      if (entry.operation.kind != Kind::remove)
+        by_index[entry.operation.index].push_back({&entry.operation, entry.outgoing});
+    for (const auto& [index, documents] : by_index) {
+      FLEXI_TRY(types_.prepare(std::string(index), documents, diagnostics()));
+    }
+    return core::ok();
+  }
+
   Result<std::vector<ItemResult>> send(std::span<Entry> entries) {
     FLEXI_TRY(fetch_unchanged(entries));
+    FLEXI_TRY(prepare_types(entries));
     std::string body;
     body.reserve(planned_bytes_);
     for (const auto& entry : entries) entry.operation.append_to(body, version_);
@@ -302,6 +317,7 @@ class BulkDestination final : public core::Destination, public core::IdleResourc
   const Options options_;
   Server server_;
   OperationReader reader_;
+  FieldTypes types_{server_};
   IndexHistory history_;
   bool may_read_settings_ = true;
   std::int64_t version_ = 0;

@@ -11,13 +11,15 @@
 namespace flexi::connectors::opensearch {
 
 struct Options {
-  std::string apply = "documents", key{}, payload{}, pipeline{}, prefix{}, api_key{};
+  std::string apply = "documents", mapping = "auto", key{}, payload{}, pipeline{}, prefix{}, api_key{};
   bool truncate = true;
   std::chrono::milliseconds timeout = core::Destination::kTimeout;
   drivers::changes::AppliedFormat events{};
   drivers::EndpointTls tls{};
 
   bool applies_changes() const { return apply == "changes"; }
+  /// An ingest pipeline may change any field.
+  bool maps_fields() const { return mapping == "auto" && pipeline.empty() && payload.empty(); }
   void describe(runtime::OptionVisitor& v) {
     v.field("apply", apply, "documents, or changes: messages are change events, which replace and delete documents",
             {.one_of = "documents, changes"});
@@ -28,6 +30,9 @@ struct Options {
             "The fields, separated by commas, that make up _id; a later document replaces an earlier one with the same "
             "key");
     v.field("payload", payload, "Store each message as a string in this field, so that it need not be a JSON object");
+    v.field("mapping", mapping,
+            "auto: new fields get types that suit their source and later values; server: the server guesses them",
+            {.one_of = "auto, server"});
     v.field("pipeline", pipeline, "The server's ingest pipeline");
     v.field("prefix", prefix, "The path under which a proxy serves the API");
     v.field("api_key", api_key, "An encoded API key, instead of a login");

@@ -13,7 +13,6 @@ namespace flexi::connectors::opensearch {
 
 using core::Result;
 
-constexpr std::string_view kIndexNotFound = "index_not_found_exception";
 using runtime::percent_encode;
 
 Server::Server(const drivers::Endpoint& endpoint, const Options& options)
@@ -73,6 +72,14 @@ Result<std::string> Server::probe() {
 Result<std::vector<ItemResult>> Server::bulk(std::string_view body, std::size_t operations) {
   FLEXI_TRY(const auto response, call("POST", bulk_target_, body, "application/x-ndjson"));
   return parse_bulk_response(response, operations);
+}
+
+/// A delete with an external version has that effect, and its lowest version replaces nothing.
+Result<void> Server::auto_create(std::string_view index) {
+  std::string body;
+  Operation{.kind = Operation::Kind::remove, .index = index, .id = "flexiconnect-no-document"}.append_to(body, 0);
+  FLEXI_TRY(bulk(body, 1));
+  return core::ok();
 }
 
 Result<std::vector<std::string>> Server::read_documents(std::span<Operation* const> operations) {

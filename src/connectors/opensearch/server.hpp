@@ -14,6 +14,8 @@
 
 namespace flexi::connectors::opensearch {
 
+inline constexpr std::string_view kIndexNotFound = "index_not_found_exception";  ///< as Error::code
+
 /// The REST API of a cluster. After a failure, the next request goes to the next host.
 /// Lifetime/threads: one thread at a time
 class Server {
@@ -31,6 +33,9 @@ class Server {
   core::Result<std::string> post(const std::string& target, std::string_view body) {
     return call("POST", target, body);
   }
+  core::Result<std::string> put(const std::string& target, std::string_view body) { return call("PUT", target, body); }
+  /// Creates a missing index or data stream if a first document would, with the same rights and templates.
+  core::Result<void> auto_create(std::string_view index);
   void disconnect() { client_.reset(); }
 
  private:
