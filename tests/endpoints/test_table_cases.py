@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Every database gives the results of tests/tables/cases, as its own client reads them."""
+"""Every database and typed format gives the results of tests/tables/cases, as its own client reads them."""
 
 import csv
+import datetime
+import functools
 import pathlib
 import re
 import tomllib
@@ -9,14 +11,18 @@ import tomllib
 import avro.datafile
 import avro.io
 import pytest
-from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from change_support import logical_server, mongo  # noqa: F401, I001  first: it extends the import path
+from avro_cases import logical, record
 from copying import run_copy
 from mysql_mirror_support import binlog_server  # noqa: F401
 from parquet_support import install_duckdb, load_pyarrow
 from program import BINARY
 from sql_databases import ENGINES, open_database
+from test_kafka_avro import Topic, kafka, registry  # noqa: F401
 
-CASES = tomllib.loads((pathlib.Path(__file__).parents[1] / "tables/cases/values.toml").read_text())["cases"]
+TABLE = tomllib.loads((pathlib.Path(__file__).parents[1] / "tables/cases/values.toml").read_text())
+CASES = TABLE["cases"]
+STORES = [*ENGINES, "parquet", "avro", "mongodb"]
 
 
 def sql_type(column, engine):
@@ -41,26 +47,95 @@ def as_text(value):
     return "NULL" if value is None else str(int(value) if isinstance(value, bool) else value)
 
 
+def store_in_table(database, engine, file, options, columns, status):
+    if "create=yes" not in options:
+        listed = ", ".join(f"{name} {sql_type(column, engine)}" for name, column in columns.items())
+        database.sql(f"CREATE TABLE {file.stem} (n int, {listed})")
+    run_copy(file.parent, file, database.address(file.stem, options), status=status)
+    return [dict(zip(["n", *columns], row, strict=True)) for row in database.sql(f"SELECT * FROM {file.stem}")]
+
+
+def on_source(file, *options):
+    """Other destinations take the conventions of cells from the source."""
+    return f"{file}?{'&'.join(each for each in options if each not in ('', 'create=yes'))}".rstrip("?")
+
+
+def store_in_parquet(file, options, columns, status):
+    install_duckdb(BINARY)
+    spelled, output = {"bigint": "int64", "decimal": "decimal(10,2)"}, file.with_suffix(".parquet")
+    types = "".join(f",{name}:{spelled.get(column, column)}" for name, column in columns.items() if column != "created")
+    run_copy(file.parent, on_source(file, options), f"{output}?types=n:int32{types}", status=status)
+    return load_pyarrow().parquet.read_table(output).to_pylist()
+
+
+def store_in_avro(request, file, options, columns, status):
+    types = {
+        "bigint": "long",
+        "text": "string",
+        "date": logical("int", "date"),
+        "timestamp": logical("long", "local-timestamp-micros"),
+        "decimal": logical("bytes", "decimal", precision=10, scale=2),
+    }
+    topic = Topic(*map(request.getfixturevalue, ["kafka", "registry"]), file.stem, file.parent)
+    if "create=yes" not in options:
+        topic.put(
+            record(n="int", **{name: ["null", types.get(column, column)] for name, column in columns.items()}), []
+        )
+    run_copy(file.parent, on_source(file, options), topic.url, status=status)
+    rows = topic.data()
+    for row in rows:
+        for name, column in columns.items():
+            if column == "timestamp" and row[name]:  # the library does not know this type
+                row[name] = datetime.datetime(1970, 1, 1) + datetime.timedelta(microseconds=row[name])
+    return rows
+
+
+def store_in_mongodb(request, file, options, columns, status):
+    """A collection declares no types, so the source does."""
+    server = request.getfixturevalue("mongo")
+    spelled = {"bigint": "integer", "decimal": "number", "timestamp": "date", "created": "text"}
+    types = "types=n:integer" + "".join(f",{name}:{spelled.get(column, column)}" for name, column in columns.items())
+    run_copy(file.parent, on_source(file, options, types), server.url(file.stem), status=status)
+    return list(server.database[file.stem].find())
+
+
+def open_store(request, engine):
+    if engine in ENGINES:
+        return functools.partial(store_in_table, open_database(request, engine), engine)
+    if engine == "parquet":
+        return store_in_parquet
+    return functools.partial(store_in_avro if engine == "avro" else store_in_mongodb, request)
+
+
+def is_omitted(engine, form, options):
+    return any(
+        engine in rule["in"] and rule.get("form", form) == form and rule.get("option", "") in options
+        for rule in TABLE["omitted"]
+    )
+
+
 def test_every_waiver_has_a_reason():
-    assert [case for case in CASES if case.keys() & set(ENGINES) and "reason" not in case] == []
+    waivers = [case for case in CASES if case.keys() & set(STORES)] + TABLE["omitted"]
+    assert [waiver for waiver in waivers if "reason" not in waiver] == []
 
 
-@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.filterwarnings("ignore::avro.errors.IgnoredLogicalType")
+@pytest.mark.parametrize("engine", STORES)
 def test_values(request, tmp_path, engine):
-    database, groups, wrong = open_database(request, engine), {}, []
+    store, groups, wrong = open_store(request, engine), {}, []
     for case in CASES:
         groups.setdefault(("csv" if "csv" in case else "json", case.get("options", "")), []).append(case)
     for number, ((form, options), cases) in enumerate(groups.items()):
-        table, file = f"t{number}", tmp_path / f"{number}.{'csv' if form == 'csv' else 'jsonl'}"
-        if "create=yes" not in options:
-            columns = ", ".join(f"c{n} {sql_type(case['column'], engine)}" for n, case in enumerate(cases))
-            database.sql(f"CREATE TABLE {table} (n int, {columns})")
+        if is_omitted(engine, form, options):
+            continue
+        file = tmp_path / f"t{number}.{'csv' if form == 'csv' else 'jsonl'}"
         write_input(file, form, cases)
         wanted = [case.get(engine, case["is"]) for case in cases]
-        run_copy(tmp_path, file, database.address(table, options), status=int("REFUSED" in wanted))
-        stored = {n: as_text(values[n]) for n, *values in database.sql(f"SELECT * FROM {table}")}
+        columns = {f"c{n}": case["column"] for n, case in enumerate(cases)}
+        rows = store(file, options, columns, int("REFUSED" in wanted))
+        stored = {row["n"]: as_text(row.get(f"c{row['n']}")) for row in rows}
         wrong += [(case, stored.get(n)) for n, case in enumerate(cases) if stored.get(n, "REFUSED") != wanted[n]]
-    assert wrong == []
+    assert not wrong, "\n".join(map(str, wrong))
 
 
 @pytest.mark.parametrize("engine", ENGINES)
