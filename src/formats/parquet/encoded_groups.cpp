@@ -40,7 +40,12 @@ class EncoderSlot {
 }  // namespace
 
 core::Result<void> EncodedGroups::encode(std::size_t number, RowSpool rows, Types types) {
-  FLEXI_TRY(collect(kMaxEncoders - 1));
+  const bool replaces = number < extents_.size();
+  // An earlier version must not arrive after its extent is cleared.
+  FLEXI_TRY(collect(replaces && extents_[number].size == 0 ? 0 : kMaxEncoders - 1));
+  metadata_.resize(std::max(metadata_.size(), number + 1));
+  extents_.resize(metadata_.size());
+  extents_[number] = {};
   auto work = [this, number, rows = std::move(rows), types = std::move(types),
                slot = std::make_unique<EncoderSlot>()]() mutable {
     const auto held = std::move(slot);  // the future keeps the captures
@@ -65,8 +70,6 @@ core::Result<void> EncodedGroups::collect(std::size_t max_pending) {
     auto oldest = std::move(pending_.front());
     pending_.pop_front();
     FLEXI_TRY(auto group, oldest.get());
-    metadata_.resize(std::max(metadata_.size(), group.number + 1));
-    extents_.resize(metadata_.size());
     metadata_[group.number] = std::move(group.metadata);
     extents_[group.number] = group.extent;
   }
@@ -75,10 +78,12 @@ core::Result<void> EncodedGroups::collect(std::size_t max_pending) {
 
 core::Result<void> EncodedGroups::write_file(const Types& types, const ByteSink& sink) {
   constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
-  FLEXI_TRY(collect(0));
   FLEXI_TRY(sink(kFileMagic));
   std::string piece;
   for (const auto& extent : extents_) {
+    while (extent.size == 0) {
+      FLEXI_TRY(collect(pending_.size() - 1));
+    }
     for (std::size_t done = 0; done < extent.size; done += piece.size()) {
       FLEXI_TRY(file_.read({extent.offset + done, std::min(kPieceBytes, extent.size - done)}, piece));
       FLEXI_TRY(sink(piece));

@@ -23,7 +23,8 @@ class EncodedGroups {
 
   explicit EncodedGroups(Codec codec) : codec_(codec) {}
 
-  /// Adds or replaces a group. It waits for a free thread. @return the failure of an earlier group
+  /// Adds or replaces a group. It waits for a free thread. @return the failure of an earlier group, after which the
+  /// file must be discarded
   core::Result<void> encode(std::size_t number, RowSpool rows, Types types);
   /// @param types those of every group
   core::Result<void> write_file(const Types& types, const ByteSink& sink);
@@ -41,7 +42,7 @@ class EncodedGroups {
   const Codec codec_;
   ExtentFile file_;
   std::vector<GroupMetadata> metadata_;
-  std::vector<ExtentFile::Extent> extents_;
+  std::vector<ExtentFile::Extent> extents_;  ///< empty while a group is pending
   std::deque<std::future<core::Result<Encoded>>> pending_;
 };
 
