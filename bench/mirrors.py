@@ -140,7 +140,7 @@ def measure(
     titles = [
         ("first copy, rows; `pg_dump` into `psql`", "0.7"),
         ("backlog, transactions; a subscription", "1"),
-        ("`verify`, rows; checksums in SQL", ""),
+        ("`verify`, rows; checksums in SQL", "1"),
     ]
     rows = [
         [title, *median(results), target]

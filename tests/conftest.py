@@ -43,6 +43,8 @@ SLOW = (
     "endpoints/test_cron.py::test_comes_every_minute",
     "endpoints/test_verify.py::test_tells_lag",
     "endpoints/test_verify.py::test_with_mongodb",
+    "endpoints/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mongodb-",
+    "endpoints/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mysql-",
     "endpoints/test_sqlite.py::test_a_mirror_of_a_collection",
     "endpoints/test_sqlite.py::test_a_mirror_of_postgres",
     "style/",

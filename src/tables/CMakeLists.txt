@@ -5,7 +5,8 @@ target_sources(flexi_tables PRIVATE document_key.cpp)
 target_sources(flexi_tables PRIVATE column_renames.cpp extended_json.cpp row_scan.cpp scan_position.cpp)
 flexi_library(flexi_verify
   SOURCES verify/canonical_value.cpp verify/column_mapping.cpp verify/row_digest.cpp verify/sorter.cpp verify/table_comparison.cpp verify/verify.cpp
-  LINKS flexi_tables)
+          verify/bucket_scan.cpp
+  LINKS flexi_tables PRIVATE_LINKS flexi_table_engine)
 flexi_test(verify_test SOURCES verify/verify_test.cpp LINKS flexi_verify)
 flexi_library(flexi_table_engine
   SOURCES values/converter.cpp values/decimal_text.cpp write/change_applier.cpp write/change_row.cpp write/destination.cpp

@@ -22,6 +22,8 @@ namespace flexi::tables {
 /// A server ends a read whose rows are not fetched for this long, so that a frozen process keeps no snapshot.
 inline constexpr std::chrono::minutes kComparisonStallTimeout{5};
 
+class RawRows;
+
 /// Calls block. One thread uses it at a time, but not always the same one.
 class Database {
  public:
@@ -50,6 +52,21 @@ class Database {
   virtual core::Result<void> read(const Schema& table, std::span<const std::string> keys, const RowHandler& handle) = 0;
   /// Any text that changes within about a second while rows of this database are being written. Empty: unknown.
   virtual core::Result<std::string> write_marker() { return std::string(); }
+  /// Null: the engine has no such form.
+  virtual RawRows* raw_rows() { return nullptr; }
+};
+
+/// Rows in the engine's own bytes, which cost less than JSON. In columns of the same types, equal bytes are equal
+/// values.
+class RawRows {
+ public:
+  /// @param key of a table without one, the whole row @param values the rest @return whether the row is needed as JSON
+  using Filter = std::function<bool(std::string_view key, std::string_view values)>;
+
+  virtual ~RawRows() = default;
+  /// As Database::read() of all rows. @param table its first columns are the key
+  virtual core::Result<void> read_filtered(const Schema& table, const Filter& filter,
+                                           const Database::RowHandler& handle) = 0;
 };
 
 }  // namespace flexi::tables

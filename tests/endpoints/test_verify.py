@@ -151,6 +151,8 @@ def test_what_cannot_be_compared_is_never_equal(shop, other, tmp_path):
     assert "same database" in failure(shop.url(), shop.url().replace("127.0.0.1", "localhost"))
     assert "no database" in failure(shop.url(), other.url("x"))
     assert "not a database" in failure(shop.url(), "out.jsonl")
+    run(tmp_path, "verify", shop.url(), other.url(), TMPDIR=str(tmp_path / "absent"))  # equal tables are not sorted
+    other.sql("UPDATE t SET n = -n")
     assert "TMPDIR" in failure(shop.url(), other.url(), TMPDIR=str(tmp_path / "absent"))
 
 

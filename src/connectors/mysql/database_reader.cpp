@@ -5,6 +5,7 @@
 
 #include "connectors/mysql/json_values.hpp"
 #include "connectors/mysql/mysql.hpp"
+#include "core/bytes.hpp"
 #include "runtime/text/json_members.hpp"
 #include "tables/database.hpp"
 
@@ -32,7 +33,16 @@ std::string condition_of_keys(const Table& table, std::span<const std::string> k
   return condition.empty() ? "true" : condition;
 }
 
-class DatabaseReader final : public tables::Database {
+std::string_view joined_cells(std::span<const Cell> cells, std::string& buffer) {
+  buffer.clear();
+  for (const auto& cell : cells) {
+    core::append_varint(buffer, cell ? cell->size() + 1 : 0);
+    if (cell) buffer += *cell;
+  }
+  return buffer;
+}
+
+class DatabaseReader final : public tables::Database, tables::RawRows {
  public:
   DatabaseReader(Address address, const drivers::Endpoint& endpoint, std::unique_ptr<Connection> connection)
       : address_(std::move(address)), document_(endpoint.option("document")),
@@ -63,28 +73,13 @@ class DatabaseReader final : public tables::Database {
 
   Result<void> read(const tables::Schema& wanted, std::span<const std::string> keys,
                     const RowHandler& handle) override {
-    FLEXI_TRY(const auto table, describe(wanted.table));
-    std::vector<Column> columns;
-    for (const auto& each : wanted.columns) {
-      const auto* column = table.find(each.name);
-      if (!column)
-        return core::unavailable(address_.name + ": the table " + table.name + " was altered meanwhile: try again");
-      columns.push_back(*column);
-    }
-    const RowJson format(columns, RowJson::Nulls::omitted);
-    std::string json;
-    const auto on_row = [&](std::span<const Cell> row) {
-      json.clear();
-      format.append(json, row);
-      return handle(json);
-    };
-    const auto sql = "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) +
-                     " WHERE " + condition_of_keys(table, keys);
-    FLEXI_TRY(address_.named(connection_->set_stall_timeout(tables::kComparisonStallTimeout)));
-    FLEXI_TRY(address_.named(connection_->execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")));
-    FLEXI_TRY(address_.named(connection_->stream(sql, on_row, std::chrono::minutes(30))));
-    FLEXI_TRY(reconnect());
-    return address_.named(connection_->set_stall_timeout(Connection::kNoStallTimeout));
+    return scan(wanted, keys, {}, handle);
+  }
+
+  RawRows* raw_rows() override { return this; }
+
+  Result<void> read_filtered(const tables::Schema& wanted, const Filter& filter, const RowHandler& handle) override {
+    return scan(wanted, {}, filter, handle);
   }
 
   /// It covers the whole server. Handler_write would also count temporary tables.
@@ -98,6 +93,35 @@ class DatabaseReader final : public tables::Database {
   }
 
  private:
+  Result<void> scan(const tables::Schema& wanted, std::span<const std::string> keys, const Filter& filter,
+                    const RowHandler& handle) {
+    FLEXI_TRY(const auto table, describe(wanted.table));
+    std::vector<Column> columns;
+    for (const auto& each : wanted.columns) {
+      const auto* column = table.find(each.name);
+      if (!column)
+        return core::unavailable(address_.name + ": the table " + table.name + " was altered meanwhile: try again");
+      columns.push_back(*column);
+    }
+    const RowJson format(columns, RowJson::Nulls::omitted);
+    std::string json, key, values;
+    const auto key_size = wanted.key.empty() ? columns.size() : wanted.key.size();
+    const auto on_row = [&](std::span<const Cell> row) {
+      if (filter && !filter(joined_cells(row.first(key_size), key), joined_cells(row.subspan(key_size), values)))
+        return true;
+      json.clear();
+      format.append(json, row);
+      return handle(json);
+    };
+    const auto sql = "SELECT " + (columns.empty() ? "1" : select_list(columns)) + " FROM " + quoted_name(table.name) +
+                     " WHERE " + condition_of_keys(table, keys);
+    FLEXI_TRY(address_.named(connection_->set_stall_timeout(tables::kComparisonStallTimeout)));
+    FLEXI_TRY(address_.named(connection_->execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")));
+    FLEXI_TRY(address_.named(connection_->stream(sql, on_row, std::chrono::minutes(30))));
+    FLEXI_TRY(reconnect());
+    return address_.named(connection_->set_stall_timeout(Connection::kNoStallTimeout));
+  }
+
   Result<void> reconnect() {
     if (connection_->is_alive()) return core::ok();
     FLEXI_TRY(connection_, address_.named(address_.connect()));

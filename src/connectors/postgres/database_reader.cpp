@@ -93,7 +93,16 @@ std::string key_condition(const tables::Schema& table, std::span<const std::stri
   return rows.empty() ? "" : " AND (" + names + ") IN (VALUES " + rows + ")";
 }
 
-class DatabaseReader final : public tables::Database {
+/// The first cells of a line of COPY, which escapes the tabs within values. @param count 0: all
+std::string_view leading_cells(std::string_view line, std::size_t count) {
+  for (std::size_t at = 0; count > 0 && at < line.size(); ++at) {
+    if (line[at] == '\t') --count;
+    if (count == 0) return line.substr(0, at);
+  }
+  return line;
+}
+
+class DatabaseReader final : public tables::Database, tables::RawRows {
  public:
   DatabaseReader(TableAddress address, drivers::Endpoint endpoint)
       : address_(std::move(address)), endpoint_(std::move(endpoint)) {}
@@ -139,6 +148,12 @@ class DatabaseReader final : public tables::Database {
     });
     // A key from the other side may not be a value of this column.
     return scanned || has_rows || condition.empty() ? std::move(scanned) : scan(table, "", handle);
+  }
+
+  RawRows* raw_rows() override { return this; }
+
+  Result<void> read_filtered(const tables::Schema& table, const Filter& filter, const RowHandler& handle) override {
+    return scan(table, "", handle, filter);
   }
 
   Result<std::string> write_marker() override {
@@ -218,7 +233,8 @@ class DatabaseReader final : public tables::Database {
     return std::optional(std::move(table));
   }
 
-  Result<void> scan(const tables::Schema& table, const std::string& condition, const RowHandler& handle) {
+  Result<void> scan(const tables::Schema& table, const std::string& condition, const RowHandler& handle,
+                    const Filter& filter = {}) {
     const auto& relation = relations_.at({table.schema, table.table});
     scanned_oids_.insert(relation.oid);
     std::string list, buffer, row;
@@ -230,6 +246,8 @@ class DatabaseReader final : public tables::Database {
     Tuple cells;
     const auto on_line = [&](std::string_view line) {
       if (is_abandoned_) return;
+      const auto key = leading_cells(line, table.key.size());
+      if (filter && !filter(key, line.substr(key.size()))) return;
       split_copy_line(line, cells, buffer);
       row = "{";
       for (std::size_t i = 0; i < std::min(fields.size(), cells.size()); ++i)

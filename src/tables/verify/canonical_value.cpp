@@ -24,6 +24,8 @@ namespace {
 std::string canonical_number(std::string_view text) {
   constexpr std::size_t kMaxExponentLength = 16;
   constexpr std::int64_t kMaxWrittenZeros = 20;
+  const bool is_plain = std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+  if (is_plain && std::ssize(text) <= kMaxWrittenZeros) return std::string(text);
   const auto mantissa = text.substr(0, text.find_first_of("eE"));
   if (!runtime::is_json_number(text) || text.size() - mantissa.size() > kMaxExponentLength) return std::string(text);
   std::int64_t exponent = mantissa.size() < text.size() ? std::stoll(std::string(text.substr(mantissa.size() + 1))) : 0;
@@ -61,7 +63,7 @@ std::string canonical_time(const std::string& text) {
       year > static_cast<int>(chrono::year::max()))
     return text;
   consume();
-  if (std::sscanf(rest.data(), "%*1[T ]%2u:%2u:%2u%n", &hour, &minute, &second, &length) == 3) consume();
+  if (std::sscanf(rest.data(), "%*1[T ]%2u:%2u%n:%2u%n", &hour, &minute, &length, &second, &length) >= 2) consume();
   const auto fraction = rest.starts_with('.') ? rest.substr(1, rest.find_first_not_of("0123456789", 1) - 1) : "";
   if (!fraction.empty()) rest.remove_prefix(fraction.size() + 1);
   const std::int64_t zone_sign = rest.starts_with('-') ? -1 : 1;
@@ -78,10 +80,11 @@ std::string canonical_time(const std::string& text) {
 std::string canonical_scalar(const JsonMember& value, Type type) {
   std::string text(value.text);
   switch (type) {
-    case Type::boolean: return text == "1" ? "true" : text == "0" ? "false" : text;
+    case Type::boolean:
     case Type::integer:
-    case Type::decimal: return canonical_number(text);
+    case Type::decimal: return canonical_number(text == "true" ? "1" : text == "false" ? "0" : value.text);
     case Type::real: return canonical_real(text);
+    case Type::time: return canonical_time("1970-01-01T" + text);
     case Type::date:
     case Type::timestamp:
     case Type::timestamptz: return canonical_time(text);

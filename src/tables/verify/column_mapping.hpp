@@ -10,6 +10,11 @@ namespace flexi::tables {
 
 inline bool is_collection(const Schema& table) { return table.engine == "mongodb"; }
 
+/// For two columns of one engine.
+inline bool has_same_type(const Column& one, const Column& other) {
+  return one.type == other.type && one.native_type == other.native_type;
+}
+
 /// Which values of a table and its mirror correspond, by the rules of `apply=changes`.
 struct ColumnMapping {
   struct Side {

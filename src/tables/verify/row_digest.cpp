@@ -5,6 +5,7 @@
 #include <array>
 
 #include "core/bytes.hpp"
+#include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/document_key.hpp"
@@ -28,10 +29,25 @@ void append_exact(std::string& out, const JsonMember& value) {
 const Column& comparing_column(const Column& source, const Column& mirror) {
   if (source.is_array) return source;
   if (source.type == Type::other) return mirror;
-  if (source.type == Type::integer && mirror.type == Type::boolean) return mirror;
-  const bool parses_text = mirror.type == Type::boolean || mirror.type == Type::uuid || mirror.type == Type::date ||
-                           mirror.type == Type::timestamp || mirror.type == Type::timestamptz;
-  return source.type == Type::text && parses_text ? mirror : source;
+  const bool is_number = source.type == Type::integer || source.type == Type::decimal || source.type == Type::real;
+  if (is_number && mirror.type == Type::boolean) return mirror;
+  const bool parses_text = mirror.type != Type::other && mirror.type != Type::json && !mirror.is_array;
+  // A float that has rounded the text must differ.
+  static const Column kExactNumber{.name = {}, .type = Type::decimal};
+  if (source.type == Type::text && parses_text) return mirror.type == Type::real ? kExactNumber : mirror;
+  return source;
+}
+
+bool is_verbatim(const Column& source, const Column& mirror, std::string_view engine) {
+  // SQLite's common types follow the values. MySQL rewrites JSON, and MariaDB does not.
+  if (engine == "sqlite") return source.native_type == mirror.native_type || mirror.native_type.empty();
+  return has_same_type(source, mirror) && !(source.type == Type::json && engine == "mysql");
+}
+
+/// Trailing spaces mean nothing in CHAR(n): PostgreSQL adds them, and MySQL removes them.
+bool is_padded(const Column& column, std::string_view engine) {
+  return (engine == "postgresql" && column.native_type.starts_with("character(")) ||
+         (engine == "mysql" && column.native_type.starts_with("char("));
 }
 
 void append_hash(std::string& out, std::string_view bytes) {
@@ -68,31 +84,62 @@ RowDigester::RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side
     : mapping_(mapping), side_(side), is_exact_(mapping.is_exact()),
       has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)),
       cell_values_(has_collection_) {
-  for (std::size_t i = 0; i < side.columns.size(); ++i) columns_by_name_[side.columns[i].name].push_back(i);
+  for (std::size_t i = 0; i < side.columns.size(); ++i) {
+    columns_by_name_[side.columns[i].name].push_back(i);
+    is_verbatim_.push_back(is_exact_ &&
+                           is_verbatim(mapping.source.columns[i], mapping.mirror.columns[i], side.table.engine));
+  }
 }
 
-core::Result<std::string_view> RowDigester::digest(std::string_view row) {
+core::Result<void> RowDigester::parse(std::string_view row) {
   if (!row_.parse(row)) return core::invalid_argument("a row cannot be expressed as JSON");
   find_cells();
+  converter_.begin_change(nullptr);
   key_.clear();
-  values_.clear();
+  for (std::size_t i = 0; i < mapping_.key_size; ++i) core::append_sized(key_, canonical(i));
+  if (mapping_.key_size > 0) return core::ok();
+  hash_values();
+  append_hash(key_, values_);
+  return core::ok();
+}
+
+std::string_view RowDigester::values() {
+  if (mapping_.key_size == 0) return "";
+  hash_values();
+  return values_;
+}
+
+std::string_view RowDigester::encoded() {
   bool is_findable = mapping_.key_size > 0;
-  for (std::size_t i = 0; i < mapping_.key_size; ++i) {
-    core::append_sized(key_, canonical(i));
-    is_findable &= can_look_up(i);
-  }
-  for (auto i = mapping_.key_size; i < cells_.size(); ++i) add_value(mapping_.source.columns[i].name, canonical(i));
-  if (mapping_.compares_documents) add_document();
-  if (mapping_.key_size == 0) {
-    append_hash(key_, values_);
-    values_.clear();
-  }
+  for (std::size_t i = 0; i < mapping_.key_size; ++i) is_findable &= can_look_up(i);
   encoded_.clear();
   core::append_sized(encoded_, key_);
-  core::append_sized(encoded_, values_);
+  core::append_sized(encoded_, values());
   core::append_sized(encoded_, label());
   core::append_varint(encoded_, is_findable);
-  return std::string_view(encoded_);
+  return encoded_;
+}
+
+void RowDigester::hash_values() {
+  values_.clear();
+  for (auto i = mapping_.key_size; i < cells_.size(); ++i) add_value(mapping_.source.columns[i].name, canonical(i));
+  if (mapping_.compares_documents) add_document();
+}
+
+/// It applies to both sides, because SQLite may have stored the text itself.
+JsonMember RowDigester::converted(JsonMember cell, std::size_t column) {
+  const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
+  if (cell.kind != JsonMember::Kind::string || source.is_array || mirror.is_array) return cell;
+  if (is_padded(mirror, mapping_.mirror.table.engine))
+    cell.text = cell.text.substr(0, cell.text.find_last_not_of(' ') + 1);
+  if ((source.type != Type::text && source.type != Type::other) || mirror.type == Type::json) return cell;
+  if (mirror.type == Type::bytes) {
+    if (!cell.text.starts_with("\\x")) cell.text = converter_.keep("\\x" + runtime::to_hex(cell.text));
+    return cell;
+  }
+  const auto value = converter_.convert(cell, {.type = mirror.type, .takes_switches = true});
+  if (value) cell.text = value.value().text;
+  return cell;
 }
 
 void RowDigester::find_cells() {
@@ -107,18 +154,19 @@ const std::string& RowDigester::canonical(std::size_t column) {
   if (!cells_[column]) return text_;
   auto cell = *cells_[column];
   const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
-  // MySQL rewrites JSON, and MariaDB does not. In SQLite, a value has its type whatever its column declares.
-  const bool is_converted = source.type != mirror.type && side_.table.engine != "sqlite";
-  if (is_exact_ && !is_converted && !(source.type == Type::json && side_.table.engine == "mysql")) {
+  if (is_verbatim_[column]) {
     append_exact(text_, cell);
   } else if (mapping_.has_document_keys && column == 0) {
     text_ = is_source() ? document_key(cell) : cell.text;
   } else if (cell.kind != JsonMember::Kind::null || !has_collection_) {  // a document has only one kind of null
+    cell = converted(cell, column);
     const auto& own = side_.columns[column];
     const auto& typed = comparing_column(source, mirror);
     if (cell.kind == JsonMember::Kind::array && typed.type == Type::text && !typed.is_array)
       cell.kind = JsonMember::Kind::string;
-    const bool may_be_json = typed.is_array ? cell.text.starts_with('[') : typed.type == Type::json;
+    // A string of any other type enters a JSON column as a string.
+    const bool may_be_json =
+        typed.is_array ? cell.text.starts_with('[') : (is_source() ? source : typed).type == Type::json;
     const bool has_json_values =
         is_collection(side_.table) || (own.type == Type::json && side_.table.engine != "sqlite");
     const bool is_json_text = may_be_json && cell.kind == JsonMember::Kind::string && !has_json_values;
@@ -157,7 +205,8 @@ bool RowDigester::can_look_up(std::size_t column) const {
   const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
   if (!cell || source.name != mirror.name || (source.type != mirror.type && !is_collection(mapping_.mirror.table)))
     return false;
-  if (is_exact_) return true;
+  if (is_verbatim_[column]) return true;
+  if (is_padded(mirror, mapping_.mirror.table.engine)) return false;
   if (cell->kind == JsonMember::Kind::string) return source.type == Type::text;
   return source.type == Type::integer && cell->text.find_first_not_of("-0123456789") == cell->text.npos;
 }

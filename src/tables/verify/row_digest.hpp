@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tables/values/converter.hpp"
 #include "tables/verify/canonical_value.hpp"
 #include "tables/verify/column_mapping.hpp"
 
@@ -28,12 +29,18 @@ std::vector<std::string> differing_columns(std::string_view one, std::string_vie
 class RowDigester {
  public:
   RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side& side);
-  /// @return the encoded digest, valid until the next call
-  core::Result<std::string_view> digest(std::string_view row);
+  core::Result<void> parse(std::string_view row);
+  /// The parts of that row's RowDigest, and all of it. They are valid until the next row.
+  std::string_view key() const { return key_; }
+  std::string_view values();
+  std::string_view encoded();
 
  private:
   bool is_source() const { return &side_ == &mapping_.source; }
   void find_cells();
+  void hash_values();
+  /// What the mirror makes of a value in this column.
+  runtime::JsonMember converted(runtime::JsonMember cell, std::size_t column);
   /// @return empty for NULL
   const std::string& canonical(std::size_t column);
   void add_value(std::string_view name, std::string_view text);
@@ -46,6 +53,8 @@ class RowDigester {
   const bool is_exact_, has_collection_;
   std::map<std::string_view, std::vector<std::size_t>> columns_by_name_;
   runtime::JsonMembers row_, nested_;
+  Converter converter_;
+  std::vector<bool> is_verbatim_;  ///< for each column: both sides spell its values alike
   CanonicalValues cell_values_, document_values_{false};
   std::vector<const runtime::JsonMember*> cells_;  ///< for each column; null: NULL
   std::string text_, key_, values_, encoded_;

@@ -7,6 +7,7 @@
 
 #include "core/bytes.hpp"
 #include "runtime/text/murmur.hpp"
+#include "tables/verify/bucket_scan.hpp"
 #include "tables/verify/row_digest.hpp"
 
 namespace flexi::tables {
@@ -29,17 +30,8 @@ class SortedRows {
  public:
   explicit SortedRows(std::size_t memory_bytes) : sorter_(memory_bytes) {}
 
-  Result<void> load(Database& database, const ColumnMapping& mapping, const ColumnMapping::Side& side,
-                    std::span<const std::string> keys) {
-    RowDigester digester(mapping, side);
-    Result<void> added = core::ok();
-    const auto read = database.read(side.table, keys, [&](std::string_view row) {
-      const auto digest = digester.digest(row);
-      if (added) added = digest ? sorter_.add(digest.value()) : digest.error();
-      return added.has_value();
-    });
-    FLEXI_TRY(added);
-    FLEXI_TRY(read);
+  Result<void> load(const BucketScan& scan, const RowChoice& choice) {
+    FLEXI_TRY(scan.digest(choice, sorter_));
     FLEXI_TRY(sorter_.sort());
     return advance();
   }
@@ -79,10 +71,11 @@ struct SortedSides {
   explicit SortedSides(std::size_t memory_bytes) : source(memory_bytes), mirror(memory_bytes) {}
 
   Result<void> load(Database& source_database, Database& mirror_database, const ColumnMapping& mapping,
-                    std::span<const std::string> keys) {
-    auto loaded =
-        std::async(std::launch::async, [&] { return mirror.load(mirror_database, mapping, mapping.mirror, keys); });
-    FLEXI_TRY(source.load(source_database, mapping, mapping.source, keys));
+                    const RowChoice& choice) {
+    auto loaded = std::async(std::launch::async, [&] {
+      return mirror.load({mirror_database, mapping, mapping.mirror}, choice);
+    });
+    FLEXI_TRY(source.load({source_database, mapping, mapping.source}, choice));
     return loaded.get();
   }
 };
@@ -149,14 +142,25 @@ Result<void> TableComparison::compare() {
   verdict_.omitted_columns = mapping_.omitted_columns;
   verdict_.extra_columns = mapping_.extra_columns;
 
+  auto summed = std::async(std::launch::async, [this] { return BucketScan(mirror_, mapping_, mapping_.mirror).sum(); });
+  FLEXI_TRY(const auto expected, BucketScan(source_, mapping_, mapping_.source).sum());
+  FLEXI_TRY(const auto found, summed.get());
+  verdict_.rows = expected.rows;
+  if (expected.sums == found.sums) return core::ok();
+  std::vector<bool> differing(expected.sums.size());
+  for (std::size_t i = 0; i < differing.size(); ++i) differing[i] = expected.sums[i] != found.sums[i];
+  return compare_rows(std::move(differing));
+}
+
+Result<void> TableComparison::compare_rows(std::vector<bool> buckets) {
   SortedSides sides(options_.sort_bytes);
-  FLEXI_TRY(sides.load(source_, mirror_, mapping_, {}));
+  FLEXI_TRY(sides.load(source_, mirror_, mapping_, {.buckets = std::move(buckets)}));
   for (Suspect row;;) {
     const auto one = sides.source.next_key(), other = sides.mirror.next_key();
     if (one.empty() && other.empty()) return core::ok();
     FLEXI_TRY(row.read(sides, std::string(one.empty() || other.empty() ? std::max(one, other) : std::min(one, other))));
-    verdict_.rows += row.source.count;
-    FLEXI_TRY(row.source.version == row.mirror.version ? core::ok() : keep(row));
+    if (row.source.version == row.mirror.version) continue;
+    FLEXI_TRY(keep(row));
   }
 }
 
@@ -171,7 +175,7 @@ Result<bool> TableComparison::recheck() {
   if (verdict_.missing + verdict_.extra + verdict_.different == 0) return false;
   FLEXI_TRY(const auto keys, suspect_keys());
   SortedSides sides(options_.sort_bytes);
-  FLEXI_TRY(sides.load(source_, mirror_, mapping_, keys));
+  FLEXI_TRY(sides.load(source_, mirror_, mapping_, {.keys = keys}));
 
   auto earlier = std::exchange(suspects_, {});
   verdict_.missing = verdict_.extra = verdict_.different = 0;

@@ -16,7 +16,7 @@ class TableComparison {
  public:
   TableComparison(Database& source, Database& mirror, Schema table, const VerifyOptions& options);
 
-  /// The first pass, over all rows.
+  /// The first pass, over all rows. Those in buckets that differ are read a second time.
   core::Result<void> compare();
   /// Reads the suspects again, and drops those that have caught up. @return whether any has changed on either side
   core::Result<bool> recheck();
@@ -25,6 +25,7 @@ class TableComparison {
 
  private:
   struct Suspect;
+  core::Result<void> compare_rows(std::vector<bool> buckets);
   core::Result<void> keep(const Suspect& suspect);
   /// Empty: the table must be scanned.
   core::Result<std::vector<std::string>> suspect_keys();

@@ -106,6 +106,11 @@ TEST(Verify, AColumnOfAnotherTypeIsComparedAsTheMirrorConvertsIt) {
   const Case cases[] = {
       {Type::integer, Type::boolean, "1", "true", "false"},
       {Type::boolean, Type::integer, "true", "1", "3"},
+      {Type::boolean, Type::decimal, "true", "1.00", "1.01"},
+      {Type::text, Type::date, R"("13.04.2026")", R"("2026-04-13")", R"("2026-04-14")"},
+      {Type::text, Type::integer, R"("007")", "7", "70"},
+      {Type::text, Type::real, R"("1.50")", "1.5", "1.51"},
+      {Type::text, Type::bytes, R"("ab")", R"("\\x6162")", R"("\\xab")"},
       {Type::integer, Type::decimal, "5", "5.00", "5.01"},
       {Type::integer, Type::text, "5", R"("5")", R"("6")"},
       {Type::text, Type::timestamptz, R"("2026-04-03 10:00:00")", R"("2026-04-03T10:00:00Z")",
@@ -122,6 +127,19 @@ TEST(Verify, AColumnOfAnotherTypeIsComparedAsTheMirrorConvertsIt) {
         EXPECT_EQ(compare(source, mirror, 0s).outcome, stored == each.same ? Outcome::equal : Outcome::different)
             << each.value << " and " << stored;
       }
+}
+
+TEST(Verify, EqualTablesAreReadOnceInAnyOrder) {
+  ScriptedDatabase source([](int) { return Rows{row(1, 1), row(2, 2)}; });
+  ScriptedDatabase mirror([](int) { return Rows{row(2, 2), row(1, 1)}; });
+  EXPECT_EQ(compare(source, mirror).outcome, Outcome::equal);
+  EXPECT_EQ(source.reads + mirror.reads, 2);
+}
+
+TEST(Verify, ADamagedRowIsFoundThoughItChangesBetweenTheReads) {
+  ScriptedDatabase source([](int now) { return Rows{row(1, now)}; });
+  ScriptedDatabase mirror([](int now) { return Rows{row(1, 100 + now)}; });
+  EXPECT_EQ(compare(source, mirror, 0s).tables[0].different, 1U);
 }
 
 TEST(Verify, ARowThatIsNeverEqualIsLagAndHidesNoDamage) {
