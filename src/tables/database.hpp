@@ -24,6 +24,9 @@ inline constexpr std::chrono::minutes kComparisonStallTimeout{5};
 
 class RawRows;
 
+/// NativeObject::kind in a result of mirror_of(), whose definition is the address's option `durations`.
+inline constexpr const char* kDurationsKind = "durations";
+
 /// Calls block. One thread uses it at a time, but not always the same one.
 class Database {
  public:

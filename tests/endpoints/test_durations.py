@@ -37,3 +37,6 @@ def test_a_mirror_waits_for_the_unit(shop, tmp_path):
     mirror.target_url += "?durations=us"
     mirror.drain()
     assert seconds(shop) == [90.5]
+    assert mirror.verify().returncode == 0
+    shop.sql("UPDATE t SET span = '90500000 s'")
+    assert mirror.verify().returncode == 1

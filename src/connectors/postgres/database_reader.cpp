@@ -132,11 +132,14 @@ class DatabaseReader final : public tables::Database, tables::RawRows {
   }
 
   Result<std::optional<tables::Schema>> mirror_of(const tables::Schema& source) override {
-    if (names_table()) return describe(address_.table);
     const auto schema = source.schema.empty() ? "public" : source.schema;
     const bool uses_search_path =
         schema == "public" && !runtime::parse_switch(endpoint_.option("create")).value_or(false);
-    return describe((uses_search_path ? "" : pg::quoted_name(schema) + ".") + pg::quoted_name(source.table));
+    const auto name = (uses_search_path ? "" : pg::quoted_name(schema) + ".") + pg::quoted_name(source.table);
+    FLEXI_TRY(auto mirror, describe(names_table() ? address_.table : name));
+    if (const auto unit = endpoint_.option("durations"); mirror && !unit.empty())
+      mirror->objects.push_back({.kind = tables::kDurationsKind, .name = {}, .definition = unit});
+    return mirror;
   }
 
   Result<void> read(const tables::Schema& table, std::span<const std::string> keys, const RowHandler& handle) override {

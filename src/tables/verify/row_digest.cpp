@@ -3,12 +3,16 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 #include "core/bytes.hpp"
+#include "drivers/changes/debezium/connect_type.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/json_scanner.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/document_key.hpp"
+#include "tables/values/decimal_text.hpp"
 
 namespace flexi::tables {
 
@@ -50,6 +54,27 @@ bool is_padded(const Column& column, std::string_view engine) {
          (engine == "mysql" && column.native_type.starts_with("char("));
 }
 
+/// Earlier releases took a bare number for seconds.
+DurationOption durations_in(const Schema& mirror) {
+  const auto found = std::ranges::find(mirror.objects, std::string_view(kDurationsKind), &NativeObject::kind);
+  return {.unit = found == mirror.objects.end() ? "s" : found->definition};
+}
+
+/// A bare number as the ISO 8601 duration that a mirror makes of it.
+JsonMember as_duration(const JsonMember& cell, Converter& converter) {
+  using drivers::changes::ConnectType;
+  const auto value = converter.convert(cell, {.typing = Typing::server, .is_duration = true});
+  if (!value) return cell;
+  const auto seconds = value.value().text;
+  const auto micros = without_exponent(std::string(seconds.substr(0, seconds.find(' '))) + "e6");
+  std::int64_t count = 0;
+  const auto [end, error] = std::from_chars(micros.data(), micros.data() + micros.size(), count);
+  const bool is_exact = error == std::errc() && std::string_view(end).find_first_not_of(".0") == micros.npos;
+  const auto text = decode_time_count(ConnectType{.kind = ConnectType::Kind::duration, .per_second = 1'000'000}, count);
+  if (!is_exact || !text) return cell;
+  return {.name = cell.name, .kind = JsonMember::Kind::string, .text = converter.keep(*text)};
+}
+
 void append_hash(std::string& out, std::string_view bytes) {
   const auto hash = runtime::murmur64(bytes);
   out.append(reinterpret_cast<const char*>(&hash), sizeof hash);
@@ -84,6 +109,7 @@ RowDigester::RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side
     : mapping_(mapping), side_(side), is_exact_(mapping.is_exact()),
       has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)),
       cell_values_(has_collection_) {
+  converter_ = Converter({}, {}, durations_in(mapping.mirror.table));
   for (std::size_t i = 0; i < side.columns.size(); ++i) {
     columns_by_name_[side.columns[i].name].push_back(i);
     is_verbatim_.push_back(is_exact_ &&
@@ -129,6 +155,8 @@ void RowDigester::hash_values() {
 /// It applies to both sides, because SQLite may have stored the text itself.
 JsonMember RowDigester::converted(JsonMember cell, std::size_t column) {
   const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
+  if (mirror.native_type.starts_with("interval") && runtime::is_json_number(cell.text))
+    return as_duration(cell, converter_);
   if (cell.kind != JsonMember::Kind::string || source.is_array || mirror.is_array) return cell;
   if (is_padded(mirror, mapping_.mirror.table.engine))
     cell.text = cell.text.substr(0, cell.text.find_last_not_of(' ') + 1);
