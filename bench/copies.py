@@ -18,6 +18,7 @@ from typing import Any
 import copy_csv
 import copy_opensearch
 import copy_s3
+import flow_stages
 import flows
 from copy_data import LineCounter, size_of, verify_file, verify_messages, verify_peer, write_input
 from copy_runs import MIB, PEER_PACKAGE, Row, Run, Runner
@@ -34,7 +35,7 @@ FILE_ROWS = {
     "stdin": "stdin → file",
     "large": "file → file, 500 kB each",
 }
-ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search"]
+ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search", "stages"]
 HEAD = ["copy", "messages", "per second", "ratio", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
@@ -173,6 +174,8 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
     finally:
         if rows:
             table(HEAD, [row.cells() for row in rows])
+    if "stages" in options.rows:
+        flow_stages.measure(binary, folder, count // 2, options.rounds)
     if "backlog" in options.rows:
         flows.measure_backlogs(binary, folder, count)
     if "search" in options.rows:
@@ -207,7 +210,9 @@ def part(title: str, *rows: str) -> Callable[[pathlib.Path, pathlib.Path, int, i
 
 
 PARTS = {
-    "files": part("Files and formats", *FILE_ROWS, "lines", "when", "steps", "csv", "avro", "parquet"),
+    "files": part(
+        "Files and formats", *FILE_ROWS, "lines", "when", "steps", "csv", "csv-wide", "avro", "parquet", "stages"
+    ),
     "large": part("Ten times the size", "steps-large", "csv-large", "avro-large", "parquet-large"),
     "stores": part("Tables, objects and indexes", "csv-table", "csv-mysql", "s3", "opensearch"),
     "servers": part("Servers", *SERVERS),

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from copy_data import size_of, verify_file, write_input
 from copy_parquet import measure_parquet
 from copy_runs import Row, Run, Runner
-from copy_steps import measure_steps, measure_unchanged
+from copy_steps import measure_steps, measure_unchanged, measure_wide_csv
 
 COLUMNS = "id bigint PRIMARY KEY, name text, city text, total numeric(10,2), day date"
 
@@ -170,6 +170,7 @@ ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
     "parquet": measure_parquet,
     "parquet-large": lambda runner, count, _: measure_parquet(runner, 10 * count, 1),
     "csv": measure_lines,
+    "csv-wide": measure_wide_csv,
     "csv-large": lambda runner, count, _: measure_lines(runner, 10 * count, 1, with_peer=False),
     "csv-table": measure_table,
     "csv-mysql": measure_mysql,

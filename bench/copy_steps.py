@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nested JSON of 500 bytes, with and without steps, beside the DuckDB command line."""
+"""Nested JSON of 500 bytes, with and without steps, and CSV, beside the DuckDB command line."""
 
 import os
 import pathlib
@@ -14,6 +14,7 @@ from copy_runs import Row, Run, Runner, watch
 DUCKDB_PACKAGE = "duckdb-cli==2.0.1"
 CONDITION = "$.status = 'paid' AND $.total >= 250"
 FIELDS = "$.id, $.total, $.customer.name, $.customer.email, $.customer.address.city, $.customer.address.country"
+STEPS = [f"where {CONDITION}", f"select {FIELDS}"]
 
 
 def write_orders(folder: pathlib.Path, count: int) -> tuple[pathlib.Path, pathlib.Path]:
@@ -55,12 +56,30 @@ def run_duckdb(folder: pathlib.Path, query: str) -> Run:
     return watch(process, start, None, log, ends=True)
 
 
-def compare(runner: Runner, row: Row, rounds: int, steps: list[str], query: str) -> list[Row]:
-    """Both programs are timed until they exit."""
-    (given, selected), output = write_orders(runner.folder, row.count), runner.folder / "out.jsonl"
-    wanted = selected if steps else given
+def write_customers(folder: pathlib.Path, count: int) -> tuple[pathlib.Path, pathlib.Path]:
+    """A table of eight columns, and its rows as JSON lines. Every tenth row has a quoted cell."""
+    generator, given, wanted = random.Random(count), folder / "in.csv", folder / "wanted.jsonl"
+    names = ["id", "name", "email", "city", "country", "total", "day", "status"]
+    with given.open("w") as rows, wanted.open("w") as objects:
+        rows.write(",".join(names) + "\n")
+        for number in range(count):
+            noise = generator.randbytes(10).hex()
+            city = "Frankfurt, Main" if number % 10 == 0 else "Berlin"
+            cells = [str(number), f"Customer {noise[:8]}", f"{noise[8:]}@example.com", city, "DE"]
+            cells += [f"{number % 9973}.{number % 97:02}", f"2026-{number % 12 + 1:02}-15", "paid"]
+            rows.write(",".join(f'"{cell}"' if "," in cell else cell for cell in cells) + "\n")
+            objects.write("{" + ",".join(f'"{name}":"{cell}"' for name, cell in zip(names, cells, strict=True)) + "}\n")
+    return given, wanted
+
+
+def compare(
+    runner: Runner, row: Row, rounds: int, files: tuple[pathlib.Path, pathlib.Path], steps: list[str], query: str
+) -> list[Row]:
+    """Both programs are timed until they exit. Removes the files, which are the input and the wanted output."""
+    (given, wanted), output = files, runner.folder / "out.jsonl"
+    source = f"file:{given}?format=csv" if given.suffix == ".csv" else f"file:{given}"
     for _ in range(rounds):
-        row.ours.append(runner.ours([f"file:{given}", f"file:{output}", *(f"--step={step}" for step in steps)], None))
+        row.ours.append(runner.ours([source, f"file:{output}", *(f"--step={step}" for step in steps)], None))
         verify_file(output, wanted)
         for file in (output, *runner.folder.glob(".out.jsonl.*")):
             file.unlink()
@@ -69,7 +88,7 @@ def compare(runner: Runner, row: Row, rounds: int, steps: list[str], query: str)
             verify_file(output, wanted)
             output.unlink()
     given.unlink()
-    selected.unlink()
+    wanted.unlink(missing_ok=True)
     return [row]
 
 
@@ -79,11 +98,20 @@ def measure_steps(runner: Runner, count: int, rounds: int) -> list[Row]:
         runner,
         Row("nested JSON, `where` and `select`", count, "DuckDB"),
         rounds,
-        [f"where {CONDITION}", f"select {FIELDS}"],
+        write_orders(runner.folder, count),
+        STEPS,
         query,
     )
 
 
 def measure_unchanged(runner: Runner, count: int, rounds: int) -> list[Row]:
     query = "COPY (FROM read_ndjson_objects('{given}')) TO '{output}' (FORMAT csv, HEADER false, QUOTE '', ESCAPE '')"
-    return compare(runner, Row("file → file, 500 bytes each", count, "DuckDB"), rounds, [], query)
+    given, selected = write_orders(runner.folder, count)
+    selected.unlink()
+    return compare(runner, Row("file → file, 500 bytes each", count, "DuckDB"), rounds, (given, given), [], query)
+
+
+def measure_wide_csv(runner: Runner, count: int, rounds: int) -> list[Row]:
+    query = "COPY (FROM read_csv('{given}', all_varchar = true)) TO '{output}' (FORMAT json)"
+    row = Row("CSV of 8 columns → JSON Lines", count, "DuckDB")
+    return compare(runner, row, rounds, write_customers(runner.folder, count), [], query)
