@@ -79,6 +79,9 @@ struct BatchRow {
   std::string hops{};  ///< of the records that have none of their own
   std::int64_t bytes = 0;
   std::shared_ptr<const Batch> batch{};  ///< null in list_batches()
+  /// Text that is stored instead of the records, and says where to read them again; empty: they are stored. Only
+  /// list_batches() returns such a row, and a SharedJournal has none.
+  std::string locator{};
 };
 
 /// The leading halves of some position ids in one batch are within [low, high].
@@ -183,7 +186,7 @@ struct Transaction {
   std::vector<RowId> released{};  ///< serials of held rows to delete
   std::vector<DeliveryRow> deliveries{};
   std::vector<SeenRow> seen{};   ///< one without ids deletes that serial
-  std::vector<Range> trimmed{};  ///< the batches in them are deleted
+  std::vector<Range> trimmed{};  ///< the batches in them are deleted, before any is inserted
   std::vector<PauseRow> pauses{};
   std::vector<AttemptRow> attempts{};
   std::vector<std::pair<RowId, Timestamp>> expired_attempts{};  ///< a flow's attempts before that time are deleted

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <memory>
 #include <span>
 
 #include "core/batch.hpp"
@@ -41,6 +42,11 @@ class Steps {
   virtual void report_warnings() {}
   /// Whether they call a service. Each run is then committed, which bounds the calls that a crash repeats.
   virtual bool has_side_effects() const { return false; }
+  /// Whether an input's outcome depends on that input alone, so that copies may run at once and results may be dropped.
+  /// Any thread may then call copy(), and report_warnings(), which includes what the copies have seen.
+  virtual bool is_parallel() const { return false; }
+  /// Requires is_parallel().
+  virtual std::unique_ptr<Steps> copy() const { return nullptr; }
 };
 
 }  // namespace flexi::core

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "expressions/json_parser.hpp"
+#include "expressions/projection.hpp"
 #include "expressions/unknown_values.hpp"
 #include "runtime/text/gzip.hpp"
 
@@ -59,7 +60,7 @@ core::Result<std::string_view> Document::bytes() {
 
 core::Result<void> Document::parse() {
   FLEXI_TRY(const auto text, bytes());
-  const auto parsed = parse_json(text, *arena_, has_cells_ ? Value::Cell::from_source : Value::Cell::no);
+  const auto parsed = parse_json(text, *arena_, has_cells_ ? Value::Cell::from_source : Value::Cell::no, projection_);
   if (!parsed)
     return core::invalid_argument("the message " + excerpt(text) + " " + parsed.error().message +
                                   "; give text fields with the step `parse`, or with `select payload as message`");
@@ -67,7 +68,13 @@ core::Result<void> Document::parse() {
   return core::ok();
 }
 
+void Document::end_projection() {
+  if (projection_) root_.reset();
+  projection_ = nullptr;
+}
+
 core::Result<Value> Document::root() {
+  end_projection();
   if (!root_) {
     FLEXI_TRY(parse());
   }
@@ -78,6 +85,7 @@ bool Document::tracks_unknown() const { return row_pass_ && !row_pass_->reads_un
 
 core::Result<Value> Document::field(const Path& path) {
   if (is_tombstone()) return Value();
+  if (projection_ && (row_pass_ || !projection_->covers(path))) end_projection();
   if (!root_) {
     FLEXI_TRY(parse());
   }
@@ -108,6 +116,7 @@ core::Result<core::Record> Document::result(std::string& buffer) const {
 }
 
 void Document::mark_changed() {
+  end_projection();
   if (!std::exchange(is_changed_, true) && is_compressed()) set_header(kEncodingHeader, std::nullopt);
 }
 

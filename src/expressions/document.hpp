@@ -23,7 +23,7 @@ class Document {
   /// The current key, type and headers. Its value is out of date once is_changed().
   const core::Record& record() const { return record_; }
   bool is_changed() const { return is_changed_; }
-  bool is_parsed() const { return root_.has_value(); }
+  bool is_parsed() const { return root_ && !projection_; }
   bool is_tombstone() const { return !record_.value; }
   /// Entry::is_csv_row
   bool has_cells() const { return has_cells_; }
@@ -34,6 +34,10 @@ class Document {
   core::Result<Value> root();
   /// Null if the field is missing. @return invalid_argument if the record has no fields at all
   core::Result<Value> field(const Path& path);
+  /// Tells a null field from a missing one, after field().
+  bool has_field(const Path& path) const { return root_ && path.find(*root_); }
+  /// Parses only these paths, until something else is asked for. Call it first. @param projection outlives the document
+  void project(const Projection* projection) { projection_ = projection; }
   /// The record with its current value, which is the original one unless is_changed(). @param buffer may hold the value
   core::Result<core::Record> result(std::string& buffer) const;
 
@@ -57,10 +61,12 @@ class Document {
   core::Result<void> parse();
   bool is_compressed() const;
   void mark_changed();
+  void end_projection();
 
   const core::Entry* entry_;
   Arena* arena_;
   RowPass* row_pass_ = nullptr;
+  const Projection* projection_ = nullptr;  ///< null: `root_` is complete
   std::string_view action_;
   core::Record record_;
   std::optional<std::string_view> bytes_;

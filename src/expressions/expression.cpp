@@ -116,6 +116,7 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
     return SyntaxError{0, "the expression is too complex (" + statement.error().message +
                               "): divide it among several steps"};
   if (!statement) return explain(statement.error(), tokens);
+  if (use == Use::condition) expression->direct_ = DirectCondition::compile(tokens);
   expression->idle_.push_back(std::move(statement).value());
   return expression;
 }
@@ -123,6 +124,7 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
 core::Result<Value> Expression::evaluate(Document& document) const {
   if (is_field_) return document.field(program_.fields.front());
   if (is_number_) return Value::number(program_.text);
+  if (const auto holds = direct_ ? direct_->test(document) : std::nullopt) return Value::boolean(*holds);
   std::unique_lock lock(mutex_);
   if (idle_.empty()) {
     auto prepared = Statement::prepare(program_);

@@ -3,6 +3,7 @@
 
 #include <mutex>
 
+#include "expressions/direct_condition.hpp"
 #include "expressions/rewriter.hpp"
 #include "expressions/statement.hpp"
 
@@ -32,6 +33,7 @@ class Expression {
 
  private:
   Program program_;
+  std::optional<DirectCondition> direct_;
   bool is_field_ = false, is_number_ = false;
   mutable std::mutex mutex_;
   mutable std::vector<std::unique_ptr<Statement>> idle_;  ///< as many as have run at once

@@ -69,7 +69,8 @@ const Value* Path::find(const Value& root) const {
     const auto* member = find_member(*value, *segment);
     value = member ? &member->value : nullptr;
   }
-  (value ? usage->found : usage->missed).store(true, std::memory_order_relaxed);
+  const auto flag = value ? &Usage::found : &Usage::missed;
+  for (auto* seen = usage.get(); seen && !(seen->*flag); seen = seen->original.get()) seen->*flag = true;
   return value;
 }
 

@@ -11,6 +11,8 @@
 
 namespace flexi::expressions {
 
+class Projection;
+
 /// A field reference, such as `$.lines[0].sku`. Edits return a new value that shares the rest with the old one, and
 /// views this path's names.
 struct Path {
@@ -23,6 +25,8 @@ struct Path {
   /// What find() has seen, to detect misspelt names. Copies of a path share it.
   struct Usage {
     std::atomic<bool> found = false, missed = false;
+    std::shared_ptr<Usage> original{};       ///< of the same path in the steps that were copied, which is told too
+    const Projection* projection = nullptr;  ///< the one that has this path
   };
 
   std::string text{};

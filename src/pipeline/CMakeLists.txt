@@ -14,3 +14,4 @@ flexi_test(destination_client_test SOURCES destination_client_test.cpp thread_sc
 target_sources(flexi_pipeline PRIVATE server_slots.cpp cursor_committer.cpp destination_health.cpp)
 target_sources(flexi_pipeline PRIVATE deferred_batches.cpp retained_meter.cpp snapshot_waits.cpp)
 target_link_libraries(flexi_pipeline PRIVATE flexi_formats)
+target_sources(flexi_pipeline PRIVATE step_run.cpp step_pool.cpp early_steps.cpp batch_locator.cpp unwritten_batches.cpp batch_recovery.cpp)

@@ -74,7 +74,8 @@ Result<std::uint64_t> Admission::admit(const SourceBatch& batch) {
   FLEXI_TRY(const auto records, new_records_of(batch));
   auto duplicates = batch.redeliveries + batch.batch->size() - records->size();
   if (!batch.has_text_ids) {
-    appender_.add_batch(records, batch.spans, source_targets_, hops);
+    if (!batch.locator.empty()) appender_.add_unwritten(records, batch.locator, source_targets_, hops);
+    else if (!batch.run) appender_.add_batch(records, batch.spans, source_targets_, hops);
     count(source_targets_, &CursorCounts::accepted, records->size());
   }
   for (std::size_t i = 0; batch.has_text_ids && i < records->size(); ++i) {

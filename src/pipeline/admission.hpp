@@ -25,6 +25,11 @@ struct SourceBatch {
   /// Called after the commit, with the number of all duplicates.
   std::function<void(const SourceBatch&, std::uint64_t)> committed{};
   std::uint64_t control_events = 0;
+  bool has_positions = true;
+  std::string locator{};  ///< BatchRow::locator; empty: its records are written
+  // Set by EarlySteps, which then adds the records.
+  std::shared_ptr<StepRun> run{};
+  core::Timestamp run_at{};
   // In a cluster.
   std::shared_ptr<Lease> lease{};
   std::shared_ptr<GroupFilter> group{};

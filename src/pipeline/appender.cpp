@@ -20,11 +20,21 @@ void count_held(core::Transaction& transaction, const core::HeldRow& row, std::i
   if (row.state == core::HeldRow::State::discarded && sign > 0) counts.discarded += 1;  // the count outlives the row
 }
 
+void add_context(core::Entry& entry, const core::BatchRow& batch) {
+  if (entry.accepted_at == core::Timestamp{}) entry.accepted_at = batch.appended_at;
+  if (entry.hops.empty()) entry.hops = batch.hops;
+}
+
 }  // namespace
 
 core::Entry with_context(core::Entry entry, const core::BatchRow& batch) {
-  if (entry.accepted_at == core::Timestamp{}) entry.accepted_at = batch.appended_at;
-  if (entry.hops.empty()) entry.hops = batch.hops;
+  add_context(entry, batch);
+  return entry;
+}
+
+core::Entry entry_of(const core::BatchRow& batch, std::size_t index) {
+  auto entry = (*batch.batch)[index];
+  add_context(entry, batch);
   return entry;
 }
 
@@ -73,6 +83,22 @@ void Appender::add_batch(std::shared_ptr<const core::Batch> batch, const Spans& 
     spans_.add(low);
     spans_.add(high);
   }
+}
+
+void Appender::add_unwritten(std::shared_ptr<const core::Batch> batch, std::string locator, const Targets& targets,
+                             std::string_view hops) {
+  begin_row(std::move(batch), targets, hops);
+  row_.locator = std::move(locator);
+}
+
+void Appender::set_time(core::Timestamp time) {
+  end_row();
+  now_ = time;
+}
+
+core::Offset Appender::close_row() {
+  end_row();
+  return flow_row_.end;
 }
 
 core::Result<void> Appender::add_again(core::Entry entry, core::RowId cursor, std::optional<std::uint64_t> digest) {

@@ -12,6 +12,8 @@ namespace flexi::pipeline {
 
 /// The entry with its batch's time and hops, unless it has its own.
 core::Entry with_context(core::Entry entry, const core::BatchRow& batch);
+/// The same for one of its own entries.
+core::Entry entry_of(const core::BatchRow& batch, std::size_t index);
 
 /// Adds a held row to a transaction, or its removal, together with the change of its cursor's counts.
 void hold(core::Transaction& transaction, core::HeldRow row);
@@ -29,6 +31,9 @@ class Appender {
   /// Adds entries that all have position ids.
   void add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets,
                  std::string_view hops);
+  /// Adds a batch whose records are not stored, and cannot be found by their ids. @param locator BatchRow::locator
+  void add_unwritten(std::shared_ptr<const core::Batch> batch, std::string locator, const Targets& targets,
+                     std::string_view hops);
   /// Appends a record that has been in a journal before, for one cursor. It gets a text id, so that destinations
   /// recognise it by that.
   /// @param digest none: the digest that the id already has
@@ -40,6 +45,10 @@ class Appender {
   std::vector<core::BatchRow> finish();
 
   core::Timestamp now() const { return now_; }
+  /// Of the rows that follow.
+  void set_time(core::Timestamp time);
+  /// Adds the open row to the transaction. @return the offset of the next record
+  core::Offset close_row();
 
  private:
   core::Batch& open_batch(const Targets& targets, std::string_view hops);
@@ -49,7 +58,7 @@ class Appender {
   Flow& flow_;
   core::Transaction& transaction_;
   core::FlowRow flow_row_;
-  const core::Timestamp now_;
+  core::Timestamp now_;
   core::BatchRow row_;                 ///< being filled, if it has a batch
   std::shared_ptr<core::Batch> open_;  ///< its batch
   Spans spans_;

@@ -21,13 +21,9 @@ CursorState::CursorState(Flow& flow, FlowMetrics& metrics, core::RowId cursor, s
 
 bool CursorState::adopt(std::optional<DestinationSpec> destination) {
   const auto former = std::exchange(destination_, std::move(destination));
-  const auto flow = flow_.row();
-  action_ = flow.first_action;
+  action_ = flow_.row().first_action;
   if (destination_) retries_.set_policy(destination_->retry);
-  if (destination_ && (destination_->shape || destination_->steps))
-    filtered_counter_ =
-        environment_.metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out",
-                                     {{"action", flow.action}});
+  if (destination_ && (destination_->shape || destination_->steps)) filtered_counter_ = filtered_counter(flow_);
   if (former && destination_ && former->ordered == destination_->ordered &&
       former->requests == destination_->requests && former->steps == destination_->steps)
     return false;
@@ -44,7 +40,7 @@ Timestamp CursorState::report_journal_failure(const core::Error& error) {
 }
 
 void CursorState::describe(DestinationStatus& status) const {
-  status.delivered = committer_.delivered();
+  status.delivered = committer_.delivered() + (status.is_steps ? flow_.early_deliveries() : 0);
   status.control_events = control_events_;
   if (status.parked) return;
   if (status.counts.pending > 0) status.oldest = oldest_;

@@ -32,6 +32,8 @@ class DiskReserve {
     return space_.free_bytes >= bytes() || backlog_bytes < space_.commit_bytes;
   }
   bool allows_input() const { return space_.free_bytes >= bytes() / 2; }
+  /// Whether all that a flow has in memory would fit many times over.
+  bool allows_large_commits() const { return space_.free_bytes >= 4 * kMaxBytes; }
   /// Dead letters are not compressed, so they can outgrow the backlog that they came from.
   bool is_taken_by_dead_letters(const core::CursorCounts& counts) const {
     if (allows_input() || counts.dead == 0) return false;

@@ -43,6 +43,11 @@ core::Offset Flow::cursor_end(core::RowId cursor) const {
   return cursors_.at(cursor).row.end;
 }
 
+core::Offset Flow::cursor_next(core::RowId cursor) const {
+  std::lock_guard lock(mutex_);
+  return cursors_.at(cursor).next;
+}
+
 bool Flow::is_paused(core::RowId cursor) const {
   std::lock_guard lock(mutex_);
   return !cursors_.at(cursor).row.paused.empty();
@@ -161,7 +166,7 @@ void Flow::apply(const core::Transaction& transaction, const core::Journal::Snap
       cache_.push_back(std::make_shared<const core::BatchRow>(batch));
       cached_bytes_ += batch.bytes;
     }
-    if (must_trim && writer_) with_work.push_back(writer_);
+    if ((must_trim || is_writer_waiting_) && writer_) with_work.push_back(writer_);
     evict_cached_batches();
     ++version_;
   }
@@ -244,6 +249,7 @@ void Flow::evict_cached_batches() {
     const bool unread = std::any_of(oldest.targets.begin(), oldest.targets.end(), [&](auto target) {
       return cursors_.at(target).next < oldest.end;
     });
+    if (unread && !oldest.locator.empty() && oldest.end > written_end_) return;
     if (unread && cached_bytes_ <= (has_steps ? kMaxCachedBytesWithSteps : kMaxCachedBytes) &&
         cache_.size() <= kMaxCachedBatches)
       return;
@@ -278,6 +284,11 @@ Result<std::shared_ptr<const core::BatchRow>> Flow::read(core::Offset offset) co
   if (auto cached = find_cached(offset)) return cached;
   FLEXI_TRY(auto stored, environment_.journal.read(id_, offset));
   return stored ? std::make_shared<const core::BatchRow>(std::move(*stored)) : nullptr;
+}
+
+void Flow::mark_written(core::Offset end) {
+  std::lock_guard lock(mutex_);
+  written_end_ = end;
 }
 
 void Flow::subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task) {

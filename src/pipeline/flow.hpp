@@ -11,6 +11,7 @@
 
 #include "pipeline/environment.hpp"
 #include "pipeline/status.hpp"
+#include "pipeline/step_pool.hpp"
 #include "pipeline/waiters.hpp"
 
 namespace flexi::pipeline {
@@ -19,6 +20,9 @@ using Targets = std::vector<core::RowId>;
 
 /// A batch is closed when it reaches either limit.
 inline constexpr std::size_t kMaxBatchRecords = 16'384, kMaxBatchBytes = 1 << 20;
+inline bool is_full(const core::Batch& batch) {
+  return batch.size() >= kMaxBatchRecords || batch.bytes().size() >= kMaxBatchBytes;
+}
 /// The newest batches stay in memory, up to this size, until their cursors have passed them.
 inline constexpr std::int64_t kMaxCachedBytes = 16 << 20, kMaxCachedBytesWithSteps = 32 << 20;
 /// Between attempts to use a journal that fails, for example because the disk is full.
@@ -37,6 +41,8 @@ class Flow {
   std::vector<core::CursorRow> cursors() const;
   core::CursorRow cursor(core::RowId cursor) const;
   core::Offset cursor_end(core::RowId cursor) const;
+  /// Progress::next as it was last committed; 0 if this process has not seen it change.
+  core::Offset cursor_next(core::RowId cursor) const;
   bool is_paused(core::RowId cursor) const;
   /// The cursors that are not parked.
   Targets active_cursors() const;
@@ -85,16 +91,26 @@ class Flow {
   /// The same, but may skip batches of other cursors without loading them. The cursor has a batch at or after `offset`.
   core::Result<std::shared_ptr<const core::BatchRow>> read_for(core::RowId cursor, core::Offset offset) const;
 
+  /// The batches before `end` that had a locator now have their records in the journal, so they may leave the cache.
+  void mark_written(core::Offset end);
+
   /// @param task woken when records are appended for the cursor; null: none
   void subscribe(core::RowId cursor, std::shared_ptr<Scheduler::Task> task);
   /// @param task woken when a shared journal has changed the cursors while callers wait or records are delayed, and
   /// after each commit while the disk is short of space
   void subscribe_writer(std::shared_ptr<Scheduler::Task> task);
+  /// Whether the writer is also woken after each commit, because it holds batches until cursors advance. @return the
+  /// former setting
+  bool set_writer_waiting(bool is_waiting) { return is_writer_waiting_.exchange(is_waiting); }
   /// Blocks until `ready` is true, which is checked after every transaction and notify(). @return its last result
   bool wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const;
   void notify() const;
 
   Waiters& waiters() { return waiters_; }
+  StepPool& step_pool() { return step_pool_; }
+  /// The inputs with outputs that EarlySteps has finished in this process, instead of the steps' sender.
+  std::uint64_t early_deliveries() const { return early_deliveries_; }
+  void count_early_deliveries(std::uint64_t count) { early_deliveries_ += count; }
 
  private:
   struct Cursor {
@@ -116,18 +132,22 @@ class Flow {
   std::mutex write_mutex_;
   Waiters waiters_;
   std::atomic<std::int64_t> reserved_messages_ = 0, reserved_bytes_ = 0;
-  std::atomic<std::uint64_t> version_ = 0;
+  std::atomic<std::uint64_t> version_ = 0, early_deliveries_ = 0;
+  std::atomic<bool> is_writer_waiting_ = false;
 
-  mutable std::mutex mutex_;  ///< the next six members
+  mutable std::mutex mutex_;  ///< the next seven members
   Targets collecting_;
   std::shared_ptr<Scheduler::Task> writer_;
   core::FlowRow row_;
   std::map<core::RowId, Cursor> cursors_;
   std::deque<std::shared_ptr<const core::BatchRow>> cache_;  ///< the newest batches
   std::int64_t cached_bytes_ = 0;
+  core::Offset written_end_ = 0;
 
   mutable std::mutex wait_mutex_;
   mutable std::condition_variable changed_;
+
+  StepPool step_pool_{environment_.scheduler, environment_.metrics};
 };
 
 }  // namespace flexi::pipeline

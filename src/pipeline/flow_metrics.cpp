@@ -34,4 +34,9 @@ void FlowMetrics::count(const core::Transaction& transaction, const Flow& flow) 
   }
 }
 
+runtime::Metrics::Counter filtered_counter(const Flow& flow) {
+  return flow.environment().metrics.counter("flexi_filtered_total", "Messages that an action's `when` left out",
+                                            {{"action", flow.row().action}});
+}
+
 }  // namespace flexi::pipeline

@@ -14,4 +14,6 @@ struct FlowMetrics {
   runtime::Metrics::Counter published, duplicates, delivered, retried, dead_lettered, expired, refused;
 };
 
+runtime::Metrics::Counter filtered_counter(const Flow& flow);
+
 }  // namespace flexi::pipeline

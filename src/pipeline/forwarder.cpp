@@ -2,6 +2,7 @@
 #include "pipeline/forwarder.hpp"
 
 #include <array>
+#include <utility>
 
 #include "pipeline/appender.hpp"
 #include "pipeline/ids.hpp"
@@ -54,6 +55,23 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
   bytes_ += part.batch->entry_bytes(part.batch->size() - 1);
 }
 
+void Forwarder::take(Forwarder& later) {
+  for (auto& part : std::exchange(later.parts_, {})) parts_.push_back(std::move(part));
+  size_ += std::exchange(later.size_, 0);
+  bytes_ += std::exchange(later.bytes_, 0);
+}
+
+void Forwarder::append(Appender& appender, core::Transaction& transaction, const Targets& targets) const {
+  for (const auto& part : parts_) {
+    if (!part.has_text_ids) appender.add_batch(part.batch, part.spans, targets, part.hops);
+    for (std::size_t i = 0; part.has_text_ids && i < part.batch->size(); ++i) {
+      const auto entry = (*part.batch)[i];
+      appender.add(entry, payload_digest(entry.record), targets);
+    }
+  }
+  for (const auto target : targets) transaction.change(target).added.accepted += static_cast<std::int64_t>(size_);
+}
+
 core::Result<void> Forwarder::commit(Flow& from, core::Transaction& transaction) const {
   if (parts_.empty()) return from.commit(transaction);
   const auto& environment = from.environment();
@@ -68,14 +86,7 @@ core::Result<void> Forwarder::commit(Flow& from, core::Transaction& transaction)
   if (targets.empty()) return core::unavailable(into_->row().action + " has no destination");
 
   Appender appender(*into_, transaction);
-  for (const auto& part : parts_) {
-    if (!part.has_text_ids) appender.add_batch(part.batch, part.spans, targets, part.hops);
-    for (std::size_t i = 0; part.has_text_ids && i < part.batch->size(); ++i) {
-      const auto entry = (*part.batch)[i];
-      appender.add(entry, payload_digest(entry.record), targets);
-    }
-  }
-  for (const auto target : targets) transaction.change(target).added.accepted += static_cast<std::int64_t>(size_);
+  append(appender, transaction, targets);
   appender.finish();
   FLEXI_TRY(const auto changed, environment.commit(transaction));
   into_->apply(transaction, changed);

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "pipeline/flow.hpp"
+#include "pipeline/appender.hpp"
 #include "pipeline/spans.hpp"
 
 namespace flexi::pipeline {
@@ -17,11 +17,15 @@ class Forwarder {
 
   /// @param input with its context @param index of the output among those of its input
   void add(const core::Entry& input, std::size_t index, const core::Steps::Output& output);
+  /// Moves the outputs of later inputs here.
+  void take(Forwarder& later);
   std::size_t size() const { return size_; }
   std::size_t bytes() const { return bytes_; }
   /// The output that was added last.
   core::Entry back() const { return (*parts_.back().batch)[parts_.back().batch->size() - 1]; }
 
+  /// Adds the outputs to a transaction that the caller commits.
+  void append(Appender& appender, core::Transaction& transaction, const Targets& targets) const;
   /// Takes the receiving flow's write lock. May be repeated with a new transaction. @param from the cursor's flow
   core::Result<void> commit(Flow& from, core::Transaction& transaction) const;
 

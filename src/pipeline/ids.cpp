@@ -2,6 +2,9 @@
 #include "pipeline/ids.hpp"
 
 #include <xxhash.h>
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
+#include <xxh_x86dispatch.h>  // the same results, with the widest vectors that the processor has
+#endif
 
 #include <array>
 #include <span>

@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/output_sender.hpp"
 
+#include <algorithm>
+#include <utility>
+
+#include "pipeline/disk_reserve.hpp"
+#include "pipeline/step_run.hpp"
+
 namespace flexi::pipeline {
 
 namespace {
+
+constexpr std::size_t kMinRunInputs = 128, kMaxRunInputs = 2048;
 
 /// Unlike new input, these records may use the disk's reserve, because passing them on frees their space.
 std::int64_t room_of_chained_action(const Flow& flow) {
@@ -14,70 +22,6 @@ std::int64_t room_of_chained_action(const Flow& flow) {
 }
 
 }  // namespace
-
-/// Gives the inputs of one run of the steps their outcomes.
-class OutputSender::StepSink final : public core::Steps::Sink {
- public:
-  StepSink(OutputSender& sender, Forwarder& forwarder, std::size_t room)
-      : cursor_(sender.cursor_), interrupted_(sender.interrupted_), forwarder_(forwarder), room_(room),
-        max_bytes_(cursor_.environment().journal.space().fit_bytes(kMaxDeliveryBytes)) {}
-
-  /// Takes the inputs of the next run from the front of `items`.
-  void load(std::span<Item>& items) {
-    inputs_.clear();
-    items_.clear();
-    texts_.clear();
-    finished_ = 0;
-    const auto limit = std::min(cursor_.destination()->steps->max_inputs(), room_);
-    for (; !items.empty() && inputs_.size() < limit; items = items.subspan(1)) {
-      auto& item = items.front();
-      auto entry = item.entry();
-      if (entry.is_control && !inputs_.empty()) break;  // it must follow their outputs
-      if (cursor_.withhold(item, entry)) continue;
-      if (entry.is_control) {
-        forwarder_.add(entry, 0, {.record = entry.record, .schema = entry.schema});
-        cursor_.finish(item, Outcome::delivered);
-        continue;
-      }
-      if (const auto unwrapped = unwrap(entry, texts_); !unwrapped) {
-        cursor_.fail(item, unwrapped.error(), Fault::record);
-        continue;
-      }
-      inputs_.push_back(entry);
-      items_.push_back(&item);
-    }
-  }
-
-  std::span<const core::Entry> inputs() const { return inputs_; }
-  bool takes_more() const { return finished_ == inputs_.size() && has_room(); }
-
-  bool finish(const core::Entry& input, std::span<const core::Steps::Output> outputs) override {
-    auto& item = *items_[finished_++];
-    cursor_.committer().count_attempt(item);
-    for (std::size_t i = 0; i < outputs.size(); ++i) forwarder_.add(input, i, outputs[i]);
-    if (outputs.empty()) cursor_.filter(item, input);
-    else cursor_.finish(item, Outcome::delivered);
-    return has_room();
-  }
-
-  void reject(const core::Entry&, core::Error error) override {
-    cursor_.fail(*items_[finished_++], std::move(error), Fault::record);
-  }
-
-  bool stopping() const override { return interrupted_ || !cursor_.may_send(); }
-
- private:
-  bool has_room() const { return forwarder_.size() < room_ && forwarder_.bytes() < max_bytes_; }
-
-  CursorState& cursor_;
-  const std::atomic<bool>& interrupted_;
-  Forwarder& forwarder_;
-  const std::size_t room_, max_bytes_;
-  std::vector<core::Entry> inputs_;
-  std::vector<Item*> items_;
-  Texts texts_;
-  std::size_t finished_ = 0;
-};
 
 core::Result<core::Timestamp> OutputSender::send() {
   constexpr std::chrono::milliseconds kQuotaCheckInterval{50};
@@ -97,6 +41,7 @@ core::Result<core::Timestamp> OutputSender::send() {
   auto& forwarder = cursor_.committer().start_forwarding(*cursor_.destination(), cursor_.action());
   if (!steps) pass_to_action(items, forwarder);
   const auto result = steps ? run_steps(items, forwarder, room) : core::ok();
+  if (steps && result) steps->report_warnings();
   if (items.front().outcome != Outcome::pending) cursor_.retries().report_progress();
   if (result) cursor_.report_health(nullptr);
   else if (result.error().kind != core::ErrorKind::cancelled) cursor_.back_off(result.error());
@@ -105,13 +50,64 @@ core::Result<core::Timestamp> OutputSender::send() {
 }
 
 core::Result<void> OutputSender::run_steps(std::span<Item> items, Forwarder& forwarder, std::size_t room) {
-  auto& steps = *cursor_.destination()->steps;
-  for (StepSink sink(*this, forwarder, room); !items.empty() && sink.takes_more();) {
-    sink.load(items);
-    FLEXI_TRY(sink.inputs().empty() ? core::ok() : steps.run(sink.inputs(), sink));
+  std::vector<Item*> inputs;
+  for (auto& item : items) {
+    const bool is_withheld = cursor_.withhold(item, item.entry());
+    if (!is_withheld) inputs.push_back(&item);
   }
-  steps.report_warnings();
+  const auto max_bytes = cursor_.environment().journal.space().fit_bytes(kMaxDeliveryBytes);
+  for (std::span rest(inputs); !rest.empty() && forwarder.size() < room && forwarder.bytes() < max_bytes;) {
+    const auto runs = run_in_parallel(rest, room - forwarder.size(), max_bytes);
+    for (const auto& run : runs) {
+      auto& outputs = run->outputs();
+      const bool fits = forwarder.size() + outputs.size() <= room && forwarder.bytes() < 2 * max_bytes;
+      if (!fits && run != runs.front()) return core::ok();
+      forwarder.take(outputs);
+      apply_outcomes(*run, rest);
+      if (!run->is_complete()) return run->result();
+      rest = rest.subspan(run->outcomes().size());
+    }
+  }
   return core::ok();
+}
+
+OutputSender::Runs OutputSender::run_in_parallel(std::span<Item* const> items, std::size_t max_outputs,
+                                                 std::size_t max_bytes) {
+  const auto& spec = *cursor_.destination();
+  const auto& environment = cursor_.environment();
+  const bool may_divide = spec.steps->is_parallel() && DiskReserve(environment.journal).allows_large_commits();
+  const auto cores = may_divide ? environment.scheduler.parallelism() : 1;
+  const auto share =
+      may_divide ? std::clamp((items.size() + cores - 1) / cores, kMinRunInputs, kMaxRunInputs) : items.size();
+  Runs runs;
+  while (!items.empty() && runs.size() < cores) {
+    const auto part = items.first(std::min(share, items.size()));
+    items = items.subspan(part.size());
+    StepRun::Inputs inputs{.count = part.size(),
+                           .at = [part](std::size_t index) { return part[index]->entry(); },
+                           .max_outputs = max_outputs,
+                           .max_bytes = max_bytes,
+                           .stopping = [this] { return interrupted_ || !cursor_.may_send(); }};
+    runs.push_back(std::make_shared<StepRun>(spec, cursor_.action(), std::move(inputs)));
+  }
+  auto& pool = cursor_.flow().step_pool();
+  const auto others = std::span(runs).subspan(1);
+  for (const auto& run : others) pool.submit(run, spec.steps);
+  runs.front()->execute(*spec.steps);
+  for (const auto& run : others) pool.finish(*run, *spec.steps);
+  return runs;
+}
+
+void OutputSender::apply_outcomes(const StepRun& run, std::span<Item* const> items) {
+  for (std::size_t i = 0; i < run.outcomes().size(); ++i) {
+    const auto outcome = run.outcomes()[i];
+    if (outcome != Outcome::delivered && outcome != Outcome::filtered) continue;
+    auto& item = *items[i];
+    cursor_.committer().count_attempt(item);
+    if (outcome == Outcome::filtered) cursor_.filter(item, {});  // no caller waits for steps
+    else cursor_.finish(item, outcome);
+  }
+  for (const auto& [index, error] : run.rejections()) cursor_.fail(*items[index], error, Fault::record);
 }
 
 void OutputSender::pass_to_action(std::span<Item> items, Forwarder& forwarder) {

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <atomic>
+#include <memory>
 #include <span>
+#include <vector>
 
 #include "pipeline/cursor_state.hpp"
 
@@ -21,9 +23,12 @@ class OutputSender {
 
  private:
   using Item = Window::Item;
-  class StepSink;
+  using Runs = std::vector<std::shared_ptr<StepRun>>;
 
   core::Result<void> run_steps(std::span<Item> items, Forwarder& forwarder, std::size_t room);
+  /// Divides the first items among the cores, and waits for them. The limits apply to each run.
+  Runs run_in_parallel(std::span<Item* const> items, std::size_t max_outputs, std::size_t max_bytes);
+  void apply_outcomes(const StepRun& run, std::span<Item* const> items);
   void pass_to_action(std::span<Item> items, Forwarder& forwarder);
 
   CursorState& cursor_;

@@ -144,7 +144,9 @@ void Pipeline::Impl::configure_writers(const Reconciliation& plan, const std::ve
     WriteThrough::Queues queues;
     for (std::size_t i = 0; spec.write_through && i < spec.destinations.size(); ++i)
       queues.emplace(action->cursors[i], spec.destinations[i]);
-    running->writer.configure(spec.retention, std::move(queues));
+    const auto steps = std::ranges::find_if(spec.destinations, [](auto& each) { return each.steps != nullptr; });
+    const bool has_steps = steps != spec.destinations.end() && !spec.write_through;
+    running->writer.configure(spec.retention, std::move(queues), has_steps ? &*steps : nullptr);
   }
 }
 

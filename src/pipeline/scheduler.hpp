@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,6 +38,8 @@ class Scheduler {
   }
   /// Whether the system has just refused a thread.
   virtual bool lacks_threads() const { return false; }
+  /// How many tasks of one flow should compute at once.
+  virtual std::size_t parallelism() const { return 2; }
   virtual core::Timestamp now() const = 0;
   virtual std::uint64_t random() = 0;
 };

@@ -64,6 +64,7 @@ void Sender::end_input() {
 }
 
 Timestamp Sender::step() {
+  const StageTimer timer(cpu_seconds_);
   const auto next = cursor_.is_forfeited() ? Scheduler::kWhenWoken : work();
   slot_.release();
   if (next && cursor_.is_forfeited()) return Scheduler::kWhenWoken;

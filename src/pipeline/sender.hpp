@@ -11,6 +11,7 @@
 #include "pipeline/output_sender.hpp"
 #include "pipeline/range_sender.hpp"
 #include "pipeline/request_sender.hpp"
+#include "pipeline/stage_timer.hpp"
 
 namespace flexi::pipeline {
 
@@ -50,6 +51,9 @@ class Sender {
 
   const std::shared_ptr<Scheduler::Task> task_;
   CursorState cursor_;
+  runtime::Metrics::Counter cpu_seconds_ =
+      StageTimer::counter(cursor_.environment().metrics,
+                          cursor_.flow().is_for_steps({cursor_.id()}) ? "steps" : "delivery");
   ServerSlots::Claim slot_{*cursor_.environment().server_slots, *task_};
   BatchSender batches_{cursor_, slot_};
   RangeSender ranges_{cursor_};

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/diagnostics.hpp"
+#include "pipeline/batch_locator.hpp"
 #include "pipeline/disk_reserve.hpp"
 #include "pipeline/ids.hpp"
 #include "pipeline/kept_origin.hpp"
@@ -53,6 +54,7 @@ SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, Sour
 
 void SourceReader::request_stop() {
   stopping_ = true;
+  writer_.hurry();
   flow_.notify();
 }
 
@@ -162,6 +164,7 @@ Result<void> SourceReader::run() try {
   complete_ = false;
   if (records_until_limit() == 0) return core::ok();
   begin_batch();
+  continues_partition_ = false;
   if (spec_.before_run) spec_.before_run(*this);
   return source_->run(*this);
 } catch (const std::exception& exception) {
@@ -174,6 +177,7 @@ void SourceReader::begin_batch() {
   batch_->reserve(last_bytes + last_bytes / 16);
   open_ = {.batch = batch_};
   batch_limit_ = 0;
+  batch_checksum_ = 0;
   // A source without positions, such as syslog over UDP, may lose what it leaves waiting.
   const bool must_yield = !partition_.empty() && environment_.journal.is_contended();
   max_batch_bytes_ = environment_.journal.space().fit_bytes(must_yield ? kContendedBatchBytes : kMaxBatchBytes);
@@ -218,8 +222,12 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
     batch_limit_ = std::clamp<std::int64_t>(environment_.limits.max_messages - used, 1, kMaxBatchRecords);
   }
   const bool has_position = !origin.partition.empty();
-  if (has_position && origin.partition != partition_)
-    partition_base_ = partition_base(row_.id_seed, partition_ = origin.partition);
+  if (has_position && origin.partition != partition_) {
+    partition_ = origin.partition;
+    partition_base_ = partition_base(row_.id_seed, partition_);
+    continues_partition_ = false;
+  }
+  open_.has_positions &= has_position;
   core::Entry entry{
       .record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
   extend(entry, origin);
@@ -227,6 +235,7 @@ bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
   entry.position_id =
       has_position ? position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record)
                    : position_id(next_unnumbered_++, 0, record);
+  batch_checksum_ = BatchLocator::extend(batch_checksum_, entry.position_id);
 
   if (has_position && filter_ && !filter_->add(entry.position_id)) {
     ++open_.redeliveries;
@@ -268,7 +277,7 @@ bool SourceReader::wait_for_room(milliseconds timeout) {
 void SourceReader::yield_to_destinations() {
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
   // memory, and the journal stays short.
-  if (batch_->bytes().size() < max_batch_bytes_ / 2) return;
+  if (batch_->bytes().size() < max_batch_bytes_ / 2 || writer_.window() > 0) return;
   // Half of the cache holds two deliveries, so the next is complete when one ends.
   const auto cache_bytes = flow_.is_for_steps(flow_.input_cursors()) ? kMaxCachedBytesWithSteps : kMaxCachedBytes;
   flow_.wait(kMaxYield, [this, cache_bytes] {
@@ -294,7 +303,28 @@ bool SourceReader::push(std::string_view checkpoint) {
   return true;
 }
 
+std::string SourceReader::locate_batch() const {
+  if (!spec_.is_rereadable || !continues_partition_ || !is_full(*batch_)) return {};
+  const bool has_plain_entries = open_.has_positions && !open_.has_text_ids && spec_.origin == KeptOrigin();
+  const bool saves_space = row_.checkpoint.size() < batch_->bytes().size() / 8;
+  if (!has_plain_entries || !saves_space) return {};
+  const auto first = (*batch_)[0], last = (*batch_)[batch_->size() - 1];
+  const BatchLocator locator{
+      .source = row_.id,
+      .partition_base = partition_base_,
+      .first_position = first.position_id.position,
+      .checksum = batch_checksum_,
+      .first_line = first.location.line,
+      .last_line = last.location.line,
+      .file = std::string(first.location.file),
+      .settings = spec_.settings,
+      .checkpoint = row_.checkpoint};
+  return locator.encode();
+}
+
 DeferredBatches::Item SourceReader::close_batch(std::string_view checkpoint) {
+  open_.locator = locate_batch();
+  continues_partition_ = !batch_->empty() && !checkpoint.empty();
   pushed_ += batch_->size();
   if (filter_) open_.seen = filter_->take_changes();
   DeferredBatches::Item item{.content = std::exchange(open_, {}), .checkpoint = std::string(checkpoint)};
@@ -333,9 +363,8 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
 std::size_t SourceReader::capacity() const { return std::min(room(), records_until_limit()); }
 
 std::size_t SourceReader::room() const {
-  if (uncommitted_bytes_ >= kMaxUncommittedFullBatches * max_batch_bytes_ ||
-      uncommitted_batches_ >= kMaxUncommittedBatches)
-    return 0;
+  const auto full_batches = std::max(kMaxUncommittedFullBatches, writer_.window());
+  if (uncommitted_bytes_ >= full_batches * max_batch_bytes_ || uncommitted_batches_ >= kMaxUncommittedBatches) return 0;
   const auto quota = flow_.quota();
   if (quota.full) return 0;
   return std::min(static_cast<std::size_t>(environment_.limits.max_messages - quota.messages), kMaxBatchRecords);

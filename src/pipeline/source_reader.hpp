@@ -70,6 +70,8 @@ class SourceReader final : private core::Intake {
   bool wait_for_room(std::chrono::milliseconds timeout = std::chrono::milliseconds::max());
   bool waits_for_disk() const;
   void yield_to_destinations();
+  /// Of the open batch. Empty: it must be written.
+  std::string locate_batch() const;
   /// Begins the next batch too.
   DeferredBatches::Item close_batch(std::string_view checkpoint);
   void submit(DeferredBatches::Item item);
@@ -109,6 +111,8 @@ class SourceReader final : private core::Intake {
   std::shared_ptr<core::Batch> batch_;
   SourceBatch open_;  ///< describes batch_
   std::size_t batch_limit_ = 0;
+  std::uint64_t batch_checksum_ = 0;  ///< BatchLocator::checksum
+  bool continues_partition_ = false;  ///< the last checkpoint is in the partition of all records since
   std::string partition_, origin_;
   std::uint64_t partition_base_ = 0;
   std::uint64_t next_unnumbered_;  ///< records without positions are numbered from a random start

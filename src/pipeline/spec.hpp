@@ -113,6 +113,9 @@ struct SourceSpec {
   bool may_retain = false;                               ///< Source::retained_bytes() is worth asking
   bool resumes = true;                                   ///< false: a preview, which may ignore its checkpoint
   std::function<void(core::Intake&)> before_run{};       ///< on the source's thread
+  /// An earlier checkpoint gives the same records again, so they need not be written (unwritten_batches.hpp). Only for
+  /// a flow in a local journal that has no steps, retains nothing, and is neither searched nor configured again.
+  bool is_rereadable = false;
 };
 
 /// How much delivered history an action keeps. An age of 0 keeps none.

@@ -308,6 +308,7 @@ class ThreadScheduler final : public Scheduler {
     return std::make_unique<DedicatedTask>(pool_, name, std::move(step));
   }
   bool lacks_threads() const override { return pool_->was_refused_within(3 * kThreadRetryInterval); }
+  std::size_t parallelism() const override { return parallelism_; }
   /// In the journal's resolution, so that a time is the same before and after a restart.
   core::Timestamp now() const override {
     return std::chrono::floor<std::chrono::microseconds>(std::chrono::system_clock::now());
@@ -320,6 +321,8 @@ class ThreadScheduler final : public Scheduler {
 
  private:
   const std::shared_ptr<WorkerPool> pool_ = std::make_shared<WorkerPool>();
+  const std::size_t parallelism_ =
+      std::clamp<std::size_t>(std::thread::hardware_concurrency(), 1, kMaxActiveWorkers - kReservedWorkers);
 };
 
 }  // namespace

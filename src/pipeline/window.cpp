@@ -57,7 +57,10 @@ Result<void> Window::fill(std::size_t max_records, std::size_t max_bytes, Storag
   restored_ = true;
 
   const auto has_room = [&] { return items_.size() < max_records && bytes_ < max_bytes; };
-  for (const auto end = flow_.cursor_end(cursor_); unread_ < end && has_room();) {
+  // EarlySteps advances an idle cursor past the records that it adds, so the end must be read first.
+  const auto end = flow_.cursor_end(cursor_);
+  if (items_.empty() && !flow_.environment().shared) unread_ = std::max(unread_, flow_.cursor_next(cursor_));
+  while (unread_ < end && has_room()) {
     FLEXI_TRY(seek(unread_));
     const bool addressed = std::count(row_->targets.begin(), row_->targets.end(), cursor_) > 0;
     for (unread_ = addressed ? std::max(unread_, row_->first) : row_->end; unread_ < row_->end && has_room(); ++unread_)

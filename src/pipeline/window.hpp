@@ -23,7 +23,7 @@ class Window {
     std::optional<std::size_t> key_hash{};  ///< computed on demand; 0: it has no key
     std::unique_ptr<Failures> failures{};
 
-    core::Entry entry() const { return with_context((*row->batch)[offset - row->first], *row); }
+    core::Entry entry() const { return entry_of(*row, offset - row->first); }
     Failures& edit_failures() { return failures ? *failures : *(failures = std::make_unique<Failures>()); }
   };
 

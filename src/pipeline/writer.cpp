@@ -17,6 +17,8 @@ namespace {
 constexpr std::chrono::seconds kMaintenanceInterval{1}, kIdleTrimInterval{60};
 /// Trimming after this many new bytes lets the database reuse its pages instead of growing.
 constexpr std::int64_t kTrimAfterBytes = 4 << 20;
+/// Of the batches in one commit, which other users of the database wait for.
+constexpr std::int64_t kMaxCommittedBytes = 4 << 20;
 constexpr std::size_t kMaxReleased = 1024;
 /// For records that other processes have delayed.
 constexpr std::chrono::milliseconds kDelayedCheckInterval{250};
@@ -37,10 +39,10 @@ std::vector<std::string_view> text_ids_of(const std::deque<SourceBatch>& batches
   return ids;
 }
 
-std::deque<SourceBatch> take_oldest(std::deque<SourceBatch>& queue, std::int64_t max_bytes) {
+std::deque<SourceBatch> take_oldest(std::deque<SourceBatch>& queue, std::size_t count, std::int64_t max_bytes) {
   std::deque<SourceBatch> oldest;
-  for (std::int64_t bytes = 0; !queue.empty() && bytes < max_bytes; queue.pop_front()) {
-    bytes += std::ssize(queue.front().batch->bytes());
+  for (std::int64_t bytes = 0; oldest.size() < count && bytes < max_bytes; queue.pop_front()) {
+    if (!queue.front().run) bytes += std::ssize(queue.front().batch->bytes());  // EarlySteps has its own limit
     oldest.push_back(std::move(queue.front()));
   }
   return oldest;
@@ -62,7 +64,9 @@ Writer::Writer(Flow& flow, FlowMetrics& metrics)
   flow_.subscribe_writer(task_);
 }
 
-void Writer::configure(Retention retention, WriteThrough::Queues queues) {
+void Writer::configure(Retention retention, WriteThrough::Queues queues, const DestinationSpec* steps) {
+  const std::lock_guard lock(mutex_);
+  early_steps_.configure(steps, retention, batches_);
   retention_ = retention;
   write_through_.set_queues(std::move(queues));
   next_delayed_ = trimmed_at_ = {};
@@ -80,6 +84,11 @@ void Writer::push(SourceBatch batch) {
     std::lock_guard lock(mutex_);
     batches_.push_back(std::move(batch));
   }
+  task_->wake();
+}
+
+void Writer::hurry() {
+  is_hurried_ = true;
   task_->wake();
 }
 
@@ -136,20 +145,27 @@ void Writer::stop() {
   const auto writes = flow_.lock_writes();
   while (!callers_.empty()) (void)commit_waiting();  // a failure is the callers' answer
   flow_.waiters().expire(Timestamp::max());
+  (void)unwritten_.write_all();  // a failure is like a crash
   for (Result<bool> more = maintains_ && retention_ && retention_->age.count() == 0; more && more.value();)
     more = trimmer_.trim(*retention_);
 }
 
 Timestamp Writer::step() {
+  const StageTimer timer(cpu_seconds_);
   const auto writes = flow_.lock_writes();
   const auto& journal = environment_.journal;
-  auto done = commit_waiting(DiskReserve(journal).allows_input() ? journal.space().commit_bytes : 0);
+  // First, because this may end the wait of batches.
+  const auto written = unwritten_.maintain();
+  const auto max_bytes = std::min(journal.space().commit_bytes, kMaxCommittedBytes);
+  auto done = commit_waiting(DiskReserve(journal).allows_input() ? max_bytes : 0);
+  if (done) done = written;
   const auto now = environment_.scheduler.now();
   // Also after a failure: trimming may free the space that the commit lacked.
   if (auto maintained = maintain(now); done && !maintained) done = maintained.error();
   if (done) {
     failures_ = 0;
-    return maintains_ ? std::min(next_delayed_, next_maintenance_) : next_maintenance_;
+    const auto next = std::min({next_maintenance_, early_steps_.deadline(), unwritten_.deadline()});
+    return maintains_ ? std::min(next_delayed_, next) : next;
   }
   environment_.log
       .write(failures_ == 0 ? runtime::LogLevel::warning : runtime::LogLevel::debug, "records cannot be saved",
@@ -157,13 +173,27 @@ Timestamp Writer::step() {
   return now + kJournalBackoff.delay(++failures_);
 }
 
-Result<void> Writer::commit_waiting(std::int64_t max_source_bytes) {
+std::size_t Writer::plan_commit(bool is_urgent) {
+  if (is_urgent || !callers_.empty()) early_steps_.suspend(batches_);
+  const auto count = early_steps_.plan(batches_, task_);
+  const bool is_due = unwritten_.plan(batches_);
+  window_ = early_steps_.is_active() ? EarlySteps::kWindow : unwritten_.is_active() ? UnwrittenBatches::kWindow : 0;
+  const bool is_waiting = unwritten_.is_active() || count < batches_.size() || !is_due;
+  const bool was_waiting = flow_.set_writer_waiting(is_waiting);
+  if (is_waiting && !was_waiting) task_->wake();  // a cursor may have advanced just before
+  return is_due || is_urgent ? count : 0;
+}
+
+Result<void> Writer::commit_waiting(std::optional<std::int64_t> max_source_bytes) {
   std::unique_lock lock(mutex_);
-  if ((batches_.empty() || max_source_bytes == 0) && callers_.empty()) {
-    lacks_space_ = !batches_.empty();
+  const bool is_hurried = is_hurried_.exchange(false);
+  const auto count = plan_commit(is_hurried || !max_source_bytes);
+  auto batches = take_oldest(batches_, count, max_source_bytes.value_or(core::DiskSpace::kUnlimited));
+  if (batches.empty() && callers_.empty()) {
+    lacks_space_ = count > 0;
     return core::ok();
   }
-  auto batches = take_oldest(batches_, max_source_bytes);
+
   const bool has_more = !batches.empty() && !batches_.empty();
   auto callers = std::exchange(callers_, {});
   lock.unlock();
@@ -214,6 +244,7 @@ Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerM
     FLEXI_TRY(const auto count, admission.admit(batch));
     duplicates.push_back(count);
   }
+  early_steps_.stage(batches, appender, transaction);
   std::vector<Admission::Verdict> verdicts;
   for (const auto& caller : callers) {
     FLEXI_TRY(auto verdict, admission.admit(caller));
@@ -225,6 +256,8 @@ Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerM
   }
   FLEXI_TRY(const auto changed, environment_.commit(transaction));
   write_through_.committed();
+  early_steps_.committed(batches, transaction);
+  unwritten_.committed(transaction);
 
   // Waiters are registered before apply() shows their records to the senders.
   for (std::size_t i = 0; i < verdicts.size(); ++i)
@@ -234,7 +267,8 @@ Result<void> Writer::commit(std::deque<SourceBatch>& batches, std::deque<CallerM
   metrics_.count(transaction, flow_);
   for (const auto& row : transaction.held)
     if (row.state == core::HeldRow::State::delayed) next_delayed_ = std::min(next_delayed_, row.at);
-  for (const auto& row : transaction.batches) untrimmed_bytes_ += row.bytes;
+  for (const auto& row : transaction.batches)
+    if (row.locator.empty()) untrimmed_bytes_ += row.bytes;
 
   for (auto& verdict : verdicts)
     if (const auto done = take_first(callers)) done(std::move(verdict.answer));

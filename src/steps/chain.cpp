@@ -98,12 +98,14 @@ Chain::Checked<std::unique_ptr<Chain>> Chain::compile(std::span<const std::strin
   return chain;
 }
 
-std::unique_ptr<Chain> Chain::copy() const {
+std::unique_ptr<core::Steps> Chain::copy() const {
   std::vector<std::string> texts;
   std::ranges::transform(links_, std::back_inserter(texts), &Link::text);
-  auto environment = environment_;
-  environment.diagnostics = {};
-  return compile(texts, std::move(environment)).value();
+  auto chain = compile(texts, environment_).value();
+  for (std::size_t step = 0; step < links_.size(); ++step)
+    for (std::size_t i = 0; i < links_[step].read_fields.size(); ++i)
+      chain->links_[step].read_fields[i].usage->original = links_[step].read_fields[i].usage;
+  return chain;
 }
 
 Parsed<void> Chain::add(const std::string& text) {
@@ -116,6 +118,10 @@ Parsed<void> Chain::add(const std::string& text) {
   FLEXI_TRY(auto step, (*verb)->make(parser, environment_));
   if (!parser.at_end()) return parser.expected("the end of the step");
   note_row_use(*step, parser);
+  if (input_access_ == Verb::Access::reads_fields) {
+    input_access_ = (*verb)->access;
+    for (const auto& path : parser.read_fields) projection_.add(path);
+  }
   if (step->prefetches()) max_inputs_ = kMaxPrefetchedInputs;
   else if (environment_.diagnostics.is_enabled() && !parser.read_columns.empty())
     step = std::make_unique<ColumnCheck>(std::move(step), parser.read_columns, environment_);
@@ -146,6 +152,7 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
     work_[i].failure.reset();
     work_[i].documents.clear();
     work_[i].documents.emplace_back(inputs[i], environment_.action, arena_);
+    if (input_access_ != Verb::Access::whole) work_[i].documents.front().project(&projection_);
     if (feeds_mirror())
       work_[i].change =
           std::make_unique<expressions::RowChange>(work_[i].documents.front(), *environment_.mirror, row_effects_);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "expressions/projection.hpp"
 #include "steps/kept_types.hpp"
 #include "steps/step.hpp"
 
@@ -41,11 +42,10 @@ class Chain final : public core::Steps {
   core::Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override;
   void report_warnings() override;
   bool has_side_effects() const override { return max_inputs_ > 1; }
-  bool is_parallel() const {
+  bool is_parallel() const override {
     return std::ranges::all_of(links_, [](auto& link) { return link.step->is_parallel(); });
   }
-  /// Another chain of the same steps, if is_parallel().
-  std::unique_ptr<Chain> copy() const;
+  std::unique_ptr<core::Steps> copy() const override;
   /// Whether a step reads or writes `$.after`.
   bool names_row() const { return names_row_; }
   const expressions::RowEffects& row_effects() const { return row_effects_; }
@@ -86,6 +86,8 @@ class Chain final : public core::Steps {
   std::size_t max_inputs_ = 1;
   Observer observer_;
   KeptTypes kept_types_;
+  expressions::Projection projection_;                      ///< the fields that steps read from the input itself
+  Verb::Access input_access_ = Verb::Access::reads_fields;  ///< of the last such step
   expressions::RowEffects row_effects_;
   std::vector<ReadColumn> read_columns_;
   bool names_row_ = false, sets_operation_ = false;

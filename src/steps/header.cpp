@@ -38,6 +38,6 @@ class Header final : public EditStep {
 
 }  // namespace
 
-extern const Verb kHeader{"header", "header NAME = EXPRESSION, …", make_step<Header>};
+extern const Verb kHeader{"header", "header NAME = EXPRESSION, …", make_step<Header>, Verb::Access::reads_fields};
 
 }  // namespace flexi::steps

@@ -31,6 +31,6 @@ class Key final : public EditStep {
 
 }  // namespace
 
-extern const Verb kKey{"key", "key EXPRESSION", make_step<Key>};
+extern const Verb kKey{"key", "key EXPRESSION", make_step<Key>, Verb::Access::reads_fields};
 
 }  // namespace flexi::steps

@@ -57,6 +57,7 @@ class Select final : public EditStep {
 
 }  // namespace
 
-extern const Verb kSelect{"select", "select $.name, EXPRESSION as name, …", make_step<Select>};
+extern const Verb kSelect{"select", "select $.name, EXPRESSION as name, …", make_step<Select>,
+                          Verb::Access::replaces_by_fields};
 
 }  // namespace flexi::steps

@@ -69,6 +69,8 @@ struct Verb {
   std::string_view name, usage;
   /// Reads what follows the name. The environment outlives the step.
   Parsed<std::unique_ptr<Step>> (*make)(StepParser& parser, const Environment& environment);
+  /// What it does with the record's value. This decides only how much is parsed at first.
+  enum class Access { whole, reads_fields, replaces_by_fields } access = Access::whole;
 };
 
 /// Verb::make of a step that has `Parsed<void> parse(StepParser&, const Environment&)`.

@@ -43,7 +43,7 @@ core::Result<std::string_view> Argument::text(expressions::Document& document) c
 }
 
 bool Argument::is_missing(const expressions::Value& value, expressions::Document& document) const {
-  return value.is_null() && !value.is_unknown() && as_field() && !as_field()->find(document.root().value());
+  return value.is_null() && !value.is_unknown() && as_field() && !document.has_field(*as_field());
 }
 
 SyntaxError StepParser::expected(std::string_view what) const {

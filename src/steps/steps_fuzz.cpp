@@ -26,6 +26,9 @@ void check_json(const std::string& record) {
   if (parsed && !record.starts_with('\xEF') &&
       !(runtime::is_json(record) && append_json(printed, parsed.value()) && runtime::is_json(printed)))
     std::abort();
+  if (!parsed && record.size() < expressions::kMaxDepth && runtime::is_json(record)) std::abort();
+  const expressions::Projection nothing;
+  if (expressions::parse_json(record, arena, {}, &nothing).has_value() != parsed.has_value()) std::abort();
 }
 
 }  // namespace

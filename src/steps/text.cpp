@@ -29,6 +29,6 @@ class Text final : public EditStep {
 
 }  // namespace
 
-extern const Verb kText{"text", "text EXPRESSION", make_step<Text>};
+extern const Verb kText{"text", "text EXPRESSION", make_step<Text>, Verb::Access::replaces_by_fields};
 
 }  // namespace flexi::steps

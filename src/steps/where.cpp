@@ -39,6 +39,6 @@ class Where final : public Step {
 
 }  // namespace
 
-extern const Verb kWhere{"where", "where CONDITION", make_step<Where>};
+extern const Verb kWhere{"where", "where CONDITION", make_step<Where>, Verb::Access::reads_fields};
 
 }  // namespace flexi::steps

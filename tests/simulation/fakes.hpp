@@ -154,9 +154,12 @@ struct ScriptedDestination final : core::Destination {
 
 /// The script gives an input's outputs. Its invalid_argument rejects the input, and any other error is an outage.
 inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::size_t max_inputs,
-                                                std::function<Result<std::vector<std::string>>(int)> script) {
+                                                std::function<Result<std::vector<std::string>>(int)> script,
+                                                bool is_parallel = false) {
   struct Scripted final : core::Steps {
     std::size_t max_inputs() const override { return largest; }
+    bool is_parallel() const override { return has_copies; }
+    std::unique_ptr<Steps> copy() const override { return std::make_unique<Scripted>(*this); }
     Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override {
       for (const auto& input : inputs) {
         const auto values = on_input(std::stoi(std::string(input.record.value_bytes())));
@@ -171,10 +174,12 @@ inline pipeline::DestinationSpec scripted_steps(const std::string& action, std::
     }
     std::function<Result<std::vector<std::string>>(int)> on_input;
     std::size_t largest = 1;
+    bool has_copies = false;
   };
   const auto steps = std::make_shared<Scripted>();
   steps->on_input = std::move(script);
   steps->largest = max_inputs;
+  steps->has_copies = is_parallel;
   pipeline::DestinationSpec spec{.identity = named(action, "steps"), .steps = steps};
   spec.identity.kind = pipeline::kStepsKind;
   return spec;

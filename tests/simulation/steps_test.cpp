@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Steps with 0 to 3 outputs feed a table and a chained action, in seeded schedules with crashes, a full disk, outages
-// and a small quota. The steps are also removed and added again.
+// and a small quota. The steps are also removed and added again. In most schedules they may run before the commit.
 #include <gmock/gmock.h>
 
 #include "tests/simulation/fakes.hpp"
@@ -15,7 +15,9 @@ class StepsWorld {
  public:
   using Defect = std::function<void(core::Transaction&)>;
 
-  explicit StepsWorld(std::uint64_t seed, Defect defect = {}) : scheduler_(seed), defect_(std::move(defect)) {
+  explicit StepsWorld(std::uint64_t seed, Defect defect = {})
+      : scheduler_(seed), defect_(std::move(defect)), is_parallel_(seed % 4 > 0), retains_(seed % 4 == 3) {
+    if (is_parallel_ && seed % 3 > 0) quota_ = 1000;
     journal_.on_commit = [this](const core::Transaction& transaction) { return commit(transaction); };
   }
 
@@ -33,8 +35,28 @@ class StepsWorld {
     check(pipeline_->sweep({.before = scheduler_.now()}, {}).has_value(), "dead letters cannot be replayed");
     settle();
     check_contents();
-    check(InterceptedJournal::rows_of("journal_batches") == 0, "delivered batches are kept without retention");
+    for (const auto stored = journal_.load(); const auto& cursor : stored.value().cursors)
+      check(cursor.counts.pending == 0 && cursor.counts.pending_bytes == 0, "a backlog is left");
+    check(retains_ || InterceptedJournal::rows_of("journal_batches") == 0,
+          "delivered batches are kept without retention");
     return violation_;
+  }
+
+  /// Those that were finished in the transaction that accepted them.
+  std::int64_t early_inputs() const { return early_inputs_; }
+
+  /// The steps crash the process whenever they get this message. @return the reasons of the dead letters
+  std::vector<std::string> run_with_poison(int message) {
+    faulty_ = false;
+    is_corrected_ = true;
+    poison_ = message;
+    restart();
+    for (int event = 0; event < 600; ++event) random_event();
+    EXPECT_EQ(through_steps_.size(), kMessages);
+    std::vector<std::string> reasons;
+    for (const auto rows = journal_.list_held({.limit = kMessages}); const auto& row : rows.value())
+      reasons.push_back(std::string(core::Entry::decode(row.entry).record.value_bytes()) + ": " + row.reason);
+    return reasons;
   }
 
   /// How many inputs are still stored once the steps have finished, although no destination takes anything.
@@ -81,15 +103,16 @@ class StepsWorld {
         .action = "orders",
         .sources = {scripted_source(named("orders", "in"), false, [this](auto& intake) { return read(intake); })},
         .destinations = {table("orders", tables_[0]), {.identity = named("orders", "next"), .action = "archive"}}};
+    if (retains_) orders.retention = {24h, 1 << 20};
+    const auto script = [this](int message) -> Result<std::vector<std::string>> {
+      crashed_ |= message == poison_;
+      if (fault(30)) scheduler_.run_one();
+      if (fault(is_parallel_ ? 2 : 15)) return core::unavailable("the service is down");
+      if (is_rejected(message)) return core::invalid_argument("no such field");
+      return outputs_of(message);
+    };
     if (has_steps_)
-      orders.destinations.push_back(scripted_steps("orders", 1 + scheduler_.random() % 3,
-                                                   [this](int message) -> Result<std::vector<std::string>> {
-                                                     if (fault(30)) scheduler_.run_one();
-                                                     if (fault(15)) return core::unavailable("the service is down");
-                                                     if (is_rejected(message))
-                                                       return core::invalid_argument("no such field");
-                                                     return outputs_of(message);
-                                                   }));
+      orders.destinations.push_back(scripted_steps("orders", 1 + scheduler_.random() % 3, script, is_parallel_));
     return {orders, {.action = "archive", .destinations = {table("archive", tables_[1])}}};
   }
 
@@ -109,7 +132,7 @@ class StepsWorld {
     if (fault(5)) {
       has_steps_ = !has_steps_;
       crashed_ |= !pipeline_->configure(specs());
-    } else if (!scheduler_.run_one()) {
+    } else if (fault(2) || !scheduler_.run_one()) {
       scheduler_.advance(2s);
     }
     if (crashed_) restart();
@@ -129,9 +152,7 @@ class StepsWorld {
     if (defect_) defect_(transaction);
     check(journal_.real->commit(transaction).has_value(), "the journal refuses a transaction");
     has_moved_ |= !transaction.batches.empty() || !transaction.deliveries.empty();
-    for (const auto& row : transaction.batches)
-      for (std::size_t i = 0; !transaction.sources.empty() && i < row.batch->size(); ++i)
-        through_steps_.push_back(row.targets.size() == 1);
+    if (!transaction.sources.empty() && !transaction.changes.empty()) observe_input(transaction);
     for (const auto& change : transaction.changes)
       check(change.added.accepted ==
                 change.added.delivered + change.added.filtered + change.added.dead + change.added.pending,
@@ -140,13 +161,34 @@ class StepsWorld {
     return crashed_ ? Result<void>(core::unavailable("killed")) : core::ok();
   }
 
+  void observe_input(const core::Transaction& transaction) {
+    const auto cursors = journal_.load().value().cursors;
+    const auto& change = transaction.changes.front();
+    const bool is_for_steps =
+        std::ranges::find(cursors, change.cursor, &core::CursorRow::id)->identity.kind == pipeline::kStepsKind;
+    through_steps_.insert(through_steps_.end(), change.added.accepted, is_for_steps);
+    check(std::to_string(through_steps_.size()) == transaction.sources.front().checkpoint,
+          "the checkpoint differs from what was accepted");
+    const auto early = change.added.accepted - change.added.pending;
+    early_inputs_ += early;
+    std::int64_t written = 0, with_outcome = 0;
+    for (const auto& row : transaction.batches)
+      if (row.targets.size() == 1) written += std::ssize(*row.batch);
+    for (const auto& row : transaction.deliveries) with_outcome += static_cast<std::int64_t>(row.end - row.first);
+    check(early == 0 || (written == (retains_ ? early : 0) && with_outcome == written),
+          "finished inputs are not stored as the retention says");
+  }
+
   Result<void> read(core::Intake& intake) {
     intake.report_connected();
     std::uint64_t next = intake.checkpoint().empty() ? 0 : std::stoull(intake.checkpoint());
     const auto end = std::min<std::uint64_t>({kMessages, next + intake.capacity(), next + 3});
-    if (next < end) {
-      for (; next < end; ++next) intake.add({.value = std::to_string(next)}, {"partition", next});
+    while (next < end) {
+      intake.add({.value = std::to_string(next)}, {"partition", next});
+      ++next;
+      if (next < end && (quota_ < kMessages || scheduler_.random() % 2 == 0)) continue;
       intake.push(std::to_string(next));
+      if (fault(50)) scheduler_.run_one();
     }
     return core::unavailable("that is all for now");
   }
@@ -191,6 +233,9 @@ class StepsWorld {
   ManualScheduler scheduler_;
   InterceptedJournal journal_;
   const Defect defect_;
+  const bool is_parallel_, retains_;
+  std::int64_t early_inputs_ = 0;
+  int poison_ = -1;
   std::array<Table, 2> tables_;
   std::vector<bool> through_steps_;  ///< by message
   std::int64_t quota_ = 5;
@@ -201,8 +246,19 @@ class StepsWorld {
 
 TEST(StepsSimulation, RandomSchedulesCommitEachOutputOnce) {
   const auto first = first_seed(), count = schedule_count(150);
-  for (auto seed = first; seed < first + count; ++seed)
-    ASSERT_EQ(StepsWorld(seed).run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+  std::int64_t early_inputs = 0;
+  for (auto seed = first; seed < first + count; ++seed) {
+    StepsWorld world(seed);
+    ASSERT_EQ(world.run(), "") << "FLEXI_SIMULATION_SEED=" << seed;
+    early_inputs += world.early_inputs();
+  }
+  EXPECT_GE(early_inputs, count / 4 * 4);
+}
+
+TEST(StepsSimulation, ARecordThatCrashesTheStepsBeforeItsCommitBecomesADeadLetter) {
+  StepsWorld world(1);
+  EXPECT_THAT(world.run_with_poison(11), testing::ElementsAre(testing::StartsWith("11: internal: the process died")));
+  EXPECT_GT(world.early_inputs(), 0);
 }
 
 TEST(StepsSimulation, CatchesOutputsThatAreCommittedWithoutTheCursor) {
@@ -211,7 +267,7 @@ TEST(StepsSimulation, CatchesOutputsThatAreCommittedWithoutTheCursor) {
       if (!transaction.batches.empty()) change.progress.reset();
   };
   std::string violation;
-  for (std::uint64_t seed = 0; seed < 50 && violation != "an id is stored twice"; ++seed)
+  for (std::uint64_t seed = 0; seed < 200 && violation != "an id is stored twice"; seed += 4)
     violation = StepsWorld(seed, defect).run();
   EXPECT_EQ(violation, "an id is stored twice");
 }

@@ -114,6 +114,8 @@ void add_copy(Commands& commands) {
   command.add_flag("--retry-failed", request.retry_failed, "Send the failed messages of earlier runs again")
       ->excludes(peek, restart);
   command.add_flag("--discard-failed", request.discard_failed, "Keep no failed messages after this run");
+  command.add_flag("--store-input", request.store_input,
+                   "Save each message before it is delivered, instead of reading the file again after a crash");
   commands.add_warning_flags(command, request.strict);
   command.add_flag("--no-wait", request.no_wait,
                    "End a first run if a login is refused or a name does not exist, instead of retrying");

@@ -22,8 +22,9 @@ struct CopyRequest {
   bool is_mirror = false;               ///< `flexiconnect mirror`
   std::vector<std::string> snapshot{};  ///< tables to read again
   bool no_wait = false, on_terminal = false;
-  std::string take_over{};  ///< the id of another copy
-  bool strict = false;      ///< a warning ends it
+  std::string take_over{};   ///< the id of another copy
+  bool strict = false;       ///< a warning ends it
+  bool store_input = false;  ///< even if it could be read again after a crash
 };
 
 /// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.

@@ -24,7 +24,9 @@
 #include "apps/server/flows.hpp"
 #include "connectors/file/open_file.hpp"
 #include "core/diagnostics.hpp"
+#include "core/object_destination.hpp"
 #include "drivers/endpoint/first_run.hpp"
+#include "pipeline/batch_recovery.hpp"
 #include "runtime/text/murmur.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 #include "tables/mirror_reader.hpp"
@@ -56,6 +58,24 @@ Result<std::string> reader_of_copy(const CopyAddresses& addresses, const CopySta
       connector_of(source)->position == connectors::Connector::Position::checkpoint ? "" : state.record().restart;
   return "flexiconnect-" + std::filesystem::path(state.folder()).filename().string() +
          (restart.empty() ? "" : "-" + restart);
+}
+
+Result<void> recover_from_crash(core::Journal& journal, const CopyRequest& request, const CopyAddresses& addresses) {
+  const auto open = [](const std::string& url) -> Result<std::unique_ptr<core::Source>> {
+    FLEXI_TRY(auto opened, open_source(url));
+    return std::move(opened.source);
+  };
+  auto restored = pipeline::restore_unwritten_batches(journal, {.open = open,
+                                                                .current_settings = addresses.from(),
+                                                                .abandons_missing = request.discard_failed});
+  if (!restored && restored.error().kind == core::ErrorKind::not_found)
+    return core::unavailable(restored.error().message + ": put the file back, or give them up with --discard-failed");
+  return restored;
+}
+
+/// Steps, webhooks and destinations that collect objects keep records waiting for too long.
+bool delivers_batches(const pipeline::DestinationSpec& destination) {
+  return destination.ordered && !dynamic_cast<const core::ObjectDestination*>(destination.ordered.get());
 }
 
 class CopyRun {
@@ -171,6 +191,9 @@ class CopyRun {
 
   Result<void> start(std::vector<pipeline::FlowSpec> specs, const CopyRecord& record) {
     files_.replace_destinations(specs.front());
+    const bool reads_files_once = addresses_.source_path && !addresses_.reads_pipe && !addresses_.follows;
+    specs.front().sources.front().is_rereadable =
+        reads_files_once && !request_.store_input && std::ranges::all_of(specs.front().destinations, delivers_batches);
     for (int number = 1; auto& destination : specs.front().destinations) {
       if (destination.steps) continue;
       destination.identity.name = std::to_string(number++);
@@ -406,6 +429,7 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
             drivers::sqlite::Database::open({.path = file, .readers = 0}, process.log, process.metrics));
   FLEXI_TRY(const auto journal, stores::journal::open(*database, file));
   FLEXI_TRY(stores::journal::import_queued_deliveries(*database));
+  FLEXI_TRY(recover_from_crash(*journal, request, addresses));
   AllTransports transports(settings, process, {});
   CalledServices services(settings, process);
   FLEXI_TRY(services.open(transports));

@@ -22,11 +22,12 @@ using core::Result;
 namespace {
 
 /// Large pages take a quarter off the time of a file copy. A server keeps small ones, because most of its commits are
-/// small.
-Result<void> create_database(const std::string& file) {
+/// small. With steps, a commit may add little, but still rewrites a page of each table.
+Result<void> create_database(const std::string& file, const CopyRequest& request) {
   FLEXI_TRY(const auto connection,
             drivers::sqlite::Connection::open(file, drivers::sqlite::Connection::Mode::read_write_create));
-  return connection->execute("PRAGMA page_size = 32768; PRAGMA journal_mode = WAL");  // no effect on an existing one
+  const std::string page_bytes = request.steps.empty() ? "32768" : "8192";  // no effect on an existing database
+  return connection->execute("PRAGMA page_size = " + page_bytes + "; PRAGMA journal_mode = WAL");
 }
 
 /// Returns the space of delivered batches to the file system.
@@ -88,6 +89,8 @@ Result<std::unique_ptr<CopyState>> CopyState::open(const std::string& data_dir, 
   state->temporary_ = temporary;
   if (addresses.source_path && !temporary) state->outputs_ = addresses.journalled_outputs();
   FLEXI_TRY(state->prepare(request.restart || request.peek));  // a file must not take a preview for the copy
+  FLEXI_TRY(create_database(state->database_file(), request));
+  for (const auto& output : state->outputs_) state->record_.save_beside(output);
   return state;
 }
 
@@ -113,10 +116,7 @@ Result<void> CopyState::prepare(bool restart) {
   const auto database = connectors::file::status_of(database_file());
   fresh_ = (!database || database->size == 0) && record_.checkpoint.empty();
   record_.folder = connectors::file::absolute_path(folder_);
-  FLEXI_TRY(record_.save(folder_));
-  FLEXI_TRY(create_database(database_file()));
-  for (const auto& output : outputs_) record_.save_beside(output);
-  return core::ok();
+  return record_.save(folder_);
 }
 
 void CopyState::complete(std::string checkpoint) {

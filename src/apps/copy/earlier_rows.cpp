@@ -63,7 +63,7 @@ struct CurrentFormats {
 class StepsWithFormats final : public core::Steps {
  public:
   StepsWithFormats(std::shared_ptr<core::Steps> steps, CurrentFormats formats)
-      : steps_(std::move(steps)), formats_(std::move(formats)) {}
+      : steps_(std::move(steps)), initial_formats_(formats), formats_(std::move(formats)) {}
 
   core::Result<void> run(std::span<const core::Entry> inputs, Sink& sink) override {
     inputs_.assign(inputs.begin(), inputs.end());
@@ -73,9 +73,14 @@ class StepsWithFormats final : public core::Steps {
   std::size_t max_inputs() const override { return steps_->max_inputs(); }
   bool has_side_effects() const override { return steps_->has_side_effects(); }
   void report_warnings() override { steps_->report_warnings(); }
+  bool is_parallel() const override { return steps_->is_parallel(); }
+  std::unique_ptr<core::Steps> copy() const override {
+    return std::make_unique<StepsWithFormats>(steps_->copy(), initial_formats_);
+  }
 
  private:
   const std::shared_ptr<core::Steps> steps_;
+  const CurrentFormats initial_formats_;  ///< for copies, which other threads make
   CurrentFormats formats_;
   std::vector<core::Entry> inputs_;
 };

@@ -16,7 +16,7 @@
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 #include "services/broker/batch_body.hpp"
-#include "steps/parallel_chain.hpp"
+#include "steps/chain.hpp"
 
 namespace flexi::apps {
 
@@ -249,7 +249,7 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
                    .base = mirror.base_of_steps(),
                    .display = kind,
                    .label = action + "@" + kind},
-      .steps = steps::in_parallel(std::move(chain).value())};
+      .steps = std::move(chain).value()};
   for (const auto& text : options.steps) add_origin_names(spec, text);
   spec.retry = retry_policy(options.retry, defaults_, spec);
   return spec;

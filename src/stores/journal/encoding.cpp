@@ -50,12 +50,16 @@ EndpointIdentity decode_identity(std::string_view bytes) {
 std::vector<std::string> compress_batches(const core::Transaction& transaction) {
   std::vector<std::string> all;
   for (const auto& row : transaction.batches) {
+    if (!row.locator.empty()) {
+      all.emplace_back();
+      continue;
+    }
     const auto bytes = row.batch->bytes();
     const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
     auto& compressed = all.emplace_back(bound, '\0');
     // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest
     // acceleration reduces LZ4 to a copy.
-    constexpr int kSampleBytes = 16 << 10, kBulkAcceleration = 16, kHighestAcceleration = 65'537;
+    constexpr int kSampleBytes = 16 << 10, kBulkAcceleration = 8, kHighestAcceleration = 65'537;
     int acceleration = size > 4 * kSampleBytes ? kBulkAcceleration : 1;
     if (acceleration > 1 &&
         LZ4_compress_fast(bytes.data(), compressed.data(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)

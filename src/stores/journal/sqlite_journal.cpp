@@ -63,10 +63,16 @@ class SqliteJournal : public core::Journal {
   }
 
   Result<std::vector<core::BatchRow>> list_batches(RowId flow, Offset offset, std::size_t limit) override {
-    constexpr auto kSql = "SELECT flow, first_offset, end_offset, targets, appended_at, hops, bytes FROM "
-                          "journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT ?";
+    constexpr auto kSql =
+        "SELECT flow, first_offset, end_offset, targets, appended_at, hops, bytes, "
+        "CASE typeof(data) WHEN 'text' THEN data ELSE '' END FROM "
+        "journal_batches WHERE flow = ? AND end_offset > ? ORDER BY end_offset LIMIT ?";
     FLEXI_TRY(const auto c, reader());
-    return collect(query(*c, kSql, flow, offset, limit), read_batch_row);
+    return collect(query(*c, kSql, flow, offset, limit), [](const Statement& row) {
+      auto batch = read_batch_row(row);
+      batch.locator = row.text(7);
+      return batch;
+    });
   }
 
   Result<std::vector<core::SpanRow>> find_spans(std::uint64_t position) override {

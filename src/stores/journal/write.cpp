@@ -49,9 +49,14 @@ Result<void> write_endpoints(Connection& c, const Transaction& transaction) {
 
 Result<void> write_batches(Connection& c, const Transaction& transaction, const std::vector<std::string>& compressed) {
   for (auto data = compressed.begin(); const auto& row : transaction.batches) {
-    FLEXI_TRY(query(c, "INSERT INTO journal_batches VALUES(?, ?, ?, ?, ?, ?, ?, ?)", row.flow, row.first, row.end,
-                    Blob{encode_targets(row.targets)}, row.appended_at, row.hops, row.bytes, Blob{*data++})
-                  .run());
+    const auto targets = encode_targets(row.targets);
+    auto insert = query(c, "INSERT INTO journal_batches VALUES(?, ?, ?, ?, ?, ?, ?, ?)", row.flow, row.first, row.end,
+                        Blob{targets}, row.appended_at, row.hops, row.bytes);
+    // The type of `data` tells a locator from records.
+    if (row.locator.empty()) insert.bind_blob(8, *data);
+    else insert.bind(8, std::string_view(row.locator));
+    ++data;
+    FLEXI_TRY(insert.run());
   }
   for (const auto& row : transaction.spans) {
     const auto low = row.low / 4, high = row.high / 4;
