@@ -229,7 +229,7 @@ def test_tail_comes_back_with_its_server_and_shows_what_it_missed(make_instance,
         instance.settings |= {"FLEXI_LOGGER_TAIL_READERS": "10"}
         instance.start()
         eventually(lambda: "missed 19" in tail.data(), "it catches up")
-        assert "reconnected" in "".join(tail.said)
+        eventually(lambda: "reconnected" in "".join(tail.said), "it says so")
         eventually(lambda: "with a time before" in "".join(tail.said), "it says how far back it has looked")
         with instance.client() as client:
             envelope(post_log(client, unique, "after", via=DIRECT, ack="stored"), 202)

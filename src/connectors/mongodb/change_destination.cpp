@@ -107,8 +107,10 @@ class ChangeDestination final : public core::Destination {
       return finish_alone(*first.outgoing);
     }
     FLEXI_TRY(const auto ready, choose_targets(*connection_, address_, cursor_, operations));
-    const auto has_other_table = [&operations](auto& each) { return each.table != operations.front().table; };
-    mirrors_->share_listing(std::ranges::any_of(operations, has_other_table));
+    constexpr std::size_t kMaxSingleLookups = 4;  // the database may have thousands of collections
+    std::set<const MirroredTable*> touched;
+    for (const auto& operation : operations) touched.insert(operation.table);
+    mirrors_->share_listing(touched.size() > kMaxSingleLookups);
     auto applied = apply(std::span(operations).first(ready));
     mirrors_->share_listing(false);
     return applied;

@@ -14,7 +14,8 @@ namespace {
 
 Document current_operations(const std::string& application) {
   Document command, stages, fields;
-  for (const auto* name : {"opid", "op", "ns", "command.update", "command.delete"}) fields.int32(name, 1);
+  for (const auto* name : {"opid", "op", "ns", "command.update", "command.delete", "command.bulkWrite"})
+    fields.int32(name, 1);
   stages.document("0", Document().document("$currentOp", Document().boolean("localOps", true)));
   stages.document("1", Document().document("$match", Document().text("appName", application)));
   stages.document("2", Document().document("$project", fields));
@@ -25,6 +26,8 @@ Document current_operations(const std::string& application) {
 /// The server shows a write command's current entry, or else the command itself.
 bool is_write_at(const Address& address, View operation) {
   const auto kind = operation["op"].bytes(), name = operation["ns"].bytes();
+  // It runs on the database admin, and may write any collection.
+  if (kind == "bulkWrite" || operation["command"]["bulkWrite"]) return true;
   if (kind != "update" && kind != "remove" && !operation["command"]["update"] && !operation["command"]["delete"])
     return false;
   if (!name.starts_with(address.database + ".")) return false;

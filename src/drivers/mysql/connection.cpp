@@ -157,7 +157,7 @@ struct Connection::Impl {
   std::function<bool()> interrupted;
   std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle{nullptr, mysql_close};
   unsigned error_number = 0;
-  std::string sql_state;
+  std::string sql_state, server_message;
   bool is_broken = false, takes_batches = false;
 
   core::Error failure(const WaitLimit& limit) {
@@ -167,6 +167,7 @@ struct Connection::Impl {
   core::Error failure(const WaitLimit& limit, unsigned number, const char* state, const char* message) {
     error_number = number;
     sql_state = state;
+    server_message = message;
     is_broken |= limit.has_expired() || number == 0 || (number >= CR_MIN_ERROR && number <= CR_MAX_ERROR) ||
                  sql_state.starts_with("08");
     auto error = core::unavailable(limit.has_expired() ? "the server did not answer in time"
@@ -358,6 +359,7 @@ std::uint64_t Connection::affected_rows() const { return mysql_affected_rows(imp
 unsigned Connection::warning_count() const { return mysql_warning_count(impl_->handle.get()); }
 unsigned Connection::error_number() const { return impl_->error_number; }
 const std::string& Connection::sql_state() const { return impl_->sql_state; }
+const std::string& Connection::server_message() const { return impl_->server_message; }
 bool Connection::is_broken() const { return impl_->is_broken; }
 bool Connection::is_mariadb() const { return mariadb_connection(impl_->handle.get()) != 0; }
 unsigned long Connection::server_version() const { return mysql_get_server_version(impl_->handle.get()); }

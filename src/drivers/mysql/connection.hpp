@@ -94,6 +94,7 @@ class Connection {
   /// Of the last call that failed.
   unsigned error_number() const;
   const std::string& sql_state() const;
+  const std::string& server_message() const;
 
   bool is_broken() const;
   /// Also notices that the server has closed an idle connection.

@@ -135,7 +135,13 @@ Value Converter::of_hex(std::string_view text) {
 }
 
 Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& column) {
-  if (column.type == Type::json) return as_json(field.text);
+  if (column.type == Type::json) {
+    // SQLite has no JSON type, so applications store documents as text.
+    const auto* origin = source_ && source_->engine == "sqlite" ? source_column(field.name) : nullptr;
+    const bool may_be_document =
+        origin && origin->type != Type::json && (field.text.starts_with('{') || field.text.starts_with('['));
+    return may_be_document && runtime::is_json(field.text) ? Value{Value::Kind::json, field.text} : as_json(field.text);
+  }
   if (column.typing == Typing::server) return of_server_string(field.text, column);
   const auto was = [&](Type type) {
     const auto* source = source_column(field.name);

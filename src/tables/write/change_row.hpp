@@ -20,7 +20,8 @@ class ChangeRow {
   using Event = drivers::changes::ChangeEvent;
 
   ChangeRow(const TableStore& store, const WriteOptions& options, drivers::changes::DivergenceDetector& divergence)
-      : store_(store), options_(options), divergence_(divergence), converter_({}, {}, durations_of(options)) {}
+      : store_(store), options_(options), divergence_(divergence),
+        converter_(options.cells, {}, durations_of(options)) {}
 
   /// @param registered RegistryEntry::definition
   /// @param schema Outgoing::schema

@@ -193,8 +193,10 @@ class TableDestination final : public core::Destination, public core::RecordDiag
     transaction_records_ = std::max(last_committed_, kRecordsAfterRejection);
     is_searching_ = false;
     if (options_.is_mirror()) return Records();
-    // Saves a search for each of a run of bad rows.
-    for (records = records.subspan(1); !records.empty() && Clock::now() < deadline_; records = records.subspan(1)) {
+    // Saves a search for each of a run of bad rows, unless the rehearsal might rewrite the table.
+    const bool rehearses = !options_.create || !traits_.ddl_blocks_readers;
+    for (records = records.subspan(1); rehearses && !records.empty() && Clock::now() < deadline_;
+         records = records.subspan(1)) {
       const auto written = rehearse(applier, records.front());
       if (written) break;
       if (!applier.rejects(written.error())) return Records();

@@ -15,7 +15,9 @@ Result<void> BatchedTable::add(const RowChange& change, PendingChanges::Operatio
     FLEXI_TRY(flush());
     pending_.add(change, operation);
   }
-  if (is_new && pending_.size() >= kMinCopyRows) return begin_copy();
+  // Tables whose rows alternate must not keep ending each other's COPY.
+  const auto copy_from = session_.is_copying_other(this) ? 8 * kMinCopyRows : kMinCopyRows;
+  if (is_new && pending_.size() >= copy_from) return begin_copy();
   return pending_.size() < session_.row_limit() ? core::ok() : flush();
 }
 

@@ -16,13 +16,14 @@ Result<void> check_row_options(const drivers::Endpoint& to, const WriteOptions& 
   if (options.triggers != "auto") return to.wrong("option triggers requires apply=changes");
   if (!to.option("own").empty() || !to.option("truncate").empty())
     return to.wrong("the options own and truncate require apply=changes");
-  if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
+
   return core::ok();
 }
 
 Result<void> check_options(const drivers::Endpoint& to, const WriteOptions& options) {
+  if (const auto checked = options.cells.check(); !checked) return to.wrong(checked.error().message);
   if (!options.is_mirror()) return check_row_options(to, options);
-  for (const std::string name : {"id", "payload", "upsert", "envelope", "dates", "decimal", "null", "empty"})
+  for (const std::string name : {"id", "payload", "upsert", "envelope", "decimal", "null", "empty"})
     if (!to.option(name).empty())
       return to.wrong("option " + name + " has no effect with apply=changes, where each event has its key and columns");
   return core::ok();

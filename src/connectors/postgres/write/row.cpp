@@ -18,7 +18,9 @@ bool holds_ids(const Column& column) {
   return holds_text && (column.max_length == 0 || column.max_length >= kIdLength);
 }
 
-bool holds_json(const Column& column) { return column.category == 'U' && column.base_type.starts_with("json"); }
+bool holds_json(const Column& column) {
+  return column.category == 'U' && (column.base_type == "json" || column.base_type == "jsonb");
+}
 
 bool holds_several_dates(const Column& column) {
   const auto& type = column.base_type;

@@ -53,6 +53,7 @@ class WriteSession {
   /// @param handlers on_done gets the number of rows that the table has dropped
   core::Result<void> begin_copy(const void* owner, const std::string& sql, Handlers handlers);
   bool is_copying(const void* owner) const { return copy_.owner == owner && statements_.empty() && load_ < row_limit_; }
+  bool is_copying_other(const void* owner) const { return copy_.owner && copy_.owner != owner; }
   core::Result<void> copy_row(const Row& row);
   /// How many rows the server should get at once.
   std::size_t row_limit() const { return row_limit_; }

@@ -123,13 +123,17 @@ class PostgresStore final : public tables::TableStore {
   }
 
   Result<void> roll_back() override {
-    rows_.expire();  // it may have undone DDL
+    // It may undo DDL, or follow a failed guard.
+    if (options_.create && session_.connection().is_in_transaction()) rows_.expire();
     return session_.roll_back();
   }
 
   bool expire_definitions() override {
-    if (has_earlier_definitions_) mirrors_.expire();
-    return std::exchange(has_earlier_definitions_, false);
+    if (!has_earlier_definitions_) return false;
+    has_earlier_definitions_ = false;
+    rows_.expire();
+    mirrors_.expire();
+    return true;
   }
 
   bool may_concern_row() const override { return may_concern_one_record(session_.failure().sqlstate); }
