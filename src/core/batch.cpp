@@ -57,6 +57,13 @@ void append_time(std::string& out, Timestamp time) {
 }
 Timestamp read_time(ByteReader& reader) { return from_unix_micros(static_cast<std::int64_t>(reader.varint())); }
 
+/// @param reader after an entry's flags
+std::string_view read_value(ByteReader& reader, std::uint64_t flags) {
+  if (flags & has_text_id) reader.sized();
+  else reader.bytes(sizeof(PositionId));
+  return flags & has_value ? reader.sized() : std::string_view();
+}
+
 }  // namespace
 
 void PositionId::write(char* out) const {
@@ -161,21 +168,55 @@ Entry Entry::decode(ByteReader& reader, std::span<const std::string> schemas) {
   return entry;
 }
 
-struct Batch::Rendering {
+struct Batch::Cells {
+  struct Run {
+    std::size_t begin = 0, end = 0;
+    std::uint64_t flags = 0;
+    std::string attributes{};  ///< the encoded fields after the value
+  };
+
+  std::vector<Run> runs;
   std::once_flag once;
   Batch batch;
 };
 
+void Batch::note_cells(std::string_view entry) {
+  if (!cells_) cells_ = std::make_shared<Cells>();
+  ByteReader reader(entry);
+  const auto flags = reader.varint();
+  if (flags & has_text_id) return;
+  read_value(reader, flags);
+  const auto attributes = reader.bytes(reader.remaining());
+  auto* last = cells_->runs.empty() ? nullptr : &cells_->runs.back();
+  if (last && last->end == size() && last->flags == flags && last->attributes == attributes) ++last->end;
+  else cells_->runs.push_back({size(), size() + 1, flags, std::string(attributes)});
+}
+
+std::size_t Batch::cell_run_size(std::size_t index) const {
+  if (!cells_) return 0;
+  const auto run = std::ranges::upper_bound(cells_->runs, index, {}, &Cells::Run::end);
+  return run != cells_->runs.end() && run->begin <= index ? run->end - index : 0;
+}
+
+std::string_view Batch::value_bytes(std::size_t index) const {
+  const auto size = entry_bytes(index);
+  const char* entry = bytes_.data() + ends_[index] - size;
+  expect_reads_after(entry, size);
+  ByteReader reader({entry, size});
+  const auto flags = reader.varint();
+  return read_value(reader, flags);
+}
+
 const Batch& Batch::render_once(Batch (*render)(const Batch&)) const {
-  std::call_once(rendering_->once, [this, render] { rendering_->batch = render(*this); });
-  return rendering_->batch;
+  std::call_once(cells_->once, [this, render] { cells_->batch = render(*this); });
+  return cells_->batch;
 }
 
 void Batch::add(const Entry& entry) {
-  if (entry.has_cells && !rendering_) rendering_ = std::make_shared<Rendering>();
   const auto begin = bytes_.size();
   entry.encode(bytes_, &schemas_);
   expect_writes_after(bytes_.data() + begin, bytes_.size() - begin);
+  if (entry.has_cells) note_cells(bytes().substr(begin));
   ends_.push_back(bytes_.size());
 }
 
@@ -199,10 +240,12 @@ Result<Batch> Batch::parse(std::string bytes) {
       return internal("a batch in the journal is damaged, or was written by a newer release");
     const auto schema = Entry::decode(reader, batch.schemas_).schema;
     if (flags & has_new_schema) batch.schemas_.emplace_back(schema);
-    if ((flags & value_has_cells) && !batch.rendering_) batch.rendering_ = std::make_shared<Rendering>();
+
     if (reader.failed() || ((flags & has_earlier_schema) && schema.empty()))
       return internal("a batch in the journal is damaged: restore a backup");
-    batch.ends_.push_back(bytes.size() - reader.remaining());
+    const auto begin = batch.empty() ? 0 : batch.ends_.back(), end = bytes.size() - reader.remaining();
+    if (flags & value_has_cells) batch.note_cells(std::string_view(bytes).substr(begin, end - begin));
+    batch.ends_.push_back(end);
   }
   batch.bytes_ = std::move(bytes);
   return batch;

@@ -102,14 +102,21 @@ class Batch {
   std::size_t entry_bytes(std::size_t index) const { return ends_[index] - (index == 0 ? 0 : ends_[index - 1]); }
   /// As it is stored.
   Entry operator[](std::size_t index) const;
+  /// Decodes only the value.
+  std::string_view value_bytes(std::size_t index) const;
+  /// How many entries from this one on have cells, and differ only in their values and position ids.
+  std::size_t cell_run_size(std::size_t index) const;
   /// This batch, unless an entry has cells. Otherwise the result of `render`, which is called once. Any thread.
-  const Batch& rendered(Batch (*render)(const Batch&)) const { return rendering_ ? render_once(render) : *this; }
+  const Batch& rendered(Batch (*render)(const Batch&)) const { return cells_ ? render_once(render) : *this; }
 
  private:
-  struct Rendering;
+  struct Cells;
+  /// @param entry has cells, and is the next to be indexed
+  void note_cells(std::string_view entry);
+
   const Batch& render_once(Batch (*render)(const Batch&)) const;
 
-  std::shared_ptr<Rendering> rendering_;  ///< null: no entry has cells. A complete batch shares it with its copies
+  std::shared_ptr<Cells> cells_;  ///< null: no entry has cells. A complete batch shares it with its copies
   std::string bytes_;
   std::vector<std::size_t> ends_;
   std::vector<std::string> schemas_;

@@ -14,6 +14,14 @@
 
 namespace flexi::core {
 
+class Batch;
+
+/// Consecutive entries of a batch that differ only in their values and ids.
+struct RowRun {
+  const Batch* batch = nullptr;  ///< null: there is no run
+  std::uint32_t first = 0, size = 1;
+};
+
 /// A record on its way to a destination, and the outcome. The views are valid during Destination::deliver().
 struct Outgoing {
   Record record;
@@ -35,8 +43,14 @@ struct Outgoing {
   /// The path, topic or routing key that the address's template gives for this record; empty: it has none.
   std::string_view target{};
   std::string_view schema{};  ///< Origin::schema
-  bool is_control = false;    ///< Origin::is_control
-  bool has_cells = false;     ///< Origin::has_cells; such a record has no ids
+                              /// Only with `has_cells`: it stands for all these rows, which have consecutive offsets,
+                              /// and describes the first.
+  RowRun run{};
+  bool is_control = false;  ///< Origin::is_control
+  bool has_cells = false;   ///< Origin::has_cells; such a record has no ids
+
+  /// Set by a destination that cannot store the run as a whole. The unfinished rows come again as single records.
+  bool must_split = false;
 
   /// Set by the destination once it has the record durably, whether from this attempt or an earlier one.
   bool stored = false;
@@ -45,6 +59,8 @@ struct Outgoing {
   /// This record can never be delivered, although others can. It becomes a dead letter.
   void reject(Error error) { rejection = std::make_unique<Error>(std::move(error)); }
   bool finished() const { return stored || rejection; }
+  bool is_run() const { return run.batch != nullptr; }
+  std::uint64_t last_offset() const { return offset + run.size - 1; }
 };
 
 /// One batch for a destination. Ids are unique within it.

@@ -2,11 +2,13 @@
 #include "pipeline/batch_sender.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "core/diagnostics.hpp"
 #include "core/sequential_access.hpp"
 #include "pipeline/rendered_batch.hpp"
+#include "pipeline/cell_runs.hpp"
 
 namespace flexi::pipeline {
 
@@ -109,22 +111,66 @@ void BatchSender::save_checkpoint() {
   cursor_.committer().commit_soon();
 }
 
-void BatchSender::deliver_batch(std::size_t count) {
-  outgoing_.reset(cursor_.action(), *cursor_.destination(), count);
+std::size_t BatchSender::fill_batch(std::span<Window::Item> items) {
+  outgoing_.reset(cursor_.action(), *cursor_.destination(), items.size());
   const bool takes_cells = passes_cells(*cursor_.destination());
+  const auto max_bytes = size_.bytes() < kMaxDeliveryBytes ? size_.bytes() : std::numeric_limits<std::size_t>::max();
   std::size_t bytes = 0;
-  for (auto& item : std::span(cursor_.window().items()).first(count)) {
-    if (!outgoing_.records().empty() && size_.bytes() < kMaxDeliveryBytes && bytes + item.bytes > size_.bytes()) break;
+  while (!items.empty()) {
+    auto& item = items.front();
+    if (!outgoing_.records().empty() && bytes + item.bytes > max_bytes) break;
     core::expect_reads_after(&item, sizeof item);
-    bytes += item.bytes;
-    const auto entry = takes_cells ? item.stored_entry() : item.entry();
-    if (cursor_.withhold(item, entry)) continue;
-    const auto added = outgoing_.add(entry, item.offset);
-    if (!added) cursor_.fail(item, added.error(), Fault::record);
-    else if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
-    else if (added.value() == OutgoingBatch::Added::repeated_id) break;
-    else cursor_.committer().count_attempt(item);
+    const auto room = max_bytes - std::min(bytes, max_bytes);
+    const auto added = add_record(item, takes_cells);
+    if (added == OutgoingBatch::Added::repeated_id) break;
+    const bool may_extend = takes_cells && added == OutgoingBatch::Added::yes && item.offset >= split_until_;
+    const auto rows = may_extend ? leading_run(items, room) : items.first(1);
+    if (rows.size() > 1)
+      outgoing_.records().back().run = {.batch = item.row->batch.get(),
+                                        .first = static_cast<std::uint32_t>(item.offset - item.row->first),
+                                        .size = static_cast<std::uint32_t>(rows.size())};
+    for (const auto& row : rows) bytes += row.bytes;
+    items = items.subspan(rows.size());
   }
+  return bytes;
+}
+
+std::optional<OutgoingBatch::Added> BatchSender::add_record(Window::Item& item, bool takes_cells) {
+  const auto entry = takes_cells ? item.stored_entry() : item.entry();
+  if (cursor_.withhold(item, entry)) return std::nullopt;
+  const auto added = outgoing_.add(entry, item.offset);
+  if (!added) {
+    cursor_.fail(item, added.error(), Fault::record);
+    return std::nullopt;
+  }
+  if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
+  if (added.value() == OutgoingBatch::Added::yes) cursor_.committer().count_attempt(item);
+  return added.value();
+}
+
+BatchSender::RowCounts BatchSender::take_outcomes() {
+  RowCounts rows;
+  auto* item = cursor_.window().items().data();
+  for (auto& record : outgoing_.records()) {
+    while (item->offset < record.offset) ++item;
+    core::expect_reads_after(&record, sizeof record);
+    core::expect_writes_after(*item);
+    rows.offered += record.run.size;
+    if (record.finished()) rows.finished += record.run.size;
+    if (record.must_split) split_until_ = outgoing_.records().back().last_offset() + 1;
+    if (record.stored) {
+      for (auto& row : std::span(item, record.run.size)) cursor_.finish(row, Outcome::delivered);
+      if (record.is_control) cursor_.count_control_event();
+      if (record.by_id) cursor_.committer().answer(item->offset, core::Reply{.message = "delivered"});
+    } else if (record.rejection) {
+      cursor_.fail(*item, std::move(*record.rejection), Fault::record);
+    }
+  }
+  return rows;
+}
+
+void BatchSender::deliver_batch(std::size_t count) {
+  const auto bytes = fill_batch(std::span(cursor_.window().items()).first(count));
   if (outgoing_.records().empty()) return;
 
   const auto started = cursor_.now();
@@ -135,25 +181,11 @@ void BatchSender::deliver_batch(std::size_t count) {
   if (!delivered) doubtful_until_ = cursor_.now();
   size_.report(bytes, cursor_.now() - started, delivered);
   save_checkpoint();
-  std::size_t finished = 0;
-  auto* item = cursor_.window().items().data();
-  for (auto& record : outgoing_.records()) {
-    while (item->offset < record.offset) ++item;
-    core::expect_reads_after(&record, sizeof record);
-    core::expect_writes_after(*item);
-    finished += record.finished();
-    if (record.stored) {
-      cursor_.finish(*item, Outcome::delivered);
-      if (record.is_control) cursor_.count_control_event();
-      if (record.by_id) cursor_.committer().answer(item->offset, core::Reply{.message = "delivered"});
-    } else if (record.rejection) {
-      cursor_.fail(*item, std::move(*record.rejection), Fault::record);
-    }
-  }
+  const auto [offered, finished] = take_outcomes();
   // A destination that takes few records at a time is not offered thousands again and again.
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)
-    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
+    batch_limit_ = finished == offered ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
                                                           : std::max(4 * finished, kMinDeliveryRecords);
   if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
+#include <span>
+
 
 #include "core/destination_traits.hpp"
 #include "pipeline/batch_size.hpp"
@@ -20,10 +23,21 @@ class BatchSender {
   /// The destination has been replaced.
   void reset();
 
- private:
+  private:
+  struct RowCounts {
+    std::size_t offered = 0, finished = 0;
+  };
+
+
   void resume_destination();
   void save_checkpoint();
   void deliver_batch(std::size_t count);
+  /// @return the stored bytes of the items that it has taken
+  std::size_t fill_batch(std::span<Window::Item> items);
+  /// @return none: it has failed or expired
+  std::optional<OutgoingBatch::Added> add_record(Window::Item& item, bool takes_cells);
+  RowCounts take_outcomes();
+
   /// Called when the destination has skipped records of the batch, which is expected only of retries and replays.
   void detect_reused_ids();
   core::Timestamp release_when_idle();
@@ -42,6 +56,7 @@ class BatchSender {
   core::Timestamp idle_since_{};
   bool is_idle_ = true;
   bool is_busy_ = false;  ///< its last pause was short
+    core::Offset split_until_ = 0;  ///< earlier rows are not joined into runs
   core::Offset suspect_ = 0;
   int failures_alone_ = 0;  ///< of the suspect
 };

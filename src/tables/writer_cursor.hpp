@@ -21,7 +21,7 @@ struct WriterCursor {
            core::to_unix_micros(outgoing.accepted_at) <= accepted_until;
   }
   void pass(const core::Outgoing& outgoing) {
-    last_offset = static_cast<std::int64_t>(outgoing.offset);
+    last_offset = static_cast<std::int64_t>(outgoing.last_offset());
     accepted_until = std::max(accepted_until, core::to_unix_micros(outgoing.accepted_at));
   }
 };

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <thread>
+
 
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/plain_connection.hpp"
@@ -32,6 +34,12 @@ struct BlockingConnection::Impl {
 
   bool needs_preamble() const {
     return !text_preamble.empty() && PQtransactionStatus(connection.get()) == PQTRANS_IDLE;
+  }
+
+    /// The server sends 8 KiB at a time, and waking up for each costs more than reading it.
+  void let_input_accumulate() const {
+    pollfd ready{.fd = PQsocket(connection.get()), .events = POLLIN, .revents = 0};
+    if (::poll(&ready, 1, 0) == 0) std::this_thread::sleep_for(std::chrono::microseconds(300));
   }
 
   /// @return false: the time has passed
@@ -284,11 +292,13 @@ bool BlockingConnection::has_failed_transaction() const {
 
 Result<void> BlockingConnection::copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,
                                           milliseconds idle_timeout) {
+  constexpr std::size_t kLongCopyBytes = 256 << 10;
+
   auto* connection = impl_->connection.get();
   const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
   FLEXI_TRY(send_text(sql));
-  FLEXI_TRY(read_answer(deadline()));
-  for (;;) {
+    FLEXI_TRY(read_answer(deadline()));
+  for (std::size_t bytes = 0;;) {
     char* data = nullptr;
     const int size = PQgetCopyData(connection, &data, /*async=*/1);
     const std::unique_ptr<char, void (*)(void*)> owner(data, PQfreemem);
@@ -296,7 +306,10 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
     if (size < 0) return lost(words_of(connection));
     if (size > 0) {
       on_row({data, static_cast<std::size_t>(size)});
+      bytes += static_cast<std::size_t>(size);
     } else {
+      if (bytes > kLongCopyBytes) impl_->let_input_accumulate();
+
       FLEXI_TRY(receive(deadline(), POLLIN));
     }
   }

@@ -70,6 +70,9 @@ class ChangeApplier final : public Applier {
     is_first_ = is_first;
     names_table_ = false;
     auto outcome = outgoing.is_control ? apply_control(outgoing) : apply_change(outgoing);
+    if (outcome && outgoing.is_run() && !cells_.continues_with(outgoing))
+      return core::unavailable("the rows of the snapshot must be converted one by one");
+
     if (!outcome && names_table_ && outcome.error().code != kUnknownRow)
       outcome.error().message.insert(0, "table " + table_name_ + ": ");
     return outcome;

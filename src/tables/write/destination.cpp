@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <iterator>
+
 #include <mutex>
 
 #include "core/destination_traits.hpp"
@@ -100,7 +102,7 @@ class TableDestination final
   using Records = std::span<core::Outgoing>;
   static constexpr std::chrono::seconds kTimeSlice{1};
   static constexpr std::size_t kRecordsAfterRejection = 64, kFirstTransactionRecords = 16'384;
-  static constexpr std::size_t kCellRowsPerClockRead = 16;  ///< reading it costs more than passing such a row on
+  
 
   /// A transaction that is not committed yet.
   struct Attempt {
@@ -172,8 +174,15 @@ class TableDestination final
 
   Result<Records> skip_stored(Records records) {
     auto rest = position_.skip_stored(records);
-    if (records.front().stored) divergence_.samples().clear();
-    return rest;
+        if (!records.front().stored) return rest;
+    divergence_.samples().clear();
+    // The transaction that stored the first row of a run may have ended before its last.
+    auto& last = *std::prev(std::ranges::find(records, false, &core::Outgoing::stored));
+    if (!last.is_run()) return rest;
+    last.stored = false;
+    last.must_split = true;
+    return Records();
+
   }
 
   Result<void> store(Applier& applier, Records records) {
@@ -201,6 +210,11 @@ class TableDestination final
   /// After a failed transaction. @return the records with which the delivery continues
   Result<Records> recover(Applier& applier, Records records, const Attempt& attempt, const core::Error& error) {
     if (const auto undone = store_->roll_back(); !undone) return error;
+    const auto attempted = records.first(std::max<std::size_t>(attempt.count, 1));
+    if (const auto run = std::ranges::find_if(attempted, &core::Outgoing::is_run); run != attempted.end()) {
+      run->must_split = true;  // errors and repairs concern single rows
+      return Records();
+    }
     const bool is_alone = attempt.count <= 1, is_transient = core::is_transient(error.kind);
     const bool was_outdated = store_->expire_definitions();
     if (error.code == kWriteAgain && Clock::now() < deadline_ + kTimeout) return records;
@@ -274,8 +288,7 @@ class TableDestination final
       if (outcome == Applier::Outcome::grouping) continue;
       attempt.is_migration = outcome == Applier::Outcome::migrating || is_preparing;
       if (outcome != Applier::Outcome::written) break;
-      const bool reads_clock = !outgoing.has_cells || attempt.count % kCellRowsPerClockRead == 0;
-      if (reads_clock && Clock::now() > end) break;
+            if ( Clock::now() > end) break;
     }
     attempt.is_flushing = true;
     // It travels with the last writes, so the cursor row is locked before the commit is sent.

@@ -5,6 +5,7 @@
 
 #include "connectors/postgres/changes/migration_watch.hpp"
 #include "drivers/changes/postgres/binary_cells.hpp"
+#include "drivers/changes/postgres/padding.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -126,9 +127,11 @@ class SnapshotReader final : public tables::RangeReader {
   Result<bool> scan(std::size_t index, const tables::KeyRange& range, const RowHandler& handle) override {
     const auto& entry = shared_.tables[index];
     bool is_outdated = false, is_wanted = true;
+    drivers::changes::PaddingRemover padding(entry.cells ? entry.cells->native_types : std::vector<std::string>());
+
     const auto on_line = [&](std::string_view line) {
       if (is_outdated || !is_wanted) return;
-      if (is_binary(entry)) line = without_framing(line);
+      if (is_binary(entry)) line = padding.apply(without_framing(line));
       else is_outdated = has_renamed_label(entry, line);
       if (line.empty()) return;
       const std::optional<std::string_view> cell = line;

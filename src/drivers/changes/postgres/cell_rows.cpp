@@ -61,7 +61,7 @@ std::optional<CellLayout> CellLayout::parse(std::string_view stored) {
 }
 
 bool CellLayout::split(std::string_view row, Tuple& cells, std::string& buffer) const {
-  if (encoding == CellEncoding::binary) return split_binary_row(row, event.fields, cells, buffer);
+  if (encoding == CellEncoding::binary) return split_binary_row(row, event.fields, native_types, cells, buffer);
   split_copy_line(row, cells, buffer);
   return cells.size() == event.fields.size();
 }

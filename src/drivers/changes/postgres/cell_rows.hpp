@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Rows of a snapshot that stay as COPY has sent them (core::Origin::has_cells).
+// Rows of a snapshot that stay as COPY has sent them (core::Origin::has_cells), except for padding (padding.hpp).
 //
 // Invariant: a row renders as exactly the event that its source would have written instead.
 // Format of a layout, in the primitives of core/bytes.hpp: its encoding, LSN, time in microseconds and `source`; then
