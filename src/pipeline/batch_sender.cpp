@@ -18,6 +18,8 @@ using core::Timestamp;
 namespace {
 
 constexpr std::size_t kMinDeliveryRecords = 64;
+/// A row in a run takes little memory and time, and the server is idle between deliveries.
+constexpr std::size_t kMaxRunRows = 3 * kMaxDeliveryRecords;
 constexpr int kMaxFailuresAlone = 3;
 constexpr std::size_t kDiagnosisRecords = 16;
 constexpr std::chrono::seconds kReleaseAfter{20};
@@ -47,7 +49,11 @@ void BatchSender::reset() {
 Result<Timestamp> BatchSender::send() {
   const auto limit =
       std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
-  FLEXI_TRY(cursor_.fill_window(limit, delivery_bytes(cursor_, limit), Window::Storage::shared));
+    const bool expects_runs = has_stored_runs_ && limit == kMaxDeliveryRecords;
+  const auto max_items = expects_runs ? kMaxRunRows : limit;
+  const auto max_bytes = expects_runs ? 2 * kMaxDeliveryBytes : delivery_bytes(cursor_, limit);
+  FLEXI_TRY(cursor_.fill_window(max_items, max_bytes, Window::Storage::shared));
+
   if (cursor_.window().items().empty()) return release_when_idle();
   if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
   if (!slot_.acquire(cursor_.destination()->identity.address, cursor_.retries().is_failing()))
@@ -59,7 +65,7 @@ Result<Timestamp> BatchSender::send() {
     resume_destination();
     return Scheduler::kAgain;  // its checkpoint is committed first
   }
-  const auto count = std::min(limit, cursor_.window().items().size());
+  const auto count = std::min(max_items, cursor_.window().items().size());
   FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].offset));
   if (cursor_.may_send()) {  // the process may have been stalled since the last check
     deliver_batch(count);
@@ -112,11 +118,11 @@ void BatchSender::save_checkpoint() {
 }
 
 std::size_t BatchSender::fill_batch(std::span<Window::Item> items) {
-  outgoing_.reset(cursor_.action(), *cursor_.destination(), items.size());
+    outgoing_.reset(cursor_.action(), *cursor_.destination(), std::min(items.size(), kMaxDeliveryRecords));
   const bool takes_cells = passes_cells(*cursor_.destination());
   const auto max_bytes = size_.bytes() < kMaxDeliveryBytes ? size_.bytes() : std::numeric_limits<std::size_t>::max();
   std::size_t bytes = 0;
-  while (!items.empty()) {
+  while (!items.empty() && outgoing_.records().size() < kMaxDeliveryRecords) {
     auto& item = items.front();
     if (!outgoing_.records().empty() && bytes + item.bytes > max_bytes) break;
     core::expect_reads_after(&item, sizeof item);
@@ -154,12 +160,16 @@ BatchSender::RowCounts BatchSender::take_outcomes() {
   for (auto& record : outgoing_.records()) {
     while (item->offset < record.offset) ++item;
     core::expect_reads_after(&record, sizeof record);
-    core::expect_writes_after(*item);
+    
     rows.offered += record.run.size;
     if (record.finished()) rows.finished += record.run.size;
     if (record.must_split) split_until_ = outgoing_.records().back().last_offset() + 1;
     if (record.stored) {
-      for (auto& row : std::span(item, record.run.size)) cursor_.finish(row, Outcome::delivered);
+            for (auto& row : std::span(item, record.run.size)) {
+        core::expect_writes_after(row);
+        cursor_.finish(row, Outcome::delivered);
+      }
+
       if (record.is_control) cursor_.count_control_event();
       if (record.by_id) cursor_.committer().answer(item->offset, core::Reply{.message = "delivered"});
     } else if (record.rejection) {
@@ -182,6 +192,8 @@ void BatchSender::deliver_batch(std::size_t count) {
   size_.report(bytes, cursor_.now() - started, delivered);
   save_checkpoint();
   const auto [offered, finished] = take_outcomes();
+  has_stored_runs_ = finished > 2 * outgoing_.records().size();
+
   // A destination that takes few records at a time is not offered thousands again and again.
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)

@@ -57,6 +57,7 @@ class BatchSender {
   bool is_idle_ = true;
   bool is_busy_ = false;  ///< its last pause was short
     core::Offset split_until_ = 0;  ///< earlier rows are not joined into runs
+    bool has_stored_runs_ = false;  ///< most rows of the last delivery were in runs
   core::Offset suspect_ = 0;
   int failures_alone_ = 0;  ///< of the suspect
 };

@@ -303,12 +303,17 @@ bool SourceReader::wait_for_room(milliseconds timeout) {
 void SourceReader::yield_to_destinations() {
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
   // memory, and the journal stays short.
-  if (batch_->bytes().size() < max_batch_bytes_ / 2 || writer_.window() > 0) return;
+    const bool has_runs = !batch_->empty() && batch_->cell_run_size(batch_->size() - 1) > 0;
+  const bool is_large = batch_->bytes().size() >= max_batch_bytes_ / 2 || (has_runs && is_full(*batch_));
+  if (!is_large || writer_.window() > 0) return;
   // Half of the cache holds two deliveries, so the next is complete when one ends.
   const auto cache_bytes = flow_.is_for_steps(flow_.input_cursors()) ? kMaxCachedBytesWithSteps : kMaxCachedBytes;
-  flow_.wait(kMaxYield, [this, cache_bytes] {
+    
+  const auto wanted_bytes = has_runs ? cache_bytes * 3 / 4 : cache_bytes / 2;  // runs make larger deliveries
+
+  flow_.wait(kMaxYield, [this, cache_bytes, wanted_bytes] {
     const auto backlog = flow_.least_pending_bytes();
-    return stopping_ || backlog < cache_bytes / 2 || backlog > cache_bytes;
+    return stopping_ || backlog < wanted_bytes || backlog > cache_bytes;
   });
 }
 

@@ -86,7 +86,9 @@ void Window::stage(core::Transaction& transaction) {
     if (delivery.first < delivery.end) transaction.deliveries.push_back(delivery);
   };
   for (const auto& item : items_) {
+        core::expect_reads_after(&item, sizeof item);
     if (item.outcome == Outcome::pending) continue;
+
     OutcomeRuns::Run run{item.outcome, item.failures ? item.failures->attempts : 0};
     switch (item.outcome) {
       case Outcome::delivered: ++counts.delivered; break;
@@ -125,10 +127,10 @@ void Window::stage(core::Transaction& transaction) {
   }
   close_delivery();
   transaction.change(cursor_).added += counts;
-  stage_progress(transaction);
+    stage_progress(transaction, static_cast<std::size_t>(-counts.pending));
 }
 
-void Window::stage_progress(core::Transaction& transaction) {
+void Window::stage_progress(core::Transaction& transaction, std::size_t finished) {
   // The untouched records at the end need no entries, because `next` covers them.
   const auto is_touched = [this](const Item& item) {
     return item.outcome != Outcome::pending || item.failures || item.offset < progress_.next;
@@ -136,7 +138,8 @@ void Window::stage_progress(core::Transaction& transaction) {
   const auto untouched = std::find_if(items_.rbegin(), items_.rend(), is_touched).base();
   progress_.next = untouched == items_.end() ? unread_ : untouched->offset;
   progress_.pending.clear();
-  for (auto item = items_.begin(); item != untouched; ++item)
+    const auto pending = static_cast<std::size_t>(untouched - items_.begin()) - finished;
+  for (auto item = items_.begin(); progress_.pending.size() < pending; ++item)
     if (item->outcome == Outcome::pending)
       progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
   transaction.change(cursor_).progress = progress_.encode();
@@ -144,6 +147,7 @@ void Window::stage_progress(core::Transaction& transaction) {
 
 void Window::committed() {
   std::erase_if(items_, [this](const Item& item) {
+        core::expect_reads_after(&item, sizeof item);
     if (item.outcome != Outcome::pending) bytes_ -= item.bytes;
     return item.outcome != Outcome::pending;
   });

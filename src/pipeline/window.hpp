@@ -51,7 +51,7 @@ class Window {
   /// Makes `row_` the batch that contains `offset`, or else the next one.
   core::Result<void> seek(core::Offset offset);
   Item& add(core::Offset offset, Storage storage);
-  void stage_progress(core::Transaction& transaction);
+  void stage_progress(core::Transaction& transaction, std::size_t finished);
   void release_unused_rows();
 
   Flow& flow_;

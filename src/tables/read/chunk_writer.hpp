@@ -46,7 +46,7 @@ class ChunkWriter {
   std::vector<RowChunk> group_;
   std::size_t group_bytes_ = 0;
   std::chrono::steady_clock::time_point group_due_;
-  bool is_refused_ = false;
+  bool has_pushed_ = false, is_refused_ = false;
 };
 
 }  // namespace flexi::tables
