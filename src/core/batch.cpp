@@ -176,6 +176,8 @@ struct Batch::Cells {
   };
 
   std::vector<Run> runs;
+  std::string last_schema;  ///< of the last entry with cells that add() has taken
+
   std::once_flag once;
   Batch batch;
 };
@@ -216,8 +218,27 @@ void Batch::add(const Entry& entry) {
   const auto begin = bytes_.size();
   entry.encode(bytes_, &schemas_);
   expect_writes_after(bytes_.data() + begin, bytes_.size() - begin);
-  if (entry.has_cells) note_cells(bytes().substr(begin));
+  if (entry.has_cells) {
+    note_cells(bytes().substr(begin));
+    cells_->last_schema = entry.schema;
+  }
   ends_.push_back(bytes_.size());
+}
+
+bool Batch::extend_cell_run(std::string_view schema, PositionId id, std::string_view value) {
+  if (!cells_ || cells_->runs.empty()) return false;
+  auto& run = cells_->runs.back();
+  const bool is_repeatable = (run.flags & has_value) && (run.flags & has_earlier_schema);
+  if (run.end != size() || !is_repeatable || schema != cells_->last_schema) return false;
+  const auto begin = bytes_.size();
+  append_varint(bytes_, run.flags);
+  bytes_.append(reinterpret_cast<const char*>(&id), sizeof id);
+  append_sized(bytes_, value);
+  bytes_.append(run.attributes);
+  expect_writes_after(bytes_.data() + begin, bytes_.size() - begin);
+  ends_.push_back(bytes_.size());
+  ++run.end;
+  return true;
 }
 
 Entry Batch::operator[](std::size_t index) const {

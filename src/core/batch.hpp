@@ -93,6 +93,8 @@ class Batch {
   void add(const Entry& entry);
   /// @param entry of Entry::encode()
   void add_encoded(std::string_view entry) { add(Entry::decode(entry)); }
+  /// Adds an entry that is like the last one, but for these. @return false: that has no cells with this schema
+  bool extend_cell_run(std::string_view schema, PositionId id, std::string_view value);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
 
   std::size_t size() const { return ends_.size(); }

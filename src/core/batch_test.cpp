@@ -20,6 +20,29 @@ TEST(ExtendedEntry, KeepsItsStoredFormat) {
   EXPECT_EQ(entry.encode(), stored);
 }
 
+TEST(CellRuns, EndAtAnotherSchemaOrKindOfEntry) {
+  const std::string_view schemas = "aaaabbbaa-aa";
+  Batch added, extended;
+  for (std::size_t i = 0; i < schemas.size(); ++i) {
+    const std::string value(20 * i, 'v');
+    const Entry entry{.record = {.value = value},
+                      .position_id = {i, 7},
+                      .schema = schemas.substr(i, 1),
+                      .has_cells = schemas[i] != '-'};
+    added.add(entry);
+    if (!entry.has_cells || !extended.extend_cell_run(entry.schema, entry.position_id, value)) extended.add(entry);
+  }
+  ASSERT_EQ(extended.bytes(), added.bytes());
+  for (const auto& batch : {added, extended, Batch::parse(std::string(added.bytes())).value()}) {
+    std::string sizes;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      sizes += std::to_string(batch.cell_run_size(i));
+      EXPECT_EQ(batch.value_bytes(i), std::string(20 * i, 'v'));
+    }
+    EXPECT_EQ(sizes, "132112121021");  // the entry that holds a schema is alone
+  }
+}
+
 TEST(EntryWithSchema, KeepsItsStoredFormat) {
   using namespace std::string_literals;
   const auto stored = "\240\200\120\001a\003one"s + "\240\200\020\001b\003two" + "\040\001c" + "\240\200\040\001d\001" +

@@ -2,7 +2,7 @@
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 flexi_library(flexi_pipeline
   SOURCES admission.cpp appender.cpp backlogs.cpp dead_letters.cpp destination_client.cpp flow.cpp flow_metrics.cpp ids.cpp outgoing_batch.cpp pipeline.cpp progress.cpp receipts.cpp
-          reconcile.cpp redelivery_filter.cpp retention.cpp batch_sender.cpp request_sender.cpp sender.cpp shape.cpp source_reader.cpp thread_scheduler.cpp
+          reconcile.cpp redelivery_filter.cpp retention.cpp batch_sender.cpp request_sender.cpp sender.cpp shape.cpp source_reader.cpp source_batches.cpp thread_scheduler.cpp
           controls.cpp message_filter.cpp replay.cpp search.cpp waiters.cpp window.cpp write_through.cpp writer.cpp
           assignment.cpp group_filter.cpp membership.cpp reports.cpp stored_replies.cpp supervise_tasks.cpp supervisor.cpp
           forwarder.cpp lineage.cpp output_sender.cpp shape_loss_detector.cpp cursor_state.cpp

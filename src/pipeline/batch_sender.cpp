@@ -7,8 +7,8 @@
 
 #include "core/diagnostics.hpp"
 #include "core/sequential_access.hpp"
-#include "pipeline/rendered_batch.hpp"
 #include "pipeline/cell_runs.hpp"
+#include "pipeline/rendered_batch.hpp"
 
 namespace flexi::pipeline {
 
@@ -49,7 +49,7 @@ void BatchSender::reset() {
 Result<Timestamp> BatchSender::send() {
   const auto limit =
       std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
-    const bool expects_runs = has_stored_runs_ && limit == kMaxDeliveryRecords;
+  const bool expects_runs = has_stored_runs_ && limit == kMaxDeliveryRecords;
   const auto max_items = expects_runs ? kMaxRunRows : limit;
   const auto max_bytes = expects_runs ? 2 * kMaxDeliveryBytes : delivery_bytes(cursor_, limit);
   FLEXI_TRY(cursor_.fill_window(max_items, max_bytes, Window::Storage::shared));
@@ -118,7 +118,7 @@ void BatchSender::save_checkpoint() {
 }
 
 std::size_t BatchSender::fill_batch(std::span<Window::Item> items) {
-    outgoing_.reset(cursor_.action(), *cursor_.destination(), std::min(items.size(), kMaxDeliveryRecords));
+  outgoing_.reset(cursor_.action(), *cursor_.destination(), std::min(items.size(), kMaxDeliveryRecords));
   const bool takes_cells = passes_cells(*cursor_.destination());
   const auto max_bytes = size_.bytes() < kMaxDeliveryBytes ? size_.bytes() : std::numeric_limits<std::size_t>::max();
   std::size_t bytes = 0;
@@ -160,12 +160,12 @@ BatchSender::RowCounts BatchSender::take_outcomes() {
   for (auto& record : outgoing_.records()) {
     while (item->offset < record.offset) ++item;
     core::expect_reads_after(&record, sizeof record);
-    
+
     rows.offered += record.run.size;
     if (record.finished()) rows.finished += record.run.size;
     if (record.must_split) split_until_ = outgoing_.records().back().last_offset() + 1;
     if (record.stored) {
-            for (auto& row : std::span(item, record.run.size)) {
+      for (auto& row : std::span(item, record.run.size)) {
         core::expect_writes_after(row);
         cursor_.finish(row, Outcome::delivered);
       }
@@ -198,7 +198,7 @@ void BatchSender::deliver_batch(std::size_t count) {
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)
     batch_limit_ = finished == offered ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
-                                                          : std::max(4 * finished, kMinDeliveryRecords);
+                                       : std::max(4 * finished, kMinDeliveryRecords);
   if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});

@@ -5,7 +5,6 @@
 #include <optional>
 #include <span>
 
-
 #include "core/destination_traits.hpp"
 #include "pipeline/batch_size.hpp"
 #include "pipeline/cursor_state.hpp"
@@ -23,11 +22,10 @@ class BatchSender {
   /// The destination has been replaced.
   void reset();
 
-  private:
+ private:
   struct RowCounts {
     std::size_t offered = 0, finished = 0;
   };
-
 
   void resume_destination();
   void save_checkpoint();
@@ -55,9 +53,9 @@ class BatchSender {
   core::Timestamp release_at_ = Scheduler::kWhenWoken;
   core::Timestamp idle_since_{};
   bool is_idle_ = true;
-  bool is_busy_ = false;  ///< its last pause was short
-    core::Offset split_until_ = 0;  ///< earlier rows are not joined into runs
-    bool has_stored_runs_ = false;  ///< most rows of the last delivery were in runs
+  bool is_busy_ = false;          ///< its last pause was short
+  core::Offset split_until_ = 0;  ///< earlier rows are not joined into runs
+  bool has_stored_runs_ = false;  ///< most rows of the last delivery were in runs
   core::Offset suspect_ = 0;
   int failures_alone_ = 0;  ///< of the suspect
 };

@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <span>
 
-#include "pipeline/window.hpp"
 #include "core/sequential_access.hpp"
+#include "pipeline/window.hpp"
 
 namespace flexi::pipeline {
 
@@ -20,7 +20,7 @@ inline std::span<Window::Item> leading_run(std::span<Window::Item> items, std::s
   if (rows < kMinRows) return items.first(1);
   std::size_t size = 0, bytes = 0;
   for (const auto& item : items.first(rows)) {
-        core::expect_reads_after(&item, sizeof item);
+    core::expect_reads_after(&item, sizeof item);
     bytes += item.bytes;
     const bool follows = item.row == first.row && item.offset == first.offset + size;
     if (!follows || item.failures || bytes > std::min(max_bytes, kMaxRunBytes)) break;

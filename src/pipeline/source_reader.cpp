@@ -5,10 +5,7 @@
 
 #include "core/diagnostics.hpp"
 #include "core/part_checkpoint.hpp"
-#include "pipeline/batch_locator.hpp"
 #include "pipeline/disk_reserve.hpp"
-#include "pipeline/ids.hpp"
-#include "pipeline/kept_origin.hpp"
 #include "pipeline/parts.hpp"
 
 namespace flexi::pipeline {
@@ -24,24 +21,9 @@ constexpr runtime::policies::Backoff kSourceBackoff{.first = std::chrono::second
 // What one source may have waiting for a commit. This also bounds how long the commit delays other users of the
 // database.
 constexpr std::size_t kMaxUncommittedFullBatches = 2, kMaxUncommittedBatches = 4096;
-/// A full batch while requests share the journal's commits.
-constexpr std::size_t kContendedBatchBytes = 64 << 10;
-/// A record with a text id costs an index entry, which takes about as long to commit as this many bytes.
-constexpr std::size_t kIndexEntryCost = 512;
 /// How long a stopping source waits for a journal that does not commit.
 constexpr milliseconds kFinalCommitTimeout{3000};
 constexpr milliseconds kPauseWorthReporting{5000}, kMaxYield{50};
-
-std::size_t commit_cost(const core::Batch& batch, bool has_text_ids) {
-  return batch.bytes().size() + (has_text_ids ? batch.size() * kIndexEntryCost : 0);
-}
-
-/// Each waiting batch holds a checkpoint, which for a large folder may be larger than its records.
-std::size_t waiting_cost(const SourceBatch& batch) {
-  constexpr std::size_t kLargeCheckpointBytes = 64 << 10;
-  const auto checkpoint = batch.source.checkpoint.size();
-  return commit_cost(*batch.batch, batch.has_text_ids) + (checkpoint < kLargeCheckpointBytes ? 0 : checkpoint);
-}
 
 std::string reason_of_disk_pause() {
   return disk_nearly_full("the source is paused until waiting messages are delivered or you free some space").message;
@@ -184,103 +166,6 @@ Result<void> SourceReader::run() try {
   return core::internal("internal error", exception.what());
 }
 
-void SourceReader::begin_batch() {
-  const auto last_bytes = batch_ ? std::min(batch_->bytes().size(), kMaxBatchBytes) : 0;
-  batch_ = std::make_shared<core::Batch>();
-  batch_->reserve(last_bytes + last_bytes / 16);
-  open_ = {.batch = batch_};
-  batch_limit_ = 0;
-  batch_checksum_ = 0;
-  if (part_locator_) part_locator_ = PartLocator{.source = root_of(row_.id)};
-  // A source without positions, such as syslog over UDP, may lose what it leaves waiting.
-  const bool must_yield = !partition_.empty() && environment_.journal.is_contended();
-  max_batch_bytes_ = environment_.journal.space().fit_bytes(must_yield ? kContendedBatchBytes : kMaxBatchBytes);
-}
-
-void SourceReader::measure_open_batch() {
-  if (batch_->empty()) return;
-  const auto records = batch_->size() + open_.redeliveries;
-  const bool is_at_limit = records >= batch_limit_ || commit_cost(*batch_, open_.has_text_ids) >= max_batch_bytes_;
-  observe_batch(records, is_at_limit, (*batch_)[batch_->size() - 1].record.event_time);
-}
-
-std::size_t SourceReader::records_until_limit() const {
-  return spec_.limit == 0 ? kMaxBatchRecords : spec_.limit - std::min(spec_.limit, pushed_);
-}
-
-std::string SourceReader::text_id_of(const core::Record& record, const core::Origin& origin) const {
-  if (!spec_.id_field.empty() && origin.defect.empty())
-    if (const auto text = id_field_text(record, spec_.id_field); !text.empty())
-      return digest_id({flow_row_.first_action, text});
-  if (origin.dedup_key.empty() || !(origin.partition.empty() || needs_dedup_keys())) return {};
-  return origin_digest_id(row_.first_action, row_.first_display, origin,
-                          origin.stable_form ? *origin.stable_form : record);
-}
-
-void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
-  const auto keep = [this](std::string_view name, std::string_view value) {
-    if (!value.empty()) core::append_header(origin_, {.name = name, .value = value});
-  };
-  origin_.clear();
-  if (spec_.origin.file) keep("file", origin.file);
-  if (spec_.origin.topic) keep("topic", origin.topic);
-  if (spec_.origin.sender) keep("sender", origin.sender);
-  keep("host", spec_.origin.host);
-  add_null_origins(origin_, spec_.origin.names);
-  entry.origin.encoded = origin_;
-  entry.is_control = origin.is_control;
-  entry.has_cells = origin.has_cells;
-  if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;
-  if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
-  else
-    diagnostics().report("upgrade-pending"_code,
-                         "until all processes are upgraded, decimal, dates and null apply only if the destination's "
-                         "address has them too");
-}
-
-bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
-  if (batch_limit_ == 0) {
-    const auto used = deferred_.empty() ? flow_.quota().messages : 0;
-    batch_limit_ = std::clamp<std::int64_t>(flow_.limits().max_messages - used, 1, kMaxBatchRecords);
-  }
-  const bool has_position = !origin.partition.empty();
-  if (has_position && origin.partition != partition_) {
-    partition_ = origin.partition;
-    partition_base_ = partition_base(row_.id_seed, partition_);
-    continues_partition_ = false;
-  }
-  open_.has_positions &= has_position;
-  core::Entry entry{
-      .record = record, .location = origin.location, .is_csv_row = origin.is_csv_row, .defect = origin.defect};
-  extend(entry, origin);
-  open_.control_events += origin.is_control;
-  if (origin.has_cells)
-    entry.position_id = {.position = partition_base_ + origin.sequence, .checksum = partition_base_};
-  else if (!has_position) entry.position_id = position_id(next_unnumbered_++, 0, record);
-  else
-    entry.position_id =
-        position_id(partition_base_, origin.sequence, origin.stable_form ? *origin.stable_form : record);
-  batch_checksum_ = BatchLocator::extend(batch_checksum_, entry.position_id);
-
-  if (has_position && (filter_ ? !filter_->add(entry.position_id) : former_group_.contains(entry.position_id, row_))) {
-    ++open_.redeliveries;
-  } else if (const auto text_id = text_id_of(record, origin); text_id.empty()) {
-    open_.spans.add(entry.position_id.position);
-    if (part_locator_) part_locator_->add(partition_, partition_base_, entry.position_id);
-    batch_->add(entry);
-  } else {
-    entry.text_id = text_id;
-    // Destinations search for a record that may have been delivered from the time when it was first read.
-    if (const auto read_before = in_doubt_.find(text_id); read_before != in_doubt_.end())
-      entry.accepted_at = read_before->second;
-    open_.has_text_ids = true;
-    batch_->add(entry);
-  }
-  complete_ |= spec_.limit != 0 && batch_->size() >= records_until_limit();
-  return !complete_ && batch_->size() + open_.redeliveries < batch_limit_ &&
-         commit_cost(*batch_, open_.has_text_ids) < max_batch_bytes_;
-}
-
 bool SourceReader::wait_for_room(milliseconds timeout) {
   const auto has_room = [this] { return stopping_ || room() > 0; };
   for (bool reported = false; !flow_.wait(std::min(timeout, kPauseWorthReporting), has_room);) {
@@ -303,12 +188,12 @@ bool SourceReader::wait_for_room(milliseconds timeout) {
 void SourceReader::yield_to_destinations() {
   // A source that is only a little faster than its fastest destination yields to it. Their batches then come from
   // memory, and the journal stays short.
-    const bool has_runs = !batch_->empty() && batch_->cell_run_size(batch_->size() - 1) > 0;
+  const bool has_runs = !batch_->empty() && batch_->cell_run_size(batch_->size() - 1) > 0;
   const bool is_large = batch_->bytes().size() >= max_batch_bytes_ / 2 || (has_runs && is_full(*batch_));
   if (!is_large || writer_.window() > 0) return;
   // Half of the cache holds two deliveries, so the next is complete when one ends.
   const auto cache_bytes = flow_.is_for_steps(flow_.input_cursors()) ? kMaxCachedBytesWithSteps : kMaxCachedBytes;
-    
+
   const auto wanted_bytes = has_runs ? cache_bytes * 3 / 4 : cache_bytes / 2;  // runs make larger deliveries
 
   flow_.wait(kMaxYield, [this, cache_bytes, wanted_bytes] {
@@ -332,36 +217,6 @@ bool SourceReader::push(std::string_view checkpoint) {
   if (stopping_ && std::exchange(pushed_while_stopping_, true)) return false;
   submit(close_batch(checkpoint));
   return true;
-}
-
-std::string SourceReader::locate_batch() const {
-  if (spec_.is_divisible) return locate_part_batch();
-  if (!spec_.is_rereadable || !continues_partition_ || !is_full(*batch_)) return {};
-  const bool has_plain_entries = open_.has_positions && !open_.has_text_ids && spec_.origin == KeptOrigin();
-  const bool saves_space = row_.checkpoint.size() < batch_->bytes().size() / 8;
-  if (!has_plain_entries || !saves_space) return {};
-  const auto first = (*batch_)[0], last = (*batch_)[batch_->size() - 1];
-  const BatchLocator locator{
-      .source = row_.id,
-      .partition_base = partition_base_,
-      .first_position = first.position_id.position,
-      .checksum = batch_checksum_,
-      .first_line = first.location.line,
-      .last_line = last.location.line,
-      .file = std::string(first.location.file),
-      .settings = spec_.settings,
-      .checkpoint = row_.checkpoint};
-  return locator.encode();
-}
-
-DeferredBatches::Item SourceReader::close_batch(std::string_view checkpoint) {
-  open_.locator = locate_batch();
-  continues_partition_ = !batch_->empty() && !checkpoint.empty();
-  pushed_ += batch_->size();
-  if (filter_) open_.seen = filter_->take_changes();
-  DeferredBatches::Item item{.content = std::exchange(open_, {}), .checkpoint = std::string(checkpoint)};
-  begin_batch();
-  return item;
 }
 
 void SourceReader::submit(DeferredBatches::Item item) {

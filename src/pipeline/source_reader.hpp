@@ -96,6 +96,11 @@ class SourceReader final : public core::Intake, public LagMeter, public core::Lo
   /// After each run. @return its result, unless it was suspended
   core::Result<void> finish_run(core::Result<void> result);
 
+  // In source_batches.cpp, with the other functions of the open batch.
+  static std::size_t waiting_cost(const SourceBatch& batch);
+  void add_entry(const core::Record& record, const core::Origin& origin);
+  /// Such a row has only a position and a schema, and is never redelivered (takes_cells()).
+  void add_cells(std::string_view row, const core::Origin& origin);
   /// Sets the fields that only an extended entry has.
   void extend(core::Entry& entry, const core::Origin& origin);
   /// Empty: the record keeps its position id.

@@ -86,7 +86,7 @@ void Window::stage(core::Transaction& transaction) {
     if (delivery.first < delivery.end) transaction.deliveries.push_back(delivery);
   };
   for (const auto& item : items_) {
-        core::expect_reads_after(&item, sizeof item);
+    core::expect_reads_after(&item, sizeof item);
     if (item.outcome == Outcome::pending) continue;
 
     OutcomeRuns::Run run{item.outcome, item.failures ? item.failures->attempts : 0};
@@ -127,7 +127,7 @@ void Window::stage(core::Transaction& transaction) {
   }
   close_delivery();
   transaction.change(cursor_).added += counts;
-    stage_progress(transaction, static_cast<std::size_t>(-counts.pending));
+  stage_progress(transaction, static_cast<std::size_t>(-counts.pending));
 }
 
 void Window::stage_progress(core::Transaction& transaction, std::size_t finished) {
@@ -138,7 +138,7 @@ void Window::stage_progress(core::Transaction& transaction, std::size_t finished
   const auto untouched = std::find_if(items_.rbegin(), items_.rend(), is_touched).base();
   progress_.next = untouched == items_.end() ? unread_ : untouched->offset;
   progress_.pending.clear();
-    const auto pending = static_cast<std::size_t>(untouched - items_.begin()) - finished;
+  const auto pending = static_cast<std::size_t>(untouched - items_.begin()) - finished;
   for (auto item = items_.begin(); progress_.pending.size() < pending; ++item)
     if (item->outcome == Outcome::pending)
       progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
@@ -147,7 +147,7 @@ void Window::stage_progress(core::Transaction& transaction, std::size_t finished
 
 void Window::committed() {
   std::erase_if(items_, [this](const Item& item) {
-        core::expect_reads_after(&item, sizeof item);
+    core::expect_reads_after(&item, sizeof item);
     if (item.outcome != Outcome::pending) bytes_ -= item.bytes;
     return item.outcome != Outcome::pending;
   });

@@ -26,6 +26,9 @@ BINARY = {
     "text": ("md5(random()::text)", TEXTS),
     "varchar(9)": ("n", TEXTS),
     "char(9)": ("n", TEXTS),
+    "char(40)": ("repeat(' x', mod(n, 21))", [*TEXTS, "é" * 20, "é" * 40, "x" * 40]),
+    "char(500)": ("n", TEXTS),
+    "bpchar": ("n || '        '", TEXTS),
     "bytea": ("decode(md5(random()::text), 'hex')", ["", "\\x00ffff"]),
     "uuid": ("md5(random()::text)", []),
     "jsonb": ("jsonb_build_object('n', n)", ["null", '"text"', "1.50", '{"$oid": "a"}', "[]"]),
@@ -139,3 +142,27 @@ def test_a_column_that_is_altered_during_the_copy_keeps_its_values(mirror):
             migration.commit()
             assert running.wait(60) == 0, running.said()
     assert mirror.differences() == {}
+
+
+def test_a_text_column_gets_the_padding_of_a_character_column(mirror):
+    mirror.source.sql(f"CREATE TABLE t AS SELECT n::char(12) FROM generate_series(1, {ROWS}) n")
+    mirror.target.sql("CREATE TABLE t (n text)")
+    mirror.sync("--once")
+
+
+@pytest.mark.parametrize("key", ["ADD PRIMARY KEY (n)", "REPLICA IDENTITY FULL"])
+def test_exactly_the_rows_before_a_refused_one_are_stored(mirror, key):
+    mirror.source.sql(f"CREATE TABLE t AS SELECT n FROM generate_series(1, 5000) n; ALTER TABLE t {key}")
+    mirror.target.sql(f"CREATE TABLE t (n int CONSTRAINT own CHECK (n <> 3210)); ALTER TABLE t {key}")
+    with mirror.running("--drain") as running:
+        eventually(lambda: "violates check constraint" in running.said(), "the row is refused")
+        assert mirror.target.sql("SELECT count(*), max(n) FROM t") == [(3209, 3209)]
+        mirror.target.sql("ALTER TABLE t DROP CONSTRAINT own")
+        assert running.wait(60) == 0, running.said()
+    assert mirror.differences() == {}
+
+
+def test_many_narrow_rows_are_stored_and_counted_once(mirror):
+    mirror.source.sql("CREATE TABLE t AS SELECT n FROM generate_series(1, 400000) n")
+    assert "400000 written, 0 waiting" in mirror.drain("--once")
+    assert mirror.target.sql("SELECT count(*), count(DISTINCT n) FROM t") == [(400_000, 400_000)]

@@ -83,6 +83,7 @@ CopyHooks mirror_hooks(MirrorDiagnosis& diagnosis, OmissionsReport& omissions) {
     return copied.failure.empty() && copied.waiting == 0 && !copied.tables.empty();
   };
   CopyHooks hooks{.before_start = [&diagnosis] { diagnosis.wait(); }};
+  hooks.after_input = [&omissions] { omissions.prefetch_source(); };
   hooks.after_stop = [&diagnosis, &omissions, has_caught_up](const Copied& copied) {
     diagnosis.release_connection();
     if (has_caught_up(copied)) omissions.prefetch();

@@ -120,7 +120,8 @@ int run_reported_copy(Settings settings, CopyRequest request, bool as_json,
                         .diagnostics = diagnostics,
                         .notices_failed_messages = settings.log_format != "json",
                         .before_start = hooks.before_start,
-                        .after_stop = hooks.after_stop};
+                        .after_stop = hooks.after_stop,
+                        .after_input = hooks.after_input};
   if (request.is_mirror || request.on_terminal || request.no_wait)
     observer.failure = std::bind_front(&CopyReport::failure, &report);
   const auto copied = copy(settings, request, observer);

@@ -27,7 +27,7 @@ std::string counted(std::integral auto count, const std::string& noun) {
 std::string printable_lines(std::string_view text);
 
 struct CopyHooks {
-  std::function<void()> before_start{};  ///< as in CopyObserver, like the next
+  std::function<void()> before_start{}, after_input{};  ///< as in CopyObserver, like the next
   std::function<void(const Copied&)> after_stop{}, before_summary{};
 };
 

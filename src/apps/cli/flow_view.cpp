@@ -86,9 +86,11 @@ FittedRow table_progress_row(const json::object& table) {
   const auto state = text(table, "state");
   const bool has_estimate = state != "following" && figure_of(table, "estimated_rows") > 0;
   const auto total = has_estimate ? " of about " + text(table, "estimated_rows") : "";
+  const auto* rows = figure_of(table, has_estimate ? "estimated_rows" : "copied_rows") == 1 ? " row" : " rows";
+  const auto* changes = figure_of(table, "changes") == 1 ? " change" : " changes";
   return {"table " + text(table, "name"),
           {state},
-          text(table, "copied_rows") + total + " rows and " + text(table, "changes") + " changes read",
+          text(table, "copied_rows") + total + rows + " and " + text(table, "changes") + changes + " read",
           state == "waiting" ? Tone::plain : tone_of_state(state)};
 }
 

@@ -71,6 +71,7 @@ struct CopyObserver {
   /// These let the caller work while the journal is opened and closed.
   std::function<void()> before_start{};
   std::function<void(const Copied&)> after_stop{};
+  std::function<void()> after_input{};  ///< the source has been read to its end, and a backlog may remain
 };
 
 /// Moves messages from a source to destinations until the source ends or a signal arrives. The same copy resumes where

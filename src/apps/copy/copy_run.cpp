@@ -69,9 +69,9 @@ bool delivers_batches(const pipeline::DestinationSpec& destination) {
 
 class CopyRun {
  public:
-  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const SingleFiles& files,
-          const CopyObserver& observer)
-      : flows_(flows), request_(request), addresses_(addresses), files_(files), observer_(observer) {}
+  CopyRun(Flows& flows, const CopyRequest& request, const CopyAddresses& addresses, const CopyState& state,
+          const SingleFiles& files, const CopyObserver& observer)
+      : flows_(flows), request_(request), addresses_(addresses), state_(state), files_(files), observer_(observer) {}
 
   /// @return the outcome, if the copy ends before it has read anything
   Result<std::optional<CopyOutcome>> run(const Settings& settings, const CopyRecord& record, Process& process,
@@ -271,6 +271,8 @@ class CopyRun {
         end_ = find_end(status, *interrupted_);
         if (end_ != Copied::End::running) {
           co_await flows_.stop_sources();
+          if (end_ == Copied::End::complete && totals(status).pending > 0) prepare_exit();
+
           continue;
         }
       } else if (totals(status).pending == 0 ||
@@ -290,6 +292,12 @@ class CopyRun {
       timer.expires_after(std::clamp<Steady::duration>((now - began) / checks_per_run, 2ms, 100ms));
       co_await timer.async_wait(boost::asio::use_awaitable);
     }
+  }
+
+  /// Uses the time in which a mirror delivers its backlog and builds its indexes.
+  void prepare_exit() const {
+    if (observer_.after_input) observer_.after_input();
+    if (request_.is_mirror) state_.truncate_wal();
   }
 
   void announce_following(const pipeline::Status& status, std::chrono::steady_clock::time_point now) {
@@ -353,6 +361,7 @@ class CopyRun {
   Flows& flows_;
   const CopyRequest& request_;
   const CopyAddresses& addresses_;
+  const CopyState& state_;
   const SingleFiles& files_;
   const CopyObserver& observer_;
   std::vector<std::shared_ptr<core::Destination>> destinations_;
@@ -396,7 +405,7 @@ Result<CopyOutcome> run_copy(const Settings& settings, const CopyRequest& reques
   FLEXI_TRY(const auto flows, Flows::open(*journal, settings, std::move(ports), process));
 
   if (observer.before_start) observer.before_start();
-  CopyRun run(*flows, request, addresses, files, observer);
+  CopyRun run(*flows, request, addresses, state, files, observer);
   auto ran = run.run(settings, state.record(), process, signals);
   process.shards.run(flows->stop({.grace = settings.stop_grace}));
   FLEXI_TRY(auto early_end, std::move(ran));

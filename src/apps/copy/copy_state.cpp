@@ -178,6 +178,12 @@ void CopyState::complete(std::string checkpoint) {
   if (!temporary_) (void)shrink_database(database_file());  // if it fails, the next run reuses the space
 }
 
+void CopyState::truncate_wal() const {
+  using drivers::sqlite::Connection;
+  if (const auto connection = Connection::open(database_file(), Connection::Mode::read_write))
+    (void)drivers::sqlite::truncate_wal(*connection.value());
+}
+
 CopyState::~CopyState() {
   std::error_code ignored;
   if (temporary_) std::filesystem::remove_all(folder_, ignored);

@@ -32,6 +32,9 @@ class CopyState {
 
   /// When nothing is waiting: notes the position beside the outputs, and returns free space to the file system.
   void complete(std::string checkpoint);
+  /// Returns the space of the journal's WAL, if it can. The journal may be open.
+  void truncate_wal() const;
+
   /// Before the destinations' content is replaced. From then on, the position of earlier runs no longer describes it.
   core::Result<void> begin_replacement();
   /// If nothing was replaced.

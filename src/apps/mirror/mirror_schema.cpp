@@ -170,23 +170,32 @@ Result<std::string> save_script(const std::string& script, const std::string& fo
 }
 
 /// None: there is nothing to report for such a mirror.
-Result<std::optional<OmissionsReport::Catalogs>> read_both_catalogs(const MirrorAddresses& addresses) {
+using FoundCatalogs = Result<std::optional<OmissionsReport::Catalogs>>;
+
+/// @return none: there is nothing to report
+FoundCatalogs read_source_catalog(const MirrorAddresses& addresses) {
   FLEXI_TRY(const auto from, drivers::Endpoint::parse(addresses.source));
   FLEXI_TRY(const auto to, drivers::Endpoint::parse(addresses.destination));
   const bool creates = connector_of(to)->open_database && runtime::parse_switch(to.option("create")).value_or(false);
   if (!creates || from.scheme.starts_with("mongodb")) return std::nullopt;  // that source names its own
   FLEXI_TRY(const auto source, open_database(addresses.source));
-  FLEXI_TRY(const auto destination, open_database(addresses.destination));
-  auto mirrored = std::async(std::launch::async, &tables::Database::mirrored_tables, destination.get());
+
   OmissionsReport::Catalogs catalogs;
   if (!to.option("cast").empty()) {
     FLEXI_TRY(catalogs.definitions, source->tables());
   }
   FLEXI_TRY(catalogs.lacking, source->uncopied_objects());
   for (auto& object : catalogs.lacking) object.definition = protect_body(object.definition, from, to);
-  FLEXI_TRY(catalogs.mirrored, mirrored.get());
-  FLEXI_TRY(remove_present_objects(catalogs.lacking, *destination));
   return std::optional(std::move(catalogs));
+}
+
+FoundCatalogs add_destination_catalog(FoundCatalogs of_source, const MirrorAddresses& addresses) {
+  FLEXI_TRY(auto catalogs, std::move(of_source));
+  if (!catalogs) return catalogs;
+  FLEXI_TRY(const auto destination, open_database(addresses.destination));
+  FLEXI_TRY(catalogs->mirrored, destination->mirrored_tables());
+  FLEXI_TRY(remove_present_objects(catalogs->lacking, *destination));
+  return catalogs;
 }
 
 }  // namespace
@@ -212,9 +221,17 @@ Result<void> check_schema_options(const MirrorAddresses& addresses, const core::
   return check_destination_types(definitions, addresses.destination);
 }
 
+void OmissionsReport::prefetch_source() {
+  if (!of_source_.valid() && is_database_server(addresses_.source) && is_database_server(addresses_.destination))
+    of_source_ = std::async(std::launch::async, [this] { return read_source_catalog(addresses_); });
+}
+
 void OmissionsReport::prefetch() {
-  if (is_database_server(addresses_.source) && is_database_server(addresses_.destination))
-    prefetched_ = std::async(std::launch::async, [this] { return read_both_catalogs(addresses_); });
+  prefetch_source();
+  if (!of_source_.valid()) return;
+  prefetched_ = std::async(std::launch::async, [this, of_source = std::move(of_source_)]() mutable {
+    return add_destination_catalog(of_source.get(), addresses_);
+  });
 }
 
 Result<std::optional<OmissionsReport::Catalogs>> OmissionsReport::take_catalogs() {
@@ -222,7 +239,7 @@ Result<std::optional<OmissionsReport::Catalogs>> OmissionsReport::take_catalogs(
     // It fails if the mirror still had all the connections that the server allows.
     if (auto catalogs = prefetched_.get()) return catalogs;
   }
-  return read_both_catalogs(addresses_);
+  return add_destination_catalog(read_source_catalog(addresses_), addresses_);
 }
 
 Result<void> OmissionsReport::name_omissions(std::span<const core::TableProgress> copied) {

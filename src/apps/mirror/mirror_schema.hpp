@@ -34,6 +34,9 @@ class OmissionsReport {
 
   /// Once the mirror has stopped, begins to read on another thread. Files are left for report(), as they may be in use.
   void prefetch();
+  /// Likewise for the source alone, once that has been read.
+  void prefetch_source();
+
   void report(std::span<const core::TableProgress> copied);
 
  private:
@@ -43,7 +46,7 @@ class OmissionsReport {
   const MirrorAddresses& addresses_;
   const std::string folder_;
   const core::Diagnostics diagnostics_;
-  std::future<core::Result<std::optional<Catalogs>>> prefetched_;
+  std::future<core::Result<std::optional<Catalogs>>> of_source_, prefetched_;
 };
 
 }  // namespace flexi::apps

@@ -7,7 +7,6 @@
 #include <optional>
 #include <thread>
 
-
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/plain_connection.hpp"
 #include "drivers/postgres/statement_cache.hpp"
@@ -36,10 +35,10 @@ struct BlockingConnection::Impl {
     return !text_preamble.empty() && PQtransactionStatus(connection.get()) == PQTRANS_IDLE;
   }
 
-    /// The server sends 8 KiB at a time, and waking up for each costs more than reading it.
+  /// The server sends 8 KiB at a time, and waking up for each costs more than reading it.
   void let_input_accumulate() const {
     pollfd ready{.fd = PQsocket(connection.get()), .events = POLLIN, .revents = 0};
-    if (::poll(&ready, 1, 0) == 0) std::this_thread::sleep_for(std::chrono::microseconds(300));
+    if (::poll(&ready, 1, 0) == 0) std::this_thread::sleep_for(milliseconds(1));
   }
 
   /// @return false: the time has passed
@@ -297,7 +296,7 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
   auto* connection = impl_->connection.get();
   const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
   FLEXI_TRY(send_text(sql));
-    FLEXI_TRY(read_answer(deadline()));
+  FLEXI_TRY(read_answer(deadline()));
   for (std::size_t bytes = 0;;) {
     char* data = nullptr;
     const int size = PQgetCopyData(connection, &data, /*async=*/1);

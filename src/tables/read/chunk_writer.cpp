@@ -41,7 +41,7 @@ void ChunkWriter::collect(RowChunk chunk) {
   if (group_.empty()) group_due_ = std::chrono::steady_clock::now() + kMaxGroupDelay;
   group_bytes_ += chunk.bytes();
   group_.push_back(std::move(chunk));
-    // A mirror creates its own tables at the first definition, which it can do while the others are read.
+  // A mirror creates its own tables at the first definition, which it can do while the others are read.
   if (!has_pushed_ || group_.size() >= kMaxGroupTables || group_bytes_ >= kMaxGroupBytes) flush();
 }
 
@@ -109,7 +109,7 @@ void ChunkWriter::note_unread(std::size_t table) {
 void ChunkWriter::push() {
   const bool resumes = std::ranges::all_of(open_, [](const auto& entry) { return entry.second.is_resumable; });
   const bool is_taken = sink_.push(resumes ? core::Resumable::yes : core::Resumable::no);
-    has_pushed_ = true;
+  has_pushed_ = true;
   is_refused_ |= !is_taken;
 }
 

@@ -4,10 +4,10 @@
 #include <span>
 #include <string_view>
 
+#include "core/batch.hpp"
 #include "core/destination.hpp"
 #include "drivers/changes/postgres/cell_rows.hpp"
 #include "tables/write/target_table.hpp"
-#include "core/batch.hpp"
 
 namespace flexi::tables {
 
@@ -25,13 +25,12 @@ class CellRun {
   bool continues_with(const core::Outgoing& outgoing) const { return table_ && has_layout(outgoing); }
   core::Result<void> add(const core::Outgoing& outgoing) {
     layout_ = outgoing.schema;
-        if (!outgoing.is_run()) return table_->write_cells(outgoing.record.value_bytes());
+    if (!outgoing.is_run()) return table_->write_cells(outgoing.record.value_bytes());
     const auto& run = outgoing.run;
     for (auto index = run.first; index < run.first + run.size; ++index) {
       FLEXI_TRY(table_->write_cells(run.batch->value_bytes(index)));
     }
     return core::ok();
-
   }
   /// Before any record that does not continue it.
   void end() { table_ = nullptr; }
@@ -45,10 +44,9 @@ class CellRun {
   /// @param outgoing the last argument of event_of(), and one of the transaction's records
   /// @return whether it has been written, as the first row of a run
   core::Result<bool> try_begin(const core::Outgoing& outgoing, TargetTable& table) {
-    
     if (!outgoing.has_cells || outgoing.schema.data() == declined_) return false;
     layout_ = outgoing.schema;
-        if (!is_long(records_.subspan(static_cast<std::size_t>(&outgoing - records_.data())))) return false;
+    if (!is_long(records_.subspan(static_cast<std::size_t>(&outgoing - records_.data())))) return false;
 
     FLEXI_TRY(const bool is_taken, table.begin_cells(renderer_.layout()));
     if (!is_taken) {
@@ -60,14 +58,13 @@ class CellRun {
     return true;
   }
 
-  private:
+ private:
   bool is_long(std::span<const core::Outgoing> rest) const {
     constexpr std::size_t kMinRows = 128;
     if (rest.front().is_run()) return true;
     if (rest.size() > 1 && rest[1].is_run() && has_layout(rest[1])) return true;
     return rest.size() >= kMinRows && has_layout(rest[kMinRows - 1]);
   }
-
 
   bool has_layout(const core::Outgoing& outgoing) const {
     return outgoing.has_cells && (outgoing.schema.data() == layout_.data() || outgoing.schema == layout_);

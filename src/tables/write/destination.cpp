@@ -5,7 +5,6 @@
 #include <atomic>
 #include <chrono>
 #include <iterator>
-
 #include <mutex>
 
 #include "core/destination_traits.hpp"
@@ -102,7 +101,6 @@ class TableDestination final
   using Records = std::span<core::Outgoing>;
   static constexpr std::chrono::seconds kTimeSlice{1};
   static constexpr std::size_t kRecordsAfterRejection = 64, kFirstTransactionRecords = 16'384;
-  
 
   /// A transaction that is not committed yet.
   struct Attempt {
@@ -174,7 +172,7 @@ class TableDestination final
 
   Result<Records> skip_stored(Records records) {
     auto rest = position_.skip_stored(records);
-        if (!records.front().stored) return rest;
+    if (!records.front().stored) return rest;
     divergence_.samples().clear();
     // The transaction that stored the first row of a run may have ended before its last.
     auto& last = *std::prev(std::ranges::find(records, false, &core::Outgoing::stored));
@@ -182,7 +180,6 @@ class TableDestination final
     last.stored = false;
     last.must_split = true;
     return Records();
-
   }
 
   Result<void> store(Applier& applier, Records records) {
@@ -288,7 +285,7 @@ class TableDestination final
       if (outcome == Applier::Outcome::grouping) continue;
       attempt.is_migration = outcome == Applier::Outcome::migrating || is_preparing;
       if (outcome != Applier::Outcome::written) break;
-            if ( Clock::now() > end) break;
+      if (Clock::now() > end) break;
     }
     attempt.is_flushing = true;
     // It travels with the last writes, so the cursor row is locked before the commit is sent.

@@ -9,6 +9,8 @@
 #include <deque>
 #include <random>
 
+#include "core/batch.hpp"
+#include "drivers/changes/postgres/cell_rows.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::tables {
@@ -23,7 +25,7 @@ struct MemoryDatabase {
   WriterCursors cursors;
 };
 
-/// It refuses numbers that end in 7, and like a server does not say which row had one.
+/// It refuses numbers that end in 7, and like a server does not say which row had one. It sometimes declines cells.
 class MemoryTable final : public TargetTable {
  public:
   explicit MemoryTable(std::vector<std::string>& rows) : rows_(rows) {}
@@ -31,6 +33,11 @@ class MemoryTable final : public TargetTable {
   Result<void> check_key(const Key&) override { return core::ok(); }
   Result<void> write(const Row& row, Operation) override {
     rows_.emplace_back(row.cells.front().value.text);
+    return core::ok();
+  }
+  Result<bool> begin_cells(const drivers::changes::CellLayout&) override { return rows_.size() % 5 != 4; }
+  Result<void> write_cells(std::string_view row) override {
+    rows_.emplace_back(row.substr(0, row.find('\n')));
     return core::ok();
   }
   Result<void> flush() override {
@@ -162,6 +169,45 @@ TEST_F(TableEngine, EachRowIsStoredOnceOrRejectedThroughFailuresAndCrashes) {
     }
     ASSERT_EQ(disk.rows, good) << "seed " << seed;
     ASSERT_EQ(rejected, bad) << "seed " << seed;
+  }
+}
+
+TEST_F(TableEngine, RunsOfCellsAreStoredOnceHoweverTheyAreDividedAfterACrash) {
+  drivers::changes::CellLayout cells{.native_types = {"text"}, .lsn = 1};
+  cells.event.source = R"({"connector":"postgresql","table":"t")";
+  cells.event.add({.name = "n"}, {}, false);
+  const auto layout = cells.str();
+  core::Batch stored;
+  Rows values;
+  for (int n = 0; n < 200; ++n) {
+    const auto line = values.emplace_back(std::to_string(2 * n)) + "\n";
+    stored.add({.record = {.value = line}, .schema = layout, .has_cells = true});
+  }
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    disk = {};
+    auto destination = start("changes", &random);
+    for (std::uint64_t next = 0, split_until = 0, deliveries = 0; next < values.size(); ++deliveries) {
+      ASSERT_LT(deliveries, 10'000U) << "seed " << seed;
+      std::vector<core::Outgoing> batch;
+      for (auto i = next; i < values.size() && batch.size() < 4; i = batch.back().last_offset() + 1) {
+        auto& row = batch.emplace_back(record(i, std::string(stored.value_bytes(i))));
+        row.schema = layout;
+        row.has_cells = true;
+        const auto size = static_cast<std::uint32_t>(std::min<std::size_t>(random() % 9, values.size() - i));
+        if (size > 1 && i >= split_until) row.run = {&stored, static_cast<std::uint32_t>(i), size};
+      }
+      (void)destination->deliver({.records = batch, .writer = "w-1"});
+      if (random() % 3 == 0) {
+        destination = start("changes", &random);
+        continue;
+      }
+      for (const auto& each : batch) {
+        if (each.stored) next = each.last_offset() + 1;
+        if (each.must_split) split_until = batch.back().last_offset() + 1;
+      }
+    }
+    ASSERT_EQ(disk.rows, values) << "seed " << seed;
   }
 }
 

@@ -201,16 +201,21 @@ class ChangeSource final : public core::Source {
 
   Result<void> capture(core::Intake& intake) {
     guard_ = {};
+    const auto stored = ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
+    EarlyConnections early(intake);
+    // Only once, so that a retry does not double a refused login.
+    if (stored.lsn == 0 && options_.snapshot && !has_run_) early.start(address_);
+    has_run_ = true;
     FLEXI_TRY(auto catalog, open_catalog(intake));
+    early.allow_catalog();
+
     FLEXI_TRY(catalog.check_wal_level());
     auto capture = new_capture(intake, catalog);
-    auto& position = capture.position =
-        ChangePosition::parse(intake.checkpoint()).value_or(ChangePosition{.slot = configured_slot()});
+    auto& position = capture.position = stored;
     if (!options_.slot.empty() && options_.slot != position.slot)
       return changes_missed("its position belongs to the slot " + position.slot);
     capture.publication = publication_of(position.slot);
-    EarlyConnections early(intake);
-    if (position.lsn == 0 && options_.snapshot) early.start(address_);
+
     FLEXI_TRY(capture.owns_publication ? repair_publication(catalog, capture.publication) : core::ok());
     FLEXI_TRY(const bool has_slot, check_slot(capture));
     FLEXI_TRY(check_not_restored(capture));
@@ -228,7 +233,9 @@ class ChangeSource final : public core::Source {
       if (intake.stopping() || !capture.has_all_snapshots()) return core::ok();
       FLEXI_TRY(replication, connect_replication(capture, early));
     }
-    return read_changes(capture, *replication.connection);
+    FLEXI_TRY(read_changes(capture, *replication.connection));
+    if (intake.is_draining() && intake.stopping()) guard_ = {};  // a drained source is not run again
+    return core::ok();
   }
 
   /// @return whether it exists
@@ -354,6 +361,7 @@ class ChangeSource final : public core::Source {
   const bool peek_;
   const tables::Selection selection_{options_.changes, options_.exclude};
   std::map<std::uint32_t, core::TableProgress> progress_;
+  bool has_run_ = false;
   std::jthread guard_;  ///< keeps running while a snapshot is suspended
 };
 

@@ -27,7 +27,8 @@ void EarlyConnections::start(const TableAddress& address) {
     auto replication = ReplicationConnection::try_open(address, interrupted, timeout);
     const bool is_refused = !replication;
     promise.set_value(std::move(replication));
-    if (is_refused) return std::nullopt;
+    is_catalog_allowed_.wait(false);
+    if (is_refused || is_cancelled_) return std::nullopt;
     auto catalog = Catalog::open(address, interrupted, timeout);
     if (!catalog || !TableState::read(catalog.value(), {}, "")) return std::nullopt;
     return std::move(catalog).value();

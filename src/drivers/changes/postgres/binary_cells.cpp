@@ -162,8 +162,8 @@ PrintCell printer_of(std::uint32_t type) {
 
 bool has_known_binary_form(std::uint32_t type) { return printer_of(type) != nullptr; }
 
-bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields, std::span<const std::string> native_types, Tuple& cells,
-                      std::string& buffer) {
+bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields,
+                      std::span<const std::string> native_types, Tuple& cells, std::string& buffer) {
   cells.assign(fields.size(), {});
   buffer.clear();
   ByteReader in(row);
@@ -179,9 +179,8 @@ bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> 
     print(buffer, cell);
     if (cell.failed() || cell.remaining() > 0) return false;
     cells[i].kind = TupleCell::Kind::text;
-        sizes[i] = std::max(buffer.size() - start, padded_width(native_types[i]));
+    sizes[i] = std::max(buffer.size() - start, padded_width(native_types[i]));
     buffer.resize(start + sizes[i], ' ');
-
   }
   ByteReader texts(buffer);
   for (std::size_t i = 0; i < cells.size(); ++i) cells[i].text = texts.bytes(sizes[i]);

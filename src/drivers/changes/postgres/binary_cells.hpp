@@ -20,7 +20,7 @@ inline constexpr std::string_view kBinaryCopyTrailer = "\377\377";
 bool has_known_binary_form(std::uint32_t type);
 /// The cells view `buffer`, and have the padding that PaddingRemover has left out.
 /// @return false: the row does not fit the fields
-bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields, std::span<const std::string> native_types, Tuple& cells,
-                      std::string& buffer);
+bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields,
+                      std::span<const std::string> native_types, Tuple& cells, std::string& buffer);
 
 }  // namespace flexi::drivers::changes
