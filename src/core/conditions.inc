@@ -19,7 +19,7 @@ FLEXI_CONDITION("cast-not-applied", warning, per_problem,
   "Correct the cast, or copy the table again with `--snapshot`.")
 FLEXI_CONDITION("column-is-text", note, per_problem,
   "A created column is text, although most of its values look like numbers or dates.",
-  "Set `null`, `decimal` or `dates`, drop the table, and copy again with `--restart`.")
+  "Set `null`, `decimal` or `dates`, remove the table or file, and copy again with `--restart`.")
 FLEXI_CONDITION("column-kept", warning, per_problem,
   "The source has dropped or replaced a column, and the mirror keeps the former one.",
   "Drop it from the mirror when you no longer need it.")

@@ -2,7 +2,7 @@
 flexi_library(flexi_tables SOURCES control_event.cpp ownership.cpp schema.cpp selection.cpp LINKS flexi_runtime PRIVATE_LINKS Boost::json)
 target_sources(flexi_tables PRIVATE inference.cpp)
 target_sources(flexi_tables PRIVATE document_key.cpp)
-target_sources(flexi_tables PRIVATE column_renames.cpp extended_json.cpp row_scan.cpp scan_position.cpp cascade_event.cpp)
+target_sources(flexi_tables PRIVATE column_renames.cpp extended_json.cpp row_scan.cpp scan_position.cpp cascade_event.cpp text_evidence.cpp)
 flexi_library(flexi_table_reads
   SOURCES read/single_snapshot.cpp read/key_range.cpp read/chunk_writer.cpp read/task_queue.cpp read/snapshot_jobs.cpp
   LINKS flexi_runtime)

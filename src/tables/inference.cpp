@@ -66,6 +66,22 @@ std::optional<InferredValue> infer_number_cell(std::string_view cell, const runt
   return InferredValue{.type = {.type = type, .is_rewritten = true}, .rewritten = std::move(number).value()};
 }
 
+/// Whether programs print floats like this: 1.5e-05, 1e+05, 1E-05 or 1.0E10. Codes look like 1E10, 12e4 or 4E-101.
+bool has_float_notation(std::string_view text) {
+  if (text.starts_with('-')) text.remove_prefix(1);
+  if (text.size() < 4 || !is_ascii_digit(text.front()) || !is_ascii_digit(text.back())) return false;
+  if (text[1] == '.' || text[1] == ',') return is_ascii_digit(text[2]) && text.find_first_of("eE") != text.npos;
+  const bool has_sign = text[2] == '+' || text[2] == '-';
+  return has_sign && (text[1] == 'e' || (text[1] == 'E' && has_pattern(text.substr(3), "00")));
+}
+
+std::optional<InferredValue> infer_float_cell(std::string_view cell, const runtime::CellOptions& cells) {
+  if (!has_float_notation(cell)) return std::nullopt;
+  auto number = runtime::read_number(cell, cells);
+  if (!number || type_of_number(number.value(), Type::text) == Type::text) return std::nullopt;
+  return InferredValue{.type = {.type = Type::decimal, .is_rewritten = true}, .rewritten = std::move(number).value()};
+}
+
 bool is_iso_date(std::string_view text) {
   if (!has_pattern(text, "0000-00-00") || text.starts_with("0000")) return false;
   return (std::chrono::year(two_digits_at(text, 0) * 100 + two_digits_at(text, 2)) / two_digits_at(text, 5) /
@@ -147,6 +163,7 @@ InferredValue infer_value(const runtime::JsonMember& field, bool is_cell, const 
   if (auto number = is_cell ? infer_number_cell(text, cells) : std::nullopt) return std::move(*number);
   if (auto time = infer_iso_time(text)) return {.type = std::move(*time)};
   if (auto date = infer_local_date(text, cells)) return std::move(*date);
+  if (auto real = is_cell ? infer_float_cell(text, cells) : std::nullopt) return std::move(*real);
   return plain(has_pattern(text, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx") ? Type::uuid : Type::text);
 }
 

@@ -387,3 +387,32 @@ def test_a_terminal_shows_a_webhooks_failure_once(make_webhook, tmp_path):
         terminal.expect("retrying", times=2)
         terminal.expect("answered 503")
         assert terminal.said().count("answered 503") == 1
+
+
+def test_a_missing_table_names_create_first(shop, tmp_path):
+    (tmp_path / "new.csv").write_text("id,name\n1,Ada\n")
+    assert "Add --create" in copy(tmp_path, "new.csv", shop, status=1).said.splitlines()[0]
+    said = copy(tmp_path, "new.csv", f"{shop}/new", "--no-wait", status=1).said
+    assert re.search("add --create .* CREATE TABLE .* only if you want each message whole", said)
+    assert "CREATE TABLE" not in copy(tmp_path, "new.csv", f"{shop}/new?upsert=id", "--no-wait", status=1).said
+
+
+@pytest.mark.parametrize(
+    ("flags", "hints"),
+    [
+        (["--null", "NA", "--decimal=,"], ["null=NA", "decimal=,"]),
+        (["--escape-formulas", "no", "--follow"], ["escape_formulas=no", "follow=yes"]),
+        (["--null", "#N/A"], ["null=VALUE"]),
+        (["--nonsense", "--table", "t"], []),
+    ],
+)
+def test_an_option_of_addresses_that_is_typed_as_a_flag_gets_a_hint(tmp_path, flags, hints):
+    assert re.findall(r"'ADDRESS\?(.*?)'", copy(tmp_path, "a.csv", "b.csv", *flags, status=2).said) == hints
+
+
+def test_a_renamed_file_is_reported_once_in_plain_text(tmp_path):
+    (tmp_path / "a.csv").write_text("id,name\n1,Ada\n")
+    copy(tmp_path, "a.csv", "out.jsonl")
+    (tmp_path / "a.csv").rename(tmp_path / "b.csv")
+    said = copy(tmp_path, "a.csv", "out.jsonl", status=1).said
+    assert said == "flexiconnect: a.csv: can't be read: No such file or directory\n"

@@ -163,13 +163,7 @@ def test_a_declared_type_wins_over_inference(request, tmp_path, destination):
     install_duckdb(BINARY)
     steps = ["--step", "set $.code = string($.code)", "--step", "set $.day = string($.day)"]
     run_copy(tmp_path, "in.csv?types=zip:text", database.address("t", "create=yes") if database else file, *steps)
-    if database:
-        rows = database.sql("SELECT * FROM t ORDER BY n")
-    elif destination == "parquet":
-        rows = [tuple(row.values()) for row in load_pyarrow().parquet.read_table(file).to_pylist()]
-    else:
-        with avro.datafile.DataFileReader(file.open("rb"), avro.io.DatumReader()) as reader:
-            rows = [tuple(row.values()) for row in reader]
+    rows = database.sql("SELECT * FROM t ORDER BY n") if database else rows_of_file(file)
     assert rows == [("10115", "17", "2026-04-03", 1), ("80331", "18", "2026-04-04", 2)]
 
 
@@ -194,3 +188,64 @@ def test_columns_that_stay_empty_beside_a_payload_are_named(request, tmp_path, o
     said = run_copy(tmp_path, "in.jsonl", database.address("t", options)).said
     assert ('do not fill "event_id", "type"' in said) == (options == "")
     assert database.sql("SELECT type FROM t") == [("paid" if options == "payload=none" else None,)]
+
+
+def rows_of_file(file):
+    if file.suffix == ".parquet":
+        return [tuple(row.values()) for row in load_pyarrow().parquet.read_table(file).to_pylist()]
+    with avro.datafile.DataFileReader(file.open("rb"), avro.io.DatumReader()) as reader:
+        return [tuple(row.values()) for row in reader]
+
+
+@pytest.mark.parametrize("destination", [*ENGINES, "parquet", "avro"])
+def test_printed_floats_are_numbers_but_codes_keep_their_text(request, tmp_path, destination):
+    floats = ["3", "0.25", "1.5e-05", "1e+05", "-2E-07", "1.0E10", "0.000e+00", "1.2345678901234568e-05"]
+    codes = ["1E10", "12e4", "4E-101"]
+    mixed = [*floats[1:], "none"]
+    lines = [",".join([str(n), cell, mixed[n], *codes]) + "\n" for n, cell in enumerate(floats)]
+    (tmp_path / "in.csv").write_text("n,p,mixed,a,b,c\n" + "".join(lines))
+    database = open_database(request, destination) if destination in ENGINES else None
+    file = tmp_path / f"out.{destination}"
+    install_duckdb(BINARY)
+    run_copy(tmp_path, "in.csv", database.address("t", "create=yes") if database else file)
+    rows = database.sql("SELECT * FROM t ORDER BY n") if database else rows_of_file(file)
+    assert [float(row[1]) for row in rows if not isinstance(row[1], str)] == [float(cell) for cell in floats]
+    assert [row[2:] for row in rows] == [(cell, *codes) for cell in mixed]
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_later_exponents_enter_a_column_of_fractions(request, tmp_path, engine):
+    database = open_database(request, engine)
+    for n, rows in enumerate(["1,0.5\n2,0.25\n", "3,1.5e-05\n", "4,1e3\n"]):
+        (tmp_path / f"{n}.csv").write_text("n,p\n" + rows)
+        run_copy(tmp_path, f"{n}.csv", database.address("t", "create=yes"))
+    assert [float(p + 0) for (p,) in database.sql("SELECT p FROM t ORDER BY n")] == [0.5, 0.25, 1.5e-05, 1000]
+
+
+def test_a_number_beyond_the_decimals_of_mysql_is_named(request, tmp_path):
+    database = open_database(request, "mysql")
+    (tmp_path / "in.csv").write_text("n,p\n1,1e-05\n2,1e-40\n")
+    assert '"1e-40" has made it a text' in run_copy(tmp_path, "in.csv", database.address("t", "create=yes")).said
+    assert database.sql("SELECT p FROM t ORDER BY n") == [("1e-05",), ("1e-40",)]
+
+
+@pytest.mark.parametrize("output", ["out.parquet", "out.avro", "out/?format=parquet", "out/?format=avro"])
+def test_a_typed_file_tells_why_a_column_is_text(tmp_path, output):
+    key = "123e4567-e89b-12d3-a456-426614174000"
+    rows = [f'{size},"1,200.75",Ada,{size},{key}\n' for size in [*range(300), "n/a", "n/a"]]
+    (tmp_path / "a.csv").write_text("size,total,name,zip,key\n" + "".join(rows))
+    said = run_copy(tmp_path, "a.csv?types=zip:text", output).said
+    assert re.findall(r'column "(\w+)": "(\S+)" has made', said) == [("size", "n/a"), ("total", "1,200.75")]
+    assert "column-is-text" not in run_copy(tmp_path, "a.csv?null=n/a&decimal=.", output, "--replace").said
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_a_mistyped_key_is_one_error_that_names_the_columns(request, tmp_path, engine):
+    database = open_database(request, engine)
+    (tmp_path / "in.csv").write_text("id,name\n1,Ada\n2,Alan\n")
+    command = ["in.csv", database.address("t", "create=yes"), "--upsert"]
+    for lacking in ("source", "table"):
+        [line] = run_copy(tmp_path, *command, "idd", status=1).said.splitlines()
+        assert line.endswith(f"the {lacking} does not have (did you mean id?). Its columns are id, name")
+        run_copy(tmp_path, *command, "ID")
+    assert database.sql("SELECT count(*) FROM t") == [(2,)]

@@ -3,13 +3,17 @@
 // address.
 
 #include <algorithm>
+#include <cctype>
 #include <iomanip>
 #include <iostream>
+#include <optional>
 
 #include "apps/cli/commands.hpp"
+#include "apps/cli/help.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/spelling.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
@@ -170,7 +174,42 @@ int show_connectors(const ConnectorsOptions& options) {
   return exit_ok;
 }
 
+std::optional<runtime::SettingInfo> find_address_option(std::string key) {
+  std::ranges::replace(key, '-', '_');
+  for (const auto* connector : all_connectors())
+    for (const auto& role : roles_of(*connector))
+      for (const auto& option : role.options)
+        if (option.key == key) return option;
+  return std::nullopt;
+}
+
+/// Repeats nothing that may be a secret or needs escaping.
+std::string_view example_value(const runtime::SettingInfo& option, std::string_view typed) {
+  if (option.is_bool) return runtime::parse_switch(typed).value_or(true) ? "yes" : "no";
+  const bool is_plain = !typed.empty() && !typed.starts_with("--") && std::ranges::all_of(typed, [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view(",.;|/_-").find(c) != std::string_view::npos;
+  });
+  return is_plain && !option.is_secret ? typed : "VALUE";
+}
+
 }  // namespace
+
+void suggest_address_options(const CLI::App& app, std::span<char* const> arguments) {
+  if (!app.got_subcommand("copy") && !app.got_subcommand("mirror") && !app.got_subcommand("verify")) return;
+  const auto unknown = app.remaining(true);
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string argument = arguments[i];
+    if (!argument.starts_with("--") || std::ranges::count(unknown, argument) == 0) continue;
+    const auto flag = argument.substr(0, argument.find('='));
+    const auto option = find_address_option(flag.substr(2));
+    if (!option) continue;
+    const std::string next = i + 1 < arguments.size() ? arguments[i + 1] : "";
+    const auto value = flag == argument ? next : argument.substr(flag.size() + 1);
+    std::cerr << "Instead of " << flag << ", add the option to the source or destination: 'ADDRESS?" << option->key
+              << "=" << example_value(*option, value) << "'. `flexiconnect connectors NAME` lists the options.\n";
+  }
+}
 
 void add_connectors(Commands& commands) {
   auto& options = commands.keep<ConnectorsOptions>();

@@ -89,7 +89,9 @@ int run_command_line(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     if (report_unknown_command(app)) return exit_usage;
     // --help and --version "fail" with 0.
-    return app.exit(error) == 0 ? exit_ok : exit_usage;
+    if (app.exit(error) == 0) return exit_ok;
+    suggest_address_options(app, std::span(argv, static_cast<std::size_t>(argc)));
+    return exit_usage;
   }
   return commands.serve ? serve(commands) : commands.code;
 }

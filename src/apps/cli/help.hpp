@@ -2,6 +2,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <span>
 
 #include "apps/cli/commands.hpp"
 
@@ -12,5 +13,7 @@ void add_help(Commands& commands);
 
 /// After parsing has failed: reports a word that is not a command, with the nearest one. @return false: there is none
 bool report_unknown_command(const CLI::App& app);
+/// Likewise: shows how to write each unknown flag that is an option of addresses. @param arguments as they were typed
+void suggest_address_options(const CLI::App& app, std::span<char* const> arguments);
 
 }  // namespace flexi::apps::cli

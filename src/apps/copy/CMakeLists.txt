@@ -5,4 +5,4 @@ flexi_library(flexi_apps_copy
           copy_parts.cpp replace.cpp replaced_files.cpp replaced_tables.cpp scheduled_copy.cpp copy_flow.cpp copy_status.cpp
           changed_options.cpp staged_reports.cpp
   LINKS flexi_apps_server)
-target_sources(flexi_apps_copy PRIVATE following_notice.cpp)
+target_sources(flexi_apps_copy PRIVATE following_notice.cpp upsert_check.cpp)

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "apps/copy/copy_folder.hpp"
+#include "apps/copy/upsert_check.hpp"
 #include "apps/flows/address_template.hpp"
 #include "apps/flows/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
@@ -108,19 +109,6 @@ Result<void> check_database_files(const CopyAddresses& addresses) {
     if (const auto* connector = connector_of(endpoint); !connector || !connector->claims_path) continue;
     FLEXI_TRY(const auto destination, check_destination(entry.url));
     if (const auto probed = destination->probe(); !probed && probed.error().kind != core::ErrorKind::unavailable)
-      return probed.error();
-  }
-  return core::ok();
-}
-
-/// A misspelt key would otherwise be waited for, like a missing table or privilege.
-Result<void> check_upsert_keys(const CopyAddresses& addresses) {
-  for (const auto& entry : addresses.action.to) {
-    FLEXI_TRY(const auto endpoint, Endpoint::parse(entry.url));
-    if (!option_of(endpoint, "upsert")) continue;
-    FLEXI_TRY(const auto destination, check_destination(entry.url));
-    if (!destination) continue;
-    if (const auto probed = destination->probe(); !probed && probed.error().kind == core::ErrorKind::invalid_argument)
       return probed.error();
   }
   return core::ok();

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "apps/flows/endpoints.hpp"
@@ -13,6 +14,20 @@
 
 namespace flexi::apps {
 
+namespace {
+
+/// Leaves out missing and invalid input, which ends the copy and is reported then.
+auto notices_of_file_failures(const CopyObserver& observer) {
+  return [notice = observer.notice, last = std::make_shared<std::string>()](const core::Error& error) {
+    const bool ends_copy = error.kind == core::ErrorKind::invalid_argument || error.kind == core::ErrorKind::not_found;
+    if ((ends_copy && error.detail.empty()) || *last == error.message) return;
+    *last = error.message;
+    notice("a source can't be read: " + error.message + (error.detail.empty() ? "" : " (" + error.detail + ")"));
+  };
+}
+
+}  // namespace
+
 void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record, const CopyRequest& request,
                   const CopyAddresses& addresses, const CopyObserver& observer) {
   source.identity.name = "source";
@@ -21,6 +36,9 @@ void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record, const 
   source.limit = request.limit;
   source.notice = observer.notice;
   source.on_failure = observer.failure;
+  const bool reads_files_once = addresses.source_path && addresses.is_finite;
+  if (!observer.failure && observer.notices_failed_messages && reads_files_once)
+    source.on_failure = notices_of_file_failures(observer);
   source.describe_position = nullptr;  // never shown, and each poll of the status would decode the checkpoint
   source.may_retain = false;           // only a server reports that, and asking takes a connection
   if (!request.peek) return;

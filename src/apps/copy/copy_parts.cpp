@@ -32,10 +32,10 @@ Result<void> check_implied_table(const std::string& url) {
   FLEXI_TRY(const auto destination, check_destination(url));
   auto probed = destination->probe();
   if (probed || probed.error().kind != core::ErrorKind::not_found) return core::ok();
-  probed.error().message +=
-      "\nThe table is named after the source. Add --create to create it, or --table NAME for another one";
-  if (connector_of(drivers::Endpoint::parse(url).value())->addressing.path_is_file)
-    probed.error().message += " (or add ?table=NAME)";
+  std::string advice =
+      "the table is named after the source. Add --create to create it, or --table NAME for another one";
+  if (connector_of(drivers::Endpoint::parse(url).value())->addressing.path_is_file) advice += " (or add ?table=NAME)";
+  probed.error().message.insert(0, advice + "\n");
   return probed.error();
 }
 

@@ -165,6 +165,7 @@ Result<void> SingleFile::finish() {
   FLEXI_TRY(auto versions, FileVersions::lock(path_));
   FLEXI_TRY(writer_ && versions.hash() == base_hash_ ? core::ok() : start_writer(versions, std::nullopt));
   if (new_records_ > 0) {
+    if (const auto loss = writer_->loss()) diagnostics().report(*loss);
     PartialFile output(path_);
     FLEXI_TRY(early_output_->copy_to([&output](std::string_view bytes) { return output.append(bytes); }));
     output_ = &output;

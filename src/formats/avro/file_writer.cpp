@@ -47,6 +47,8 @@ class SpoolingWriter final : public FileWriter {
     return spool_->append(std::exchange(chunk_, {}));
   }
 
+  std::optional<core::Diagnostic> loss() const override { return builder_.text_note(); }
+
   Result<void> finish() override {
     auto written = is_empty() ? core::ok() : write_file();
     if (!written && written.error().kind == core::ErrorKind::invalid_argument)

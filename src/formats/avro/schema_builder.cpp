@@ -9,6 +9,7 @@
 
 #include "formats/avro/scalar_types.hpp"
 #include "runtime/text/json.hpp"
+#include "tables/text_evidence.hpp"
 
 namespace flexi::formats::avro {
 
@@ -39,6 +40,7 @@ struct SchemaBuilder::Shape {
   std::string json_name{}, earlier_name{};
   const Type* earlier = nullptr;
   ScalarTypes scalars{};
+  tables::TextEvidence cells{};
   std::unique_ptr<Shape> items{};
   bool has_objects = false, needs_json_text = false;
   std::vector<std::unique_ptr<Shape>> fields{};
@@ -127,6 +129,7 @@ void SchemaBuilder::observe(Shape& shape, const JsonValue& value, Context contex
              !(column && column->type == tables::Type::text)) {
     const Cell cell(value, *context.cells);
     shape.scalars.add(cell.value(), cell.type(), true);
+    if (!column) shape.cells.add_for_file(cell.type(), value.text);
   } else {
     shape.scalars.add(value, column ? column->type : tables::Type::other, false);
   }
@@ -186,6 +189,12 @@ std::string SchemaBuilder::record_json(const Shape& shape, const std::string& sp
     json.end_object();
   }
   return json.end_array().end_object().take();
+}
+
+std::optional<core::Diagnostic> SchemaBuilder::text_note() const {
+  std::optional<core::Diagnostic> note;
+  for (const auto& field : root_->fields) field->cells.extend_file_note(note, field->json_name);
+  return note;
 }
 
 core::Result<SchemaPtr> SchemaBuilder::build() const {

@@ -10,10 +10,12 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "core/result.hpp"
 #include "formats/avro/encoder.hpp"
 #include "formats/avro/row.hpp"
@@ -33,6 +35,8 @@ class SchemaBuilder {
   /// @return invalid_argument unless it is an object whose fields can be added
   core::Result<void> add(const Row& row);
   core::Result<SchemaPtr> build() const;
+  /// Names the cells that have made fields of numbers or dates strings.
+  std::optional<core::Diagnostic> text_note() const;
 
  private:
   struct Shape;

@@ -142,6 +142,7 @@ void TableLayout::infer_cell(Field& field) {
   auto& value = field.value;
   auto [inferred, rewritten] =
       tables::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, converter_.cells());
+  columns_[field.column].cells.add_for_file(inferred.type, value.text);
   if (!converter_.cells().is_null(value.text)) field.cell = value.text;
   if (inferred.is_rewritten) value.text = converter_.keep(std::move(rewritten));
   if (inferred.type == tables::Type::other) value.is = Token::Is::null;
@@ -189,6 +190,14 @@ std::vector<ColumnType> TableLayout::types() const {
     type.name = column.name;
   }
   return types;
+}
+
+std::optional<core::Diagnostic> TableLayout::text_note() const {
+  std::optional<core::Diagnostic> note;
+  const auto all = types();
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (is_inferred(i) && all[i].kind == Kind::text) columns_[i].cells.extend_file_note(note, all[i].name);
+  return note;
 }
 
 }  // namespace flexi::formats::parquet

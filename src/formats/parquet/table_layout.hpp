@@ -17,6 +17,7 @@
 #include "formats/parquet/value_profile.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/parsed_schemas.hpp"
+#include "tables/text_evidence.hpp"
 #include "tables/values/converter.hpp"
 
 namespace flexi::formats::parquet {
@@ -33,6 +34,8 @@ class TableLayout {
   /// no effect
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   std::vector<ColumnType> types() const;
+  /// Names the cells that have made columns of numbers or dates text.
+  std::optional<core::Diagnostic> text_note() const;
   bool is_inferred(std::size_t column) const { return !columns_[column].declared; }
 
  private:
@@ -46,6 +49,7 @@ class TableLayout {
     std::uint64_t last_record = 0, last_schema = 0;
     std::size_t most_objects = 0;  ///< in one value, with its nulls
     ValueProfile profile{};
+    tables::TextEvidence cells{};
   };
 
   core::Result<void> adopt_conventions(const FileRecord& record);

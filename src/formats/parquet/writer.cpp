@@ -3,6 +3,7 @@
 // earlier groups are encoded again at the end. That takes their original rows, because a wider type may keep a value's
 // text: they come from the caller's replay, or else from a temporary file.
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -56,6 +57,8 @@ class ParquetWriter final : public FileWriter {
       all.push_back({.name = type.name, .type = type.str(), .is_inferred = layout_.is_inferred(all.size())});
     return all;
   }
+
+  std::optional<core::Diagnostic> loss() const override { return layout_.text_note(); }
 
   core::Result<void> add(const FileRecord& record) override {
     FLEXI_TRY(layout_.add(record, row_));

@@ -6,34 +6,9 @@
 
 #include "runtime/text/cell_format.hpp"
 #include "tables/inference.hpp"
+#include "tables/text_evidence.hpp"
 
 namespace flexi::tables {
-
-namespace {
-
-/// The values of a text column.
-struct TextEvidence {
-  std::size_t typed = 0, texts = 0;
-  std::size_t readable = 0;  ///< texts that an option would make numbers or dates
-  std::string first_text{};
-
-  void add(const runtime::JsonMember& field, bool is_cell, const runtime::CellOptions& cells) {
-    const auto type = infer_value(field, is_cell, cells).type.type;
-    if (type == Type::other) return;
-    if (type != Type::text) {
-      ++typed;
-      return;
-    }
-    if (texts == 0) first_text = field.text;
-    ++texts;
-    const auto is_typed_with = [&](const runtime::CellOptions& options) {
-      return infer_value(field, is_cell, options).type.type != Type::text;
-    };
-    readable += is_typed_with({.dates = "dmy", .decimal = ","}) || is_typed_with({.dates = "mdy", .decimal = "."});
-  }
-};
-
-}  // namespace
 
 void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const core::Outgoing> records,
                         const runtime::CellOptions& cells) const {
@@ -53,18 +28,17 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const co
     const auto own_cells = runtime::with_cell_format(cells, outgoing.cell_format);
     for (const auto& field : parser.members())
       if (const auto found = evidence.find(field.name); found != evidence.end())
-        found->second.add(field, outgoing.is_csv_row, own_cells);
+        found->second.add(infer_value(field, outgoing.is_csv_row, own_cells).type.type, field.text,
+                          outgoing.is_csv_row);
   }
   for (const auto& column : columns) {
     const auto& values = evidence[column.name];
-    const bool is_doubtful = column.had_other_type || values.typed + 2 * values.readable >= values.texts;
-    if (values.texts == 0 || !is_doubtful) continue;
-    const std::string option =
-        values.readable > 0 ? "name their format with ?decimal= or ?dates="
-                            : "name a placeholder for missing values with ?null= or the column's type with ?types=";
-    diagnostics.report("column-is-text"_code,
-                       runtime::cell_problem(column.name, values.first_text, "has made it a text column"),
-                       "For numbers or dates, " + option + ", drop the table and add --restart");
+    if (values.is_doubtful() || (column.had_other_type && values.has_text()))
+      diagnostics.report(values.note_for_table(column.name));
+    else if (!column.oversized_number.empty())
+      diagnostics.report("column-is-text"_code,
+                         runtime::cell_problem(column.name, column.oversized_number, "has made it a text column"),
+                         "It has too many digits for a decimal. For numbers, change the column to DOUBLE");
   }
 }
 

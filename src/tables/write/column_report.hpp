@@ -17,6 +17,7 @@ struct ColumnReport {
     std::string name, declared_type;
     bool is_inferred_text = false;
     bool had_other_type = false;
+    std::string oversized_number{};  ///< it is text, because this exceeds the database's decimals
   };
 
   bool is_new_table = false;

@@ -9,6 +9,8 @@
 #include "drivers/endpoint/lasting_error.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/cell_values.hpp"
+#include "tables/values/decimal_text.hpp"
 #include "tables/write/column_report.hpp"
 
 namespace flexi::tables {
@@ -16,6 +18,12 @@ namespace flexi::tables {
 using core::Result;
 
 namespace {
+
+/// A cell such as 1e3 may be a code, but not among stored fractions that can no longer become text.
+bool continues_fractions(const TargetColumn* column, std::string_view cell) {
+  if (!column || column->inferred->type != InferredType{.type = Type::decimal, .is_rewritten = true}) return false;
+  return cell.find('.') == cell.npos && runtime::is_json_number(cell) && fits_machine_number(cell);
+}
 
 /// The table that some rows need.
 class RowsPlan {
@@ -59,7 +67,8 @@ class RowsPlan {
                                 .declared_type = stored->declared_type,
                                 .is_inferred_text = is_text,
                                 .had_other_type =
-                                    is_text && change.existing && change.existing->inferred->type.type != Type::other});
+                                    is_text && change.existing && change.existing->inferred->type.type != Type::other,
+                                .oversized_number = column.oversized_number});
     }
     return report;
   }
@@ -71,6 +80,7 @@ class RowsPlan {
     Alteration::ColumnChange change{};
     bool is_key = false;
     bool is_copied = false;  ///< from a schema, by this plan
+    std::string oversized_number{};
 
     bool has_changed() const {
       return !change.existing || is_copied || change.inferred != change.existing->inferred ||
@@ -190,14 +200,18 @@ class RowsPlan {
     auto& inferred = column.change.inferred;
     if (!inferred || inferred->type.type == Type::text) return core::ok();
     auto value = infer_value(field, is_cell, converter_.cells());
+    const auto* existing = column.change.existing;
+    if (is_cell && value.type.type == Type::text && continues_fractions(existing, field.text))
+      value.type.type = Type::decimal;
     const auto type = value.type.type;
     if (type == Type::other) return core::ok();
     // As numbers, the cells 1.1 and 1.10 would be the same key, and JSON has no index.
     if (column.is_key && type != inferred->type.type && (type == Type::json || (is_cell && type == Type::decimal)))
       value.type = {.type = Type::text};
+    const bool fits_type = type == Type::decimal && widened(inferred->type, value.type).type == Type::decimal;
     inferred->widen(value.type, value.type.is_rewritten ? std::string_view(value.rewritten) : field.text, storage_);
     column.change.wanted.type = inferred->type.type;
-    const auto* existing = column.change.existing;
+    if (fits_type && inferred->type.type == Type::text) column.oversized_number = field.text;
     if (!existing || can_widen(existing->inferred->type, inferred->type)) return core::ok();
     return core::invalid_argument(runtime::cell_problem(field.name, field.text, kCannotWiden));
   }

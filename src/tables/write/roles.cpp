@@ -2,8 +2,10 @@
 #include "tables/write/roles.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "runtime/config/typed_values.hpp"
+#include "tables/known_names.hpp"
 
 namespace flexi::tables {
 
@@ -51,8 +53,10 @@ class RoleFinder {
  private:
   Result<const TargetColumn*> column_of_option(const std::string& option, const std::string& name) const {
     if (const auto* column = definition_.column_of(name, false)) return column;
+    std::set<std::string> names;
+    for (const auto& column : definition_.columns) names.insert(column.name);
     auto error = core::not_found("the option " + option + " names the column " + store_.quote(name) +
-                                 ", which the table does not have");
+                                 ", which the table does not have" + known_columns(name, names));
     error.code = kUnknownColumn;
     return error;
   }

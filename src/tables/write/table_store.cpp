@@ -26,8 +26,9 @@ core::Result<void> TableStore::note_other_writer(std::span<const std::string> ta
 core::Error TableStore::no_such_table(const std::string& table,
                                       const core::Result<std::vector<std::string>>& existing) {
   if (!existing) return existing.error();
-  return core::not_found("there is no such table, or the user has no privilege on it. To create it, add ?create=yes" +
-                         drivers::suggestion(table, {existing.value().begin(), existing.value().end()}));
+  return core::not_found(
+      "there is no such table, or the user has no privilege on it. To create it, add ?create=yes or --create" +
+      drivers::suggestion(table, {existing.value().begin(), existing.value().end()}));
 }
 
 TableStore::Renames TableStore::one_at_a_time(const Renames& renames) {

@@ -67,9 +67,9 @@ bool is_unrelated_to_bulk(unsigned number) {
   return std::ranges::count(kNumbers, number) > 0;
 }
 
-/// Earlier releases lose rows (MDEV-24411, MDEV-34958).
+/// Earlier releases lose rows (MDEV-24411, MDEV-34958). The release notes of each of these list the later fix.
 bool runs_triggers_in_bulk(unsigned long version) {
-  constexpr unsigned long kFirstOfSeries[] = {10'05'28, 10'06'21, 10'11'11, 11'04'05}, kFirstOfAll = 11'07'02;
+  constexpr unsigned long kFirstOfSeries[] = {10'05'28, 10'06'21, 10'11'11, 11'04'05, 11'07'02}, kFirstOfAll = 11'08'01;
   const auto is_reached = [version](unsigned long first) { return version / 100 == first / 100 && version >= first; };
   return version >= kFirstOfAll || std::ranges::any_of(kFirstOfSeries, is_reached);
 }

@@ -182,8 +182,10 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
       return core::not_found("there is no such table" + suggestion +
                              ". Create it with the columns and the key of the changes' source");
     const auto subject = suggestion.empty() ? "" : options_.table + suggestion + ": ";
-    return core::not_found(subject + "?create=yes (--create) is not set, and " +
-                           missing_table_message(options_.address));
+    const auto advice = subject + "add --create (?create=yes) to get a column for each field, because ";
+    if (!options_.upsert.empty()) return core::not_found(advice + "there is no such table");
+    return core::not_found(advice + missing_table_message(options_.address) +
+                           " -- only if you want each message whole, in one column");
   }
 
   Result<tables::TableDefinition> describe(const std::string&) override {

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tables/text_evidence.hpp"
+
+#include <algorithm>
+
+#include "tables/inference.hpp"
+
+namespace flexi::tables {
+
+void TextEvidence::examine(std::string_view text, bool is_cell) {
+  constexpr std::size_t kKeptBytes = 200;  // more than a message shows
+  if (texts_ == 1) first_text_ = text.substr(0, kKeptBytes);
+  const runtime::JsonMember field{.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text};
+  const auto is_typed_with = [&](const runtime::CellOptions& options) {
+    const auto type = infer_value(field, is_cell, options).type.type;
+    return type != Type::text && type != Type::uuid;
+  };
+  readable_ += is_typed_with({.dates = "dmy", .decimal = ","}) || is_typed_with({.dates = "mdy", .decimal = "."});
+}
+
+bool TextEvidence::is_doubtful() const {
+  if (texts_ == 0) return false;
+  const auto estimated_readable = readable_ * texts_ / std::min(texts_, kExaminedTexts);
+  return typed_ + 2 * estimated_readable >= texts_;
+}
+
+std::string TextEvidence::problem(std::string_view column) const {
+  return runtime::cell_problem(column, first_text_, "has made it a text column");
+}
+
+core::Diagnostic TextEvidence::note_for_table(std::string_view column) const {
+  const std::string option =
+      readable_ > 0 ? "name their format with ?decimal= or ?dates="
+                    : "name a placeholder for missing values with ?null= or the column's type with ?types=";
+  return {"column-is-text"_code, problem(column),
+          "For numbers or dates, " + option + ", drop the table and add --restart"};
+}
+
+void TextEvidence::extend_file_note(std::optional<core::Diagnostic>& note, std::string_view column) const {
+  if (!is_doubtful()) return;
+  if (note) {
+    note->problem += "; " + problem(column);
+    return;
+  }
+  note = core::Diagnostic{"column-is-text"_code, problem(column),
+                          "For numbers or dates, give the source a placeholder for missing values with ?null=, or a "
+                          "format with ?decimal= or ?dates=, remove this output and add --restart"};
+}
+
+}  // namespace flexi::tables
