@@ -43,8 +43,8 @@ void TextEvidence::extend_file_note(std::optional<core::Diagnostic>& note, std::
     return;
   }
   note = core::Diagnostic{"column-is-text"_code, problem(column),
-                          "For numbers or dates, give the source a placeholder for missing values with ?null=, or a "
-                          "format with ?decimal= or ?dates=, remove this output and add --restart"};
+                          "For numbers or dates, give the source a placeholder for missing values with ?null=, a "
+                          "format with ?decimal= or ?dates=, or ?types=. Then remove this output and add --restart"};
 }
 
 }  // namespace flexi::tables
