@@ -38,6 +38,7 @@ class Gate:
         self._make_filter = None
         self._reset_rules()
         self._links = set()
+        self._latest = None
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, daemon=True)
 
@@ -93,6 +94,10 @@ class Gate:
     def heal(self):
         self._do(self._heal())
 
+    def detach_latest(self):
+        """Cuts the latest connection, but returns its socket to the target, which notices nothing."""
+        return self._do(self._detach_latest())
+
     # Inside, on the loop's thread.
 
     def _do(self, work):
@@ -139,6 +144,12 @@ class Gate:
         for link in list(self._links):
             link.reset()
 
+    async def _detach_latest(self):
+        kept = self._latest.writers[1].get_extra_info("socket").dup()
+        self._latest.reset()
+        kept.setblocking(True)
+        return kept
+
     async def _close(self):
         self._server.close()
         self._let_go()
@@ -148,7 +159,7 @@ class Gate:
 
     async def _connected(self, reader, writer):
         self.connections += 1
-        link = _Link(writer)
+        link = self._latest = _Link(writer)
         self._links.add(link)
         try:
             while len(self._frozen) == 2:

@@ -10,4 +10,4 @@ target_include_directories(flexi_connector_mongodb SYSTEM PRIVATE $<TARGET_PROPE
 flexi_fuzz(extended_json_fuzz SOURCES extended_json_fuzz.cpp LINKS flexi_connector_mongodb mongo::bson_shared)
 flexi_test(mongodb_endpoint_test SOURCES mongodb_test.cpp LINKS flexi_connector_mongodb)
 target_sources(flexi_connector_mongodb PRIVATE bulk_write.cpp)
-target_sources(flexi_connector_mongodb PRIVATE field_merge.cpp command_pipeline.cpp statement_planner.cpp transaction_writer.cpp)
+target_sources(flexi_connector_mongodb PRIVATE field_merge.cpp command_pipeline.cpp statement_planner.cpp pipeline_writer.cpp preflight.cpp safe_documents.cpp)

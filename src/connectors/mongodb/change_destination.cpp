@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies change events in order. Each sets or deletes a document by its _id, so applying a batch again leads to the
 // same state. Consecutive changes of one kind and collection are one command. With bulk_write(), all changes are.
-// Without it, TransactionWriter sends many short commands together. In a replica set, only commits and the last command
+// Without it, PipelineWriter sends many short commands together. In a replica set, only commits and the last command
 // of a delivery wait for the majority. Checkpoint: a JSON object that has, for each collection, the fields that its
 // _id is made of, and under "$cursor" that of MirrorCursor.
 //   "$uuid:COLLECTION" has that collection's UUID.
@@ -10,9 +10,10 @@
 #include <utility>
 
 #include "connectors/mongodb/bulk_write.hpp"
+#include "connectors/mongodb/document_id.hpp"
 #include "connectors/mongodb/earlier_writes.hpp"
 #include "connectors/mongodb/keyless_targets.hpp"
-#include "connectors/mongodb/transaction_writer.hpp"
+#include "connectors/mongodb/pipeline_writer.hpp"
 #include "connectors/mongodb/upserter.hpp"
 #include "core/diagnostics.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
@@ -72,7 +73,7 @@ class ChangeDestination final : public core::Destination {
     checked_sources_.clear();
     mirrors_.reset();
     upserter_.reset();
-    transactions_.detach();
+    pipelines_.detach();
     connection_.reset();
     return drivers::as_unavailable(std::move(result).error());
   }
@@ -87,7 +88,7 @@ class ChangeDestination final : public core::Destination {
     if (!mirrors_) {
       FLEXI_TRY(const auto server, describe_server(*connection_));
       takes_bulk_writes_ = takes_bulk_writes(server);
-      FLEXI_TRY(transactions_.attach(*connection_, server, delivery.writer));
+      FLEXI_TRY(pipelines_.attach(*connection_, server, delivery.writer));
       upserter_.emplace(*connection_);
       mirrors_.emplace(Mirrors::Context{
           .connection = *connection_,
@@ -220,21 +221,21 @@ class ChangeDestination final : public core::Destination {
     return connection_->is_denied() ? core::ok() : std::move(checked);
   }
 
-  /// Writes as many of the first operations as one command or transaction can have.
+  /// Writes as many of the first operations as one command or pipeline can have.
   Result<WriteResult> write_next(std::span<const Operation> operations, std::set<const MirroredTable*>& checked) {
     FLEXI_TRY(check_sources(operations));
     if (takes_bulk_writes_ && unvalidated_.empty()) {
       FLEXI_TRY(const auto ready, first_ready(operations, checked));
       return write(ready);
     }
-    FLEXI_TRY(const auto candidates, first_ready(transactions_.select(operations), checked));
-    if (const auto selected = transactions_.select(candidates); !selected.empty()) {
-      FLEXI_TRY(const auto count, transactions_.write(selected));
+    FLEXI_TRY(const auto candidates, first_ready(pipelines_.select(operations), checked));
+    if (const auto selected = pipelines_.select(candidates); !selected.empty()) {
+      FLEXI_TRY(const auto count, pipelines_.write(selected));
       if (count > 0) return WriteResult{.count = count};
     }
     FLEXI_TRY(const auto run, first_ready(first_run(operations), checked));
     FLEXI_TRY(auto written, write(run));
-    transactions_.note_written(written.count);
+    pipelines_.note_written(written.count);
     return written;
   }
 
@@ -307,9 +308,7 @@ class ChangeDestination final : public core::Destination {
   Result<void> confirm(const Operation& last) {
     FLEXI_TRY(cursor_.advance(*connection_, *last.outgoing));
     if (!connection_->has_unconfirmed_writes()) return core::ok();
-    FLEXI_TRY(connection_->write(delete_command(last.table->collection,
-                                                Document().document("_id", Document().array("$in", {}))),
-                                 true));
+    FLEXI_TRY(connection_->write(delete_command(last.table->collection, empty_match()), true));
     return core::ok();
   }
 
@@ -321,7 +320,7 @@ class ChangeDestination final : public core::Destination {
   MirrorCursor cursor_;
   LongCommands long_commands_;
   std::set<std::string> unvalidated_;
-  TransactionWriter transactions_{address_, unvalidated_};
+  PipelineWriter pipelines_{address_, unvalidated_};
   bool takes_bulk_writes_ = false;
   std::map<std::string, std::string> uuids_;
   std::unique_ptr<Connection> connection_;

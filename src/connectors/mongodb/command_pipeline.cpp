@@ -7,6 +7,7 @@
 #include <bit>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -164,6 +165,22 @@ Result<std::vector<Document>> CommandPipeline::run(std::span<const Document> com
     auto reply = read_reply(impl_->stream, request, deadline());
     if (!reply) return broken_pipeline(impl_->name);
     replies.push_back(std::move(*reply));
+  }
+  return replies;
+}
+
+Result<std::vector<Document>> CommandPipeline::query(const std::string& database, std::vector<Document> commands) {
+  for (auto& command : commands) command.text("$db", database);
+  std::vector<Document> replies;
+  while (replies.size() < commands.size()) {
+    const auto rest = std::span(commands).subspan(replies.size());
+    std::size_t count = 0;
+    for (std::size_t bytes = 0; count < std::min(rest.size(), kBufferedReplies); ++count) {
+      bytes += rest[count].view().bytes.size();
+      if (bytes > kBufferedBytes && count > 0) break;
+    }
+    FLEXI_TRY(auto answered, run(rest.first(count)));
+    std::ranges::move(answered, std::back_inserter(replies));
   }
   return replies;
 }

@@ -31,6 +31,8 @@ class CommandPipeline {
 
   /// Takes one round trip. @param commands each has `$db` @return a reply for each, including those that failed
   core::Result<std::vector<Document>> run(std::span<const Document> commands);
+  /// As run(), for any number of commands without `$db`, whose replies may be long.
+  core::Result<std::vector<Document>> query(const std::string& database, std::vector<Document> commands);
   bool is_closed() const;
 
  private:

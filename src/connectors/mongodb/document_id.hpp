@@ -30,6 +30,9 @@ inline Document id_filter(const Document& document) {
   return filter;
 }
 
+/// A filter that no document matches.
+inline Document empty_match() { return std::move(Document().document("_id", Document().array("$in", {}))); }
+
 /// Of an entry of an update or delete command.
 inline Element id_of_entry(View entry) { return entry["q"]["_id"]["$eq"]; }
 inline bool is_pipeline_entry(View entry) { return entry["u"].type() == BSON_TYPE_ARRAY; }

@@ -18,17 +18,10 @@ bool Statements::have_succeeded(std::span<const Document> replies) const {
 }
 
 Result<StatementPlanner::Documents> StatementPlanner::ask(CommandPipeline& pipeline, Documents queries) const {
-  for (auto next = queries.begin(); next != queries.end();) {
-    auto answered = next;
-    std::vector<Document> commands;
-    for (std::size_t bytes = 0; next != queries.end() && commands.size() < CommandPipeline::kBufferedReplies; ++next) {
-      bytes += next->second.view().bytes.size();
-      if (bytes > CommandPipeline::kBufferedBytes && !commands.empty()) break;
-      commands.push_back(std::move(next->second.text("$db", address_.database)));
-    }
-    FLEXI_TRY(auto replies, pipeline.run(commands));
-    for (auto& reply : replies) (answered++)->second = std::move(reply);
-  }
+  std::vector<Document> commands;
+  for (auto& [name, query] : queries) commands.push_back(std::move(query));
+  FLEXI_TRY(auto replies, pipeline.query(address_.database, std::move(commands)));
+  for (auto reply = replies.begin(); auto& [name, query] : queries) query = std::move(*reply++);
   return queries;
 }
 
