@@ -190,6 +190,15 @@ def test_changes_wait_at_a_missing_privilege(server, databases, missing):
     assert stored_documents(databases.mirror, "abx") == final_rows(changes[:30])
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["x.system.y", "x$y", "x" * 300], ids=["system", "dollar", "long"])
+def test_changes_wait_at_an_invalid_name(databases, name):
+    changes = [("ab"[n % 2], n, n) for n in range(60)]
+    append_changes(databases, [*changes[:30], (name, 1, 1), *changes[30:]])
+    databases.waits(name[:100])
+    assert stored_documents(databases.mirror, "ab") == final_rows(changes[:30])
+
+
 def test_a_refusal_after_the_preflight_loses_nothing(databases):
     changes, is_altered = [("abc"[n % 3], n % 12, n) for n in range(60)], threading.Event()
     changes.insert(30, ("a", 99, 30))

@@ -33,7 +33,7 @@ std::optional<std::vector<View>> complete_batch(const Document& reply) {
 bool is_ordinary_namespace(const std::string& database, const std::string& name) {
   constexpr std::size_t kMaxNamespaceBytes = 120;  // MongoDB 4.2
   if (database == "admin" || database == "config" || database == "local") return false;
-  if (name.starts_with("system.") || name.starts_with("enxcol_.") || name.starts_with('.')) return false;
+  if (("." + name).find(".system.") != name.npos || name.starts_with("enxcol_.") || name.starts_with('.')) return false;
   const bool has_reserved_character = name.find_first_of(std::string_view("$\0", 2)) != name.npos;
   return !has_reserved_character && database.size() + name.size() < kMaxNamespaceBytes;
 }
