@@ -4,10 +4,11 @@
 import contextlib
 import json
 
+import mongodb
 import pytest
 from mongodb_support import MongoPair  # noqa: I001  first: it extends the import path
-from copying import append_lines, run_copy
-from mongodb_backlogs import check_an_interrupted_transaction, round_trips_of_a_copy
+from copying import append_lines, copying, run_copy
+from mongodb_backlogs import append_changes, check_an_interrupted_transaction, round_trips_of_a_copy
 from mongodb_system import Mongodb
 from round_trip_support import TABLES, final_rows, random_changes, stored_documents
 from sharded_mongodb import ShardedCluster
@@ -90,14 +91,43 @@ def test_a_database_is_mirrored_to_other_shard_keys(cluster, databases):
     databases.sync()
 
 
-@pytest.fixture
-def cross_shard_transactions(cluster):
-    if cluster.client.server_info()["versionArray"][0] < 6:
-        pytest.skip("needs MongoDB 6")
+@contextlib.contextmanager
+def commits_confirmed_early(cluster):
+    """Shard a confirms the commits that it coordinates, and does not apply them yet."""
+    option = "coordinateCommitReturnImmediatelyAfterPersistingDecision"
+    with contextlib.closing(mongodb.client(f"mongodb://{cluster.hosts['a']}/?directConnection=true")) as shard:
+        if option not in shard.admin.command("getParameter", "*"):
+            pytest.skip("this version cannot be told to confirm early")
+        former = shard.admin.command({"setParameter": 1, option: True})["was"]
+        shard.admin.command("configureFailPoint", "hangBeforeSendingCommit", mode="alwaysOn")
+        try:
+            yield shard
+        finally:
+            shard.admin.command("configureFailPoint", "hangBeforeSendingCommit", mode="off")
+            shard.admin.command({"setParameter": 1, option: former})
+
+
+def test_a_document_whose_commit_is_pending_is_not_inserted_twice(cluster, databases):
+    for table in "ab":
+        cluster.shard(databases.mirror.name, table, "v", 10).insert_many([{"v": 0}, {"v": 10}])
+        databases.mirror[table].delete_many({})
+    # The second part is too long for the transaction, and moves a document to the other shard.
+    changes = [("ab"[n % 2], n, n) for n in range(20)] + [("a", n * 100, 50) for n in range(70)]
+    append_changes(databases, changes)
+    url, waits = databases.url(databases.mirror, "apply=changes"), {"prepareReadConflicts": {"$gt": 0}}
+    with contextlib.ExitStack() as stack:
+        with commits_confirmed_early(cluster) as shard:
+            copy = stack.enter_context(copying(databases.folder, "in", url))
+            eventually(
+                lambda: copy.process.poll() is not None or shard.admin.command("currentOp", **waits)["inprog"],
+                "a read waits for the commit",
+            )
+        copy.finish()
+    assert sorted(each["v"] for each in databases.mirror.a.find({"_id": 0})) == [50]
+    assert stored_documents(databases.mirror, "ab") == final_rows(changes)
 
 
 @pytest.mark.timing
-@pytest.mark.usefixtures("cross_shard_transactions")
 def test_a_backlog_takes_few_round_trips(cluster, databases):
     changes = random_changes(1)
     for table, key in zip(TABLES, ["_id", "id", "id"], strict=False):
@@ -117,7 +147,6 @@ def test_a_backlog_may_change_shard_keys(cluster, databases):
     assert stored_documents(databases.mirror, "ab") == final_rows(changes)
 
 
-@pytest.mark.usefixtures("cross_shard_transactions")
 def test_the_transaction_of_a_killed_backlog_is_ended(cluster, databases):
     for table in "ab":
         cluster.shard(databases.mirror.name, table, "id", 5)

@@ -32,7 +32,7 @@ class ShardedCluster:
         return f"127.0.0.1:{port}"
 
     def start(self):
-        hosts = {}
+        hosts = self.hosts = {}
         for name, role in (("settings", "--configsvr"), ("a", "--shardsvr"), ("b", "--shardsvr")):
             (self.folder / name).mkdir()
             hosts[name] = self.spawn(
@@ -45,6 +45,7 @@ class ShardedCluster:
                 self.folder / name,
                 "--wiredTigerCacheSizeGB",
                 "0.25",
+                "--setParameter=enableTestCommands=1",
             )
         for name, host in hosts.items():
             with contextlib.closing(

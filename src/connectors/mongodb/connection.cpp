@@ -167,6 +167,14 @@ Result<Document> Connection::write_atomically(std::span<Document> commands) {
 
 bool Connection::has_unconfirmed_writes() const { return impl_->has_unconfirmed; }
 
+Document Connection::own_writes_concern() const {
+  Document concern;
+  concern.text("level", "local");
+  // With any afterClusterTime, a read waits for the prepared transactions that have written its documents.
+  if (awaits_commits_) concern.timestamp("afterClusterTime", std::uint64_t{1} << 32);
+  return concern;
+}
+
 Cursor::~Cursor() {
   if (id_ != 0)
     (void)connection_.run(Document().text("killCursors", collection_).array("cursors", Document().int64("0", id_)));
@@ -200,6 +208,7 @@ Result<ServerInfo> describe_server(Connection& connection) {
   return ServerInfo{.wire_version = hello["maxWireVersion"].integer(),
                     .is_replica = static_cast<bool>(hello["setName"]),
                     .is_router = hello["msg"].bytes() == "isdbgrid",
+                    .has_cluster_time = static_cast<bool>(hello["$clusterTime"]),
                     .majority_time = hello["lastWrite"]["majorityOpTime"]["ts"].timestamp(),
                     .process = hello["topologyVersion"] ? id_bytes(hello["topologyVersion"]["processId"]) : ""};
 }
@@ -228,8 +237,7 @@ Result<Document> find_one(Connection& connection, const std::string& collection,
       .document("projection", projection)
       .int32("limit", 1)
       .boolean("singleBatch", true);
-  // A server's default may be `majority`, which would hide our own unconfirmed writes.
-  FLEXI_TRY(const auto reply, connection.run(command.document("readConcern", Document().text("level", "local"))));
+  FLEXI_TRY(const auto reply, connection.run(command.document("readConcern", connection.own_writes_concern())));
   return Document(reply.view()["cursor"]["firstBatch"]["0"].view());
 }
 
@@ -262,6 +270,7 @@ Result<void> find_by_ids(Connection& connection, const std::string& collection, 
       .int32("batchSize", kBatchDocuments);
   if (after_time != 0)
     command.document("readConcern", Document().text("level", "majority").timestamp("afterClusterTime", after_time));
+  else command.document("readConcern", connection.own_writes_concern());
   return read_all(connection, command,
                   [&on_document](View document) { on_document(id_bytes(document["_id"]), document); });
 }

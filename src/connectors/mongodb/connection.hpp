@@ -49,6 +49,10 @@ class Connection {
   core::Result<Document> write_all(Document command);
   /// Whether the last write did not wait for the majority.
   bool has_unconfirmed_writes() const;
+  /// A router may confirm a commit before every shard has applied it, as it does by default before MongoDB 6.0.
+  void await_commits_in_reads() { awaits_commits_ = true; }
+  /// The readConcern with which a read sees our own writes. A server's default may be `majority`, which would not.
+  Document own_writes_concern() const;
 
  private:
   struct Impl;
@@ -56,6 +60,7 @@ class Connection {
 
   const std::unique_ptr<Impl> impl_;
   int code_ = 0;
+  bool awaits_commits_ = false;
 };
 
 /// Reads the batches of a find or an aggregate.
@@ -84,7 +89,7 @@ class Cursor {
 
 struct ServerInfo {
   std::int64_t wire_version = 0;
-  bool is_replica = false, is_router = false;
+  bool is_replica = false, is_router = false, has_cluster_time = false;
   std::uint64_t majority_time = 0;  ///< of a replica set's last oplog entry that cannot be rolled back
   std::string process{};            ///< differs for each start of any server; empty before MongoDB 4.4
 };
@@ -109,7 +114,7 @@ Document update_command(const std::string& collection, const Document& entry);
 Document delete_command(const std::string& collection, const Document& filter);
 
 /// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is
-/// committed up to this cluster time; 0: no condition
+/// committed up to this cluster time; 0: it sees our own writes
 core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids,
                                std::uint64_t after_time,
                                const std::function<void(std::string id, View document)>& on_document);

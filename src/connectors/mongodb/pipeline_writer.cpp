@@ -19,8 +19,6 @@ using core::Result;
 namespace {
 
 constexpr std::int64_t kPipelineWireVersion = 8;  // MongoDB 4.2
-/// Before MongoDB 6.0, a router may confirm a commit that our next read does not see on every shard yet.
-constexpr std::int64_t kCrossShardWireVersion = 17;
 /// Fewer commands do not pay for a commit or a preflight, and a longer run pays for a round trip of its own.
 constexpr std::size_t kMinPipelineRuns = 8, kMaxRunLength = 64;
 constexpr std::size_t kMaxPipelineOperations = 2048;
@@ -75,6 +73,8 @@ Result<void> PipelineWriter::attach(Connection& connection, const ServerInfo& se
     FLEXI_TRY(takes_pipelines_, wait_for_earlier_pipelines(connection, address_, application));
     return core::ok();
   }
+  if (server_.is_router && server_.has_cluster_time) connection.await_commits_in_reads();
+  read_concern_ = connection.own_writes_concern();
   auto ended = end_abandoned(connection);
   // If the server refuses these commands, writes wait until the transaction expires.
   return connection.code() != 0 ? core::ok() : std::move(ended);
@@ -163,8 +163,7 @@ Result<std::size_t> PipelineWriter::transact(std::span<const Operation> operatio
   // It stays so after an error, or each retry could leave a new transaction whose locks stop the next.
   declined_ = operations.size();
   if (server_.is_router) {
-    FLEXI_TRY(const bool is_sharded, planner_.look_up(*pipeline_, operations));
-    if (is_sharded && server_.wire_version < kCrossShardWireVersion) return std::size_t{0};
+    FLEXI_TRY(planner_.look_up(*pipeline_, operations, read_concern_));
   }
   // It must exceed the numbers of earlier processes.
   const std::int64_t micros = std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1);

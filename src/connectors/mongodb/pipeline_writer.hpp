@@ -59,7 +59,7 @@ class PipelineWriter {
   bool takes_pipelines_ = false;
   std::string uri_;
   std::unique_ptr<CommandPipeline> pipeline_;
-  Document session_;
+  Document session_, read_concern_;
   std::int64_t number_ = 0;
   std::size_t declined_ = 0;  ///< the next operations, which have failed in a pipeline
   /// After a new pipeline has failed, as it may at a limit of connections or behind a proxy.

@@ -40,7 +40,8 @@ Result<void> StatementPlanner::find_sharded(CommandPipeline& pipeline, std::span
   return core::ok();
 }
 
-Result<bool> StatementPlanner::look_up(CommandPipeline& pipeline, std::span<const Operation> operations) {
+Result<void> StatementPlanner::look_up(CommandPipeline& pipeline, std::span<const Operation> operations,
+                                       const Document& read_concern) {
   FLEXI_TRY(find_sharded(pipeline, operations));
   Documents ids, queries;
   for (const auto& operation : operations) {
@@ -52,7 +53,7 @@ Result<bool> StatementPlanner::look_up(CommandPipeline& pipeline, std::span<cons
     auto& query = queries[name].text("find", name);
     query.document("filter", Document().document("_id", Document().array("$in", list)));
     query.document("projection", Document().int32("_id", 1));
-    query.document("readConcern", Document().text("level", "local"));
+    query.document("readConcern", read_concern);
     query.int64("batchSize", std::ssize(operations)).boolean("singleBatch", true);
   }
   FLEXI_TRY(const auto replies, ask(pipeline, std::move(queries)));
@@ -60,7 +61,7 @@ Result<bool> StatementPlanner::look_up(CommandPipeline& pipeline, std::span<cons
   for (const auto& [name, reply] : replies)
     for (const auto found : reply.view()["cursor"]["firstBatch"].view().documents())
       existing_.emplace(name, id_bytes(found["_id"]));
-  return !ids.empty();
+  return core::ok();
 }
 
 void StatementPlanner::forget_unsharded_collections() {

@@ -34,8 +34,9 @@ class StatementPlanner {
   StatementPlanner(const Address& address, const std::set<std::string>& unvalidated)
       : address_(address), unvalidated_(unvalidated) {}
 
-  /// Through a router, before each transaction. @return whether any of the collections may be sharded
-  core::Result<bool> look_up(CommandPipeline& pipeline, std::span<const Operation> operations);
+  /// Through a router, before each transaction.
+  core::Result<void> look_up(CommandPipeline& pipeline, std::span<const Operation> operations,
+                             const Document& read_concern);
   /// For the first operations.
   Statements plan(std::span<const Operation> operations);
   /// Because they may have been sharded since.

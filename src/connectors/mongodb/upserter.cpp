@@ -129,6 +129,7 @@ Result<WriteResult> Upserter::move(View entry) {
     Document preview;
     preview.text("aggregate", collection_)
         .array("pipeline", Document().document("0", Document().document("$match", filter)).copy("1", entry["u"]["0"]));
+    preview.document("readConcern", connection_.own_writes_concern());
     FLEXI_TRY(read_all(connection_, preview.document("cursor", {}),
                        [&document](View merged) { document.emplace(merged); }));
     if (!document && entry["upsert"].integer() == 0) return WriteResult{.count = 1};
