@@ -195,7 +195,7 @@ def test_changes_wait_at_a_missing_privilege(server, databases, missing):
 def test_changes_wait_at_an_invalid_name(databases, name):
     changes = [("ab"[n % 2], n, n) for n in range(60)]
     append_changes(databases, [*changes[:30], (name, 1, 1), *changes[30:]])
-    databases.waits(name[:100])
+    databases.waits("later ones wait behind it")
     assert stored_documents(databases.mirror, "ab") == final_rows(changes[:30])
 
 
