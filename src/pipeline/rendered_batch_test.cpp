@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "drivers/changes/postgres/cell_rows.hpp"
+#include "drivers/changes/postgres/padding.hpp"
 #include "pipeline/ids.hpp"
 
 namespace flexi::pipeline {
@@ -31,6 +33,18 @@ TEST(Cells, KeepTheirStoredFormatAndTheIdOfTheirEvent) {
     const core::Entry expected{.record = event, .position_id = position_id(7, 2, event)};
     EXPECT_EQ(rendered(batch)[0].encode(), expected.encode());
   }
+}
+
+TEST(Cells, WithoutTheirPaddingGetItBack) {
+  drivers::changes::CellLayout layout{.encoding = drivers::changes::CellEncoding::binary,
+                                      .native_types = {"character(9)"}};
+  layout.event.add({.name = "c", .type = 1042}, {}, false);
+  const auto stored = "\0\1\0\0\0\3a b"s;
+  EXPECT_EQ(drivers::changes::PaddingRemover(layout.native_types).apply("\0\1\0\0\0\11a b      "s), stored);
+  drivers::changes::Tuple cells;
+  std::string buffer;
+  ASSERT_TRUE(layout.split(stored, cells, buffer));
+  EXPECT_EQ(cells.at(0).text, "a b      ");
 }
 
 TEST(Cells, ThatDoNotFitTheirLayoutAreADefect) {

@@ -27,7 +27,7 @@ BINARY = {
     "varchar(9)": ("n", TEXTS),
     "char(9)": ("n", TEXTS),
     "char(40)": ("repeat(' x', mod(n, 21))", [*TEXTS, "é" * 20, "é" * 40, "x" * 40]),
-    "char(500)": ("n", TEXTS),
+    "char(250)": ("n", TEXTS),
     "bpchar": ("n || '        '", TEXTS),
     "bytea": ("decode(md5(random()::text), 'hex')", ["", "\\x00ffff"]),
     "uuid": ("md5(random()::text)", []),

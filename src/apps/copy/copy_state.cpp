@@ -180,8 +180,10 @@ void CopyState::complete(std::string checkpoint) {
 
 void CopyState::truncate_wal() const {
   using drivers::sqlite::Connection;
-  if (const auto connection = Connection::open(database_file(), Connection::Mode::read_write))
-    (void)drivers::sqlite::truncate_wal(*connection.value());
+  const auto connection = Connection::open(database_file(), Connection::Mode::read_write);
+  if (!connection) return;
+  const auto read = connection.value()->execute("PRAGMA schema_version");  // the first read opens the WAL
+  if (read) (void)drivers::sqlite::truncate_wal(*connection.value());
 }
 
 CopyState::~CopyState() {

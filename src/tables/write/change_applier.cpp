@@ -70,7 +70,7 @@ class ChangeApplier final : public Applier {
     is_first_ = is_first;
     names_table_ = false;
     auto outcome = outgoing.is_control ? apply_control(outgoing) : apply_change(outgoing);
-    if (outcome && outgoing.is_run() && !cells_.continues_with(outgoing))
+    if (outcome && outcome.value() != Outcome::postponed && outgoing.is_run() && !cells_.continues_with(outgoing))
       return core::unavailable("the rows of the snapshot must be converted one by one");
 
     if (!outcome && names_table_ && outcome.error().code != kUnknownRow)
@@ -308,6 +308,8 @@ class ChangeApplier final : public Applier {
   Result<Outcome> write(Mirror& mirror, const core::Outgoing& outgoing, const Row& row, Operation operation) {
     FLEXI_TRY(const bool is_written, cells_.try_begin(outgoing, *mirror.table));
     if (is_written) return Outcome::written;
+    if (outgoing.is_run() && !is_first_) return Outcome::postponed;  // splitting it rolls the transaction back
+
     FLEXI_TRY(mirror.table->write(row, operation));
     return Outcome::written;
   }

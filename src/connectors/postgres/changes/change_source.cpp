@@ -233,9 +233,7 @@ class ChangeSource final : public core::Source {
       if (intake.stopping() || !capture.has_all_snapshots()) return core::ok();
       FLEXI_TRY(replication, connect_replication(capture, early));
     }
-    FLEXI_TRY(read_changes(capture, *replication.connection));
-    if (intake.is_draining() && intake.stopping()) guard_ = {};  // a drained source is not run again
-    return core::ok();
+    return read_changes(capture, *replication.connection);
   }
 
   /// @return whether it exists

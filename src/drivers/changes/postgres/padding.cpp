@@ -11,7 +11,7 @@ namespace flexi::drivers::changes {
 namespace {
 
 /// Batches are limited in bytes, so a row must not stand for a much larger one. Stored rows rely on at least this.
-constexpr std::size_t kMaxRowPadding = 512;
+constexpr std::size_t kMaxRowPadding = 256;
 /// Codes, such as those of countries, fill their columns.
 constexpr std::size_t kMinTrimmedWidth = 8;
 
