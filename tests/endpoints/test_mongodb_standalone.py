@@ -24,10 +24,10 @@ from waiting import eventually
 
 
 @pytest.fixture(scope="module", params=["login", pytest.param("open", marks=pytest.mark.slow)])
-def server(request, tmp_path_factory):
+def server(request):
     if missing := Mongodb.missing():
         pytest.skip(missing)
-    with contextlib.closing(StandaloneServer(tmp_path_factory.mktemp("standalone"), request.param == "login")) as made:
+    with contextlib.closing(StandaloneServer(request.param == "login")) as made:
         if made.version[0] >= 8:
             pytest.skip("MongoDB 8 needs no pipeline")
         yield made
@@ -217,6 +217,29 @@ def test_a_refusal_after_the_preflight_loses_nothing(databases):
         databases.mirror.command("collMod", "a", validator={})
         databases.run()
     assert stored_documents(databases.mirror, "abc") == final_rows(changes)
+
+
+@pytest.mark.slow
+def test_a_repeated_move_of_a_unique_key_waits_until_its_index_is_dropped(databases):
+    changes = [*(("ab"[n % 2], n, n) for n in range(20)), ("x", 1, 1), ("x", 1, 2), ("x", 2, 1)]
+    databases.mirror.x.create_index("v", unique=True)
+    written = []
+
+    def drop_the_position(command, message):
+        written.append(command.get("update"))
+        return b"" if written[-1] == "flexiconnect_cursors" and "x" in written else message
+
+    append_changes(databases, changes)
+    with gate_to_mirror(databases) as gate:
+        databases.to = watch_commands(gate, drop_the_position)
+        with databases.running() as copy:
+            eventually(lambda: stored_documents(databases.mirror, "abx") == final_rows(changes), "all are written")
+            copy.kill()
+        gate.filter(None)
+        databases.waits("until you drop that index")
+        databases.mirror.x.drop_indexes()
+        databases.run()
+    assert stored_documents(databases.mirror, "abx") == final_rows(changes)
 
 
 @pytest.mark.parametrize("is_closed", [True, pytest.param(False, marks=pytest.mark.slow)])

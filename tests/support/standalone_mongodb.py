@@ -2,15 +2,17 @@
 """A MongoDB without replication on a free port."""
 
 import contextlib
+import shutil
 import subprocess
 
 import mongodb
 from rabbitmq import Ports
+from supervised import server_folder
 
 
 class StandaloneServer:
-    def __init__(self, folder, has_login):
-        self.folder, self.has_login, self.ports = folder, has_login, Ports()
+    def __init__(self, has_login):
+        self.folder, self.has_login, self.ports = server_folder("standalone"), has_login, Ports()
         self.port = self.ports.take()
         self.url = f"mongodb://127.0.0.1:{self.port}/"
         self.start()
@@ -41,3 +43,4 @@ class StandaloneServer:
     def close(self):
         self.client.close()
         self.kill()
+        shutil.rmtree(self.folder)
