@@ -186,7 +186,7 @@ void Batch::note_cells(std::string_view entry) {
   if (!cells_) cells_ = std::make_shared<Cells>();
   ByteReader reader(entry);
   const auto flags = reader.varint();
-  if (flags & has_text_id) return;
+  if (flags & (has_text_id | has_defect | has_context)) return;  // these need outcomes of their own
   read_value(reader, flags);
   const auto attributes = reader.bytes(reader.remaining());
   auto* last = cells_->runs.empty() ? nullptr : &cells_->runs.back();

@@ -2,12 +2,10 @@
 #include "pipeline/batch_sender.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "core/diagnostics.hpp"
 #include "core/sequential_access.hpp"
-#include "pipeline/cell_runs.hpp"
 #include "pipeline/rendered_batch.hpp"
 
 namespace flexi::pipeline {
@@ -18,8 +16,6 @@ using core::Timestamp;
 namespace {
 
 constexpr std::size_t kMinDeliveryRecords = 64;
-/// A row in a run takes little memory and time, and the server is idle between deliveries.
-constexpr std::size_t kMaxRunRows = 3 * kMaxDeliveryRecords;
 constexpr int kMaxFailuresAlone = 3;
 constexpr std::size_t kDiagnosisRecords = 16;
 constexpr std::chrono::seconds kReleaseAfter{20};
@@ -49,10 +45,9 @@ void BatchSender::reset() {
 Result<Timestamp> BatchSender::send() {
   const auto limit =
       std::min({cursor_.destination()->ordered->max_batch_records(), batch_limit_, cursor_.guard().max_records()});
-  const bool expects_runs = has_stored_runs_ && limit == kMaxDeliveryRecords;
-  const auto max_items = expects_runs ? kMaxRunRows : limit;
-  const auto max_bytes = expects_runs ? 2 * kMaxDeliveryBytes : delivery_bytes(cursor_, limit);
-  FLEXI_TRY(cursor_.fill_window(max_items, max_bytes, Window::Storage::shared));
+  // A row in a run takes little memory and time, and the server is idle between deliveries.
+  const auto max_bytes = has_sent_runs_ ? 2 * kMaxDeliveryBytes : delivery_bytes(cursor_, limit);
+  FLEXI_TRY(cursor_.fill_window(limit, max_bytes, may_send_runs() ? Window::Storage::runs : Window::Storage::shared));
 
   if (cursor_.window().items().empty()) return release_when_idle();
   if (cursor_.now() < cursor_.retries().retry_at()) return cursor_.retries().retry_at();
@@ -65,8 +60,8 @@ Result<Timestamp> BatchSender::send() {
     resume_destination();
     return Scheduler::kAgain;  // its checkpoint is committed first
   }
-  const auto count = std::min(max_items, cursor_.window().items().size());
-  FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].offset));
+  const auto count = std::min(limit, cursor_.window().items().size());
+  FLEXI_TRY(cursor_.arm(count, cursor_.window().items()[count - 1].end() - 1));
   if (cursor_.may_send()) {  // the process may have been stalled since the last check
     deliver_batch(count);
     if (!cursor_.may_send())
@@ -77,6 +72,12 @@ Result<Timestamp> BatchSender::send() {
   }
   cursor_.disarm();
   return Scheduler::kAgain;
+}
+
+/// Failures and crashes are traced to single rows.
+bool BatchSender::may_send_runs() const {
+  const bool is_healthy = resumed_ && size_.bytes() == kMaxDeliveryBytes && !cursor_.guard().is_searching();
+  return is_healthy && passes_cells(*cursor_.destination());
 }
 
 Timestamp BatchSender::release_when_idle() {
@@ -117,70 +118,56 @@ void BatchSender::save_checkpoint() {
   cursor_.committer().commit_soon();
 }
 
-std::size_t BatchSender::fill_batch(std::span<Window::Item> items) {
-  outgoing_.reset(cursor_.action(), *cursor_.destination(), std::min(items.size(), kMaxDeliveryRecords));
+std::size_t BatchSender::fill_batch(std::size_t count) {
+  has_sent_runs_ = false;
+  outgoing_.reset(cursor_.action(), *cursor_.destination(), count);
   const bool takes_cells = passes_cells(*cursor_.destination());
-  const auto max_bytes = size_.bytes() < kMaxDeliveryBytes ? size_.bytes() : std::numeric_limits<std::size_t>::max();
   std::size_t bytes = 0;
-  while (!items.empty() && outgoing_.records().size() < kMaxDeliveryRecords) {
-    auto& item = items.front();
-    if (!outgoing_.records().empty() && bytes + item.bytes > max_bytes) break;
+  for (auto& item : std::span(cursor_.window().items()).first(count)) {
+    if (!outgoing_.records().empty() && size_.bytes() < kMaxDeliveryBytes && bytes + item.bytes > size_.bytes()) break;
     core::expect_reads_after(&item, sizeof item);
-    const auto room = max_bytes - std::min(bytes, max_bytes);
-    const auto added = add_record(item, takes_cells);
-    if (added == OutgoingBatch::Added::repeated_id) break;
-    const bool may_extend = takes_cells && added == OutgoingBatch::Added::yes && item.offset >= split_until_;
-    const auto rows = may_extend ? leading_run(items, room) : items.first(1);
-    if (rows.size() > 1)
-      outgoing_.records().back().run = {.batch = item.row->batch.get(),
-                                        .first = static_cast<std::uint32_t>(item.offset - item.row->first),
-                                        .size = static_cast<std::uint32_t>(rows.size())};
-    for (const auto& row : rows) bytes += row.bytes;
-    items = items.subspan(rows.size());
+    bytes += item.bytes;
+    const auto entry = takes_cells ? item.stored_entry() : item.entry();
+    if (cursor_.withhold(item, entry)) continue;
+    const auto added = outgoing_.add(entry, item.offset);
+    if (!added) cursor_.fail(item, added.error(), Fault::record);
+    else if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
+    else if (added.value() == OutgoingBatch::Added::repeated_id) break;
+    else cursor_.committer().count_attempt(item);
+    if (item.count == 1) continue;
+    outgoing_.records().back().run = {.batch = item.row->batch.get(),
+                                      .first = static_cast<std::uint32_t>(item.offset - item.row->first),
+                                      .size = item.count};
+    has_sent_runs_ = true;
   }
   return bytes;
 }
 
-std::optional<OutgoingBatch::Added> BatchSender::add_record(Window::Item& item, bool takes_cells) {
-  const auto entry = takes_cells ? item.stored_entry() : item.entry();
-  if (cursor_.withhold(item, entry)) return std::nullopt;
-  const auto added = outgoing_.add(entry, item.offset);
-  if (!added) {
-    cursor_.fail(item, added.error(), Fault::record);
-    return std::nullopt;
-  }
-  if (added.value() == OutgoingBatch::Added::filtered) cursor_.filter(item, entry);
-  if (added.value() == OutgoingBatch::Added::yes) cursor_.committer().count_attempt(item);
-  return added.value();
-}
-
-BatchSender::RowCounts BatchSender::take_outcomes() {
-  RowCounts rows;
+std::size_t BatchSender::take_outcomes() {
+  bool must_split = false;
+  std::size_t finished = 0;
   auto* item = cursor_.window().items().data();
   for (auto& record : outgoing_.records()) {
     while (item->offset < record.offset) ++item;
     core::expect_reads_after(&record, sizeof record);
-
-    rows.offered += record.run.size;
-    if (record.finished()) rows.finished += record.run.size;
-    if (record.must_split) split_until_ = outgoing_.records().back().last_offset() + 1;
+    core::expect_writes_after(*item);
+    finished += record.finished();
+    must_split |= record.must_split;
     if (record.stored) {
-      for (auto& row : std::span(item, record.run.size)) {
-        core::expect_writes_after(row);
-        cursor_.finish(row, Outcome::delivered);
-      }
-
+      cursor_.finish(*item, Outcome::delivered);
       if (record.is_control) cursor_.count_control_event();
       if (record.by_id) cursor_.committer().answer(item->offset, core::Reply{.message = "delivered"});
     } else if (record.rejection) {
       cursor_.fail(*item, std::move(*record.rejection), Fault::record);
     }
   }
-  return rows;
+  if (must_split) cursor_.window().split_runs();
+  return finished;
 }
 
 void BatchSender::deliver_batch(std::size_t count) {
-  const auto bytes = fill_batch(std::span(cursor_.window().items()).first(count));
+  const auto bytes = fill_batch(count);
+
   if (outgoing_.records().empty()) return;
 
   const auto started = cursor_.now();
@@ -191,14 +178,13 @@ void BatchSender::deliver_batch(std::size_t count) {
   if (!delivered) doubtful_until_ = cursor_.now();
   size_.report(bytes, cursor_.now() - started, delivered);
   save_checkpoint();
-  const auto [offered, finished] = take_outcomes();
-  has_stored_runs_ = finished > 2 * outgoing_.records().size();
-
+  const auto finished = take_outcomes();
+  if (!delivered) cursor_.window().split_runs();
   // A destination that takes few records at a time is not offered thousands again and again.
   const bool only_checkpointed = delivered && finished == 0;
   if (!only_checkpointed)
-    batch_limit_ = finished == offered ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
-                                       : std::max(4 * finished, kMinDeliveryRecords);
+    batch_limit_ = finished == outgoing_.records().size() ? std::min(4 * batch_limit_, kMaxDeliveryRecords)
+                                                          : std::max(4 * finished, kMinDeliveryRecords);
   if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});

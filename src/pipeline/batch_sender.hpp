@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
-#include <span>
 
 #include "core/destination_traits.hpp"
 #include "pipeline/batch_size.hpp"
@@ -23,18 +21,14 @@ class BatchSender {
   void reset();
 
  private:
-  struct RowCounts {
-    std::size_t offered = 0, finished = 0;
-  };
-
   void resume_destination();
   void save_checkpoint();
   void deliver_batch(std::size_t count);
+  bool may_send_runs() const;
   /// @return the stored bytes of the items that it has taken
-  std::size_t fill_batch(std::span<Window::Item> items);
-  /// @return none: it has failed or expired
-  std::optional<OutgoingBatch::Added> add_record(Window::Item& item, bool takes_cells);
-  RowCounts take_outcomes();
+  std::size_t fill_batch(std::size_t count);
+  /// @return how many records are finished
+  std::size_t take_outcomes();
 
   /// Called when the destination has skipped records of the batch, which is expected only of retries and replays.
   void detect_reused_ids();
@@ -53,9 +47,8 @@ class BatchSender {
   core::Timestamp release_at_ = Scheduler::kWhenWoken;
   core::Timestamp idle_since_{};
   bool is_idle_ = true;
-  bool is_busy_ = false;          ///< its last pause was short
-  core::Offset split_until_ = 0;  ///< earlier rows are not joined into runs
-  bool has_stored_runs_ = false;  ///< most rows of the last delivery were in runs
+  bool is_busy_ = false;        ///< its last pause was short
+  bool has_sent_runs_ = false;  ///< in the last delivery
   core::Offset suspect_ = 0;
   int failures_alone_ = 0;  ///< of the suspect
 };

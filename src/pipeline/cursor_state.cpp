@@ -74,7 +74,7 @@ void CursorState::end_back_off() {
 }
 
 Result<void> CursorState::fill_window(std::size_t max_records, std::size_t max_bytes, Window::Storage storage) {
-  if (storage == Window::Storage::shared) {
+  if (storage != Window::Storage::copied) {
     // One commit may turn the whole window into outputs or dead letters.
     const auto space = environment_.journal.space();
     max_records = space.fit_rows(max_records, DiskReserve::kDeadLetterBytes);

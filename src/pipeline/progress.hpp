@@ -42,9 +42,10 @@ class OutcomeRuns {
   };
 
   /// `run.reason` must stay valid until take().
-  void add(const Run& run) {
+  void add(const Run& run, std::uint64_t records = 1) {
     if (length_ > 0 && run != current_) close_run();
-    if (length_++ == 0) current_ = run;
+    if (length_ == 0) current_ = run;
+    length_ += records;
   }
   std::string take();
   /// The outcome of the record at `index`. Its reason views `encoded`.

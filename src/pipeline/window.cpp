@@ -52,7 +52,39 @@ Window::Item& Window::add(core::Offset offset, Storage storage) {
   return item;
 }
 
+void Window::extend_to_run(Item& item) {
+  constexpr std::size_t kMinRows = 128;           // fewer do not pay for the round trips of a bulk load
+  constexpr std::size_t kMaxRunBytes = 32 << 10;  // a transaction can end only between records
+  const auto& batch = *item.row->batch;
+  const auto first = item.offset - item.row->first;
+  const auto rows = batch.cell_run_size(first);
+  if (rows < kMinRows) return;
+  may_have_runs_ = true;
+  bytes_ -= item.bytes;
+  for (; item.count < rows && item.bytes < kMaxRunBytes; ++item.count)
+    item.bytes += batch.entry_bytes(first + item.count);
+  bytes_ += item.bytes;
+}
+
+void Window::split_runs() {
+  if (!may_have_runs_) return;
+  may_have_runs_ = false;
+  for (auto& item : std::exchange(items_, {})) {
+    if (item.count == 1) {
+      items_.push_back(std::move(item));
+      continue;
+    }
+    for (auto offset = item.offset; offset < item.end(); ++offset)
+      items_.push_back({.offset = offset,
+                        .row = item.row,
+                        .bytes = item.row->batch->entry_bytes(offset - item.row->first),
+                        .outcome = item.outcome});
+  }
+}
+
 Result<void> Window::fill(std::size_t max_records, std::size_t max_bytes, Storage storage) {
+  if (storage != Storage::runs) split_runs();
+
   while (!restored_ && items_.size() < progress_.pending.size()) {
     const auto& [offset, failures] = progress_.pending[items_.size()];
     FLEXI_TRY(seek(offset));
@@ -69,8 +101,13 @@ Result<void> Window::fill(std::size_t max_records, std::size_t max_bytes, Storag
   while (unread_ < end && has_room()) {
     FLEXI_TRY(seek(unread_));
     const bool addressed = std::count(row_->targets.begin(), row_->targets.end(), cursor_) > 0;
-    for (unread_ = addressed ? std::max(unread_, row_->first) : row_->end; unread_ < row_->end && has_room(); ++unread_)
-      add(unread_, storage);
+    unread_ = addressed ? std::max(unread_, row_->first) : row_->end;
+    while (unread_ < row_->end && has_room()) {
+      auto& item = add(unread_, storage);
+      if (storage == Storage::runs) extend_to_run(item);
+      unread_ = item.end();
+    }
+
     if (unread_ == row_->end) row_.reset();
   }
   return core::ok();
@@ -91,7 +128,7 @@ void Window::stage(core::Transaction& transaction) {
 
     OutcomeRuns::Run run{item.outcome, item.failures ? item.failures->attempts : 0};
     switch (item.outcome) {
-      case Outcome::delivered: ++counts.delivered; break;
+      case Outcome::delivered: counts.delivered += item.count; break;
       case Outcome::filtered: ++counts.filtered; break;
       case Outcome::expired:
         ++counts.expired;
@@ -116,21 +153,21 @@ void Window::stage(core::Transaction& transaction) {
       }
       case Outcome::pending: break;
     }
-    counts.pending -= 1;
+    counts.pending -= item.count;
     counts.pending_bytes -= static_cast<std::int64_t>(item.bytes);
     if (item.offset != delivery.end) {
       close_delivery();
       delivery.first = item.offset;
     }
-    delivery.end = item.offset + 1;
-    runs.add(run);
+    delivery.end = item.end();
+    runs.add(run, item.count);
   }
   close_delivery();
   transaction.change(cursor_).added += counts;
-  stage_progress(transaction, static_cast<std::size_t>(-counts.pending));
+  stage_progress(transaction);
 }
 
-void Window::stage_progress(core::Transaction& transaction, std::size_t finished) {
+void Window::stage_progress(core::Transaction& transaction) {
   // The untouched records at the end need no entries, because `next` covers them.
   const auto is_touched = [this](const Item& item) {
     return item.outcome != Outcome::pending || item.failures || item.offset < progress_.next;
@@ -138,10 +175,11 @@ void Window::stage_progress(core::Transaction& transaction, std::size_t finished
   const auto untouched = std::find_if(items_.rbegin(), items_.rend(), is_touched).base();
   progress_.next = untouched == items_.end() ? unread_ : untouched->offset;
   progress_.pending.clear();
-  const auto pending = static_cast<std::size_t>(untouched - items_.begin()) - finished;
-  for (auto item = items_.begin(); progress_.pending.size() < pending; ++item)
-    if (item->outcome == Outcome::pending)
-      progress_.pending.push_back({item->offset, item->failures ? *item->failures : Failures{}});
+  for (auto item = items_.begin(); item != untouched; ++item) {
+    if (item->outcome != Outcome::pending) continue;
+    for (auto offset = item->offset; offset < item->end(); ++offset)
+      progress_.pending.push_back({offset, item->failures ? *item->failures : Failures{}});
+  }
   transaction.change(cursor_).progress = progress_.encode();
 }
 

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <optional>
-#include <thread>
 
+#include "drivers/postgres/bulk_reads.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/plain_connection.hpp"
 #include "drivers/postgres/statement_cache.hpp"
@@ -33,12 +33,6 @@ struct BlockingConnection::Impl {
 
   bool needs_preamble() const {
     return !text_preamble.empty() && PQtransactionStatus(connection.get()) == PQTRANS_IDLE;
-  }
-
-  /// The server sends 8 KiB at a time, and waking up for each costs more than reading it.
-  void let_input_accumulate() const {
-    pollfd ready{.fd = PQsocket(connection.get()), .events = POLLIN, .revents = 0};
-    if (::poll(&ready, 1, 0) == 0) std::this_thread::sleep_for(milliseconds(1));
   }
 
   /// @return false: the time has passed
@@ -295,6 +289,7 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
 
   auto* connection = impl_->connection.get();
   const auto deadline = [idle_timeout] { return std::chrono::steady_clock::now() + idle_timeout; };
+  limit_read_ahead(PQsocket(connection));
   FLEXI_TRY(send_text(sql));
   FLEXI_TRY(read_answer(deadline()));
   for (std::size_t bytes = 0;;) {
@@ -307,7 +302,7 @@ Result<void> BlockingConnection::copy_out(const std::string& sql, const std::fun
       on_row({data, static_cast<std::size_t>(size)});
       bytes += static_cast<std::size_t>(size);
     } else {
-      if (bytes > kLongCopyBytes) impl_->let_input_accumulate();
+      if (bytes > kLongCopyBytes) let_input_accumulate(PQsocket(connection));
 
       FLEXI_TRY(receive(deadline(), POLLIN));
     }
