@@ -15,6 +15,11 @@ using core::Result;
 
 namespace {
 
+constexpr std::size_t kMaxStatementRows = 32'768;
+/// Each COPY has a cost of its own, so a table that has taken that many rows this quickly gets longer ones.
+constexpr std::chrono::milliseconds kQuickCopyTime{150};
+constexpr std::size_t kQuickCopyFactor = 6;
+
 /// In COPY's text format.
 void append_copy_field(runtime::ByteBuffer& out, std::string_view text) {
   if (!runtime::has_byte(text, [](auto bytes) { return (bytes == '\\') | (bytes <= '\r'); })) {
@@ -123,7 +128,8 @@ Result<void> WriteSession::begin_copy(const void* owner, const std::string& sql,
   FLEXI_TRY(send());
   if (auto begun = connection_->run(sql, kStatementTimeout); !begun)
     return fail(std::move(begun).error(), handlers.on_error);
-  copy_ = {.owner = owner, .handlers = std::move(handlers), .start = Clock::now()};
+  copy_ = {.owner = owner, .handlers = std::move(handlers), .start = Clock::now(), .sql = sql};
+  copy_.row_limit = sql == quick_copy_ ? kQuickCopyFactor * row_limit_ : row_limit_;
   return core::ok();
 }
 
@@ -170,7 +176,11 @@ Result<void> WriteSession::end_copy() {
   const auto copy = std::exchange(copy_, {});
   auto stored = connection_->end_copy(kStatementTimeout);
   load_ -= copy.rows;
-  adapt_limit(copy.rows, Clock::now() - copy.start);
+  const auto time = Clock::now() - copy.start;
+  if (time > kQuickCopyTime) quick_copy_.clear();
+  else if (copy.rows >= kMaxStatementRows) quick_copy_ = copy.sql;
+  adapt_limit(copy.rows, time);
+
   if (!stored) return fail(std::move(stored).error(), copy.handlers.on_error);
   if (!copy.handlers.on_done) return core::ok();
   return copy.handlers.on_done(copy.rows - std::min(copy.rows, stored.value()), {});
@@ -187,11 +197,11 @@ core::Error WriteSession::fail(core::Error error, const OnError& on_error) {
 
 /// Statements that are sent together share one timeout, so slow triggers get fewer rows.
 void WriteSession::adapt_limit(std::size_t load, Clock::duration time) {
-  constexpr std::size_t kMinRows = 16, kMaxRows = 32'768;
+  constexpr std::size_t kMinRows = 16;
   const auto seconds = std::chrono::duration<double>(time).count();
   if (load == 0 || (load < row_limit_ && seconds < 1)) return;
   const auto affordable = static_cast<double>(load) / std::max(seconds, 0.1);
-  row_limit_ = std::clamp(static_cast<std::size_t>(affordable), kMinRows, kMaxRows);
+  row_limit_ = std::clamp(static_cast<std::size_t>(affordable), kMinRows, kMaxStatementRows);
 }
 
 }  // namespace flexi::connectors::postgres

@@ -55,7 +55,9 @@ class WriteSession {
   core::Result<void> begin_copy(const void* owner, const std::string& sql, Handlers handlers);
   /// Likewise. @param sql without options
   core::Result<void> begin_binary_copy(const void* owner, const std::string& sql, Handlers handlers);
-  bool is_copying(const void* owner) const { return copy_.owner == owner && statements_.empty() && load_ < row_limit_; }
+  bool is_copying(const void* owner) const {
+    return copy_.owner == owner && statements_.empty() && load_ < copy_.row_limit;
+  }
   bool is_copying_other(const void* owner) const { return copy_.owner && copy_.owner != owner; }
   core::Result<void> copy_row(const Row& row);
 
@@ -80,6 +82,8 @@ class WriteSession {
     Clock::time_point start{};
     std::size_t rows = 0;
     std::string_view trailer{};
+    std::string sql{};
+    std::size_t row_limit = 0;
   };
 
   core::Result<std::vector<pg::Rows>> exchange(std::chrono::milliseconds timeout);
@@ -95,6 +99,7 @@ class WriteSession {
   std::vector<pg::BoundStatement> statements_;
   std::vector<Handlers> handlers_;  ///< one for each of those
   Copy copy_;
+  std::string quick_copy_;  ///< the statement of the last long COPY, if it was quick
   runtime::ByteBuffer chunk_;
   std::size_t load_ = 0, row_limit_ = 1'024;  ///< in rows whose answer has not been read
   Failure failure_;
