@@ -209,7 +209,7 @@ class Mock(S3Server):
 
 class S3Process(S3Server):
     def __init__(self, folder, tls=None):
-        from botocore import config, session
+        from botocore import config, handlers, session
 
         super().__init__(tls)
         self.folder = folder
@@ -219,6 +219,8 @@ class S3Process(S3Server):
         self.client = session.Session().create_client(
             "s3", "us-east-1", endpoint_url=self.endpoint, verify=False, config=settings, **login
         )
+        # After "Expect: 100-continue" with an empty body, botocore misreads the connection's next response.
+        self.client.meta.events.unregister("before-call.s3", handlers.add_expect_header)
 
     def start(self):
         with (self.folder / "server.log").open("ab") as log:

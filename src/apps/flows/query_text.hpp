@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/diagnostics.hpp"
+#include "core/result.hpp"
 #include "services/broker/job_options.hpp"
 
 namespace flexi::apps {

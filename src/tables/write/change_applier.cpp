@@ -245,7 +245,8 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(flush_tables());
     close_mirrors();
     // A native migration widens another engine's column only once a value needs it.
-    if (!native || event.definition.engine == "postgresql") widen_masked_columns(event.definition, options_.masked);
+    if (!native || event.definition.engine == "postgresql")
+      widen_masked_columns(event.definition, options_.masked, native ? MaskRoom::unlimited : MaskRoom::indexable);
     if (native) return schedule(*native, std::move(event));
     if (event.kind == ControlEvent::Kind::settled) {
       FLEXI_TRY(MirrorStructure(store_, diagnostics_).settle(event.definition));

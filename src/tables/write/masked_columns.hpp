@@ -20,7 +20,10 @@ class MaskedDestination {
   virtual void expect_masks(MaskedColumns columns) = 0;
 };
 
+/// `indexable`: the destination may be unable to index a text without a length.
+enum class MaskRoom { unlimited, indexable };
+
 /// Makes room in columns of text, because a masked value may be longer than the source's.
-void widen_masked_columns(Schema& definition, const MaskedColumns& masked);
+void widen_masked_columns(Schema& definition, const MaskedColumns& masked, MaskRoom room);
 
 }  // namespace flexi::tables
