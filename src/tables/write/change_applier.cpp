@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Format: for a table without a key or control events, a SnapshotMark records that it was empty when a snapshot began.
-
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "drivers/endpoint/lasting_error.hpp"
 #include "tables/write/applier.hpp"
@@ -16,6 +13,7 @@
 #include "tables/write/mirror_names.hpp"
 #include "tables/write/mirror_structure.hpp"
 #include "tables/write/sample_reads.hpp"
+#include "tables/write/snapshot_guard.hpp"
 
 namespace flexi::tables {
 
@@ -24,7 +22,6 @@ using core::Result;
 namespace {
 
 using drivers::changes::ChangeEvent;
-using drivers::changes::SourceMark;
 
 Operation operation_of(const ChangeEvent& event) {
   if (event.kind == ChangeEvent::Kind::remove) return Operation::remove;
@@ -53,7 +50,7 @@ class ChangeApplier final : public Applier {
     traits_ = store_.traits();
     close_mirrors();  // another flow may have changed who owns or writes them
     cells_.begin_transaction(records);
-    marks_.reset();
+    snapshots_.begin_transaction();
     cascades_.clear();
     divergence_.samples().begin(!delivery_.writer.empty() && !traits_.fires_triggers && options_.clear.own != "no");
     const auto fetched = look_ahead(records);
@@ -110,8 +107,7 @@ class ChangeApplier final : public Applier {
     RegistryEntry entry{};
     std::unique_ptr<TargetTable> table{};
     TableNames names{};
-    std::string checked_snapshot{};
-    std::set<SourceMark> checked_sources{};
+    SnapshotGuard::Checked checked{};
 
     SampleReads::Sampled sampled(SampleKind kind) const { return {names.full, table->sample_definition(kind)}; }
   };
@@ -299,7 +295,9 @@ class ChangeApplier final : public Applier {
     if (event.kind == ChangeEvent::Kind::none || (is_truncate && options_.clear.never_clears()))
       return Outcome::written;
     FLEXI_TRY(auto* mirror, mirror_of(event));
-    FLEXI_TRY(check_source(*mirror, event.mark));
+    if (!is_cleared_at_snapshots(*mirror) && !options_.clear.never_clears()) {
+      FLEXI_TRY(snapshots_.check_keyed(guarded(*mirror), event.mark));
+    }
     if (is_truncate) return truncate(*mirror);
     FLEXI_TRY(const auto* row, convert(row_, event, *mirror, outgoing));
     FLEXI_TRY(check_samples(*mirror, event, outgoing, SampleKind::row));
@@ -339,7 +337,9 @@ class ChangeApplier final : public Applier {
     FLEXI_TRY(check_samples(*mirror, change, outgoing, SampleKind::count));
     if (delivery_.writer.empty())
       return core::invalid_argument("it has no key, so its changes need a journal: set journal.url");
-    FLEXI_TRY(check_keyless_snapshot(*mirror, change.snapshot_lsn, outgoing));
+    if (!is_cleared_at_snapshots(*mirror) || mirror->entry.definition.columns.empty()) {
+      FLEXI_TRY(snapshots_.check_keyless(guarded(*mirror), change.snapshot_lsn, outgoing));
+    }
     const Row* after = nullptr;
     if (change.has_after()) {
       FLEXI_TRY(after, convert(row_, change.after, *mirror, outgoing));
@@ -358,44 +358,7 @@ class ChangeApplier final : public Applier {
     return options_.create && mirror.entry.definition.engine != kConnectEngine;
   }
 
-  Result<bool> has_rows(Mirror& mirror) {
-    FLEXI_TRY(mirror.table->flush());
-    return store_.has_rows(table_name_);
-  }
-
-  /// @param lsn empty unless the change is a row of a snapshot
-  Result<void> check_keyless_snapshot(Mirror& mirror, std::string_view lsn, const core::Outgoing& outgoing) {
-    const bool is_defined = is_cleared_at_snapshots(mirror) && !mirror.entry.definition.columns.empty();
-    if (lsn.empty() || is_defined || mirror.checked_snapshot == lsn) return core::ok();
-    const auto mark = store_.snapshot_mark(table_name_, std::string(lsn));
-    if (outgoing.by_id && mark.offset) return core::ok();  // a replay, whose mark may have been replaced
-    mirror.checked_snapshot = lsn;
-    const auto name = "snapshot:" + std::string(delivery_.writer) + ":" + mark.name;
-    FLEXI_TRY(const auto marks, store_.load_cursors(name));
-    if (marks.contains(name) && (!mark.offset || mark.offset == marks.at(name).last_offset)) return core::ok();
-    FLEXI_TRY(const bool would_repeat, has_rows(mirror));
-    if (!would_repeat) return store_.save_cursor(name, {.last_offset = mark.offset.value_or(-1)});
-    return core::not_found(
-        "a new snapshot would repeat its rows, and without a key that would duplicate them. To fix it: " +
-        store_.clear_statement(table_name_));
-  }
-
-  Result<void> check_source(Mirror& mirror, SourceMark mark) {
-    if (is_cleared_at_snapshots(mirror) || delivery_.writer.empty() || mirror.checked_sources.contains(mark))
-      return core::ok();
-    mirror.checked_sources.insert(mark);
-    if (options_.clear.never_clears()) return core::ok();
-    if (!marks_) {
-      FLEXI_TRY(marks_, store_.load_cursors(drivers::changes::kMarkPrefix));
-    }
-    const auto name = drivers::changes::mark_name(store_.canonical_name(table_name_));
-    auto& row = (*marks_)[name];
-    const SourceMark stored{.source = std::max<std::int64_t>(row.last_offset, 0), .snapshot = row.accepted_until};
-    FLEXI_TRY(const auto next, divergence_.check_source(table_name_, stored, mark, [&] { return has_rows(mirror); }));
-    if (!next) return core::ok();
-    row = {.last_offset = next->source, .accepted_until = next->snapshot};
-    return store_.save_cursor(name, row);
-  }
+  SnapshotGuard::Table guarded(Mirror& mirror) const { return {table_name_, *mirror.table, mirror.checked}; }
 
   Result<void> check_samples(Mirror& mirror, const auto& change, const core::Outgoing& outgoing, SampleKind kind) {
     const bool is_due = divergence_.samples().note(mirror.names.full, change, outgoing);
@@ -424,6 +387,7 @@ class ChangeApplier final : public Applier {
   drivers::changes::ChangeParser parser_{options_.events};
   ChangeRow row_{store_, options_, divergence_}, former_row_{store_, options_, divergence_};
   CellRun cells_;
+  SnapshotGuard snapshots_{store_, delivery_.writer, divergence_};
   MirrorNames names_{store_, options_};
   SampleReads samples_{store_, divergence_.samples()};
   CascadeApplier cascades_{store_, [this](const std::string& table) { return open_for_cascade(table); }};
@@ -433,7 +397,6 @@ class ChangeApplier final : public Applier {
   TableStore::Traits traits_;
   std::vector<std::string> announced_;  ///< the sorted tables of look_ahead()
   std::map<std::string, std::unique_ptr<Mirror>> mirrors_;
-  std::optional<WriterCursors> marks_;
   std::size_t ungrouped_tables_ = 0;  ///< of count_new_tables(), those that are not scheduled yet
 
   // Of the last record.
