@@ -87,6 +87,16 @@ def test_cell_options_do_not_hide_the_warning_of_a_replay(tmp_path):
     assert done.returncode == 0 and "a replayed message overwrites" in done.stderr, done.stderr
 
 
+def test_a_retry_with_new_cell_options_says_that_earlier_rows_stay(tmp_path):
+    execute(tmp_path / "a.db", "CREATE TABLE t (name TEXT, n INTEGER CHECK (typeof(n) <> 'text'))")
+    append(tmp_path / "in.csv", ["name,n", "NA,1", "Ada,NA"])
+    notice = "do not change the rows that earlier runs wrote"
+    for flags in ([], ["--retry-failed"]):
+        assert notice not in copy(tmp_path, "in.csv", "a.db?table=t", *flags).stderr
+    done = copy(tmp_path, "in.csv?null=NA", "a.db?table=t", "--retry-failed")
+    assert done.returncode == 0 and notice in done.stderr, done.stderr
+
+
 @pytest.mark.parametrize("command", [["check-config"], ["try", "orders"]], ids=" ".join)
 def test_checks_print_it_unless_it_is_silenced(tmp_path, command):
     def count(setting):

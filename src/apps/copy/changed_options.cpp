@@ -34,6 +34,9 @@ void announce_changes(const CopyRecord& record, const core::CursorCounts& earlie
                   addresses.can_restart
                       ? "to apply it to all messages, remove the output and add --restart, or use --replace"
                       : ""});
+  if (has_other_format && request.retry_failed && earlier.delivered > 0 && addresses.can_restart)
+    observer.notice("the new format options do not change the rows that earlier runs wrote. To apply them to all rows, "
+                    "remove the output and add --restart, or use --replace");
   if (earlier.delivered == 0 || earlier.pending > 0 || !addresses.can_restart ||
       SingleFiles::has_staged_records(record.folder))
     return;

@@ -233,7 +233,8 @@ class CopyRun {
       if (destination.ordered) destinations_.push_back(destination.ordered);
     }
     if (earlier_.pending > 0)
-      observer_.notice("waiting from an earlier run, and delivered first: " + std::to_string(earlier_.pending));
+      observer_.notice("messages waiting from an earlier run, which are delivered first: " +
+                       std::to_string(earlier_.pending));
     if (earlier_.pending + earlier_.dead > 0 && addresses_.is_finite) {
       FLEXI_TRY(const auto source, drivers::Endpoint::parse(addresses_.from()));
       apply_current_cell_options(specs.front(), source);
