@@ -107,6 +107,13 @@ def test_lines_become_entries_that_can_be_filtered_by_field(serve, store, tmp_pa
     assert line.endswith('say "hi"  {"user":"ada","empty":""}')
 
 
+def test_tail_prints_a_json_line_without_a_message_once(serve, tmp_path):
+    (tmp_path / "in").write_text('{"level":"info","path":"/pay","request":{"ms":1.50}}\n')
+    server = serve(action(sources=["file:in?format=lines"], to=["log:"]))
+    until(lambda: count(server) == 1, "it is stored")
+    assert server.cli("tail", "--no-follow", "--field", "path=/pay").count("/pay") == 1
+
+
 def test_callers_send_fields_and_a_tail_filters_by_them(serve):
     server = serve()
     with server.http.stream("GET", "/logs/tail", params={"field": "user.id=2"}) as stream:

@@ -297,6 +297,18 @@ def test_a_failed_delivery_shows_the_address_and_the_response(serve, make_webhoo
     until(lambda: page.text("system-state") == "1 flow in trouble", "a dead letter counts in every view")
 
 
+def test_listed_and_live_log_rows_keep_their_digits(serve, visit, tmp_path):
+    line, shown = '{"msg":"paid","user":9007199254740993,"total":19.90}', "paid user=9007199254740993 total=19.90"
+    append(tmp_path / "in", [line])
+    server = serve(action(sources=["file:in?format=lines&follow=yes"], to=["log:"]))
+    until(lambda: server.get("/logs"), "it is stored")
+    page = visit(server, "#/log")
+    until(lambda: page.texts(".entry-data"), "it is listed")
+    append(tmp_path / "in", [line])
+    until(lambda: len(page.texts(".entry-data")) == 2, "the next one arrives")
+    assert page.texts(".entry-data") == [shown, shown]
+
+
 def test_parsed_log_rows_show_their_fields(serve, visit, tmp_path):
     append(tmp_path / "in", ['{"path":"/<b>","status":502}', "msg=slow status=504", "msg=fine status=200"])
     page = visit(serve(action(sources=["file:in?format=lines"], to=["log:"])), "#/log?field=status>=500")

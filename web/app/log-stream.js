@@ -2,13 +2,14 @@
 // The live log, kept alive: where the stream breaks it is opened again.
 
 import { follow } from "./api.js";
+import { parseJson } from "./json.js";
 
 const retryMs = 3000;
 const gatherMs = 150;  // entries are handed on together, as the page is drawn for each batch
 
 function parse(text) {
   try {
-    return JSON.parse(text);
+    return parseJson(text, true);
   } catch {
     return undefined;
   }

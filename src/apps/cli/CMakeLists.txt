@@ -11,4 +11,5 @@ flexi_library(flexi_apps_cli
   PRIVATE_LINKS flexi_build_info CLI11::CLI11)
 target_compile_definitions(flexi_apps_cli PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 target_sources(flexi_apps_cli PRIVATE add_hooks.cpp)
-target_sources(flexi_apps_cli PRIVATE add_init.cpp fitted_table.cpp flow_view.cpp help.cpp starter_configs.cpp)
+target_sources(flexi_apps_cli PRIVATE add_init.cpp fitted_table.cpp flow_view.cpp help.cpp starter_configs.cpp
+  log_entry.cpp raw_json.cpp)

@@ -7,10 +7,9 @@
 
 #include "apps/cli/labels.hpp"
 #include "apps/cli/payload.hpp"
+#include "apps/cli/raw_json.hpp"
 #include "apps/cli/table.hpp"
 #include "apps/client/exchange.hpp"
-#include "runtime/text/json.hpp"
-#include "runtime/text/json_members.hpp"
 
 namespace flexi::apps::cli {
 
@@ -20,19 +19,6 @@ namespace {
 
 /// That one request over all dead letters may take; another follows where it was not enough.
 constexpr auto kSweepTime = std::chrono::milliseconds(20'000);
-
-/// A member's JSON as it was sent, because parsing would change its numbers.
-std::string raw_member(std::string_view object, std::string_view name) {
-  runtime::JsonMembers parser;
-  std::string text;
-  if (!parser.parse(object)) return text;
-  for (auto& member : parser.members()) {
-    if (member.name != name) continue;
-    if (member.kind == runtime::JsonMember::Kind::string) runtime::append_json_string(text, member.text);
-    else text = member.kind == runtime::JsonMember::Kind::null ? "null" : member.text;
-  }
-  return text;
-}
 
 /// In JSON, a line end can only be white space.
 std::string on_one_line(std::string text) {
@@ -49,12 +35,10 @@ int print_letter(const Envelope& answer, bool as_json, bool payload_only) {
     std::cout << (payload_only ? payload : on_one_line(data)) << "\n";
     return exit_ok;
   }
-  for (auto& [key, value] : letter.value())
-    std::cout << key << ": "
-              << printable(value.is_string()  ? std::string(value.as_string())
-                           : key == "payload" ? on_one_line(payload)
-                                              : json::serialize(value))
-              << "\n";
+  for (auto& [key, value] : letter.value()) {
+    const auto shown = value.is_string() ? std::string(value.as_string()) : on_one_line(raw_member(data, key));
+    std::cout << key << ": " << printable(shown) << "\n";
+  }
   return exit_ok;
 }
 

@@ -6,15 +6,28 @@
 #include <set>
 
 #include "apps/cli/payload.hpp"
+#include "apps/cli/raw_json.hpp"
 #include "apps/client/exchange.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "runtime/config/spelling.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
 
 namespace json = boost::json;
 
 namespace {
+
+std::string with_id_and_way(Envelope& envelope) {
+  runtime::JsonWriter out;
+  out.begin_object();
+  for (const auto& member : envelope.body) {
+    const std::string_view name = member.key();
+    if (name != "id" && name != "way") out.key(name).raw(without_whitespace(raw_member(envelope.answer.body, name)));
+  }
+  out.field("id", envelope.answer.headers["x-flexi-id"]).field("way", envelope.answer.headers["x-flexi-way"]);
+  return out.end_object().take();
+}
 
 /// Names the action that was probably meant, where the broker tells us those that it knows.
 void tell_nearest_action(const Target& target, const std::string& typed) {
@@ -57,14 +70,12 @@ int send_once(const Target& target, const HttpCall& request, const std::string& 
     std::cerr << "flexiconnect: " << remarks << "\n";
   if (!print) return exit_ok;
   if (target.json) {
-    envelope.body["id"] = envelope.answer.headers["x-flexi-id"];
-    envelope.body["way"] = envelope.answer.headers["x-flexi-way"];
-    std::cout << json::serialize(envelope.body) << "\n";
+    std::cout << with_id_and_way(envelope) << "\n";
     return exit_ok;
   }
   std::cout << envelope.message() << "  (" << envelope.answer.status << ", way "
             << envelope.answer.headers["x-flexi-way"] << ", id " << envelope.answer.headers["x-flexi-id"] << ")\n";
-  if (auto* data = envelope.body.if_contains("data")) std::cout << json::serialize(*data) << "\n";
+  if (envelope.body.contains("data")) std::cout << without_whitespace(raw_member(envelope.answer.body, "data")) << "\n";
   if (const auto extra = drivers::wire::extra_of(envelope.answer.body); !extra.empty())
     std::cout << printable(extra) << "\n";
   return exit_ok;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <boost/json.hpp>
 #include <chrono>
 #include <deque>
 #include <iostream>
@@ -7,6 +6,8 @@
 #include <thread>
 #include <unordered_set>
 
+#include "apps/cli/log_entry.hpp"
+#include "apps/cli/raw_json.hpp"
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
 #include "core/request.hpp"
@@ -15,7 +16,6 @@
 
 namespace flexi::apps::cli {
 
-namespace json = boost::json;
 using Clock = std::chrono::steady_clock;
 
 namespace {
@@ -25,15 +25,7 @@ constexpr std::chrono::seconds kLateness{60};
 constexpr std::size_t kRemembered = 100'000;  ///< ids, so that an entry that comes twice shows once
 constexpr std::size_t kCaughtUp = 50'000;     ///< entries that are held to be shown oldest first
 
-void print_entry(const json::object& entry, bool as_json) {
-  if (as_json) return void(std::cout << json::serialize(entry) << std::endl);
-  std::cout << text(entry, "created_at") << "  " << printable(text(entry, "name")) << "  ";
-  for (auto& field : core::kLogTexts)
-    if (core::is_label(field) && entry.contains(field.name.data())) std::cout << field.name << "=" << printable(text(entry, field.name.data())) << "  ";
-  std::cout << printable(text(entry, "data"));
-  if (const auto* fields = entry.if_contains("fields")) std::cout << "  " << printable(json::serialize(*fields));
-  std::cout << std::endl;
-}
+void print_entry(const ListedEntry& entry, bool as_json) { std::cout << (as_json ? entry.original : entry.line()) << std::endl; }
 
 /// The log as one sequence, whatever it is put together from: lists and streams overlap, so each entry is known by its id.
 class Tail {
@@ -114,12 +106,10 @@ class Tail {
   }
   bool take(std::string_view line) {
     if (!line.starts_with("data:")) return static_cast<bool>(std::cout);
-    boost::system::error_code ec;
-    auto parsed = json::parse(line.substr(5), ec);
-    if (ec || !parsed.is_object()) return true;
-    auto& entry = parsed.as_object();
-    if (!entry.contains("dropped")) {
-      if (remember(entry)) print_entry(entry, target_.json);
+    const auto entry = ListedEntry::parse(line.substr(5));
+    if (!entry) return true;
+    if (!entry->members.contains("dropped")) {
+      if (remember(*entry)) print_entry(*entry, target_.json);
       return static_cast<bool>(std::cout);
     }
     auto listed = catch_up();
@@ -139,7 +129,7 @@ class Tail {
     FLEXI_TRY(auto page, list(std::max(options_.lines, 1u), options_.since, ""));
     auto entries = entries_of(page);
     for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
-      newest_ = std::max(newest_, text(*it, "created_at"));
+      newest_ = std::max(newest_, it->created_at());
       if (options_.lines > 0 && remember(*it)) print_entry(*it, target_.json);
     }
     begin_ = newest_;
@@ -148,14 +138,14 @@ class Tail {
   /// Shows what was stored since, and not shown.
   core::Result<Envelope> catch_up() {
     const auto since = since_when();
-    std::vector<json::object> missed;
+    std::vector<ListedEntry> missed;
     std::string cursor;
     Envelope page;
     do {
       FLEXI_TRY(page, list(500, since, cursor));
       if (page.failed()) return page;
       for (auto& entry : entries_of(page))
-        if (text(entry, "created_at") > begin_ && !seen_.contains(text(entry, "id"))) missed.push_back(std::move(entry));
+        if (entry.created_at() > begin_ && !seen_.contains(entry.id())) missed.push_back(std::move(entry));
       cursor = text(page.body, "next");
     } while (!cursor.empty() && missed.size() < kCaughtUp);
     if (!cursor.empty()) std::cerr << "flexiconnect: entries before the next " << missed.size() << " were missed: read them from /logs\n";
@@ -177,16 +167,15 @@ class Tail {
     if (!cursor.empty()) request.url += "&cursor=" + percent_encode(cursor);
     return exchange(target_, request);
   }
-  static std::vector<json::object> entries_of(const Envelope& page) {
-    std::vector<json::object> entries;
-    if (auto* data = page.body.if_contains("data"); data && data->is_array())
-      for (auto& entry : data->as_array())
-        if (entry.is_object()) entries.push_back(entry.as_object());
+  static std::vector<ListedEntry> entries_of(const Envelope& page) {
+    std::vector<ListedEntry> entries;
+    for (const auto& element : raw_elements(raw_member(page.answer.body, "data")))
+      if (auto entry = ListedEntry::parse(element)) entries.push_back(std::move(*entry));
     return entries;
   }
   /// @return whether it is new
-  bool remember(const json::object& entry) {
-    auto id = text(entry, "id"), time = text(entry, "created_at");
+  bool remember(const ListedEntry& entry) {
+    auto id = entry.id(), time = entry.created_at();
     if (!seen_.insert(id).second) return false;
     newest_ = std::max(newest_, time);
     order_.push_back({std::move(id), std::move(time)});

@@ -157,7 +157,7 @@ export function mount(root, { path, query, go }) {
     const mine = run;
     loading = true;
     missing = false;
-    const answer = await administer("GET", `/logs?${asked(filters)}`);
+    const answer = await administer("GET", `/logs?${asked(filters)}`, undefined, { exact: true });
     if (mine !== run) return;
     loading = false;
     readable = answer.ok;
@@ -189,7 +189,7 @@ export function mount(root, { path, query, go }) {
     more.disabled = true;
     const query = asked(filters);
     for (const [key, value] of Object.entries(older)) query.set(key, value);
-    const answer = await administer("GET", `/logs?${query}`);
+    const answer = await administer("GET", `/logs?${query}`, undefined, { exact: true });
     more.disabled = false;
     if (mine !== run) return;
     notify(notice, answer.ok ? "" : words.olderUnreadable(answer.message));
@@ -336,7 +336,7 @@ export function mount(root, { path, query, go }) {
     const body = h("div", { className: "detail-body" });
     const when = h("p", { className: "hint" });
     detail.replaceChildren(h("div", { className: "detail-head" }, h("div", { className: "row" }, title, close), when), body);
-    const { ok, message, data: entry } = await administer("GET", `/logs/${encodeURIComponent(id)}`);
+    const { ok, message, data: entry } = await administer("GET", `/logs/${encodeURIComponent(id)}`, undefined, { exact: true });
     if (id !== open) return;
     if (!ok) {
       title.textContent = words.notThere;
