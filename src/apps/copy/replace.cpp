@@ -123,7 +123,11 @@ class ReplaceRun {
     std::filesystem::remove_all(settings.data_dir, error);
     if (!copied) return copied;
     copied.value().folder.clear();
-    FLEXI_TRY(copied.value().is_whole() ? check_whole_source(*inner.diagnostics) : core::ok());
+    if (!copied.value().is_whole()) return copied;
+    FLEXI_TRY(check_whole_source(*inner.diagnostics));
+    if (copied.value().written == 0 && copied.value().filtered > 0) {
+      FLEXI_TRY(check_empty_result(*inner.diagnostics));
+    }
     return copied;
   }
 

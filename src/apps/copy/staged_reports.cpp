@@ -50,4 +50,12 @@ core::Result<void> check_whole_source(const runtime::DiagnosticLog& diagnostics)
   return core::ok();
 }
 
+core::Result<void> check_empty_result(const runtime::DiagnosticLog& diagnostics) {
+  for (const auto& found : diagnostics.latest())
+    if (found.code == "field-never-found"_code->name)
+      return core::invalid_argument("every row was filtered, probably because of a misspelled field: " + found.problem +
+                                    " (to accept an empty result, add --silence " + found.code + ")");
+  return core::ok();
+}
+
 }  // namespace flexi::apps

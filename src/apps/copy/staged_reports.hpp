@@ -20,5 +20,7 @@ struct StagedReports {
 
 /// Fails after a warning that rows of the source may be missing or repeated, unless that is silenced.
 core::Result<void> check_whole_source(const runtime::DiagnosticLog& diagnostics);
+/// Fails if a filter may have dropped every row by mistake, unless its warning is silenced.
+core::Result<void> check_empty_result(const runtime::DiagnosticLog& diagnostics);
 
 }  // namespace flexi::apps
