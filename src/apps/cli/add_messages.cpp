@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The command `messages`: search, show, tail and replay.
+#include <unistd.h>
+
 #include <boost/json/serialize.hpp>
 #include <iostream>
 #include <map>
@@ -56,6 +58,14 @@ std::string search_url(const json::object& parameters, unsigned limit, const std
   return url;
 }
 
+/// A terminal gets only its start, so that one message does not fill the screen.
+std::string listed_payload(const json::object& message) {
+  constexpr std::size_t kMaxCharacters = 200;
+  const auto payload = text(message, "payload");
+  const auto shown = ::isatty(STDOUT_FILENO) != 0 ? first_characters(payload, kMaxCharacters) : payload;
+  return shown + (message.contains("truncated") || shown != payload ? "…" : "");
+}
+
 void print_found(const json::array& messages, bool as_json) {
   for (const auto& element : messages) {
     const auto& message = element.as_object();
@@ -63,7 +73,7 @@ void print_found(const json::array& messages, bool as_json) {
     for (const auto& each : list(message, "destinations"))
       states += (states.empty() ? "" : ", ") + shown_label(text(each.as_object(), "label")) + " " +
                 text(each.as_object(), "state");
-    const auto payload = text(message, "payload") + (message.contains("truncated") ? "…" : "");
+    const auto payload = listed_payload(message);
     std::cout << (as_json ? json::serialize(message) + "\n"
                           : format_table({{text(message, "id"), text(message, "at"), states, payload}}));
   }

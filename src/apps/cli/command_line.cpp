@@ -90,6 +90,7 @@ int run_command_line(int argc, char** argv) {
     if (report_unknown_command(app)) return exit_usage;
     // --help and --version "fail" with 0.
     if (app.exit(error) == 0) return exit_ok;
+    suggest_flags(app);
     suggest_address_options(app, std::span(argv, static_cast<std::size_t>(argc)));
     return exit_usage;
   }

@@ -19,7 +19,9 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr const char* kNoFlows = "no flows: add an action with `to` or `from`; `flexiconnect init` writes one\n";
+constexpr const char* kNoFlows =
+    "no flows: add an action with `to` or `from`; `flexiconnect init` writes one\n"
+    "`flexiconnect status` shows log entries, mails and calls that wait for a service\n";
 
 std::string rate_text(const json::object& row) {
   if (!row.contains("per_second")) return "";
@@ -195,7 +197,8 @@ void print_endpoint_table(const json::array& sources, const json::array& destina
   for (const auto& element : sources) {
     const auto& source = element.as_object();
     rows.push_back(source_row(source));
-    add_detail(rows.back(), text(source, "taken") + " read, " + text(source, "duplicates") + " duplicates");
+    add_detail(rows.back(), text(source, "taken") + " read, " + text(source, "duplicates") +
+                                (figure_of(source, "duplicates") == 1 ? " duplicate" : " duplicates"));
   }
   for (const auto& destination : destinations) {
     rows.push_back(destination_row(destination.as_object()));

@@ -76,6 +76,7 @@ const CLI::App* intended_command(const CLI::App& parent, const std::string& type
     for (const auto* nested : commands_of(*command))
       if (nested->check_name(typed)) namesakes.push_back(nested);
   }
+  if ((typed == "create" || typed == "new") && names.contains("add")) return parent.get_subcommand("add");
   if (!namesakes.empty()) return namesakes.front();
   if (const auto longer = names.lower_bound(typed); longer != names.end() && longer->starts_with(typed))
     return parent.get_subcommand(*longer);
@@ -85,7 +86,10 @@ const CLI::App* intended_command(const CLI::App& parent, const std::string& type
 
 void suggest_command(const CLI::App& parent, const std::string& typed) {
   std::cerr << command_path(parent) << ": there is no command \"" << printable(typed) << "\"";
-  if (const auto* intended = intended_command(parent, typed))
+  constexpr const char* kServerWords[] = {"run", "serve", "server", "start", "up"};
+  if (!parent.get_parent() && std::ranges::count(kServerWords, typed) > 0)
+    std::cerr << "; to start the server, run `flexiconnect` without a command";
+  else if (const auto* intended = intended_command(parent, typed))
     std::cerr << "; did you mean `" << command_path(*intended) << "`?";
   std::cerr << "\n`" << command_path(parent) << " --help` lists the commands.\n";
 }
@@ -123,6 +127,20 @@ bool report_unknown_command(const CLI::App& app) {
     return !given.empty() && report_unknown_command(*given.front());
   suggest_command(app, rest.front());
   return true;
+}
+
+void suggest_flags(const CLI::App& app) {
+  const auto* command = &app;
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  std::set<std::string> names;
+  for (const auto* option : command->get_options())
+    names.insert(option->get_lnames().begin(), option->get_lnames().end());
+  for (const auto& argument : app.remaining(true)) {
+    if (!argument.starts_with("--")) continue;
+    const auto typed = argument.substr(0, argument.find('=')).substr(2);
+    const auto* nearest = runtime::nearest_name(typed, names);
+    if (nearest && *nearest != typed) std::cerr << "Did you mean --" << *nearest << "?\n";
+  }
 }
 
 }  // namespace flexi::apps::cli

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <iostream>
 
@@ -43,7 +44,9 @@ int reload(const Target& target) {
   if (answer.value().failed()) return refused(answer.value());
   auto changes = data_of(answer.value());
   if (!changes) return report(changes.error());
+  const auto is_empty = [](const auto& kind) { return kind.value().as_array().empty(); };
   if (target.json) std::cout << json::serialize(changes.value()) << "\n";
+  else if (std::ranges::all_of(changes.value(), is_empty)) std::cerr << "reloaded; no flow has changed\n";
   else
     for (auto& [what, names] : changes.value())
       for (auto& name : names.as_array())

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <iostream>
@@ -26,6 +27,16 @@ constexpr std::size_t kRemembered = 100'000;  ///< ids, so that an entry that co
 constexpr std::size_t kCaughtUp = 50'000;     ///< entries that are held to be shown oldest first
 
 void print_entry(const ListedEntry& entry, bool as_json) { std::cout << (as_json ? entry.original : entry.line()) << std::endl; }
+
+std::string no_match_text(TailOptions options) {
+  const auto fields = "," + options.texts["field"];
+  const auto has = [&fields](const char* part) { return fields.find(part) != fields.npos; };
+  std::string text = "no log entry matches";
+  if (has(",level=") || has(",severity=")) text += "; a line's level becomes its severity, so try --severity";
+  if (has("=>") || has("=<")) text += "; comparisons are written >= and <=";
+  if (std::ranges::any_of(options.texts["severity"], [](char c) { return c >= 'A' && c <= 'Z'; })) text += "; flows store severities in lower case";
+  return text;
+}
 
 /// The log as one sequence, whatever it is put together from: lists and streams overlap, so each entry is known by its id.
 class Tail {
@@ -122,7 +133,9 @@ class Tail {
     if (options_.lines == 0) return exit_ok;
     auto listed = begin();
     if (!listed) return report(listed.error());
-    return listed.value().failed() ? refused(listed.value()) : exit_ok;
+    if (listed.value().failed()) return refused(listed.value());
+    if (seen_.empty() && !target_.json) std::cerr << no_match_text(options_) << "\n";
+    return exit_ok;
   }
   /// Shows the newest entries, and notes where the log ended when this began.
   core::Result<Envelope> begin() {
