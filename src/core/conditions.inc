@@ -152,6 +152,9 @@ FLEXI_CONDITION("json-spacing-lost", warning, per_problem,
 FLEXI_CONDITION("key-changed", warning, per_event,
   "A table's key has changed, and its unread changes get the new key.",
   "Compare any mirror with `flexiconnect verify`.")
+FLEXI_CONDITION("last-line-waits", note, per_subject,
+  "The end of a followed file has not been read, because it may be the first part of a line or record.",
+  "If the file is finished, add the missing line end, or read the file without `follow=yes`.")
 FLEXI_CONDITION("lease-expired", warning, per_event,
   "A process lost its lease during a delivery, which may have overwritten later changes.",
   "Compare any mirror with `flexiconnect verify`.")
@@ -376,7 +379,7 @@ FLEXI_CONDITION("table-read-again", warning, per_event,
   "Check the destination for duplicates, or write with `upsert`.")
 FLEXI_CONDITION("table-read-once", warning, per_problem,
   "A table has no integer column `id`, so it is read once and not followed.",
-  "Set `cursor` to a column, or to `none`.")
+  "For a fresh export at each run, add `--replace`. Otherwise set `cursor` to a column, or to `none`.")
 FLEXI_CONDITION("table-shared", warning, per_problem,
   "Several sources write one table, so a truncate or migration of one cannot apply to its own rows alone.",
   "Give each source its own table. `own=no` skips truncates.")

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <optional>
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/copy_parts.hpp"
@@ -16,6 +17,8 @@
 #include "apps/flows/table_addresses.hpp"
 #include "connectors/file/open_file.hpp"
 #include "core/diagnostics.hpp"
+#include "tables/write/options.hpp"
+#include "tables/write/replacement.hpp"
 
 namespace flexi::apps {
 
@@ -44,13 +47,24 @@ void announce_start(const CopyState& state, const CopyAddresses& addresses, cons
     observer.notice("resuming where the last run stopped" + kept);
 }
 
+/// The name of a destination's file, or of a table that it would create, if that is known not to exist.
+std::optional<std::string> missing_output(const std::string& url) {
+  if (const auto path = file_path_of(url)) return connectors::file::status_of(*path) ? std::nullopt : path;
+  const auto destination = check_destination(url);
+  if (!destination) return std::nullopt;
+  const auto* table = dynamic_cast<const tables::ReplaceableTable*>(destination.value().get());
+  if (!table || !table->write_options().create) return std::nullopt;
+  const auto remark = destination.value()->probe();
+  if (!remark || remark.value().empty()) return std::nullopt;  // an existing table gets none
+  return table->address_name();
+}
+
 void announce_nothing_new(const Copied& copied, const CopyAddresses& addresses, const CopyObserver& observer) {
   if (copied.waiting > 0 || copied.failed > 0 || addresses.is_mirror)
     return observer.notice("the source has nothing new");
   std::string notice = "already copied: the source has nothing new";
   for (const auto& entry : addresses.action.to)
-    if (const auto path = file_path_of(entry.url); path && !connectors::file::status_of(*path))
-      notice += ", although " + *path + " does not exist";
+    if (const auto name = missing_output(entry.url)) notice += ", although " + *name + " does not exist";
   observer.notice(notice + " (--restart copies it again, and --replace replaces the content of a file or table)");
 }
 

@@ -341,6 +341,12 @@ class FilesReader {
       FLEXI_TRY(reader.parse(has_ended ? More::none : More::stalled,
                              file.mark.rotated ? LastRecord::take : LastRecord::take_if_valid));
     }
+    const bool is_overdue = reader.has_unparsed() && !refused_ && (idle > kFileStallTime || intake_.is_draining());
+    if (is_overdue && has_writer(file.file) != true)
+      intake_.diagnostics()
+          .about(shown_path(file))
+          .report("last-line-waits"_code, "its last line may be incomplete, so it has not been read",
+                  "if the file is finished, add the missing line end, or leave out follow=yes");
     if (!reader.has_unparsed() && idle > kClockTick && !refused_) file.mark.stamp = file.status->stamp();
     reader.shrink();
     return core::ok();

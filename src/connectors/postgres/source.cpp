@@ -19,6 +19,7 @@
 #include "drivers/wire/content.hpp"
 #include "runtime/text/hex.hpp"
 #include "tables/described_rows.hpp"
+#include "tables/read/missing_cursor.hpp"
 #include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::postgres {
@@ -354,7 +355,7 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
       RowScanner scanner(address_, std::move(table), options_.query);
       FLEXI_TRY(scanner.begin());
       FLEXI_TRY(mode == Mode::by_time ? check_time_cursor(scanner, options_.columns.cursor) : core::ok());
-      if (mode == Mode::once_by_default) diagnostics().report(lacks_cursor());
+      if (mode == Mode::once_by_default) diagnostics().report(tables::lacks_cursor());
       return std::string();
     }
     FLEXI_TRY(const auto outbox, Outbox::open(address_, std::move(table), options_.columns));
@@ -364,11 +365,6 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
 
  private:
   enum class Mode { by_number, by_time, once, once_by_default };
-
-  static core::Diagnostic lacks_cursor() {
-    return {"table-read-once"_code, "it has no integer column \"id\", so it is read only once",
-            "to follow it, add ?cursor= with an integer or timestamp column"};
-  }
 
   Result<void> describe(Table& table) const {
     const auto described = options_.query.empty() ? table.describe(address_) : core::ok();
@@ -405,7 +401,7 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
       FLEXI_TRY(read_relation(std::move(table), connection, intake, progress));
       return false;
     }
-    if (mode == Mode::once_by_default) intake.diagnostics().report(lacks_cursor());
+    if (mode == Mode::once_by_default) intake.diagnostics().report(tables::lacks_cursor());
     RowScanner scanner(address_, std::move(table), options_.query);
     const TimeCursor cursor{
         .column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};

@@ -6,6 +6,7 @@
 #include "connectors/mysql/read/time_cursor.hpp"
 #include "core/diagnostics.hpp"
 #include "tables/described_rows.hpp"
+#include "tables/read/missing_cursor.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -69,9 +70,7 @@ class TableSource final : public core::Source, public tables::DescribedRows {
       return cursor->family == Family::integer ? follow_integer_cursor(scanner, cursor->name, intake)
                                                : follow_time_cursor(scanner, cursor->name, intake);
     }
-    if (options_.cursor.empty() && options_.query.empty())
-      intake.diagnostics().report("table-read-once"_code, "it has no integer column id, so it is read once",
-                                  "Add ?cursor=COLUMN to follow it, or ?cursor=none");
+    if (options_.cursor.empty() && options_.query.empty()) intake.diagnostics().report(tables::lacks_cursor());
     return tables::read_all(scanner, intake, scanner.name(), [&scanner] {
       return tables::SingleRead{.order = scanner.key_order(),
                                 .identity = scanner.order_identity(),

@@ -160,8 +160,9 @@ Result<void> Migrator::create_missing(Unsettled& unsettled, const ObjectKind& ki
       const bool would_refuse =
           (kind.name == "foreign_key" || kind.name == "on_update") && !context_.ignores_foreign_keys;
       FLEXI_TRY(const auto reason,
-                would_refuse ? std::string("it would act on the changes, which are not applied as a replica")
-                             : session_.attempt(sql));
+                would_refuse
+                    ? std::string("it could refuse or alter changes, because session_replication_role is not replica")
+                    : session_.attempt(sql));
       // It has come with a parent, or with another table of its domain.
       if (reason.empty() || (!would_refuse && session_.refused_state() == "42710")) continue;
       context_.refused_statements.insert(sql);

@@ -181,8 +181,9 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
     if (options_.is_mirror())
       return core::not_found("there is no such table" + suggestion +
                              ". Create it with the columns and the key of the changes' source");
-    const auto subject = suggestion.empty() ? "" : options_.table + suggestion + ": ";
-    const auto advice = subject + "add --create (?create=yes) to get a column for each field, because ";
+    if (!suggestion.empty())
+      return core::not_found("there is no such table" + suggestion + ". To create it, add --create (?create=yes)");
+    const std::string advice = "add --create (?create=yes) to get a column for each field, because ";
     if (!options_.upsert.empty()) return core::not_found(advice + "there is no such table");
     return core::not_found(advice + missing_table_message(options_.address) +
                            " -- only if you want each message whole, in one column");
