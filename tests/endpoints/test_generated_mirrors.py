@@ -68,7 +68,9 @@ def test_a_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed)
                     application.define(f"CREATE TABLE bare{turn} (id int, a text)")
                     stopped = mirror.drain(status=1)
                     application.write(12, f"bare{turn}")
-                    mirror.source.sql(remedy(stopped))
+                    # Warnings about the backlog may follow the error, and their SQL is for the destination.
+                    error = next(line for line in stopped.splitlines() if f"bare{turn} has no replica identity" in line)
+                    mirror.source.sql(remedy(error))
                 application.history.append(said := mirror.sync())
                 assert not (differences := mirror.differences("rules")) or "lacks part of its definition" in said, (
                     differences
