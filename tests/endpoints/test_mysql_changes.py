@@ -18,7 +18,10 @@ from test_generated_mirrors import work, work_and_kill
 from waiting import eventually
 
 FIRST, LAST = (int(seed) for seed in os.environ.get("FLEXI_MIRROR_SEEDS", "1-3").split("-"))
-NEXT_KEYS = "SELECT table_name, auto_increment FROM information_schema.tables WHERE table_schema = DATABASE() AND auto_increment > 0"
+# MySQL reports a next key for every MyISAM table, also without such a column.
+NEXT_KEYS = """
+SELECT table_name, auto_increment FROM information_schema.tables JOIN information_schema.columns USING (table_schema, table_name)
+WHERE table_schema = DATABASE() AND auto_increment > 0 AND extra LIKE '%auto_increment%'"""
 # With GTIDs, MySQL refuses a MyISAM write in such a transaction.
 LOG_ROLLED_BACK_ROWS = "INSERT INTO plain VALUES (1)" if IS_MARIADB else "DO 0"
 TIMES = ["'-01:02:03.5'", "'-00:00:00.000001'", "'838:59:59'", "'-838:59:59'", "'12:00:00.123456'", "'-00:00:01'", "0"]
@@ -501,6 +504,15 @@ def test_a_character_that_unicode_lacks_causes_a_warning(feed, charset, known, u
     assert [row["id"] for row in json_lines((feed.folder / "query.jsonl").read_text())] == [4, 3, 2, 1]
 
 
+def next_keys(database):
+    """MySQL would answer from statistics that it keeps for a day by a table's name, even through a rename."""
+    with database.connect() as connection, connection.cursor() as cursor:
+        if not IS_MARIADB:
+            cursor.execute("SET information_schema_stats_expiry = 0")
+        cursor.execute(NEXT_KEYS)
+        return cursor.fetchall()
+
+
 def insert_planted_row(mirror, table, key):
     """As an application does after the cut-over. Returns its id."""
     required = [row for row in mirror.source.sql(f"SHOW COLUMNS FROM {table}") if row[0][0] == "c" and row[2] == "NO"]
@@ -536,5 +548,5 @@ def test_a_generated_mirror_ends_equal_and_verify_finds_a_planted_difference(mir
     insert_planted_row(mirror, table, "-1")
     assert mirror.verify().returncode == 1
     assert snapshots(mirror.sync(f"--snapshot={table}")) == {table}
-    for table, next_key in mirror.source.sql(NEXT_KEYS):
+    for table, next_key in next_keys(mirror.source):
         assert insert_planted_row(mirror, table, "DEFAULT") >= next_key
