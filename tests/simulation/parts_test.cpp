@@ -249,8 +249,14 @@ TEST(PartsSimulation, RandomSchedulesKeepEachPartitionOnceAndInOrder) {
   EXPECT_GT(rereads, 0);
 }
 
+#if __has_feature(thread_sanitizer)
+constexpr std::size_t kMaxProcesses = 50;  // it tracks 64 locks per thread, and configuring takes one for each part
+#else
+constexpr std::size_t kMaxProcesses = 100;
+#endif
+
 TEST(PartsSimulation, ATakeoverMovesOnlyTheShareOfTheDeadProcess) {
-  const auto processes = std::clamp<std::size_t>(from_environment("FLEXI_SIMULATION_PERCENT", 100), 10, 100);
+  const auto processes = std::clamp<std::size_t>(from_environment("FLEXI_SIMULATION_PERCENT", 100), 10, kMaxProcesses);
   PartsWorld world(0, processes, 10 * processes, processes);
   world.produce();
   ASSERT_EQ(world.finish(), "");
