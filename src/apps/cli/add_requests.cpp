@@ -83,8 +83,8 @@ void add_tail(Commands& commands) {
   command.add_option("--since", options.since,
                      "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
   command.add_option("--until", options.until, "Only entries until this local time; implies --no-follow");
-  auto* follow = command.add_flag("-f,--follow")->description("Follow new entries, which is the default");
-  command.add_flag("--no-follow", no_follow, "Do not follow new entries")->excludes(follow);
+  command.add_flag("-f,--follow")->description("Follow new entries, which is the default");
+  command.add_flag("--no-follow", no_follow, "Do not follow new entries");
   command
       .add_option(
           "--reconnect-for", reconnect_seconds,
