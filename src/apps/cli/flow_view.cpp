@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/cli/copy_report.hpp"
 #include "apps/cli/labels.hpp"
 #include "apps/cli/screen.hpp"
 #include "apps/cli/table.hpp"
@@ -197,8 +198,7 @@ void print_endpoint_table(const json::array& sources, const json::array& destina
   for (const auto& element : sources) {
     const auto& source = element.as_object();
     rows.push_back(source_row(source));
-    add_detail(rows.back(), text(source, "taken") + " read, " + text(source, "duplicates") +
-                                (figure_of(source, "duplicates") == 1 ? " duplicate" : " duplicates"));
+    add_detail(rows.back(), text(source, "taken") + " read, " + counted(figure_of(source, "duplicates"), "duplicate"));
   }
   for (const auto& destination : destinations) {
     rows.push_back(destination_row(destination.as_object()));

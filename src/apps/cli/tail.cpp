@@ -11,7 +11,6 @@
 #include "apps/cli/raw_json.hpp"
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
-#include "core/request.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/moment.hpp"
 
