@@ -2,7 +2,7 @@
 // Calls a server of Go's net/rpc with bytes that a client in Go has sent, and only counts the answers. That costs less
 // than any server's part, so the server is what is measured.
 //   go_calls ADDRESS CONNECTIONS AT_ONCE SECONDS     AT_ONCE calls are in flight on each connection; says how many a
-//   second were answered
+//                                                    second were answered
 #include <sys/epoll.h>
 #include <sys/socket.h>
 

@@ -80,8 +80,8 @@ struct Connector {
   const drivers::TemplateSupport* templates = nullptr;  ///< null: its destination's address can have no template
   /// Connects for `verify`. Null: it has no tables, and cannot be mirrored.
   core::Result<std::unique_ptr<tables::Database>> (*open_database)(const drivers::Endpoint& endpoint) = nullptr;
-  /// A checkpoint from which a change source takes a new snapshot of one table. @return not_found if it has read no
-  /// such table
+  /// A checkpoint from which a change source takes a new snapshot of one table.
+  /// @return not_found if it has read no such table
   core::Result<std::string> (*reset_table)(const std::string& checkpoint, const std::string& table) = nullptr;
   /// Whether a plain path means this connector rather than a file of records. Null: none does.
   bool (*claims_path)(const std::string& path) = nullptr;
@@ -93,8 +93,8 @@ struct Connector {
   bool generates_messages = false;  ///< so a source with a changed address has nothing to read again
   /// Whether this destination applies all changes to one table. Null: it does if its path is DATABASE/TABLE.
   bool (*names_one_table)(const drivers::Endpoint& to) = nullptr;
-  /// What a source does after its journal is restored from a backup. Null: what `position` implies. @param from has
-  /// only the path and the selectors
+  /// What a source does after its journal is restored from a backup. Null: what `position` implies.
+  /// @param from has only the path and the selectors
   std::string_view (*after_restore)(const drivers::Endpoint& from) = nullptr;
 
   // For `flexiconnect connectors` and the reference, beside the options that the factories describe.

@@ -13,7 +13,8 @@
 //   file, defect                           strings, each optional
 //   origin, cell format, input id          strings, each optional; see Journal::has_extended_entries()
 //   schema                                 optional, likewise: a string, or the number of an earlier such string in the
-//   batch, from 0 accepted at, expires at, traceparent, caller, hops      optional as a group
+//                                          batch, from 0
+//   accepted at, expires at, traceparent, caller, hops      optional as a group
 
 #include <array>
 #include <cstdint>
@@ -87,13 +88,15 @@ struct Entry {
 /// Encoded entries with an index. It is filled by one thread and then shared as const by all destinations.
 class Batch {
  public:
-  /// Indexes stored bytes. @return internal if they are damaged
+  /// Indexes stored bytes.
+  /// @return internal if they are damaged
   static Result<Batch> parse(std::string bytes);
 
   void add(const Entry& entry);
   /// @param entry of Entry::encode()
   void add_encoded(std::string_view entry) { add(Entry::decode(entry)); }
-  /// Adds an entry that is like the last one, but for these. @return false: that has no cells with this schema
+  /// Adds an entry that is like the last one, but for these.
+  /// @return false: that has no cells with this schema
   bool extend_cell_run(std::string_view schema, PositionId id, std::string_view value);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
 

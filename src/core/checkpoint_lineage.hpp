@@ -10,8 +10,8 @@ namespace flexi::core {
 class CheckpointLineage {
  public:
   virtual ~CheckpointLineage() = default;
-  /// Whether both are positions in the same data, whatever addresses they were read from. @return none if they do not
-  /// show it
+  /// Whether both are positions in the same data, whatever addresses they were read from.
+  /// @return none if they do not show it
   virtual std::optional<bool> is_same_data(const std::string& one, const std::string& other) const = 0;
 };
 

@@ -104,9 +104,8 @@ class Destination : public Reporter {
   /// partitioned system). If the outcome was not committed, a rejected record comes again too, and must not then be
   /// mistaken for a stored one.
   /// @return ok: at least one record is finished or, with a template, checkpoint() has changed; the others are sent
-  /// again at once. An Error concerns
-  ///         the destination (connection, login, permission, missing topic or table): the unfinished records wait. Its
-  ///         `sent` is Sent::maybe if their outcome is unknown
+  ///   again at once. An Error concerns the destination (connection, login, permission, missing topic or table): the
+  ///   unfinished records wait. Its `sent` is Sent::maybe if their outcome is unknown
   virtual Result<void> deliver(const Delivery& delivery) = 0;
   /// The largest batch. For a destination that cannot recognise duplicates, this bounds the repeats after a crash.
   virtual std::size_t max_batch_records() const { return 16'384; }

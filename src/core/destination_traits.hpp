@@ -17,7 +17,8 @@ class RecordDiagnosis {
   /// Whether the last deliver() got as far as sending records, and failed for no reason that is known to concern the
   /// destination.
   virtual bool suspects_record() const = 0;
-  /// Called when a record has failed alone several times. Stores nothing. @param following the next few records, if any
+  /// Called when a record has failed alone several times. Stores nothing.
+  /// @param following the next few records, if any
   /// @return true only with evidence that the record is not stored, and that the destination would take others. It
   /// becomes a dead letter
   virtual bool is_at_fault(const Outgoing& record, std::span<const Outgoing> following) = 0;

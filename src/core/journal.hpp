@@ -260,7 +260,8 @@ class Journal {
   /// In ascending order of time.
   virtual Result<std::vector<AttemptRow>> find_attempts(std::string_view id) = 0;
   virtual Result<std::vector<SpanRow>> find_spans(std::uint64_t position) = 0;
-  /// In ascending order of offset for each id. @param flow 0: of all
+  /// In ascending order of offset for each id.
+  /// @param flow 0: of all
   virtual Result<std::vector<KeyRow>> find_keys(RowId flow, std::span<const std::string_view> ids) = 0;
   virtual Result<std::vector<HeldRow>> find_held(std::string_view id) = 0;
   virtual Result<std::vector<HeldRow>> list_held(const HeldQuery& query) = 0;
@@ -270,7 +271,8 @@ class Journal {
   virtual Result<std::optional<FormerSource>> find_former_source(std::string_view action, std::string_view display) = 0;
 
   /// In a range that has no batches, deletes some of the keys that were finished before `before` or are below `below`,
-  /// unless their record is held, and the deliveries that no key needs. @return the offset up to which that is done
+  /// unless their record is held, and the deliveries that no key needs.
+  /// @return the offset up to which that is done
   virtual Result<Offset> purge(const Transaction::Range& range, Timestamp before, Offset below) = 0;
 };
 

@@ -41,16 +41,19 @@ class ObjectDestination : public Destination {
 
   virtual BatchPolicy policy() const = 0;
 
-  /// Discards what was added, and starts a range. @param manifest of an unfinished range, or empty
+  /// Discards what was added, and starts a range.
+  /// @param manifest of an unfinished range, or empty
   /// @param omits_partition_fields false for a flow that began with 0.3.0, whose files keep all their columns
   /// @return the state of each of its objects; none if they belong to another store
   virtual Result<std::vector<State>> begin(std::string_view manifest, bool omits_partition_fields) = 0;
-  /// Collects a record locally, or rejects it. @param object a missing one; none: the destination chooses
+  /// Collects a record locally, or rejects it.
+  /// @param object a missing one; none: the destination chooses
   /// @return the object that holds the record, unless it was rejected
   virtual Result<Index> add(Outgoing& record, std::optional<Index> object) = 0;
   /// Whether the range should end early, because it has too many objects.
   virtual bool is_full() const = 0;
-  /// Ends the collection, and may reject further records. @return false: call again
+  /// Ends the collection, and may reject further records.
+  /// @return false: call again
   virtual Result<bool> seal(const Reject& reject) = 0;
   /// The names and settings of the objects.
   virtual std::string manifest() const = 0;

@@ -94,8 +94,8 @@ struct Json {
 };
 
 /// What a request carries: Json, Credentials, a LogEntry or a Mail. Copies share it until one of them is edited, so
-/// that a retry, another way or a second destination costs the same whatever its size. Lifetime/threads: a value; each
-/// copy may be used by another thread
+/// that a retry, another way or a second destination costs the same whatever its size.
+/// Lifetime/threads: a value; each copy may be used by another thread
 class Payload {
  public:
   /// Json{}, as is one that was moved from.

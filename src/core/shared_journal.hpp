@@ -48,8 +48,8 @@ class SharedJournal : public Journal {
 
   /// @param flows empty: all, including those that do not exist yet
   virtual Result<std::unique_ptr<Lock>> lock(std::span<const RowId> flows) = 0;
-  /// As commit(). @return the flows and cursors that it has changed; conflict if a fence is stale or a released row is
-  /// gone
+  /// As commit().
+  /// @return the flows and cursors that it has changed; conflict if a fence is stale or a released row is gone
   virtual Result<Snapshot> commit_and_read(const Transaction& transaction) = 0;
   /// One query, however many flows there are.
   virtual Result<Changes> poll() = 0;
@@ -61,8 +61,8 @@ class SharedJournal : public Journal {
   /// free, expired or held by `self`.
   /// @return those that have changed
   virtual Result<std::vector<LeaseRow>> change_leases(const std::string& self, std::span<const LeaseRow> leases) = 0;
-  /// The rows of all slots of a source, in ascending order of serial. @param first_serials by slot; later slots are
-  /// read from their beginning
+  /// The rows of all slots of a source, in ascending order of serial.
+  /// @param first_serials by slot; later slots are read from their beginning
   virtual Result<std::vector<SeenRow>> load_seen_from(RowId source, std::span<const std::int64_t> first_serials) = 0;
 
   Result<void> commit(const Transaction& transaction) final {

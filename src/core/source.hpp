@@ -97,9 +97,11 @@ class Intake : public Reporter {
 
   /// How many of the records added during this run are committed, oldest first. Only these may be acknowledged.
   virtual std::uint64_t committed_count() const = 0;
-  /// Blocks until committed_count() reaches `count`. @return whether it has
+  /// Blocks until committed_count() reaches `count`.
+  /// @return whether it has
   virtual bool wait_committed(std::uint64_t count, std::chrono::milliseconds timeout) = 0;
-  /// Blocks until everything pushed is committed. @return whether it is
+  /// Blocks until everything pushed is committed.
+  /// @return whether it is
   virtual bool flush(std::chrono::milliseconds timeout) = 0;
   /// The last committed checkpoint, also of an earlier process. Empty: there is none.
   virtual std::string checkpoint() const = 0;
@@ -117,12 +119,14 @@ class Intake : public Reporter {
   enum class Member { only, first, additional };
   virtual Member member() const { return Member::only; }
 
-  /// Sleeps, but not beyond a stop request. @return false: the source is stopping
+  /// Sleeps, but not beyond a stop request.
+  /// @return false: the source is stopping
   virtual bool sleep(std::chrono::milliseconds time) = 0;
   virtual bool stopping() const = 0;
   /// Clears the failure that the previous run reported.
   virtual void report_connected() = 0;
-  /// Reports records that the server removed before they were read. @param count 0: unknown
+  /// Reports records that the server removed before they were read.
+  /// @param count 0: unknown
   virtual void report_lost(std::uint64_t count, std::string_view reason) = 0;
   /// Reports that everything available has been added. An intake that only drains the source is stopping afterwards.
   virtual void report_caught_up() {}
@@ -136,8 +140,8 @@ class Intake : public Reporter {
   virtual void report_tables(std::span<const TableProgress> /*tables*/) {}
   /// Tells the user what the source is doing: "orders.csv: resuming at line 17". Warnings go to diagnostics().
   virtual void report_notice(std::string_view /*text*/) {}
-  /// Shows the source as failing while it reads on, because part of its input cannot be read. @param reason empty: that
-  /// is over
+  /// Shows the source as failing while it reads on, because part of its input cannot be read.
+  /// @param reason empty: that is over
   virtual void report_partial_failure(std::string_view /*reason*/) {}
 };
 
@@ -172,7 +176,8 @@ class Source : public Reporter {
   /// Has no side effects.
   virtual Result<SourcePlan> plan() { return unimplemented("cannot be mirrored"); }
   /// Asks how much the server keeps on its disk for this reader, which need not be running.
-  /// @param checkpoint any since its last reset @param interrupted true ends a wait
+  /// @param checkpoint any since its last reset
+  /// @param interrupted true ends a wait
   /// @return none if the server does not know the reader
   virtual Result<std::optional<std::uint64_t>> retained_bytes(const std::string& /*checkpoint*/,
                                                               const std::function<bool()>& /*interrupted*/) {

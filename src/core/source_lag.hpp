@@ -29,7 +29,8 @@ inline void report_backlog(Intake& intake, bool has_more) {
   if (auto* observer = dynamic_cast<LagObserver*>(&intake)) observer->observe_backlog(has_more);
 }
 
-/// As Intake::report_lag(), for this group member's partitions only. @param records none: unknown
+/// As Intake::report_lag(), for this group member's partitions only.
+/// @param records none: unknown
 inline void report_partition_lag(Intake& intake, std::optional<std::uint64_t> records) {
   if (auto* observer = dynamic_cast<LagObserver*>(&intake)) observer->observe_partition_lag(records);
 }

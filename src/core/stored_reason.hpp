@@ -15,7 +15,8 @@ namespace flexi::core {
 
 inline constexpr std::string_view kStatusTag = "answered ";
 
-/// Dead letters with different statuses are in different groups. @param peer such as "the service"
+/// Dead letters with different statuses are in different groups.
+/// @param peer such as "the service"
 inline std::string describe_status(std::string_view peer, long status) {
   return std::string(peer).append(" ").append(kStatusTag).append(std::to_string(status));
 }

@@ -19,7 +19,8 @@ std::vector<std::string> ambiguous_names(std::string_view text);
 /// Reports each name that is a field of this record.
 void report_ambiguous_names(std::span<const std::string> names, Document& document,
                             const core::Diagnostics& diagnostics);
-/// A template that checks its first record. @param placeholders its expressions, in their braces
+/// A template that checks its first record.
+/// @param placeholders its expressions, in their braces
 std::shared_ptr<const Template> with_ambiguity_check(std::shared_ptr<const Template> inner,
                                                      std::span<const std::string> placeholders,
                                                      const core::Diagnostics& diagnostics);

@@ -29,7 +29,8 @@ struct ChangeView {
 
 /// Null if it is missing.
 Value event_member(Document& event, std::string_view name);
-/// Has no effect unless the document is an object. @param value kUnknown removes the member from the JSON
+/// Has no effect unless the document is an object.
+/// @param value kUnknown removes the member from the JSON
 void set_event_member(Document& event, std::string_view name, const Value& value);
 /// Of an array of column names, such as "unchanged".
 std::vector<std::string_view> event_names(Document& event, std::string_view name);

@@ -15,7 +15,8 @@ namespace flexi::expressions {
 /// gets every record for which a conversion, an error or the last digit of a number could matter.
 class DirectCondition {
  public:
-  /// @param tokens of a valid condition @return none if it has another form
+  /// @param tokens of a valid condition
+  /// @return none if it has another form
   static std::optional<DirectCondition> compile(std::span<const Token> tokens);
   /// @return none: SQLite must decide
   std::optional<bool> test(Document& document) const;

@@ -10,7 +10,8 @@ namespace flexi::expressions {
 struct RowPass;
 
 /// A record as expressions see it and steps change it. Its value is parsed, and written again, only when that is
-/// needed. Lifetime/threads: a view of the entry, the action and the arena; copies are independent
+/// needed.
+/// Lifetime/threads: a view of the entry, the action and the arena; copies are independent
 class Document {
  public:
   /// @param entry without an envelope
@@ -32,20 +33,24 @@ class Document {
   /// The current value, decompressed if its `content-encoding` header says so.
   core::Result<std::string_view> bytes();
   core::Result<Value> root();
-  /// Null if the field is missing. @return invalid_argument if the record has no fields at all
+  /// Null if the field is missing.
+  /// @return invalid_argument if the record has no fields at all
   core::Result<Value> field(const Path& path);
   /// Tells a null field from a missing one, after field().
   bool has_field(const Path& path) const { return root_ && path.find(*root_); }
-  /// Parses only these paths, until something else is asked for. Call it first. @param projection outlives the document
+  /// Parses only these paths, until something else is asked for. Call it first.
+  /// @param projection outlives the document
   void project(const Projection* projection) { projection_ = projection; }
-  /// The record with its current value, which is the original one unless is_changed(). @param buffer may hold the value
+  /// The record with its current value, which is the original one unless is_changed().
+  /// @param buffer may hold the value
   core::Result<core::Record> result(std::string& buffer) const;
 
   void set_root(const Value& value);
   core::Result<void> set_field(const Path& path, const Value& value);
   void set_text(std::string_view text);
   void set_key(std::optional<std::string_view> key) { record_.key = key; }
-  /// Replaces those with this name in any case. @param value none: they are removed
+  /// Replaces those with this name in any case.
+  /// @param value none: they are removed
   void set_header(std::string_view name, std::optional<std::string_view> value);
   void set_content_type(std::string_view type) { record_.content_type = type; }
   /// Further values are allocated there.

@@ -20,7 +20,8 @@ class Expression {
   static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use,
                                                            Dialect dialect = Dialect::strict);
 
-  /// Unless is_strict(), the result is a string that holds the value's JSON. @return invalid_argument
+  /// Unless is_strict(), the result is a string that holds the value's JSON.
+  /// @return invalid_argument
   core::Result<Value> evaluate(Document& document) const;
   /// For Use::condition. Null is not true.
   core::Result<bool> test(Document& document) const;
@@ -44,7 +45,8 @@ struct PayloadExtraction {
   Path path;
   std::size_t end = 0;  ///< the token after its last string
 };
-/// @param tokens of a valid expression @return none unless the token at `index` is the `payload` of one
+/// @param tokens of a valid expression
+/// @return none unless the token at `index` is the `payload` of one
 std::optional<PayloadExtraction> payload_extraction_at(std::span<const Token> tokens, std::size_t index);
 
 /// What the text of an expression or a step passes to origin(), as keys of Entry::origin.

@@ -69,7 +69,8 @@ struct Decimal {
   std::string digits{};  ///< without leading or trailing zeros
   static Decimal of(std::string_view number);
 };
-/// Of two JSON numbers, exactly. @return negative, zero or positive
+/// Of two JSON numbers, exactly.
+/// @return negative, zero or positive
 int compare_numbers(std::string_view left, std::string_view right);
 
 }  // namespace flexi::expressions

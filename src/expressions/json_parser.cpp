@@ -24,7 +24,8 @@ class TreeBuilder : public runtime::BasicJsonLexer<StringStops> {
   TreeBuilder(const StringStops& stops, Arena& arena, std::vector<Member>& open, Value::Cell cell)
       : BasicJsonLexer(kMaxDepth, stops), arena_(arena), open_(open), cell_(cell) {}
 
-  /// Reads the value of the last open member. @param wanted null: all of it
+  /// Reads the value of the last open member.
+  /// @param wanted null: all of it
   [[gnu::always_inline]] const char* read(const char* at, const Projection* wanted) {
     if (*at == '{') return read_object(at, wanted && !wanted->is_whole() ? wanted : nullptr);
     if (*at == '[') return read_array(at);

@@ -35,7 +35,8 @@ class JsonRows {
     std::int64_t id = 0;
   };
 
-  /// Follows the first segment of `path`, and removes it. @return whether that member exists
+  /// Follows the first segment of `path`, and removes it.
+  /// @return whether that member exists
   core::Result<bool> follow(std::string_view& path);
   bool descend(std::int64_t index);
   Value key();

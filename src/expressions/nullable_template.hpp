@@ -8,8 +8,8 @@
 
 namespace flexi::expressions {
 
-/// As Template::compile(). @param null_text stands for a field that is null, but not missing; empty: that is refused
-/// too
+/// As Template::compile().
+/// @param null_text stands for a field that is null, but not missing; empty: that is refused too
 core::Result<std::shared_ptr<const Template>> compile_nullable_template(std::string_view text, Template::Escape escape,
                                                                         std::string_view null_text);
 

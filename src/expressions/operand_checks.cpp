@@ -104,7 +104,8 @@ Result<Value> divide(const Call& call) {
 
 enum class Comparison { equality, order };
 
-/// Compares the first argument with another one. @return negative, zero or positive; none if either is null
+/// Compares the first argument with another one.
+/// @return negative, zero or positive; none if either is null
 Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparison comparison) {
   auto left = call.arguments[0], right = call.arguments[other];
   const auto is_numeric = [](const Value& value) { return value.kind == Kind::number || value.kind == Kind::boolean; };

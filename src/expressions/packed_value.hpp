@@ -28,7 +28,8 @@ struct PackedValue {
 /// Source: https://sqlite.org/datatype3.html section 7
 enum class Collation { binary, nocase, rtrim };
 
-/// Numbers and booleans come before text. @return negative, zero or positive
+/// Numbers and booleans come before text.
+/// @return negative, zero or positive
 int compare_packed(std::string_view left, std::string_view right, Collation collation);
 
 }  // namespace flexi::expressions

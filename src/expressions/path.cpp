@@ -23,7 +23,8 @@ const Member* find_member(const Value& parent, const Path::Segment& segment) {
 }
 
 /// Also drops earlier members of the same name, which would keep the old value visible.
-/// @param old null: the member is appended @param value null: it is removed
+/// @param old null: the member is appended
+/// @param value null: it is removed
 Value replace_member(const Value& parent, const Path::Segment& segment, const Member* old, const Value* value,
                      Arena& arena) {
   const auto members = arena.allocate<Member>(parent.size + 1);

@@ -33,9 +33,11 @@ struct Path {
   std::vector<Segment> segments{};
   std::shared_ptr<Usage> usage = std::make_shared<Usage>();
 
-  /// Of members with the same name, the last one counts. @return null if it is missing
+  /// Of members with the same name, the last one counts.
+  /// @return null if it is missing
   const Value* find(const Value& root) const;
-  /// Creates missing objects on the way. @return invalid_argument if something else is in their place
+  /// Creates missing objects on the way.
+  /// @return invalid_argument if something else is in their place
   core::Result<Value> assign(const Value& root, const Value& value, Arena& arena) const;
   Value erase(const Value& root, Arena& arena) const;
   /// Reports if it has been looked for but never found.

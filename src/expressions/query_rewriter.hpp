@@ -75,7 +75,8 @@ class QueryRewriter {
     std::vector<Operand> items{};  ///< of a list
   };
 
-  /// One of the clause's items, which commas separate. @return how many result columns it has
+  /// One of the clause's items, which commas separate.
+  /// @return how many result columns it has
   std::size_t item(Clause clause);
   std::vector<Operand> list();
   void pack_with_collation(const Operand& operand);

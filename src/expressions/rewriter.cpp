@@ -130,7 +130,8 @@ class Rewriter final : QueryRewriter {
     if (operand.type != Type::text) wrap(operand, "string");
   }
 
-  /// Makes all operands agree with those whose type is known. @return whether there is such a type
+  /// Makes all operands agree with those whose type is known.
+  /// @return whether there is such a type
   bool unify(std::span<const Operand> operands) {
     for (const auto type : {Type::number, Type::boolean, Type::text}) {
       if (std::ranges::count(operands, type, &Operand::type) == 0) continue;

@@ -46,7 +46,8 @@ class RowExpression {
   core::Result<bool> passes(Document& document) const;
 
  private:
-  /// Of a condition that needs an unknown value: `unknown AND false` is still false. @return none: unknown
+  /// Of a condition that needs an unknown value: `unknown AND false` is still false.
+  /// @return none: unknown
   std::optional<bool> decide_by_operands(Document& document) const;
   void compile_operands() const;
 

@@ -23,7 +23,8 @@ struct Program {
 };
 
 /// A program on a connection of its own. It sees no table, file or second statement, and its instructions are counted,
-/// so it ends. Lifetime/threads: one thread at a time; the program outlives it
+/// so it ends.
+/// Lifetime/threads: one thread at a time; the program outlives it
 class Statement {
  public:
   /// @return SQLite's error, with its offset in Program::sql

@@ -37,7 +37,8 @@ class StringStops {
   const char* text() const { return text_; }
   bool is_ascii() const { return is_ascii_; }
 
-  /// As runtime::skip_plain_text(). @param at after the previous result, and at most the end of the text
+  /// As runtime::skip_plain_text().
+  /// @param at after the previous result, and at most the end of the text
   [[gnu::always_inline]] const char* operator()(const char* at) {
     const char* stop = take();  // usually the opening quote
     if (stop < at) [[likely]]

@@ -14,8 +14,8 @@ namespace flexi::expressions {
 /// Lifetime/threads: any thread
 class Template {
  public:
-  /// Appends one expression's value to the result, escaped for its place. @return invalid_argument with a reason that
-  /// follows the quoted value
+  /// Appends one expression's value to the result, escaped for its place.
+  /// @return invalid_argument with a reason that follows the quoted value
   using Escape = std::function<core::Result<void>(std::string_view value, std::string& out)>;
 
   /// @return invalid_argument that names the expression and the column

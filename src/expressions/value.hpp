@@ -34,7 +34,8 @@ struct Value {
   static Value string(std::string_view bytes) { return {.kind = Kind::string, .text = bytes}; }
   static Value number(std::string_view digits) { return {.kind = Kind::number, .text = digits}; }
   static Value integer(std::int64_t number, Arena& arena);
-  /// With the fewest digits that read back as `number`. @return invalid_argument unless it is finite
+  /// With the fewest digits that read back as `number`.
+  /// @return invalid_argument unless it is finite
   static core::Result<Value> real(double number, Arena& arena);
   /// Views `members`.
   static Value container(Kind kind, std::span<const Member> members);

@@ -26,8 +26,8 @@ class Decompressor {
   /// @return null for Compression::none
   static std::unique_ptr<Decompressor> make(Compression compression);
   virtual ~Decompressor() = default;
-  /// Removes what it has consumed from `input`. @return the bytes written, which may be none; invalid_argument if the
-  /// data is damaged
+  /// Removes what it has consumed from `input`.
+  /// @return the bytes written, which may be none; invalid_argument if the data is damaged
   virtual core::Result<std::size_t> decompress(std::string_view& input, std::span<char> output) = 0;
   /// Whether the input so far ends with a complete member or frame.
   virtual bool is_complete() const = 0;

@@ -17,7 +17,8 @@ struct ContainerFormat {
   std::string_view name;    ///< the option `format`, and the extension
   std::string_view magic;   ///< a file's first bytes
   std::string_view codecs;  ///< the values of the option `codec`, separated by commas; the first is the default
-  /// @param fd a regular file, which may have no name; its offset is not used @param skip how many records to leave out
+  /// @param fd a regular file, which may have no name; its offset is not used
+  /// @param skip how many records to leave out
   /// @return errors as ContainerReader::next()
   core::Result<std::unique_ptr<ContainerReader>> (*open_reader)(int fd, std::uint64_t skip) = nullptr;
   /// @param codec one of `codecs`, valid during the call
@@ -27,7 +28,8 @@ struct ContainerFormat {
 };
 
 std::span<const ContainerFormat* const> container_formats();
-/// @param name the option `format`; with "auto", the path's extension decides @return null: it is a text format
+/// @param name the option `format`; with "auto", the path's extension decides
+/// @return null: it is a text format
 const ContainerFormat* container_format(std::string_view name, std::string_view path);
 
 }  // namespace flexi::formats

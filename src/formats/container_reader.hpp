@@ -18,7 +18,8 @@ struct ContainerRecord {
 };
 
 /// Reads a binary file that carries its own schema. The same file always gives the same records in the same order, so a
-/// record's number is its position. Lifetime/threads: one thread; the file outlives it
+/// record's number is its position.
+/// Lifetime/threads: one thread; the file outlives it
 class ContainerReader {
  public:
   virtual ~ContainerReader() = default;

@@ -138,8 +138,8 @@ bool has_digit_first(std::string_view cell) {
   return first != cell.npos && cell[first] >= '0' && cell[first] <= '9';
 }
 
-/// A spreadsheet pads a preamble to the table's width. @return the first full row, if it has only names, follows a
-/// blank one and precedes numbers
+/// A spreadsheet pads a preamble to the table's width.
+/// @return the first full row, if it has only names, follows a blank one and precedes numbers
 std::optional<std::size_t> header_after_preamble(const Sample& sample) {
   const auto& rows = sample.rows;
   const auto index = static_cast<std::size_t>(std::ranges::find(rows, sample.width, &SampleRow::filled) - rows.begin());
@@ -223,7 +223,8 @@ bool resembles_captions(const Sample& sample, std::size_t index) {
          std::ranges::all_of(names, is_name) && std::ranges::any_of(sample.rows[index + 2].cells, has_digit_first);
 }
 
-/// A file named .tsv may have been saved as CSV. @return 0 unless each row is one cell with that delimiter in it
+/// A file named .tsv may have been saved as CSV.
+/// @return 0 unless each row is one cell with that delimiter in it
 char delimiter_within_cells(const Sample& sample) {
   for (const char delimiter : {';', ','}) {
     const auto has_it = [delimiter](const SampleRow& row) {

@@ -30,7 +30,8 @@ struct CsvLayout {
 };
 
 /// Detects whatever the options leave open from the first rows.
-/// @param head the start of the file @param more whether the last row of `head` may be incomplete
+/// @param head the start of the file
+/// @param more whether the last row of `head` may be incomplete
 /// @return invalid_argument that names an ambiguity and the option that resolves it
 core::Result<CsvLayout> detect_layout(std::string_view head, More more, const TextForm& form, Format format,
                                       const ReadOptions& options);

@@ -11,7 +11,8 @@ namespace flexi::formats {
 
 enum class CellType { text, number, integer, boolean, date, json };
 
-/// The value of the option `types`: "total:number,paid:boolean". @return invalid_argument
+/// The value of the option `types`: "total:number,paid:boolean".
+/// @return invalid_argument
 core::Result<std::map<std::string, CellType>> parse_cell_types(std::string_view text);
 
 /// Each row that is not blank becomes a JSON object. The text must start at a row after the header.

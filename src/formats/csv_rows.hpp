@@ -57,7 +57,8 @@ class CsvRows {
   };
   void split_plain(std::string_view line);
   LineResult add_line(std::string_view line, std::string_view line_end, bool in_quotes);
-  /// Appends to the open cell. @return the position after the closing quote; npos if there is none
+  /// Appends to the open cell.
+  /// @return the position after the closing quote; npos if there is none
   std::size_t append_quoted(std::string_view line, std::size_t from);
   Row finish(std::size_t bytes);
   Row reject_first_line();

@@ -20,7 +20,8 @@ struct EncodeOptions {
   bool header = true, escape_formulas = true, bom = false;
 
   void describe(runtime::OptionVisitor& v);
-  /// The encoder for a new file in a text format. @return invalid_argument
+  /// The encoder for a new file in a text format.
+  /// @return invalid_argument
   core::Result<LineEncoder> make_encoder(std::string_view path) const;
   /// @return invalid_argument if the options or the path do not suit the format
   core::Result<std::string> codec_for(const ContainerFormat& container, std::string_view path) const;

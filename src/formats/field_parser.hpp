@@ -24,7 +24,8 @@ class FieldParser {
 
 struct FieldFormat {
   std::string_view name;  ///< "logfmt"
-  /// @param argument the quoted string after the name, if any @return invalid_argument that shows the right form
+  /// @param argument the quoted string after the name, if any
+  /// @return invalid_argument that shows the right form
   core::Result<std::unique_ptr<FieldParser>> (*make)(std::string_view argument);
   bool yields_cells = false;  ///< its strings are untyped, like those of a CSV row
 };

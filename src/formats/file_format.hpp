@@ -27,7 +27,8 @@ Format format_named(std::string_view name, std::string_view path);
 std::string_view name_of(Format format);
 inline bool is_table(Format format) { return format == Format::csv || format == Format::tsv; }
 
-/// The value of the option `delimiter`: one character, or a word such as "tab". @return 0 if it is empty
+/// The value of the option `delimiter`: one character, or a word such as "tab".
+/// @return 0 if it is empty
 core::Result<char> parse_delimiter(std::string_view text);
 
 }  // namespace flexi::formats

@@ -40,7 +40,8 @@ struct FileColumn {
 using ByteSink = std::function<core::Result<void>(std::string_view bytes)>;
 
 /// Writes one whole file in bounded memory. The same records give the same rejections, but not necessarily the same
-/// bytes. Lifetime/threads: one thread at a time
+/// bytes.
+/// Lifetime/threads: one thread at a time
 class FileWriter {
  public:
   using Visit = std::function<core::Result<void>(const FileRecord&)>;
@@ -50,9 +51,11 @@ class FileWriter {
   virtual ~FileWriter() = default;
   /// From a caller that stores the records anyway, before the first. Only finish() may use it.
   virtual void offer_replay(const Replay& /*replay*/) {}
-  /// Lets our own reader restore these fields. Only Parquet stores them. @param schema FileRecord::schema
+  /// Lets our own reader restore these fields. Only Parquet stores them.
+  /// @param schema FileRecord::schema
   virtual void note_omitted(const std::vector<OmittedField>& /*fields*/, std::string_view /*schema*/) {}
-  /// Takes the option `types`, before the first record. @return invalid_argument
+  /// Takes the option `types`, before the first record.
+  /// @return invalid_argument
   virtual core::Result<void> fix_types(std::string_view /*text*/) { return core::invalid_argument(kTypesNotTaken); }
   /// @return invalid_argument: this record is left out, and others may follow. After any other error the file must be
   /// discarded

@@ -13,8 +13,8 @@
 namespace flexi::formats {
 
 /// Whether a path leads through a marker, a log or an unfinished file of Spark, Hadoop or Delta Lake.
-/// @param path below the source's folder @param pattern likewise; one that asks for names with a leading underscore
-/// gets them
+/// @param path below the source's folder
+/// @param pattern likewise; one that asks for names with a leading underscore gets them
 bool is_job_artifact(std::string_view path, std::string_view pattern = {});
 
 /// @param subfolder the first one that a plain folder leaves out

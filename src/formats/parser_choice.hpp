@@ -21,8 +21,8 @@ struct ParserChoice {
 };
 
 /// Looks at the start of a text to find its encoding, line ends and layout.
-/// @param more what follows `head`, if it is shorter than kHeadBytes @param resumes whether records have been read
-/// before
+/// @param more what follows `head`, if it is shorter than kHeadBytes
+/// @param resumes whether records have been read before
 /// @return invalid_argument if the text cannot be read with these options
 core::Result<ParserChoice> choose_parser(std::string_view head, More more, Format format, const ReadOptions& options,
                                          std::string_view path, bool resumes);

@@ -27,7 +27,8 @@ struct Partition {
   std::string name;
   std::optional<std::string> value;
 
-  /// Decodes a folder's name. @return none unless it is NAME=VALUE
+  /// Decodes a folder's name.
+  /// @return none unless it is NAME=VALUE
   static std::optional<Partition> of(std::string_view folder);
 };
 
@@ -41,7 +42,8 @@ struct RawMember {
   std::string_view name, value;  ///< the name is without its quotes
 
   bool is_named(std::string_view wanted) const;
-  /// @param at 0, and then as the last call has left it @return none at the end, or if it is no object
+  /// @param at 0, and then as the last call has left it
+  /// @return none at the end, or if it is no object
   static std::optional<RawMember> next(std::string_view object, std::size_t& at);
 };
 
@@ -51,7 +53,8 @@ class PartitionColumns {
   enum class Row { cells, typed, unchecked };
 
   void add(const Partition& partition, bool is_text);
-  /// A row's own field takes precedence, and what is no JSON object stays as it is. @return valid until the next call
+  /// A row's own field takes precedence, and what is no JSON object stays as it is.
+  /// @return valid until the next call
   std::string_view extend(std::string_view row, Row kind) { return columns_.empty() ? row : append_columns(row, kind); }
 
  private:
@@ -68,12 +71,14 @@ class PartitionColumns {
 /// The partition columns of a source's files.
 class PartitionFolders {
  public:
-  /// Makes folders add columns. @param root the folder that all paths begin with, ending with its slash
+  /// Makes folders add columns.
+  /// @param root the folder that all paths begin with, ending with its slash
   void enable(std::string_view root) { table_ = std::string(table_folder(root)); }
   /// Call it for all listed files before any is read: a column has numbers or booleans only if all its values are.
   void observe(std::string_view path);
   PartitionColumns columns_of(std::string_view path) const;
-  /// Warns of the first file that lacks such a column, unless it is added. @param schema ContainerRecord::schema
+  /// Warns of the first file that lacks such a column, unless it is added.
+  /// @param schema ContainerRecord::schema
   void check(std::string_view path, std::string_view schema, core::Intake& intake);
 
  private:

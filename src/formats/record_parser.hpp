@@ -55,10 +55,11 @@ class RecordParser {
   virtual Parsed parse(std::string_view text, More more) = 0;
   /// Forgets the record that it was scanning.
   virtual void reset() = 0;
-  /// Passes over the record that it was scanning, which is too long. @return unterminated until its end; none: it ends
-  /// with its line
+  /// Passes over the record that it was scanning, which is too long.
+  /// @return unterminated until its end; none: it ends with its line
   virtual std::optional<Parsed> skip(std::string_view /*text*/) { return std::nullopt; }
-  /// After the last piece. @return what the text still lacks; empty: nothing
+  /// After the last piece.
+  /// @return what the text still lacks; empty: nothing
   virtual std::string_view missing_end() const { return {}; }
   /// Origin::schema of its records. Empty: no type is declared that their JSON does not show.
   virtual std::string_view schema() const { return {}; }
@@ -66,11 +67,12 @@ class RecordParser {
 
 /// Each non-empty line is a record.
 std::unique_ptr<RecordParser> make_line_parser(TextForm form);
-/// A line and those that continue it are a record. @param by_time each line without a time of day near its start
-/// continues; otherwise stack traces do
+/// A line and those that continue it are a record.
+/// @param by_time each line without a time of day near its start continues; otherwise stack traces do
 std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time);
 /// The records are the elements of arrays if the text starts with one, and otherwise the top-level values.
-/// @param head the start of the text @param resumes whether parsing starts after a record
+/// @param head the start of the text
+/// @param resumes whether parsing starts after a record
 std::unique_ptr<RecordParser> make_json_parser(TextForm form, std::string_view head, bool resumes);
 
 }  // namespace flexi::formats

@@ -20,8 +20,8 @@ struct TextHead {
 };
 
 struct RecordFormat {
-  /// Sets the parser, unless the head is too short to decide. @param choice has the text's form, and starts after its
-  /// byte-order mark
+  /// Sets the parser, unless the head is too short to decide.
+  /// @param choice has the text's form, and starts after its byte-order mark
   using Choose = core::Result<void>(ParserChoice& choice, const TextHead& head);
 
   std::string_view name;

@@ -26,11 +26,11 @@ struct TextForm {
     if (start.encoding == runtime::Encoding::utf8) return byte(0);
     return start.encoding == runtime::Encoding::utf16_le ? byte(0) | byte(1) << 8 : byte(0) << 8 | byte(1);
   }
-  /// @param bytes start at a code unit @return the position after the first line end at or after `from`; npos if there
-  /// is none
+  /// @param bytes start at a code unit
+  /// @return the position after the first line end at or after `from`; npos if there is none
   std::size_t find_line_end(std::string_view bytes, std::size_t from) const;
-  /// The bytes as UTF-8, which is not validated if they are UTF-8 already. @return none if they are not in this
-  /// encoding
+  /// The bytes as UTF-8, which is not validated if they are UTF-8 already.
+  /// @return none if they are not in this encoding
   std::optional<std::string_view> decode(std::string_view bytes, std::string& buffer) const;
   std::string encoding_problem() const;
   /// @param line decoded

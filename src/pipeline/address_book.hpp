@@ -37,8 +37,8 @@ class AddressBook {
                    const OtherProcesses& others) const;
 
   void add(core::RowId endpoint, const core::EndpointIdentity& identity, core::RowId number);
-  /// Saves the position of a source that leaves its address. @return its position at that of `spec`; none: it has never
-  /// left that one
+  /// Saves the position of a source that leaves its address.
+  /// @return its position at that of `spec`; none: it has never left that one
   std::optional<std::string> exchange_position(const core::SourceRow& source, const SourceSpec& spec);
   /// Adds the rows that have changed.
   void stage(core::Transaction& transaction) const;

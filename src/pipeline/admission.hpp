@@ -44,7 +44,8 @@ struct CallerMessage {
 };
 
 /// Decides for the records of one commit whether each is new, a duplicate or in conflict with an earlier one, and
-/// stages the result. Lifetime/threads: as Appender
+/// stages the result.
+/// Lifetime/threads: as Appender
 class Admission {
  public:
   /// @param write_through records from sources get no targets

@@ -33,7 +33,8 @@ class Appender {
   /// Adds entries that all have position ids.
   void add_batch(std::shared_ptr<const core::Batch> batch, const Spans& spans, const Targets& targets,
                  std::string_view hops);
-  /// Adds a batch whose records are not stored, and cannot be found by their ids. @param locator BatchRow::locator
+  /// Adds a batch whose records are not stored, and cannot be found by their ids.
+  /// @param locator BatchRow::locator
   void add_unwritten(std::shared_ptr<const core::Batch> batch, std::string locator, const Targets& targets,
                      std::string_view hops);
   /// Appends a record that has been in a journal before, for one cursor. It gets a text id, so that destinations
@@ -43,13 +44,15 @@ class Appender {
   /// Indexes the id of a record that is held instead of appended.
   void add_key(std::string id, std::uint64_t digest);
 
-  /// Completes the transaction. @return the batches without targets, which are left out of it
+  /// Completes the transaction.
+  /// @return the batches without targets, which are left out of it
   std::vector<core::BatchRow> finish();
 
   core::Timestamp now() const { return now_; }
   /// Of the rows that follow.
   void set_time(core::Timestamp time);
-  /// Adds the open row to the transaction. @return the offset of the next record
+  /// Adds the open row to the transaction.
+  /// @return the offset of the next record
   core::Offset close_row();
 
  private:

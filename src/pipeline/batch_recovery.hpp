@@ -27,8 +27,8 @@ core::Result<void> restore_unwritten_batches(core::Journal& journal, const Batch
 /// Journal::list_batches() without a limit.
 core::Result<std::vector<core::BatchRow>> list_all_batches(core::Journal& journal, core::RowId flow,
                                                            core::Offset first);
-/// CursorCounts::pending_bytes, which depends on the size of each restored entry. @param rows include all unfinished
-/// ones
+/// CursorCounts::pending_bytes, which depends on the size of each restored entry.
+/// @param rows include all unfinished ones
 core::Result<std::int64_t> count_pending_bytes(core::Journal& journal, const core::CursorRow& cursor,
                                                std::span<const core::BatchRow> rows);
 

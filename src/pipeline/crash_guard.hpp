@@ -44,7 +44,8 @@ class CrashGuard {
     return true;
   }
 
-  /// The delivery has returned, with any result. @return whether the state has changed
+  /// The delivery has returned, with any result.
+  /// @return whether the state has changed
   bool disarm() {
     if (state_.armed_records == 0) return false;
     has_returned_ = true;

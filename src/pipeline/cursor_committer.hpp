@@ -41,7 +41,8 @@ class CursorCommitter {
   void commit_later();
   /// Timestamp::max(): nothing has changed.
   core::Timestamp commit_at() const { return commit_at_; }
-  /// Logs a failure of the journal. @return when to try again
+  /// Logs a failure of the journal.
+  /// @return when to try again
   core::Timestamp back_off(const core::Error& error);
   /// The deliveries that it has committed.
   std::uint64_t delivered() const { return delivered_; }

@@ -57,7 +57,8 @@ class CursorState {
   core::Result<void> arm(std::size_t records, core::Offset last);
   void disarm();
 
-  /// Finishes a record that must not be sent, because it has expired or crashes the process. @return whether it did
+  /// Finishes a record that must not be sent, because it has expired or crashes the process.
+  /// @return whether it did
   bool withhold(Item& item, const core::Entry& entry);
   void finish(Item& item, Outcome outcome);
   void filter(Item& item, const core::Entry& entry);
@@ -82,8 +83,8 @@ class CursorState {
  private:
   /// Reports each part that an expression reads, but that was not kept.
   void check_origin(const core::Entry& entry, DestinationSpec& destination) const;
-  /// For a record whose caller waits for `stored`. @return false if another caller was answered `accepted`, or has a
-  /// deadline after `time`
+  /// For a record whose caller waits for `stored`.
+  /// @return false if another caller was answered `accepted`, or has a deadline after `time`
   bool abandon(const Item& item, const core::Entry& entry, core::Timestamp time);
 
   Flow& flow_;

@@ -16,9 +16,12 @@ class DestinationHealth {
  public:
   explicit DestinationHealth(const Environment& environment) : environment_(environment) {}
 
-  /// The result of an attempt. @param destination none: it has been removed since @param error null: it works
+  /// The result of an attempt.
+  /// @param destination none: it has been removed since
+  /// @param error null: it works
   void report(const std::optional<DestinationSpec>& destination, const core::Error* error);
-  /// Replaces the current failure without an attempt. @param reason empty: there is none
+  /// Replaces the current failure without an attempt.
+  /// @param reason empty: there is none
   void set_failure(std::string reason);
   /// Shows a failure that the journal has stored, unless this process has seen one.
   void restore_failure(const std::string& reason);

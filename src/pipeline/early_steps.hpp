@@ -39,7 +39,9 @@ class EarlySteps {
   void configure(const DestinationSpec* steps, const Retention& retention, Queue& queue);
   /// Drops all runs and starts none for a while, because other input must not wait behind them.
   void suspend(Queue& queue);
-  /// Starts runs. @param writer woken when one is done @return how many batches to commit now
+  /// Starts runs.
+  /// @param writer woken when one is done
+  /// @return how many batches to commit now
   std::size_t plan(Queue& queue, const std::shared_ptr<Scheduler::Task>& writer);
   /// Starts the run of a full batch that has just joined others with runs, because the writer may be in a commit.
   void start_newest(Queue& queue, const std::shared_ptr<Scheduler::Task>& writer);
@@ -62,7 +64,8 @@ class EarlySteps {
   void drop_runs(Queue& queue);
   void start_runs(Queue& queue, const std::shared_ptr<Scheduler::Task>& writer);
   void start_run(SourceBatch& batch, core::Timestamp now, const std::shared_ptr<Scheduler::Task>& writer);
-  /// @param may_wait for a larger commit @return none: the first run cannot be used
+  /// @param may_wait for a larger commit
+  /// @return none: the first run cannot be used
   std::optional<std::size_t> count_ready(const Queue& queue, bool may_wait) const;
   void stage_inputs(std::span<const SourceBatch* const> group, Appender& appender,
                     core::Transaction& transaction) const;

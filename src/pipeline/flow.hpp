@@ -30,7 +30,8 @@ inline constexpr runtime::policies::Backoff kJournalBackoff{.first = std::chrono
                                                             .longest = std::chrono::seconds(2)};
 
 /// The committed state of one action, mirrored in memory and shared by its writer, sources and senders. It changes only
-/// by transactions. Lifetime/threads: any thread
+/// by transactions.
+/// Lifetime/threads: any thread
 class Flow {
  public:
   Flow(const Environment& environment, core::FlowRow row);
@@ -92,8 +93,8 @@ class Flow {
   /// @return whether commits that the mirror had seen are missing
   bool reset(std::uint64_t generation, const core::Journal::Snapshot& stored);
 
-  /// The batch that contains `offset`, or else the next one. Recent batches come from memory. @return null if there is
-  /// none
+  /// The batch that contains `offset`, or else the next one. Recent batches come from memory.
+  /// @return null if there is none
   core::Result<std::shared_ptr<const core::BatchRow>> read(core::Offset offset) const;
   /// The same, but may skip batches of other cursors without loading them. The cursor has a batch at or after `offset`.
   core::Result<std::shared_ptr<const core::BatchRow>> read_for(core::RowId cursor, core::Offset offset) const;
@@ -118,10 +119,11 @@ class Flow {
   /// @param task woken when a shared journal has changed the cursors while callers wait or records are delayed, and
   /// after each commit while the disk is short of space
   void subscribe_writer(std::shared_ptr<Scheduler::Task> task);
-  /// Whether the writer is also woken after each commit, because it holds batches until cursors advance. @return the
-  /// former setting
+  /// Whether the writer is also woken after each commit, because it holds batches until cursors advance.
+  /// @return the former setting
   bool set_writer_waiting(bool is_waiting) { return is_writer_waiting_.exchange(is_waiting); }
-  /// Blocks until `ready` is true, which is checked after every transaction and notify(). @return its last result
+  /// Blocks until `ready` is true, which is checked after every transaction and notify().
+  /// @return its last result
   bool wait(std::chrono::milliseconds timeout, const std::function<bool()>& ready) const;
   void notify() const;
 

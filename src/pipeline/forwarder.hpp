@@ -9,13 +9,15 @@
 namespace flexi::pipeline {
 
 /// Collects the outputs of one cursor's steps or `action:` destination, and appends them in the transaction that
-/// advances that cursor. Lifetime/threads: one thread, for one commit
+/// advances that cursor.
+/// Lifetime/threads: one thread, for one commit
 class Forwarder {
  public:
   /// @param action FlowRow::first_action
   Forwarder(const DestinationSpec& spec, const std::string& action);
 
-  /// @param input with its context @param index of the output among those of its input
+  /// @param input with its context
+  /// @param index of the output among those of its input
   void add(const core::Entry& input, std::size_t index, const core::Steps::Output& output);
   /// Moves the outputs of later inputs here.
   void take(Forwarder& later);
@@ -26,7 +28,8 @@ class Forwarder {
 
   /// Adds the outputs to a transaction that the caller commits.
   void append(Appender& appender, core::Transaction& transaction, const Targets& targets) const;
-  /// Takes the receiving flow's write lock. May be repeated with a new transaction. @param from the cursor's flow
+  /// Takes the receiving flow's write lock. May be repeated with a new transaction.
+  /// @param from the cursor's flow
   core::Result<void> commit(Flow& from, core::Transaction& transaction) const;
 
  private:

@@ -8,8 +8,8 @@
 namespace flexi::pipeline {
 
 /// Recognises records that another member of a source's consumer group has committed but not acknowledged. It follows
-/// the rows that those members' RedeliveryFilters store. Lifetime/threads: used under the flow's journal lock, so that
-/// it misses no commit
+/// the rows that those members' RedeliveryFilters store.
+/// Lifetime/threads: used under the flow's journal lock, so that it misses no commit
 class GroupFilter {
  public:
   /// @param own the lease whose slot is left out

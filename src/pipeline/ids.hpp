@@ -14,15 +14,15 @@
 
 namespace flexi::pipeline {
 
-/// The constant that PositionId::position adds to the sequence numbers of one partition. @param id_seed
-/// SourceRow::id_seed
+/// The constant that PositionId::position adds to the sequence numbers of one partition.
+/// @param id_seed SourceRow::id_seed
 std::uint64_t partition_base(std::string_view id_seed, std::string_view partition);
 
 /// The checksum covers the record, because a restored server can reuse a position for other content.
 core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const core::Record& record);
 
-// The two halves of the id of a record that steps or an `action:` destination made. @param producer names those within
-// their journal
+// The two halves of the id of a record that steps or an `action:` destination made.
+// @param producer names those within their journal
 std::uint64_t output_position(std::string_view input_id);
 std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index,
                               const core::Record& output);

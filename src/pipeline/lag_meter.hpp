@@ -31,7 +31,8 @@ class LagMeter : public core::LagObserver {
   /// @param event_time of its last record; zero: it has none
   void observe_batch(std::uint64_t records, bool is_full, core::Timestamp event_time);
 
-  /// Sets the fields of the lag. @param is_blocked it cannot see what arrives, so the lag grows until it commits more
+  /// Sets the fields of the lag.
+  /// @param is_blocked it cannot see what arrives, so the lag grows until it commits more
   void describe_lag(SourceStatus& status, bool is_blocked) const;
 
  private:

@@ -8,7 +8,8 @@
 namespace flexi::pipeline {
 
 /// A lease as its holder sees it. The journal's fence decides what is committed; this only keeps a former holder from
-/// doing needless or repeated work. Lifetime/threads: any thread
+/// doing needless or repeated work.
+/// Lifetime/threads: any thread
 class Lease {
  public:
   /// @param valid_until of the process, renewed by its heartbeats; outlives the lease

@@ -9,8 +9,8 @@
 namespace flexi::pipeline {
 
 /// This process's row in a cluster. One task renews it and polls the journal, with a number of queries that does not
-/// depend on the flows. Nothing that it calls waits for a source or a destination. Lifetime/threads: any thread;
-/// outlives its leases
+/// depend on the flows. Nothing that it calls waits for a source or a destination.
+/// Lifetime/threads: any thread; outlives its leases
 class Membership {
  public:
   /// An expired process still counts as having its endpoints for this long, or until it is replaced, so that its

@@ -18,7 +18,8 @@ class ContentFilter {
  public:
   explicit ContentFilter(const MessageQuery& query);
 
-  /// Prepares for the entries that these bytes encode. @return false: none of them matches
+  /// Prepares for the entries that these bytes encode.
+  /// @return false: none of them matches
   bool load(std::string_view encoded);
   /// @param entry views the loaded bytes
   bool matches(const core::Entry& entry);
@@ -73,7 +74,8 @@ core::Result<core::Journal::Scan> scan_matches(const Flow& flow, core::Journal::
                                                StateReader& states, const core::CallContext& budget,
                                                const MatchVisitor& visit);
 
-/// The numbers of a cursor, which are separated by dots. @return invalid_argument
+/// The numbers of a cursor, which are separated by dots.
+/// @return invalid_argument
 core::Result<std::vector<std::uint64_t>> parse_numbers(std::string_view cursor);
 
 }  // namespace flexi::pipeline

@@ -38,7 +38,8 @@ struct Message {
   std::string input_id{};
 };
 
-/// Replaces the entry's views by copies. @param max_bytes of the value, which is cut between characters
+/// Replaces the entry's views by copies.
+/// @param max_bytes of the value, which is cut between characters
 Message copy_message(std::string action, const core::Entry& entry, std::size_t max_bytes);
 
 struct SearchRange {

@@ -20,8 +20,8 @@ core::Error located(core::Error error, const core::Entry& entry);
 /// Owns what records view once they differ from their stored entries.
 using Texts = std::deque<std::string>;
 
-/// Replaces a caller's payload by the record in it. @return invalid_argument if that is malformed, or if the entry has
-/// a defect
+/// Replaces a caller's payload by the record in it.
+/// @return invalid_argument if that is malformed, or if the entry has a defect
 core::Result<void> unwrap(core::Entry& entry, Texts& texts);
 
 /// Turns entries into the records of one Delivery, and owns what these view besides the entries' own bytes.

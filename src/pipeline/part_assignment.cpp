@@ -17,7 +17,8 @@ NodeList nodes_offering(const core::Members& members, core::RowId endpoint) {
   return nodes;
 }
 
-/// Spreads the parts of one endpoint by the rule of assign(). @return the owner of each
+/// Spreads the parts of one endpoint by the rule of assign().
+/// @return the owner of each
 NodeList spread_parts(const core::Members& members, const NodeList& nodes, core::RowId root, std::size_t count,
                       std::chrono::milliseconds max_silence) {
   std::map<std::string_view, std::size_t> index_of;

@@ -19,7 +19,8 @@ namespace flexi::pipeline {
 /// the flow's write lock is not held.
 core::Result<void> restore_part_batches(Flow& flow);
 
-/// Requires the flow's write lock. @param rows in ascending order, as they were committed, with their records
+/// Requires the flow's write lock.
+/// @param rows in ascending order, as they were committed, with their records
 core::Result<void> replace_locators(Flow& flow, std::span<const core::BatchRow> rows);
 
 }  // namespace flexi::pipeline

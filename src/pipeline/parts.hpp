@@ -65,7 +65,8 @@ std::string checkpoint_on_return(const std::string& current, const std::string& 
 
 /// Whether this cursor's backlog must be delivered before its action can have `count` parts.
 bool delays_division(const core::CursorRow& cursor, std::size_t count);
-/// The transaction of invariant 4. @return none if there is such a backlog
+/// The transaction of invariant 4.
+/// @return none if there is such a backlog
 std::optional<core::Transaction> divide_source(const core::Journal::Snapshot& stored, core::RowId source,
                                                std::size_t count);
 /// Whether all members understand parts, and those that have the source have this SourceSpec::parallelism.

@@ -93,7 +93,8 @@ class Pipeline {
   /// Turns all pending and delayed messages into dead letters, for a restored backup. Only before configure().
   core::Result<void> dead_letter_backlogs(const std::string& reason);
 
-  /// Starts a waiting source. @param from_label the former source whose state it takes over; empty: it starts afresh
+  /// Starts a waiting source.
+  /// @param from_label the former source whose state it takes over; empty: it starts afresh
   core::Result<void> resume_source(const std::string& label, const std::string& from_label);
 
  private:

@@ -55,7 +55,8 @@ struct Pipeline::Impl {
   /// As Flow::apply(), for all flows. It adds those that are new.
   void apply(const core::Transaction& transaction, const core::Journal::Snapshot& changed);
   core::Result<void> commit(const core::Transaction& transaction);
-  /// As Flow::lock_journal(). @param ids empty: all flows
+  /// As Flow::lock_journal().
+  /// @param ids empty: all flows
   core::Result<std::unique_ptr<core::SharedJournal::Lock>> lock_journal(const std::vector<core::RowId>& ids);
   /// Of the tasks of this process.
   Status local_status() const;
@@ -78,13 +79,15 @@ struct Pipeline::Impl {
   core::Result<void> commit_for_parts(core::Transaction transaction);
   /// Gives the parts their share of the quota and of the retention. Requires that no write lock is held.
   void adopt_layout(Layout stored);
-  /// Sets `divisions`. @param is_agreed whether a source's setting may take effect
+  /// Sets `divisions`.
+  /// @param is_agreed whether a source's setting may take effect
   void plan_divisions(const std::function<bool(const ConfiguredSource&)>& is_agreed);
   /// False while its partitions are about to move, or if its settings do not allow the parts that it still has.
   bool may_read(const ConfiguredSource& source) const;
   /// Whether it is among `divisions`, and the backlogs that this process knows of are delivered.
   bool is_ready_to_divide(const ConfiguredSource& source) const;
-  /// Requires the journal's lock, and outside a cluster that its readers have stopped. @return whether it is done
+  /// Requires the journal's lock, and outside a cluster that its readers have stopped.
+  /// @return whether it is done
   core::Result<bool> divide(const ConfiguredSource& source);
   /// It still has the root's `ordered`.
   core::Result<DestinationSpec> spec_of_part(const ConfiguredDestination& destination, std::size_t part) const;
@@ -109,7 +112,8 @@ struct Pipeline::Impl {
   /// Stops these sources, commits what `change` then makes, and starts those that may run.
   core::Result<void> change_sources(const std::vector<core::RowId>& ids,
                                     const std::function<core::Result<core::Transaction>()>& change);
-  /// The configured destinations with this label or of this action. @return conflict if RabbitMQ holds their backlog
+  /// The configured destinations with this label or of this action.
+  /// @return conflict if RabbitMQ holds their backlog
   core::Result<std::vector<core::CursorRow>> destinations_named(const std::string& name) const;
   core::Error unknown_endpoint(const std::string& name) const;
 

@@ -28,7 +28,8 @@ class RangePlan {
 
   /// @param offset at least end()
   void add(core::Offset offset, Object object);
-  /// Takes records out of their objects. @param offsets in ascending order
+  /// Takes records out of their objects.
+  /// @param offsets in ascending order
   void remove(std::span<const core::Offset> offsets);
   Object object_of(core::Offset offset) const;
   core::Offset end() const { return runs_.empty() ? 0 : runs_.back().end; }

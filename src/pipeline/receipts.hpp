@@ -25,7 +25,8 @@ core::Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string
                                                          std::span<const core::KeyRow> occurrences);
 
 enum class Detail { receipts, all };
-/// @param spans those that may contain the id, of any flow @return without destinations if the flow has no such message
+/// @param spans those that may contain the id, of any flow
+/// @return without destinations if the flow has no such message
 core::Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id,
                                                std::span<const core::SpanRow> spans, Detail detail);
 

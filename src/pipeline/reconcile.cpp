@@ -97,8 +97,8 @@ class Reconciler {
     });
   }
 
-  /// Numbers the addresses if they differ. @return whether the endpoint keeps the stored one, because another process
-  /// names a newer one than `own`
+  /// Numbers the addresses if they differ.
+  /// @return whether the endpoint keeps the stored one, because another process names a newer one than `own`
   bool keeps_address(core::RowId endpoint, const EndpointIdentity& stored, const EndpointIdentity& own) {
     const bool differs = others_.is_cluster && stored.address != own.address;
     for (const auto* identity : {&stored, &own})

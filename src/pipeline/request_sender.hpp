@@ -41,7 +41,8 @@ class RequestSender {
   };
 
   std::vector<core::Offset> select_requests(std::size_t limit, core::Timestamp& next_retry);
-  /// How many requests may start now. @param next when that may change, if it is the clock that limits them
+  /// How many requests may start now.
+  /// @param next when that may change, if it is the clock that limits them
   std::size_t request_allowance(core::Timestamp& next);
   /// None: the record is finished instead.
   std::optional<core::Request> prepare_request(Item& item);

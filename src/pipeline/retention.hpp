@@ -7,12 +7,14 @@ namespace flexi::pipeline {
 
 /// Deletes a flow's delivered history once it is too old or too large, or the disk is short of space. It never deletes
 /// a batch that has an unfinished record, but does delete later ones, so a parked backlog or one failing record does
-/// not make the journal grow. Lifetime/threads: used under the flow's write lock
+/// not make the journal grow.
+/// Lifetime/threads: used under the flow's write lock
 class Trimmer {
  public:
   explicit Trimmer(Flow& flow) : flow_(flow) {}
 
-  /// Does a bounded amount of work. @return whether more is left
+  /// Does a bounded amount of work.
+  /// @return whether more is left
   core::Result<bool> trim(const Retention& configured);
 
  private:
@@ -21,8 +23,8 @@ class Trimmer {
   /// @param empty receives the ranges that have no batches once the transaction is committed
   core::Result<bool> stage_batches(const Retention& retention, core::Timestamp now, core::Transaction& transaction,
                                    std::vector<Range>& empty) const;
-  /// Stages the finished inputs of steps, which may lie between the outputs that a destination still needs. @return the
-  /// offset that it has reached
+  /// Stages the finished inputs of steps, which may lie between the outputs that a destination still needs.
+  /// @return the offset that it has reached
   core::Result<core::Offset> stage_inputs(const Retention& retention, core::Timestamp now,
                                           core::Transaction& transaction) const;
   core::Result<bool> purge(const std::vector<Range>& empty, core::Timestamp now);

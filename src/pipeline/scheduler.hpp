@@ -13,7 +13,8 @@ namespace flexi::pipeline {
 /// Runs the pipeline's tasks and supplies time and randomness, so that a simulation can replace all three.
 class Scheduler {
  public:
-  /// Does one unit of work, and may block. @return when to run it next
+  /// Does one unit of work, and may block.
+  /// @return when to run it next
   using Step = std::function<core::Timestamp()>;
   static constexpr core::Timestamp kAgain{}, kWhenWoken = core::Timestamp::max();
 

@@ -17,7 +17,8 @@ namespace flexi::pipeline {
 
 /// The task that delivers the records of one cursor, in the way that its destination needs, and commits their outcomes.
 /// A record is sent only after the outcome of its predecessor is committed or in the same batch, so a crash cannot
-/// reorder them. Lifetime/threads: any thread; the destructor stops it
+/// reorder them.
+/// Lifetime/threads: any thread; the destructor stops it
 class Sender {
  public:
   /// @param writer Delivery::writer
@@ -25,8 +26,8 @@ class Sender {
   Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string writer, std::shared_ptr<Lease> lease);
   ~Sender();
 
-  /// Takes effect after the current batch; requests in flight are still awaited. @param destination none: nothing more
-  /// is sent
+  /// Takes effect after the current batch; requests in flight are still awaited.
+  /// @param destination none: nothing more is sent
   void set_destination(std::optional<DestinationSpec> destination);
   bool has_requests_in_flight() const { return requests_.has_requests_in_flight(); }
   /// Whether it has no destination, and is neither delivering nor waiting for an answer.

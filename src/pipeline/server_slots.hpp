@@ -13,7 +13,8 @@
 namespace flexi::pipeline {
 
 /// Limits the deliveries to each server, and with them its connections and the threads that it can block. A sender that
-/// waits holds no thread. Lifetime/threads: any thread; outlives its claims
+/// waits holds no thread.
+/// Lifetime/threads: any thread; outlives its claims
 class ServerSlots {
   struct Server;
 

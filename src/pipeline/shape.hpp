@@ -31,7 +31,8 @@ class Shape {
   ~Shape();
 
   bool reshapes() const;
-  /// @param entry without an envelope @param texts owns what the result views besides the entry
+  /// @param entry without an envelope
+  /// @param texts owns what the result views besides the entry
   /// @return none if the record is left out; invalid_argument if an expression cannot read it
   core::Result<std::optional<core::Record>> evaluate(const core::Entry& entry, std::string_view label,
                                                      std::deque<std::string>& texts) const;

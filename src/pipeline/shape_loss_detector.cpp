@@ -42,8 +42,8 @@ void detect_quoted_name(const std::string& when, const core::Diagnostics& diagno
                      "a field is written payload ->> '$." + match[2].str() + "'");
 }
 
-/// Whether a subquery that is used as a value may have several rows, of which SQLite takes the first. @param tokens
-/// from its SELECT on
+/// Whether a subquery that is used as a value may have several rows, of which SQLite takes the first.
+/// @param tokens from its SELECT on
 bool may_drop_rows(std::span<const Token> tokens) {
   bool has_rows = false, has_aggregate = false;
   for (std::size_t i = 0, depth = 1; depth > 0 && i + 1 < tokens.size(); ++i) {

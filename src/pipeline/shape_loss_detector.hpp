@@ -17,7 +17,8 @@ class ShapeLossDetector {
   ShapeLossDetector(const expressions::Expression* when, const expressions::Expression* shape,
                     core::Diagnostics diagnostics);
 
-  /// Before `when`. @return whether this record is among those that are checked thoroughly
+  /// Before `when`.
+  /// @return whether this record is among those that are checked thoroughly
   bool check_input(expressions::Document& document);
   void check_result(expressions::Document& document, std::string_view json, bool is_sampled);
   /// After `when`.

@@ -18,7 +18,8 @@
 namespace flexi::pipeline {
 
 /// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the
-/// flow's writer. Lifetime/threads: any thread; the destructor stops it
+/// flow's writer.
+/// Lifetime/threads: any thread; the destructor stops it
 class SourceReader final : public core::Intake, public LagMeter, public core::LocatingIntake {
  public:
   /// @param write_through FlowSpec::write_through
@@ -90,10 +91,12 @@ class SourceReader final : public core::Intake, public LagMeter, public core::Lo
   // In snapshot_waits.cpp.
   /// @return false: the snapshot has waited too long
   bool wait_in_snapshot();
-  /// These wait for room. @return false: the source is stopping
+  /// These wait for room.
+  /// @return false: the source is stopping
   bool submit_oldest_deferred();
   bool submit_all_deferred();
-  /// After each run. @return its result, unless it was suspended
+  /// After each run.
+  /// @return its result, unless it was suspended
   core::Result<void> finish_run(core::Result<void> result);
 
   // In source_batches.cpp, with the other functions of the open batch.

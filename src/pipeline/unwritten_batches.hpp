@@ -32,7 +32,8 @@ class UnwrittenBatches {
 
   explicit UnwrittenBatches(Flow& flow) : flow_(flow) {}
 
-  /// Removes the locators of batches whose records must be written. @return whether to commit now
+  /// Removes the locators of batches whose records must be written.
+  /// @return whether to commit now
   bool plan(std::deque<SourceBatch>& queue);
   bool is_active() const { return is_active_; }
   /// When plan() stops waiting for a larger commit.

@@ -12,7 +12,8 @@
 namespace flexi::pipeline {
 
 /// The oldest unfinished records of one cursor. Its user gives them outcomes; the window turns these into a
-/// transaction. Lifetime/threads: one thread at a time, and one window per cursor
+/// transaction.
+/// Lifetime/threads: one thread at a time, and one window per cursor
 class Window {
  public:
   struct Item {

@@ -16,7 +16,8 @@
 namespace flexi::pipeline {
 
 /// Appends to one flow's journal. Each commit holds whatever arrived during the previous one. Between commits, it
-/// releases delayed records and trims the history. Lifetime/threads: any thread
+/// releases delayed records and trims the history.
+/// Lifetime/threads: any thread
 class Writer {
  public:
   Writer(Flow& flow, FlowMetrics& metrics);
@@ -52,7 +53,8 @@ class Writer {
  private:
   core::Timestamp step();
   // These require the flow's write lock.
-  /// Also requires `mutex_`. @return how many of the waiting batches to commit now
+  /// Also requires `mutex_`.
+  /// @return how many of the waiting batches to commit now
   std::size_t plan_commit(bool is_urgent);
   /// @param max_source_bytes no further batch is added once the commit has this size; none: all are committed
   core::Result<void> commit_waiting(std::optional<std::int64_t> max_source_bytes = {});

@@ -31,8 +31,8 @@ struct RetentionGuardOptions {
 };
 
 /// Stands between a retention and what it removes. A first run that would take more than half of what is there looks
-/// like a mistake: it is announced, and begins later. What is removed is said, too. Lifetime/threads: one thread at a
-/// time; `log` outlives it
+/// like a mistake: it is announced, and begins later. What is removed is said, too.
+/// Lifetime/threads: one thread at a time; `log` outlives it
 class RetentionGuard {
  public:
   using Clock = std::chrono::steady_clock;

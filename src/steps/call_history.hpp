@@ -23,7 +23,8 @@ class CallHistory {
   };
 
   Sequence next_sequence() { return ++sent_; }
-  /// A rejection is an answer too. @param is_slow it took much of the time limit
+  /// A rejection is an answer too.
+  /// @param is_slow it took much of the time limit
   void record_answer(const std::string& id, Sequence sequence, bool is_slow);
   Strikes record_failure(const std::string& id, Sequence sequence, bool is_timeout);
   void forget(const std::string& id) { suspects_.erase(id); }

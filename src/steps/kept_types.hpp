@@ -14,8 +14,8 @@ namespace flexi::steps {
 /// Derives an output's schema. A field keeps its column's type, under any name, if its value is still the input's own.
 class KeptTypes {
  public:
-  /// @param input the document's root before the first step @return valid while the document is; empty: no field has a
-  /// type
+  /// @param input the document's root before the first step
+  /// @return valid while the document is; empty: no field has a type
   core::Result<std::string_view> schema_of(expressions::Document& output, const expressions::Value& input);
 
  private:

@@ -50,7 +50,8 @@ class ServiceCalls : public std::enable_shared_from_this<ServiceCalls> {
 
   /// @return false: the flow is stopping
   bool wait(Lock& lock, const core::Steps::Sink& sink, const std::function<bool()>& ready);
-  /// Unless it has been sent. @return null: the flow is stopping
+  /// Unless it has been sent.
+  /// @return null: the flow is stopping
   const State* send(Lock& lock, Call call, const core::Steps::Sink& sink);
   void offer_as_probe(Call call);
   void on_answer(const std::string& id, core::Result<core::Reply> answer);

@@ -29,8 +29,8 @@ class Step {
   virtual ~Step() = default;
   /// Reads what it needs before the first record.
   virtual core::Result<void> open() { return core::ok(); }
-  /// Appends what becomes of the record. @return invalid_argument if that concerns this record only; see
-  /// core::Steps::run() for others
+  /// Appends what becomes of the record.
+  /// @return invalid_argument if that concerns this record only; see core::Steps::run() for others
   virtual core::Result<void> apply(Document& document, Documents& outputs, const Context& context) = 0;
   /// Otherwise a record without a value passes unchanged.
   virtual bool takes_tombstones() const { return false; }

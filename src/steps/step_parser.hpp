@@ -51,7 +51,8 @@ class StepParser {
   bool at_end() const { return peek().kind == Token::Kind::end; }
   bool accept(std::string_view word);
   Parsed<void> expect(std::string_view word);
-  /// A word, which may have hyphens, or anything in quotes. @param what for the error
+  /// A word, which may have hyphens, or anything in quotes.
+  /// @param what for the error
   Parsed<std::string> name(std::string_view what);
   Parsed<Path> path();
   /// `as $.name`, if that follows.

@@ -14,8 +14,8 @@
 namespace flexi::tables {
 
 /// Renames the columns of `before` as the source has.
-/// @param is_cleared the source table may be another one, with its own numbers @param exists whether the mirror has
-/// this column
+/// @param is_cleared the source table may be another one, with its own numbers
+/// @param exists whether the mirror has this column
 /// @return the old and new names, which take effect together
 std::vector<std::pair<std::string, std::string>> plan_renames(Schema& before, const Schema& now, bool is_cleared,
                                                               const std::function<bool(std::string_view)>& exists);

@@ -5,7 +5,8 @@
 //
 // Invariant: the definition is the entry's schema, not part of its value, so only our own sources can make a
 // destination run SQL. Invariant: steps, `when` and `shape` pass these events unchanged, and no other kind of
-// destination gets them. Format of the value: {"control":KIND,"table":NAME}.
+// destination gets them.
+// Format of the value: {"control":KIND,"table":NAME}.
 
 #include <string>
 

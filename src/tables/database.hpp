@@ -31,7 +31,8 @@ inline constexpr const char* kDurationsKind = "durations";
 class Database {
  public:
   /// Gets a JSON object like a change event's `after`, except that SQL's NULL is left out, so `null` is JSON's own.
-  /// A collection passes each whole document in Extended JSON. @return whether to continue
+  /// A collection passes each whole document in Extended JSON.
+  /// @return whether to continue
   using RowHandler = std::function<bool(std::string_view row)>;
 
   virtual ~Database() = default;
@@ -70,11 +71,14 @@ class Database {
 /// values.
 class RawRows {
  public:
-  /// @param key of a table without one, the whole row @param values the rest @return whether the row is needed as JSON
+  /// @param key of a table without one, the whole row
+  /// @param values the rest
+  /// @return whether the row is needed as JSON
   using Filter = std::function<bool(std::string_view key, std::string_view values)>;
 
   virtual ~RawRows() = default;
-  /// As Database::read() of all rows. @param table its first columns are the key
+  /// As Database::read() of all rows.
+  /// @param table its first columns are the key
   virtual core::Result<void> read_filtered(const Schema& table, const Filter& filter,
                                            const Database::RowHandler& handle) = 0;
 };

@@ -13,7 +13,8 @@ namespace flexi::tables {
 /// Lifetime/threads: one thread
 class ExtendedJson {
  public:
-  /// @param sql_type in lower case, without modifiers: "bigint[]" @param is_structured an array or composite type
+  /// @param sql_type in lower case, without modifiers: "bigint[]"
+  /// @param is_structured an array or composite type
   /// @return the cell, which for an array is JSON; none if the field needs no conversion
   std::optional<std::string> convert(const runtime::JsonMember& field, std::string_view sql_type, bool is_structured);
 

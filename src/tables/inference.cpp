@@ -38,7 +38,8 @@ bool has_pattern(std::string_view text, std::string_view pattern) {
 
 int two_digits_at(std::string_view text, std::size_t at) { return (text[at] - '0') * 10 + text[at + 1] - '0'; }
 
-/// @param number in JSON's syntax @param fallback for a number beyond the range of decimals
+/// @param number in JSON's syntax
+/// @param fallback for a number beyond the range of decimals
 Type type_of_number(std::string_view number, Type fallback) {
   constexpr std::size_t kMaxDigits = 1'000, kMaxExponentDigits = 3;
   std::int64_t integer = 0;

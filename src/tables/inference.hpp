@@ -4,8 +4,9 @@
 // Column types for values that come without a schema.
 //
 // Invariants: no value is rounded, and widening changes no stored value. A column therefore becomes text only if each
-// of its values gives back the text that it was read from; see can_widen(). Format: str() is the type's name, followed
-// by ", rewritten" or by " like " and the layout. Destinations store it with their columns.
+// of its values gives back the text that it was read from; see can_widen().
+// Format: str() is the type's name, followed by ", rewritten" or by " like " and the layout. Destinations store it with
+// their columns.
 
 #include <optional>
 #include <string>
@@ -40,7 +41,8 @@ struct InferredValue {
 /// The narrowest type of one value: other (null, or an empty cell), boolean, integer (64 bits), decimal, date,
 /// timestamp, timestamptz, uuid, json or text. `007`, `+49`, `1e5`, `TRUE` and padded cells are text, and a JSON string
 /// is never a number or a boolean.
-/// @param is_cell Outgoing::is_csv_row @param cells see runtime::with_cell_format()
+/// @param is_cell Outgoing::is_csv_row
+/// @param cells see runtime::with_cell_format()
 InferredValue infer_value(const runtime::JsonMember& field, bool is_cell, const runtime::CellOptions& cells);
 
 /// The type that a column needs to take a further value. Integers become decimals, json takes anything, and any other

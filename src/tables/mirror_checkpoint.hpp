@@ -24,7 +24,8 @@ struct MirrorCheckpoint {
     const auto line_end = text.find('\n');
     return line_end == text.npos ? "" : text.substr(line_end + 1);
   }
-  /// For a cursor row that is behind. @param acceptance SQL that advances that row
+  /// For a cursor row that is behind.
+  /// @param acceptance SQL that advances that row
   static std::string lost_changes_message(const std::string& cause, const std::string& acceptance) {
     return "the mirror has lost changes that were applied: " + cause +
            ". Use --restart. In a server, first let the backlog drain, then use `flexiconnect sources reset`. Without "

@@ -25,7 +25,8 @@ struct Ownership {
   std::string other_writer{};  ///< the last flow other than its owner that has started to write it
 };
 
-/// It stays the same when a source is reset. @param action Delivery::action
+/// It stays the same when a source is reset.
+/// @param action Delivery::action
 std::string owner_name(std::string_view action, const Schema& source);
 
 /// For a flow whose changes begin without a snapshot: it becomes the owner of an empty table, or else another writer.

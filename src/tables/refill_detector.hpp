@@ -24,8 +24,8 @@ class RefillDetector {
     note({.number = number, .digest = digest}, "has changed", consequence, further_advice);
   }
   void row_gone(std::int64_t number) { note({.number = number}, "is gone", kContinues, {}); }
-  /// A rewrite of the table looks like a refill that has the same last row. @param storage a digest of the new table's
-  /// identity
+  /// A rewrite of the table looks like a refill that has the same last row.
+  /// @param storage a digest of the new table's identity
   void table_rebuilt(std::int64_t number, std::uint64_t storage) {
     note({.number = number, .digest = storage}, "is in a table that was rebuilt", kContinues, {});
   }

@@ -19,7 +19,8 @@ class RowScan {
   using Order = std::vector<std::string>;  ///< SQL expressions
 
   virtual ~RowScan() = default;
-  /// Calls `on_row` for each row. @param limit 0: none
+  /// Calls `on_row` for each row.
+  /// @param limit 0: none
   virtual core::Result<void> scan(const std::string& condition, const Order& order, std::size_t limit,
                                   const std::function<void()>& on_row) = 0;
   /// Continues an ordered scan after the position, which has advanced to the row when `on_row` is called.
@@ -46,12 +47,14 @@ struct SingleRead {
   std::uint64_t estimated_rows = 0;
 };
 
-/// @param name begins its messages @param begin called unless all rows have been read
+/// @param name begins its messages
+/// @param begin called unless all rows have been read
 core::Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string& name,
                             const std::function<core::Result<SingleRead>()>& begin);
 
 /// One poll. The position advances up to the horizon; later rows are remembered by their hashes.
-/// @param order starts with the time column @param horizon an SQL literal: no row can still commit with a time up to it
+/// @param order starts with the time column
+/// @param horizon an SQL literal: no row can still commit with a time up to it
 /// @return whether there are too many later rows, so that some wait
 core::Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position,
                                 const RowScan::Order& order, const std::string& horizon);

@@ -25,8 +25,8 @@ struct ScanPosition {
   std::vector<std::string> last{};
   std::multiset<std::uint64_t> ahead{};  ///< with a time cursor: the hashes of the rows after `last` that were read
 
-  /// Moves to the next row of an ordered scan that started at `last`. @param equal_rows the scan's own counter, at
-  /// first 0
+  /// Moves to the next row of an ordered scan that started at `last`.
+  /// @param equal_rows the scan's own counter, at first 0
   /// @return false: the row was read before
   template <class Values, class Text = std::identity>
   bool advance(std::uint64_t& equal_rows, const Values& current, Text text = {}) {

@@ -132,7 +132,8 @@ void write_result(JsonWriter& json, const core::Reply& reply, std::string_view m
   json.field("id", message).end_object();
 }
 
-/// A message about a call that goes on. @param more writes what else it says
+/// A message about a call that goes on.
+/// @param more writes what else it says
 std::string notice(std::string_view method, std::string_view id, auto more) {
   auto json = begin_message();
   json.field("method", method).key("params").begin_object().key("id").raw(id);

@@ -25,7 +25,8 @@ struct PeerShared {
 };
 
 /// The kept connection to one address, which carries many calls at once. Once it has ended it stays so: the client
-/// makes another. Lifetime/threads: the shard's thread
+/// makes another.
+/// Lifetime/threads: the shard's thread
 class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
  public:
   using Endpoint = boost::asio::ip::tcp::endpoint;

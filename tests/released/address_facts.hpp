@@ -16,7 +16,8 @@
 
 namespace flexi::tests {
 
-/// Sets what the addresses refer to. @param folder is empty, and becomes the working directory
+/// Sets what the addresses refer to.
+/// @param folder is empty, and becomes the working directory
 inline void prepare_for_addresses(const std::string& folder) {
   std::filesystem::current_path(folder);
   std::filesystem::create_directory("secrets");

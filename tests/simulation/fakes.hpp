@@ -26,7 +26,8 @@ class ManualScheduler final : public pipeline::Scheduler {
   std::uint64_t random() override { return generator_(); }
 
   void advance(std::chrono::milliseconds time) { now_ += time; }
-  /// May be called from within a step, which stands for another thread running meanwhile. @return false: no task is due
+  /// May be called from within a step, which stands for another thread running meanwhile.
+  /// @return false: no task is due
   bool run_one() {
     ManualTask* chosen = nullptr;
     for (std::uint64_t due = 0; auto* task : tasks_)

@@ -45,7 +45,8 @@ class StepsWorld {
   /// Those that were finished in the transaction that accepted them.
   std::int64_t early_inputs() const { return early_inputs_; }
 
-  /// The steps crash the process whenever they get this message. @return the reasons of the dead letters
+  /// The steps crash the process whenever they get this message.
+  /// @return the reasons of the dead letters
   std::vector<std::string> run_with_poison(int message) {
     faulty_ = false;
     is_corrected_ = true;

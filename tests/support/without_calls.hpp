@@ -32,8 +32,8 @@ inline FailingCalls no_hard_links_nor_flags() {
   return calls;
 }
 
-/// Runs `work` in a child process for which these calls fail, as on a file system without them. @return what it
-/// returned
+/// Runs `work` in a child process for which these calls fail, as on a file system without them.
+/// @return what it returned
 template <class Work>
 bool run_without(const FailingCalls& calls, Work work) {
   const pid_t child = ::fork();

@@ -36,7 +36,8 @@ int list_endpoints(const Target& target, const std::string& what) {
   });
 }
 
-/// Repeats the request until the backlog is empty. @param verb "reassign" or "discard"
+/// Repeats the request until the backlog is empty.
+/// @param verb "reassign" or "discard"
 int empty_backlog(const Target& target, const std::string& verb, const json::object& parameters) {
   HttpCall request{.method = "POST", .url = "/backlogs/" + verb};
   request.body = json::serialize(parameters);

@@ -31,7 +31,8 @@ std::string list_of_jobs() {
   return format_table(rows);
 }
 
-/// @param mode of fopen() @return false: the mode has an "x", and the file exists
+/// @param mode of fopen()
+/// @return false: the mode has an "x", and the file exists
 core::Result<bool> write_starter_file(const std::string& path, const std::string& content, const char* mode) {
   auto* file = std::fopen(path.c_str(), mode);
   if (!file && errno == EEXIST) return false;

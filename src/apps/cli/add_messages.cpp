@@ -167,7 +167,8 @@ int show_flow_message(const Target& target, const MessageArguments& arguments, c
   });
 }
 
-/// Repeats the request to the end of its range. @param parameters gets the cursor that covers that range again
+/// Repeats the request to the end of its range.
+/// @param parameters gets the cursor that covers that range again
 int run_replay(const Target& target, json::object& parameters, std::uint64_t& messages) {
   for (bool more = true; more;) {
     HttpCall request{.method = "POST",

@@ -37,7 +37,8 @@ int run_reported_copy(Settings settings, CopyRequest request, bool as_json,
                       const std::shared_ptr<runtime::DiagnosticLog>& diagnostics, const CopyHooks& hooks = {});
 
 /// What `copy` and `mirror` print on standard error. A terminal has one progress line that changes; a log gets one
-/// every 30 s. Lifetime/threads: any thread
+/// every 30 s.
+/// Lifetime/threads: any thread
 class CopyReport {
  public:
   explicit CopyReport(const CopyRequest& request) : request_(request) {}
@@ -46,7 +47,8 @@ class CopyReport {
   /// Prints each reason once, until the copy has recovered.
   void failure(const core::Error& error);
   void progress(const Copied& copied);
-  /// Prints what went wrong, what to do about it, and the summary. @return an ExitCode
+  /// Prints what went wrong, what to do about it, and the summary.
+  /// @return an ExitCode
   int finish(const Copied& copied, const runtime::DiagnosticLog& diagnostics, bool as_json);
 
  private:

@@ -32,7 +32,8 @@ struct TableLayout {
   bool has_colour;
 };
 
-/// @param rows the first is the heading @return the lines of each row, with control characters made harmless
+/// @param rows the first is the heading
+/// @return the lines of each row, with control characters made harmless
 std::vector<std::string> fit_table(std::vector<FittedRow> rows, const TableLayout& layout);
 void print_table(std::vector<FittedRow> rows, const TableLayout& layout);
 

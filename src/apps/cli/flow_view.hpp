@@ -10,7 +10,8 @@
 
 namespace flexi::apps::cli {
 
-/// Those in trouble come first. @param flows of GET /flows
+/// Those in trouble come first.
+/// @param flows of GET /flows
 void print_flow_table(const boost::json::array& flows, const TableLayout& layout);
 /// The same, cut to the terminal, which it clears first.
 std::string flow_screen(const std::string& url, const boost::json::array& flows);

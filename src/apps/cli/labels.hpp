@@ -26,7 +26,8 @@ inline std::string shown_label(std::string label) {
   return label;
 }
 
-/// The API calls every queue "amqp", which is misleading without RabbitMQ. @param system the data of GET /system
+/// The API calls every queue "amqp", which is misleading without RabbitMQ.
+/// @param system the data of GET /system
 inline std::string shown_way(const std::string& way, const boost::json::object& system) {
   const auto* queue = system.if_contains("queue");
   const bool is_embedded = queue && queue->is_object() && text(queue->as_object(), "kind") == "embedded";

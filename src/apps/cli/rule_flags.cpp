@@ -24,7 +24,8 @@ std::optional<TableRules> remembered_rules(const std::string& data_dir, const Mi
   return TableRules::of_steps(record->table_steps);
 }
 
-/// A user may expect a new flag to add to the remembered ones. @return "TABLE.COLUMN, …"
+/// A user may expect a new flag to add to the remembered ones.
+/// @return "TABLE.COLUMN, …"
 std::string lost_masks(const TableRules& rules, const TableRules& earlier) {
   auto uses = rules.uses();
   std::string names;

@@ -20,7 +20,8 @@ class Screen {
   Screen& operator=(const Screen&) = delete;
 
   static Size size();
-  /// Ends early when a key is pressed or the window is resized. @return false: the user has pressed q
+  /// Ends early when a key is pressed or the window is resized.
+  /// @return false: the user has pressed q
   bool wait(std::chrono::milliseconds time) const;
 
  private:

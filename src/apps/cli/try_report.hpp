@@ -12,7 +12,8 @@ namespace flexi::apps::cli {
 int print_preview(const boost::json::object& preview);
 /// exit_refused if a message has failed, or if none would be delivered.
 int judge_preview(const boost::json::object& preview);
-/// Prints the first difference. @param file the delivered messages, one on each line, or the output of `try --json`
+/// Prints the first difference.
+/// @param file the delivered messages, one on each line, or the output of `try --json`
 int compare_preview(const boost::json::object& preview, const std::string& file);
 
 }  // namespace flexi::apps::cli

@@ -18,7 +18,9 @@ runtime::LoggedDiagnostic naming_its_action(runtime::LoggedDiagnostic diagnostic
 /// The member `diagnostics` of an answer, without counts and times.
 std::vector<runtime::LoggedDiagnostic> read_diagnostics(const boost::json::object& answer);
 
-/// The command `warnings`. @param code empty: all @return an ExitCode
+/// The command `warnings`.
+/// @param code empty: all
+/// @return an ExitCode
 int explain_warnings(const std::string& code, bool as_json);
 
 }  // namespace flexi::apps::cli

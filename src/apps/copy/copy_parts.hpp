@@ -14,7 +14,8 @@ namespace flexi::apps {
 core::Result<std::vector<CopyRequest>> parts_of_copy(CopyRequest request);
 
 using RunPart = std::function<core::Result<Copied>(std::size_t index, const CopyObserver&)>;
-/// Runs them in turn, until one does not reach the end of its source. @return their sum
+/// Runs them in turn, until one does not reach the end of its source.
+/// @return their sum
 core::Result<Copied> run_parts(std::span<const CopyRequest> parts, const CopyObserver& observer, const RunPart& run);
 
 }  // namespace flexi::apps

@@ -39,7 +39,8 @@ class CopyState {
   core::Result<void> begin_replacement();
   /// If nothing was replaced.
   void cancel_replacement();
-  /// Forgets earlier runs. @param checkpoint where a run without --replace continues; empty: it cannot
+  /// Forgets earlier runs.
+  /// @param checkpoint where a run without --replace continues; empty: it cannot
   core::Result<void> end_replacement(const std::string& checkpoint);
   /// The folder is removed with this object.
   void discard() { temporary_ = true; }

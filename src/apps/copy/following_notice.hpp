@@ -14,7 +14,8 @@ namespace flexi::apps {
 /// Lifetime/threads: one thread
 class FollowingNotice {
  public:
-  /// Call it several times a second. @return the text, when it is due
+  /// Call it several times a second.
+  /// @return the text, when it is due
   std::optional<std::string> check(const pipeline::Status& status, std::chrono::steady_clock::time_point now);
 
  private:

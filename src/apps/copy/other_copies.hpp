@@ -12,12 +12,13 @@
 
 namespace flexi::apps {
 
-/// Warns of each other copy that holds messages of this source. @return how many are waiting
+/// Warns of each other copy that holds messages of this source.
+/// @return how many are waiting
 std::int64_t announce_other_copies(const std::string& data_dir, const CopyState& state, const CopyAddresses& addresses,
                                    const CopyObserver& observer);
 
-/// Call it before CopyState::open(). @return conflict if either copy is running, or messages would be lost, doubled or
-/// misdirected
+/// Call it before CopyState::open().
+/// @return conflict if either copy is running, or messages would be lost, doubled or misdirected
 core::Result<void> take_over_copy(const std::string& data_dir, const std::string& id, const CopyAddresses& addresses,
                                   const CopyObserver& observer);
 

@@ -27,7 +27,8 @@ class ReplacedOutput {
   virtual ~ReplacedOutput() = default;
   /// Before each part of the copy. Only a database has several.
   virtual core::Result<Stage> begin_part(const std::string& url) = 0;
-  /// After a part has succeeded. @param sample is called if it had no rows
+  /// After a part has succeeded.
+  /// @param sample is called if it had no rows
   virtual core::Result<void> end_part(const Sample& sample) = 0;
   /// @return Sent::maybe if the content may have been replaced
   virtual core::Result<void> publish(const MayContinue& may_continue) = 0;

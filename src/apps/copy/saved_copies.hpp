@@ -22,7 +22,8 @@ struct SavedCopy {
 /// @param is_wanted empty: all are
 std::vector<SavedCopy> list_saved_copies(const std::string& data_dir,
                                          const std::function<bool(const CopyRecord&)>& is_wanted = {});
-/// @param force also if messages would be lost @return conflict if it is running, or has messages and `force` is false
+/// @param force also if messages would be lost
+/// @return conflict if it is running, or has messages and `force` is false
 core::Result<void> remove_saved_copy(const SavedCopy& copy, bool force);
 
 }  // namespace flexi::apps

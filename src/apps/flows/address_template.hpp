@@ -32,7 +32,9 @@ struct AddressTemplate {
 std::string sample_address(const std::string& url);
 /// Refuses a template in the address of a source or of alerts.
 core::Result<void> refuse_template(std::string_view url);
-/// The path and query to request. @param url ServiceAddress::url @param target Request::target
+/// The path and query to request.
+/// @param url ServiceAddress::url
+/// @param target Request::target
 std::string webhook_request_target(std::string_view url, std::string_view target);
 
 }  // namespace flexi::apps

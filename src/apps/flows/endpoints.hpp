@@ -33,7 +33,8 @@ const connectors::Connector* connector_of(const drivers::Endpoint& endpoint);
 /// The path of a `file:` address. None for other addresses, templates, standard input and output, pipes and devices.
 std::optional<std::string> file_path_of(const std::string& url);
 
-/// The connector's placement, unless the options `shared` or `readers` change it. @return invalid_argument
+/// The connector's placement, unless the options `shared` or `readers` change it.
+/// @return invalid_argument
 core::Result<connectors::Connector::Placement> placement_of(drivers::Endpoint endpoint);
 
 /// One entry of `from`.

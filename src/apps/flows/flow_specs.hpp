@@ -34,7 +34,8 @@ core::Result<void> compile_expressions(pipeline::DestinationSpec& spec, const st
                                        const std::optional<expressions::MirrorPolicy>& mirror);
 
 /// Translates configured actions into the pipeline's terms. A destination whose settings are unchanged keeps its
-/// connection. Lifetime/threads: one thread at a time
+/// connection.
+/// Lifetime/threads: one thread at a time
 class FlowSpecs {
  public:
   struct Ports {

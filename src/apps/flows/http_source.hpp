@@ -11,7 +11,8 @@ namespace flexi::apps {
 extern const connectors::Connector kHttpConnector;
 
 /// Gives src/connectors/http the logins and guards of webhooks.
-/// @param from the entry's address, without the options that all sources have @param public_only the action's
+/// @param from the entry's address, without the options that all sources have
+/// @param public_only the action's
 core::Result<std::unique_ptr<core::Source>> make_http_source(const runtime::NamedAddress& entry,
                                                              const drivers::Endpoint& from, bool public_only);
 

@@ -9,7 +9,8 @@
 
 namespace flexi::apps {
 
-/// Completes the addresses of a server's actions, and checks their schedules. @return as check_endpoints()
+/// Completes the addresses of a server's actions, and checks their schedules.
+/// @return as check_endpoints()
 runtime::Problems resolve_jobs(services::broker::CustomActions& actions, Buffer buffer);
 
 /// For checks. A job with a table for each file gets one table, because its files are known only when it runs.

@@ -44,8 +44,8 @@ Result<MailOptions> read_mail_options(const drivers::Endpoint& to) {
   return options;
 }
 
-/// @param path "after.email"; a name that contains the dot comes first @return none if there is no such field; null is
-/// empty
+/// @param path "after.email"; a name that contains the dot comes first
+/// @return none if there is no such field; null is empty
 std::optional<std::string> field_text(std::string_view object, std::string_view path) {
   runtime::JsonMembers parser;
   if (!parser.parse(object)) return std::nullopt;

@@ -21,7 +21,8 @@ struct MirrorTrial {
   expressions::MirrorPolicy policy;
   bool is_new = true;  ///< it also tries rows of the source
 
-  /// Blocks. @return at most one problem for each table; none if the source is no database
+  /// Blocks.
+  /// @return at most one problem for each table; none if the source is no database
   core::Result<std::vector<std::string>> run(const std::string& source_url) const;
 };
 

@@ -20,10 +20,11 @@ class OAuthToken {
   /// @param server a webhook client of the token endpoint; null if only refresh_with() is used
   OAuthToken(std::unique_ptr<core::Client> server, const services::broker::OAuthOptions& options);
 
-  /// Fetches a token unless there is one that is not about to expire. @return unavailable, which is no fault of any
-  /// message
+  /// Fetches a token unless there is one that is not about to expire.
+  /// @return unavailable, which is no fault of any message
   core::awaitable<core::Result<void>> refresh(core::CallContext context);
-  /// The same for a single caller that may block. @param post sends this form to the token endpoint
+  /// The same for a single caller that may block.
+  /// @param post sends this form to the token endpoint
   core::Result<void> refresh_with(const std::function<core::Result<core::Reply>(const std::string& form)>& post);
   /// The latest, even if it was discarded.
   std::string value() const;

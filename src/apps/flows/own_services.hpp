@@ -12,7 +12,8 @@
 namespace flexi::apps {
 
 /// How the destinations `log:` and `mail:` reach the logger and the mail service. Until open(), and after stop(), they
-/// are unavailable. Lifetime/threads: any thread; outlives those destinations; stop() on the executor's thread
+/// are unavailable.
+/// Lifetime/threads: any thread; outlives those destinations; stop() on the executor's thread
 class OwnServices final : public core::Handler {
  public:
   OwnServices(boost::asio::any_io_executor executor, runtime::LogSink& log, std::chrono::milliseconds log_retention);
@@ -20,7 +21,8 @@ class OwnServices final : public core::Handler {
   /// The age at which log entries are removed. 0: never.
   std::chrono::milliseconds log_retention() const { return log_retention_; }
 
-  /// Each may be null. @param local the logger, if it runs in this process
+  /// Each may be null.
+  /// @param local the logger, if it runs in this process
   void open(core::Handler* logger, core::Handler* mail, services::logger::LoggerService* local);
   /// Whether store_logs() is available. Otherwise, entries are sent one by one.
   bool stores_log_batches() const { return batch_logger_ != nullptr; }

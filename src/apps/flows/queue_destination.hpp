@@ -14,8 +14,9 @@ namespace flexi::apps {
 /// record is stored once the queue has accepted it (RabbitMQ has confirmed it, or it is in the spool).
 /// @param executor a shard, on which `queue` is called
 /// @param spool    takes what `queue` does not confirm. `queue` must not spool by itself, and must refuse a label while
-/// the spool holds any of it Lifetime/threads: deliver() blocks, and may be called from several threads but never from
-/// a shard; `queue` outlives the destination
+///   the spool holds any of it
+/// Lifetime/threads: deliver() blocks, and may be called from several threads but never from a shard; `queue` outlives
+/// the destination
 std::unique_ptr<core::Destination> make_queue_destination(core::Handler& queue, std::string label,
                                                           boost::asio::any_io_executor executor,
                                                           core::Handler* spool = nullptr);

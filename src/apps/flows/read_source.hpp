@@ -17,8 +17,8 @@ struct SourceReading {
   std::function<bool()> stopping{};
 };
 
-/// Reads what a source has now, on this thread, and changes no position. @return invalid_argument if it cannot be
-/// peeked
+/// Reads what a source has now, on this thread, and changes no position.
+/// @return invalid_argument if it cannot be peeked
 core::Result<void> read_source(const runtime::NamedAddress& entry, const SourceReading& reading);
 
 }  // namespace flexi::apps

@@ -104,7 +104,8 @@ class RenameGuard {
     return table;
   }
 
-  /// Only a mirror that creates its tables gets definitions. @return none if the checkpoint needs no change
+  /// Only a mirror that creates its tables gets definitions.
+  /// @return none if the checkpoint needs no change
   std::optional<Schema> changed_row(const core::Entry& input) {
     arena_.clear();
     expressions::Document event(input, "", arena_);

@@ -11,7 +11,8 @@ namespace flexi::apps {
 
 /// Whether masks and filters can apply to the records of this source. Connects to nothing.
 bool takes_table_rules(const std::string& source_url);
-/// Blocks. @return invalid_argument if the source lacks a table or column that the rules name
+/// Blocks.
+/// @return invalid_argument if the source lacks a table or column that the rules name
 core::Result<void> check_table_rules(const TableRules& rules, const std::string& source_url);
 
 }  // namespace flexi::apps

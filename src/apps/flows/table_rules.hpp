@@ -15,7 +15,8 @@ namespace flexi::apps {
 
 class TableRules {
  public:
-  /// @param masks "TABLE.COLUMN=EXPRESSION" @param filters "TABLE:CONDITION"
+  /// @param masks "TABLE.COLUMN=EXPRESSION"
+  /// @param filters "TABLE:CONDITION"
   static core::Result<TableRules> parse(std::span<const std::string> masks, std::span<const std::string> filters);
   /// Those among an action's steps.
   static TableRules of_steps(std::span<const std::string> texts);

@@ -9,7 +9,8 @@
 namespace flexi::apps {
 
 /// Whether an expression's value may have several levels. Its separators must come from the user's time format or from
-/// the source's topic, never from a field. @param expression with its braces
+/// the source's topic, never from a field.
+/// @param expression with its braces
 bool has_deep_value(const drivers::TemplateSupport& support, std::string_view expression);
 
 /// Which values one expression of an address may have, and how they are written.

@@ -11,8 +11,8 @@
 namespace flexi::apps {
 
 /// Sits between a queue and the listener. A message whose action or destination is no longer configured fails as it
-/// would in an outage, so the queue keeps it instead of making it a dead letter. Lifetime/threads: any thread, after
-/// forward_to()
+/// would in an outage, so the queue keeps it instead of making it a dead letter.
+/// Lifetime/threads: any thread, after forward_to()
 class ConfiguredActions final : public core::Handler {
  public:
   void forward_to(core::Handler& listener) { listener_ = &listener; }

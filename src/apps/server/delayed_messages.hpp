@@ -9,7 +9,8 @@
 namespace flexi::apps {
 
 /// Messages for later where RabbitMQ is the queue: until then they wait in an embedded one of the broker's, on its own
-/// disk. Lifetime/threads: any thread; stop() before the queues that it stands between
+/// disk.
+/// Lifetime/threads: any thread; stop() before the queues that it stands between
 class DelayedMessages final : public core::Handler, public core::ReceiptSource {
  public:
   /// @param delays  keeps them

@@ -14,8 +14,8 @@
 namespace flexi::apps {
 
 /// Actions with `to` where RabbitMQ is their buffer: each destination has a queue, which the broker fills and a
-/// listener empties. Lifetime/threads: any thread; outlives the broker and the listener that use it; stop() before it
-/// is destroyed
+/// listener empties.
+/// Lifetime/threads: any thread; outlives the broker and the listener that use it; stop() before it is destroyed
 class Deliveries {
  public:
   /// @param before shares the clients of unchanged destinations, so that each has one writer

@@ -15,7 +15,8 @@ namespace flexi::connectors::amqp {
 using Clock = std::chrono::steady_clock;
 
 /// A connection with one channel, for a thread that may block. Its event loop, including heartbeats, runs only during
-/// calls. Lifetime/threads: one thread, except for the constructor; `address` and `user` outlive it
+/// calls.
+/// Lifetime/threads: one thread, except for the constructor; `address` and `user` outlive it
 class BlockingChannel {
  public:
   using KeepWaiting = std::function<bool()>;  ///< polled during a wait; false ends the connection

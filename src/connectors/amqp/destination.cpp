@@ -2,9 +2,8 @@
 // Publishes batches with confirms, at least once.
 //
 // Invariants: one round of publications is unconfirmed at a time. A round that outlasts deliver() stays on its
-// connection, and the next call
-//   waits for it instead of publishing it again. On a new channel and after a failure, records go one at a time, so a
-//   failure that persists repeats one record per attempt and lets none overtake it.
+//   connection, and the next call waits for it instead of publishing it again. On a new channel and after a failure,
+//   records go one at a time, so a failure that persists repeats one record per attempt and lets none overtake it.
 // Recovery: RabbitMQ cannot recognise duplicates. A crash or a lost connection repeats at most one batch, under the
 // same ids.
 

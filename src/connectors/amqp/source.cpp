@@ -2,10 +2,9 @@
 // Consumes a classic queue, a quorum queue or a stream.
 //
 // Invariants: a delivery is acknowledged only after the intake has committed it. Nothing is consumed until the intake
-// has capacity, because
-//   every delivery counts towards a quorum queue's delivery limit. While the intake is full, heartbeats continue and at
-//   most one batch is held. For the same reason, a queue never delivers more than the intake's limit: the last
-//   acknowledgements follow the end of the subscription.
+//   has capacity, because every delivery counts towards a quorum queue's delivery limit. While the intake is full,
+//   heartbeats continue and at most one batch is held. For the same reason, a queue never delivers more than the
+//   intake's limit: the last acknowledgements follow the end of the subscription.
 // Format: the dedup key is the sender's message_id. Only streams have a checkpoint: see stream_position.hpp.
 // Recovery: queues redeliver what was not acknowledged.
 
@@ -163,8 +162,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     return true;
   }
 
-  /// Each acknowledgement lets the broker send another message. @param up_to how many of this subscription's records
-  /// may be acknowledged
+  /// Each acknowledgement lets the broker send another message.
+  /// @param up_to how many of this subscription's records may be acknowledged
   bool acknowledge(std::uint64_t up_to) {
     const auto count = std::min(committed_count(), up_to) - acknowledged_;
     if (count == 0) return false;
@@ -206,7 +205,8 @@ class Subscription final : private drivers::amqp::ChannelUser {
     must_push_ = true;
   }
 
-  /// Compares a stream's first delivery with the checkpoint. @return whether it is a record to add
+  /// Compares a stream's first delivery with the checkpoint.
+  /// @return whether it is a record to add
   bool check_resumption(std::int64_t offset, const drivers::amqp::Delivery& delivery) {
     if (stream_->kind != StreamPosition::Kind::after) return true;
     if (stream_->is_contradicted_by(offset, delivery.message)) {

@@ -18,8 +18,8 @@ class ByteInput {
   enum class Kind { file, stream };
   ByteInput(const OpenFile& file, Kind kind) : file_(file), kind_(kind) {}
 
-  /// Does not block. @return 0 if there is nothing more for now; invalid_argument for damaged data, otherwise
-  /// unavailable
+  /// Does not block.
+  /// @return 0 if there is nothing more for now; invalid_argument for damaged data, otherwise unavailable
   core::Result<std::size_t> read(std::span<char> output);
   /// Whether the last read() met the end of the file, or a stream without a writer.
   bool at_end() const { return at_end_; }

@@ -7,8 +7,8 @@
 
 namespace flexi::connectors::file {
 
-/// Raises the process's limit. @return the descriptors below which followed files stay open, which leaves half of them
-/// to connections
+/// Raises the process's limit.
+/// @return the descriptors below which followed files stay open, which leaves half of them to connections
 inline int descriptor_budget() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);

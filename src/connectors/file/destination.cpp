@@ -253,7 +253,8 @@ class FileDestination final : public core::Destination {
     }
   }
 
-  /// Fills `text_` and the intent with the records that the file lacks. @return how many records it has examined
+  /// Fills `text_` and the intent with the records that the file lacks.
+  /// @return how many records it has examined
   std::size_t encode(std::span<core::Outgoing> records, Intent& intent) {
     const auto stored_offsets = journal_.offsets_without_ids(intent.writer, scope_);
     // A rotation ends the batch, but small limits must not cost a sync every few records.

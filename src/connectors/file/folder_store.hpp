@@ -17,7 +17,8 @@ bool names_one_container(const drivers::Endpoint& to);
 /// What follows the path in the name of a typical file: "/0.parquet" for a folder, and otherwise nothing.
 std::string part_suffix(const drivers::Endpoint& to);
 
-/// Writes files as objects are written to a bucket. @param fixed_folder of a template: the start of each target
+/// Writes files as objects are written to a bucket.
+/// @param fixed_folder of a template: the start of each target
 core::Result<std::unique_ptr<core::Destination>>
 make_container_destination(const drivers::Endpoint& to, const std::optional<std::string>& fixed_folder = {});
 

@@ -6,9 +6,8 @@
 //
 // Format: one line of text per intent.
 //   version 2  "v2 " and the base64 of these varints and sized strings (core/bytes.hpp): file, begin, bytes, checksum,
-//   writer, scope,
-//              first_offset, last_offset, accepted_until, preamble, ids (8 bytes each, little-endian), and per block:
-//              checksum, records, bytes, last_offset
+//              writer, scope, first_offset, last_offset, accepted_until, preamble, ids (8 bytes each, little-endian),
+//              and per block: checksum, records, bytes, last_offset
 //   version 1  "FILE BEGIN BYTES CRC32 SCOPE.ID SCOPE.ID …", which is only read
 //
 // Recovery: the kernel interrupts a write only at a page boundary, so an intent has a checksum for each 4 KiB block of
@@ -54,7 +53,8 @@ struct Intent {
   std::vector<Block> blocks{};
 
   std::int64_t end() const { return begin + static_cast<std::int64_t>(bytes); }
-  /// Computes the size and the checksums. @param ends one per record
+  /// Computes the size and the checksums.
+  /// @param ends one per record
   void seal(std::string_view text, std::span<const Prefix> ends);
   bool matches(std::string_view text) const;
   /// The line, with its line end.
@@ -69,8 +69,8 @@ struct Remains {
   Prefix complete{};
   bool torn = false;  ///< the rest of the file is provably part of the batch, and may be truncated
 };
-/// Finds out what is left of an interrupted batch. @param found the file's bytes from Intent::begin, at most
-/// Intent::bytes
+/// Finds out what is left of an interrupted batch.
+/// @param found the file's bytes from Intent::begin, at most Intent::bytes
 Remains examine(const Intent& intent, std::string_view found, const Redelivered& redelivered);
 
 }  // namespace flexi::connectors::file

@@ -16,7 +16,8 @@ class IntentSealer {
   /// @param intent outlives it
   explicit IntentSealer(Intent& intent);
 
-  /// After each record. @param text the batch so far
+  /// After each record.
+  /// @param text the batch so far
   void add(std::string_view text, std::size_t records, std::uint64_t last_offset) {
     while (block_end_ < text.size()) close_block(text);
     complete_ = {records, text.size(), last_offset};

@@ -48,7 +48,8 @@ core::Result<ContainerFacts> read_docker_config(const std::filesystem::path& log
   return facts;
 }
 
-/// Kubernetes' names have no underscores. @return empty unless there are three parts
+/// Kubernetes' names have no underscores.
+/// @return empty unless there are three parts
 std::vector<std::string> kubernetes_name_parts(const std::string& name) {
   if (std::ranges::count(name, '_') != 2) return {};
   const auto first = name.find('_'), last = name.rfind('_');

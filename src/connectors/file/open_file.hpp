@@ -57,7 +57,8 @@ struct FileStatus {
   /// Differs after any change.
   std::uint64_t stamp() const;
 };
-/// Follows symbolic links. @return none, with errno set, if it cannot be examined
+/// Follows symbolic links.
+/// @return none, with errno set, if it cannot be examined
 std::optional<FileStatus> status_of(const std::string& path);
 std::optional<FileStatus> status_of(const OpenFile& file);
 

@@ -27,7 +27,8 @@ class PackedMarks {
   std::size_t size() const { return size_; }
   std::size_t bytes() const { return rest_.size() - popped_bytes_; }
   void visit(const std::function<void(const Mark&)>& visitor) const;
-  /// @param previous as for Checkpoint::append() @return the same for the next mark
+  /// @param previous as for Checkpoint::append()
+  /// @return the same for the next mark
   const Mark* append_to(std::string& checkpoint, const Mark* previous) const;
 
  private:
@@ -70,7 +71,8 @@ class ListingClaims {
   /// @param listed is not changed by others until remove_claimed()
   explicit ListingClaims(std::vector<ListedFile>& listed);
 
-  /// The first of its links. @return null: there is none, or it has been claimed
+  /// The first of its links.
+  /// @return null: there is none, or it has been claimed
   const ListedFile* find(std::string_view identity) const;
   void claim(std::string_view identity);
   /// Leaves only the first link of each file.

@@ -13,8 +13,8 @@
 
 namespace flexi::connectors::file {
 
-/// By the option `format`, or else by the extension, or else by the first bytes of a regular file. @return null: it is
-/// a text
+/// By the option `format`, or else by the extension, or else by the first bytes of a regular file.
+/// @return null: it is a text
 const formats::ContainerFormat* container_of(const formats::ReadOptions& options, std::string_view path,
                                              const OpenFile& file);
 

@@ -273,7 +273,8 @@ class FilesReader {
     return false;
   }
 
-  /// Reads what the file had at the last scan. @return whether there was anything, or its content has changed
+  /// Reads what the file had at the last scan.
+  /// @return whether there was anything, or its content has changed
   Result<bool> follow(TrackedFile& file) {
     if (file.reader && file.current_mark().position.fragment > 0) file.close_reader();
     const bool is_new_reader = !file.reader;

@@ -42,7 +42,8 @@ struct MeasuringIntake final : core::Intake {
 };
 
 struct FolderMemory : tests::FolderTest {
-  /// Adds partitions up to this number, and reads them all. @return the most bytes that this took
+  /// Adds partitions up to this number, and reads them all.
+  /// @return the most bytes that this took
   std::int64_t read(int files, bool follow) {
     for (; written < files; ++written) {
       const auto partition = folder_ + "/day=" + std::to_string(written / 10);

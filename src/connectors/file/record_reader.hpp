@@ -15,8 +15,8 @@
 namespace flexi::connectors::file {
 
 /// Turns one file or stream into records and adds them to an intake. A record's sequence is the offset at which the
-/// previous line or row ends. Errors begin with the file's name. Lifetime/threads: the source's thread; the file and
-/// what Context refers to outlive it
+/// previous line or row ends. Errors begin with the file's name.
+/// Lifetime/threads: the source's thread; the file and what Context refers to outlive it
 class RecordReader {
  public:
   struct Context {
@@ -37,7 +37,8 @@ class RecordReader {
 
   /// @return false if the content before the position has changed
   core::Result<bool> resume(const Position& saved);
-  /// Reads without blocking. @return whether there was more
+  /// Reads without blocking.
+  /// @return whether there was more
   core::Result<bool> fill();
   /// Adds the complete records among what was read, and pushes full batches.
   /// @return invalid_argument if the text cannot be read at all, or if its last record is left for later

@@ -21,8 +21,8 @@ namespace flexi::connectors::file {
 /// because rewriting it would drop its metadata.
 class SingleFile final : public core::Destination {
  public:
-  /// @param staging_path the same in each run, and lives as long as the journal @return null if the address means text,
-  /// or several files
+  /// @param staging_path the same in each run, and lives as long as the journal
+  /// @return null if the address means text, or several files
   static core::Result<std::shared_ptr<SingleFile>> open(const drivers::Endpoint& to, const std::string& staging_path);
   SingleFile(std::string name, formats::EncodeOptions options, const std::string& staging_path);
 

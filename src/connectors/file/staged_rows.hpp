@@ -6,8 +6,9 @@
 // Format: a token of 16 characters, then a frame for each delivery. A frame is four 64-bit little-endian numbers (the
 // fingerprint of the rest of the frame, the delivery's last offset, the stored and the original size) and an LZ4 block.
 // In the primitives of core/bytes.hpp, a record is its flags (1: a CSV row; 2: it differs from its predecessor in what
-// follows), with 2 its schema and cell format, and its value. Recovery: the outcome of a delivery is committed as a
-// whole, so a frame whose offsets come again is dropped. Only that frame can be torn.
+// follows), with 2 its schema and cell format, and its value.
+// Recovery: the outcome of a delivery is committed as a whole, so a frame whose offsets come again is dropped. Only
+// that frame can be torn.
 
 #include <cstdint>
 #include <functional>
@@ -27,10 +28,11 @@ class StagedRows {
  public:
   explicit StagedRows(std::string path) : path_(std::move(path)) {}
 
-  /// Identifies these records in FileVersions. @return empty if there is no log
+  /// Identifies these records in FileVersions.
+  /// @return empty if there is no log
   core::Result<std::string> token();
-  /// Must precede append(). @param resumed_at the first offset that is delivered again; none: all outcomes are
-  /// committed
+  /// Must precede append().
+  /// @param resumed_at the first offset that is delivered again; none: all outcomes are committed
   core::Result<void> replay(std::optional<std::uint64_t> resumed_at,
                             const std::function<core::Result<void>(const formats::FileRecord&)>& visit);
   /// Durable.
@@ -41,7 +43,8 @@ class StagedRows {
  private:
   core::Result<void> create();
   core::Result<void> truncate(std::int64_t size) const;
-  /// From `block_` into `frame_`. @return the stored size
+  /// From `block_` into `frame_`.
+  /// @return the stored size
   std::size_t compress_block();
 
   const std::string path_;

@@ -13,7 +13,8 @@
 namespace flexi::connectors::file {
 
 /// Writes to standard output, a pipe or a device. Nothing can be taken back there, so an interrupted line is completed
-/// by the next call. Lifetime/threads: one thread
+/// by the next call.
+/// Lifetime/threads: one thread
 class StreamWriter {
  public:
   StreamWriter(OpenFile stream, std::string name, formats::LineEncoder encoder);

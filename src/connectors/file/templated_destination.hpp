@@ -12,7 +12,8 @@ namespace flexi::connectors::file {
 
 extern const drivers::TemplateSupport kTemplates;
 
-/// The destination of one of a template's files. @return invalid_argument if the options do not suit its extension
+/// The destination of one of a template's files.
+/// @return invalid_argument if the options do not suit its extension
 core::Result<std::unique_ptr<core::Destination>> make_target_file(const std::string& path, const WriteOptions& options,
                                                                   RotationIndex& rotations);
 

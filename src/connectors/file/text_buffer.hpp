@@ -21,7 +21,8 @@ class TextBuffer {
   /// Reads up to a saved position. If the record before it has since been continued, it stops before that record.
   /// @return false if the content before the position has changed; cancelled if `stopping` returns true
   core::Result<bool> resume(const Position& saved, const std::function<bool()>& stopping);
-  /// Invalidates text(). @return whether there was more
+  /// Invalidates text().
+  /// @return whether there was more
   core::Result<bool> fill();
   std::string_view text() const { return {bytes_.get() + begin_, end_ - begin_}; }
   void consume(std::size_t bytes, std::uint64_t line_ends) {

@@ -47,7 +47,8 @@ struct TrackedFile {
 
 /// Whether the file, which has a status, is unchanged since it was read to its end or refused.
 bool is_read(const TrackedFile& file);
-/// Makes the next scan look for the content elsewhere. @return true, because there may then be more to read
+/// Makes the next scan look for the content elsewhere.
+/// @return true, because there may then be more to read
 bool displace(TrackedFile& file);
 
 /// Lifetime/threads: the source's thread; the intake outlives it
@@ -86,7 +87,8 @@ class TrackedFiles {
   /// Moves the packed marks that need attention to all(), and removes the files of the others from the listing.
   /// @return those of the others that are unread
   std::vector<ListedFile> unpack_changed(std::vector<ListedFile>& listed);
-  /// Gives each file a mark. @param unread the result of unpack_changed()
+  /// Gives each file a mark.
+  /// @param unread the result of unpack_changed()
   void add_new(std::vector<ListedFile> files, std::vector<ListedFile> unread);
   bool is_tracked(const ListedFile& file) const;
   /// Mark::begun of new content in this file.
@@ -104,8 +106,8 @@ class TrackedFiles {
   /// A pattern or folder also lists what rotation has copied or compressed. Such a file takes over the mark of its
   /// original.
   void match_rotated_copies(std::vector<ListedFile>& unknown);
-  /// @param successor the file that has taken its name; null: none @return whether the successor is a new file that can
-  /// be read now
+  /// @param successor the file that has taken its name; null: none
+  /// @return whether the successor is a new file that can be read now
   bool resolve_displaced(Iterator displaced, const ListedFile* successor);
   void report_if_unfinished(TrackedFile& file);
   bool may_search(const TrackedFile& file);

@@ -5,9 +5,9 @@
 //
 // If a name is not unique, its journal (".out.parquet.flexiconnect") tells whose records the file holds. It has a line
 // "whole HASH TOKEN" for each version, which includes the records of the earlier ones. HASH is the fingerprint of the
-// content, in decimal. Invariant: a version's line is synced before the rename, and both happen under flock() of the
-// journal. Recovery: the lines after the last one that matches the file are void. A file that matches none is someone
-// else's.
+// content, in decimal.
+// Invariant: a version's line is synced before the rename, and both happen under flock() of the journal.
+// Recovery: the lines after the last one that matches the file are void. A file that matches none is someone else's.
 
 #include <cstdint>
 #include <optional>
@@ -35,7 +35,8 @@ class PartialFile {
   core::Result<void> append(std::string_view bytes);
   std::uint64_t hash() const { return hash_.digest(); }
   enum class Existing { replace, keep };
-  /// Durable. @return conflict if another file is kept
+  /// Durable.
+  /// @return conflict if another file is kept
   core::Result<void> publish(Existing existing);
 
  private:
@@ -56,7 +57,8 @@ class FileVersions {
   std::optional<std::uint64_t> hash() const { return hash_; }
   bool is_foreign() const { return file_ && lines_.empty(); }
   bool includes(const std::string& token) const { return lines_.find(" " + token + "\n") != std::string::npos; }
-  /// After lock(). Replaces file(). @return conflict if another program has taken the name
+  /// After lock(). Replaces file().
+  /// @return conflict if another program has taken the name
   core::Result<void> publish(PartialFile& version, const std::string& token);
 
  private:

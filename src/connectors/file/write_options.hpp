@@ -15,8 +15,8 @@ struct WriteOptions : formats::EncodeOptions {
   bool daily = false, once = true;
 
   void describe(runtime::OptionVisitor& v);
-  /// Checks that records can be appended to a file that starts like this, and adopts its columns. @return the reason
-  /// why not
+  /// Checks that records can be appended to a file that starts like this, and adopts its columns.
+  /// @return the reason why not
   core::Result<void> adopt(std::string_view head, formats::LineEncoder& encoder) const;
 };
 

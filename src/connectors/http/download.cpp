@@ -32,7 +32,8 @@ struct StoredBody {
     }
   }
 
-  /// Advances the offset. @return empty at the end
+  /// Advances the offset.
+  /// @return empty at the end
   Result<std::string_view> read(std::size_t& offset) {
     block.clear();
     if (offset == size) return std::string_view();

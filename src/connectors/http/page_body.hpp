@@ -15,7 +15,8 @@ struct PageBody {
   std::string format;      ///< a value of the option, except auto
   std::string_view bytes;  ///< decompressed, unless the format is `whole`
 
-  /// @param buffer may hold the bytes @return core::kResponseTooLarge beyond max_page_bytes
+  /// @param buffer may hold the bytes
+  /// @return core::kResponseTooLarge beyond max_page_bytes
   static core::Result<PageBody> of(const drivers::http::Response& response, std::string_view url,
                                    const Options& options, std::string& buffer);
 };

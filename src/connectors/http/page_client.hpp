@@ -15,7 +15,8 @@ class PageClient {
  public:
   PageClient(Api& api, const Options& options) : api_(api), options_(options) {}
 
-  /// @param page Position::page @return none if it still has this ETag; cancelled if the intake is stopping
+  /// @param page Position::page
+  /// @return none if it still has this ETag; cancelled if the intake is stopping
   core::Result<std::optional<Page>> fetch(core::Intake& intake, const std::string& page, const std::string& etag = {});
   /// Requests the first page, and leaves its body to Api::read().
   core::Result<drivers::http::Response> open(core::Intake& intake);

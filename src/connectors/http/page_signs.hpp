@@ -22,7 +22,8 @@ bool states_excuse(const expressions::Value& root);
 
 /// A field such as "$.has_more" that says that another page follows. Empty: there is none.
 std::string find_more_flag(const expressions::Value& root);
-/// Any field that suggests another page. @param size of this page's list; none: it has no list
+/// Any field that suggests another page.
+/// @param size of this page's list; none: it has no list
 std::string find_paging_field(const expressions::Value& root, std::optional<std::size_t> size);
 /// Likewise a header, or a limit in the query that the page has reached.
 std::string find_paging_hint(const drivers::http::Response& response, std::string_view url, std::size_t size);

@@ -154,7 +154,8 @@ class PagedSource final : public core::Source {
   const std::string& requested_page() const { return position_.page.empty() ? detected_first_page_ : position_.page; }
   const std::string& current_page() const { return requested_page().empty() ? first_page_ : requested_page(); }
 
-  /// Adds its new records and moves the position. @return whether another page follows
+  /// Adds its new records and moves the position.
+  /// @return whether another page follows
   Result<bool> take_page(Page& page) {
     if (position_.page.empty() && page.diagnostic) intake_->diagnostics().report(*page.diagnostic);
     for (const auto& finding : page.findings) intake_->diagnostics().report(finding);
@@ -188,7 +189,8 @@ class PagedSource final : public core::Source {
     return !page.next.empty() && page.next == current_page() && page.size > 0u && !options_.pages_may_overlap();
   }
 
-  /// A page that names itself is the last, unless the same request now gives other items. @return as take_page()
+  /// A page that names itself is the last, unless the same request now gives other items.
+  /// @return as take_page()
   Result<bool> scroll(const Page& page) {
     FLEXI_TRY(push());
     FLEXI_TRY(auto following, pages_.fetch(*intake_, page.next));
@@ -237,7 +239,8 @@ class PagedSource final : public core::Source {
     return true;
   }
 
-  /// @param page is replaced if it has to be read again @return empty: it is the last
+  /// @param page is replaced if it has to be read again
+  /// @return empty: it is the last
   Result<std::string> find_next(Page& page) {
     if (!options_.is_numbered()) return page.next == current_page() ? "" : page.next;
     if (page.size == 0u || page.is_last) return std::string();

@@ -28,7 +28,8 @@ class Api {
   virtual std::string hide_secrets(std::string text) const = 0;
 };
 
-/// @param name for messages @param options compiled
+/// @param name for messages
+/// @param options compiled
 std::unique_ptr<core::Source> make_source(std::string name, Options options, std::unique_ptr<Api> api);
 
 }  // namespace flexi::connectors::http

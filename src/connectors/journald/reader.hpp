@@ -38,7 +38,8 @@ class Reader {
   /// @param count 0: unknown
   using OnLoss = std::function<void(std::uint64_t count)>;
 
-  /// @param directory empty: the system's journal @param after empty: it starts at the oldest entry
+  /// @param directory empty: the system's journal
+  /// @param after empty: it starts at the oldest entry
   Reader(std::string directory, Cursor after, OnLoss on_loss)
       : directory_(std::move(directory)), cursor_(std::move(after)), on_loss_(std::move(on_loss)) {}
 
@@ -60,7 +61,8 @@ class Reader {
     void operator()(sd_journal* journal) const { sd_journal_close(journal); }
   };
 
-  /// @param moved the result of a step @return empty if there was no entry
+  /// @param moved the result of a step
+  /// @return empty if there was no entry
   core::Result<Cursor> cursor_after(int moved) const;
   core::Result<Cursor> seek_next();
 

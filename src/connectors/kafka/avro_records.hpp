@@ -21,8 +21,8 @@ namespace flexi::connectors::kafka {
 class AvroIntake {
  public:
   AvroIntake(const RecordFormat& format, const std::string& topic, core::Intake& intake);
-  /// Intake::add() of the decoded record. One that can't be decoded is added as it is, with a defect. @return an Error
-  /// of the registry
+  /// Intake::add() of the decoded record. One that can't be decoded is added as it is, with a defect.
+  /// @return an Error of the registry
   core::Result<bool> add(const core::Record& record, core::Origin origin);
 
  private:
@@ -53,7 +53,8 @@ class AvroEncoder {
  public:
   explicit AvroEncoder(RecordFormat format) : format_(std::move(format)), registry_(format_.registry) {}
   const RecordFormat& format() const { return format_; }
-  /// Replaces or rejects each unfinished record, unless the format is plain. @return an Error of the registry
+  /// Replaces or rejects each unfinished record, unless the format is plain.
+  /// @return an Error of the registry
   core::Result<void> encode(const std::string& topic, std::span<core::Outgoing> records, EncodedRecords& encoded);
 
  private:

@@ -16,7 +16,8 @@ class GroupOffsets {
  public:
   explicit GroupOffsets(Client& client) : client_(client) {}
 
-  /// Takes over the partitions. @return the group's offsets; negative where it has none
+  /// Takes over the partitions.
+  /// @return the group's offsets; negative where it has none
   core::Result<Offsets> load(const Offsets& partitions, Clock::time_point deadline);
   /// Forgets the partitions and all offsets that are not committed.
   void release();

@@ -112,7 +112,8 @@ class PartReader final : public PartitionReader {
     return consumer_.assign(next_);
   }
 
-  /// The commit also shows that the group has no members. @return the group's offsets
+  /// The commit also shows that the group has no members.
+  /// @return the group's offsets
   Result<Offsets> commit_start() {
     Offsets own, missing;
     for (std::int32_t partition = 0; partition < partitions_; ++partition)

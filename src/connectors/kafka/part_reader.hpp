@@ -8,7 +8,8 @@
 
 namespace flexi::connectors::kafka {
 
-/// Source::run() for an intake with a core::PartCheckpoint. @param begins_at_end the option begin=latest
+/// Source::run() for an intake with a core::PartCheckpoint.
+/// @param begins_at_end the option begin=latest
 core::Result<void> read_part(const Address& address, const RecordFormat& format, core::Intake& intake,
                              bool begins_at_end);
 

@@ -31,7 +31,8 @@ class PartitionReader {
   /// By the ends of its partitions as of their last fetch. None: it is too early to tell.
   std::optional<std::uint64_t> lag();
 
-  /// Hands over the open batch, which ends at `next_`. @return as Intake::push()
+  /// Hands over the open batch, which ends at `next_`.
+  /// @return as Intake::push()
   virtual bool push(bool has_records) = 0;
   virtual void on_advance(std::int32_t /*partition*/, std::int64_t /*next*/) {}
   virtual void on_end(std::int32_t /*partition*/) {}

@@ -43,10 +43,12 @@ class Producer {
   /// that times out can be repeated.
   /// @return unimplemented if the login or the cluster allows no transactions
   core::Result<void> init_transactions(Clock::time_point deadline);
-  /// Looks up the partitions; required before the first round. @return their end offsets
+  /// Looks up the partitions; required before the first round.
+  /// @return their end offsets
   core::Result<Offsets> refresh(Clock::time_point deadline);
 
-  /// Copies the record and queues it. @return false: it was not added, and must wait for the next round
+  /// Copies the record and queues it.
+  /// @return false: it was not added, and must wait for the next round
   bool add(const core::Outgoing& outgoing, core::Timestamp timestamp);
   /// @return whether all records of the round have an outcome
   bool wait(Clock::time_point deadline);

@@ -27,7 +27,8 @@ struct RecordFormat {
 
   bool is_plain() const { return !has_avro_values && !has_avro_keys; }
   formats::avro::SchemaChoice value_schema(const std::string& topic) const;
-  /// Checks the registry, if there is one. @param topic empty: it depends on the messages
+  /// Checks the registry, if there is one.
+  /// @param topic empty: it depends on the messages
   core::Result<void> probe(const std::string& topic) const;
   /// Begins the message with `name`.
   core::Error named(core::Error error) const;

@@ -8,10 +8,9 @@
 //   divided the second time.
 // Format: "PARTITION:OFFSET", separated by spaces. A partition that is not listed starts at 0.
 // Recovery: after a restart or an unknown outcome, the topic is scanned from the checkpoint for id headers. Records
-// that the checkpoint does
-//   not cover (Outgoing::by_id, or there was no checkpoint) and that are older than this object are looked for in the
-//   tail of the topic. Without a journal, a restarted source queues its last records again, with a new time of
-//   acceptance. The newest ids are kept for those.
+//   that the checkpoint does not cover (Outgoing::by_id, or there was no checkpoint) and that are older than this
+//   object are looked for in the tail of the topic. Without a journal, a restarted source queues its last records
+//   again, with a new time of acceptance. The newest ids are kept for those.
 #pragma once
 
 #include <memory>

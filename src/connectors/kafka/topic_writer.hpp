@@ -4,10 +4,9 @@
 // Writes batches to a topic, once and in order per key.
 //
 // Invariants: one round is in flight at a time. A round that outlasts deliver() stays with its producer, which alone
-// can retry it without
-//   duplicates; the next call waits for it, unless the broker keeps closing the connection. A record is rejected only
-//   if Kafka refused it in a request of its own. In a cluster, each round is a transaction whose id names the
-//   destination, so that a new owner fences the former one.
+//   can retry it without duplicates; the next call waits for it, unless the broker keeps closing the connection. A
+//   record is rejected only if Kafka refused it in a request of its own. In a cluster, each round is a transaction
+//   whose id names the destination, so that a new owner fences the former one.
 // Format: each record has its id in the header X-Flexi-Id. For the checkpoint and recovery, see recovery.hpp.
 
 #include <memory>
@@ -55,7 +54,8 @@ class TopicWriter {
   Recovery& recovery() const { return topic_->recovery; }
   /// Kafka counts its own epochs, so no token is needed.
   void set_fence(std::string_view writer);
-  /// Changes the topic, and keeps the connections. No round may be in flight. @param name Address::name
+  /// Changes the topic, and keeps the connections. No round may be in flight.
+  /// @param name Address::name
   void select(std::string topic, std::string name, std::shared_ptr<Topic> state);
   /// Asks once for the topic's metadata, if there is a producer.
   core::Result<void> check_topic();

@@ -5,10 +5,9 @@
 // snapshot.
 //
 // Invariant: the stream begins right after a cluster time that was taken before the collections were listed. Each
-// snapshot has a later time of its
-//   own, and only its collection's events up to that time are skipped, so there is no gap. While the server still has
-//   that time's data, the snapshot shows exactly it. Otherwise the stream repeats changes that later documents already
-//   show.
+//   snapshot has a later time of its own, and only its collection's events up to that time are skipped, so there is no
+//   gap. While the server still has that time's data, the snapshot shows exactly it. Otherwise the stream repeats
+//   changes that later documents already show.
 // Invariant: a collection that appears later is either filled by events or renamed into place, which causes a snapshot.
 
 #include "connectors/mongodb/connection.hpp"

@@ -239,7 +239,8 @@ class ChangeDestination final : public core::Destination {
     return written;
   }
 
-  /// The first operations that need no further check. @param checked the collections that are known to exist
+  /// The first operations that need no further check.
+  /// @param checked the collections that are known to exist
   Result<std::span<const Operation>> first_ready(std::span<const Operation> operations,
                                                  std::set<const MirroredTable*>& checked) {
     std::size_t count = 0;

@@ -8,8 +8,8 @@
 
 namespace flexi::connectors::mongodb {
 
-/// Opens the stream of the address's collection, or else of its database. @param stage follows $changeStream, unless it
-/// is empty
+/// Opens the stream of the address's collection, or else of its database.
+/// @param stage follows $changeStream, unless it is empty
 inline Document watch_command(const Address& address, const Document& options, const Document& stage = {}) {
   Document pipeline, command;
   pipeline.document("0", Document().document("$changeStream", options));

@@ -18,18 +18,22 @@
 
 namespace flexi::connectors::mongodb {
 
-/// It never reconnects, so after an error it must be opened again. Lifetime/threads: one thread, which it blocks
+/// It never reconnects, so after an error it must be opened again.
+/// Lifetime/threads: one thread, which it blocks
 class CommandPipeline {
  public:
   /// Either the commands or their replies must fit into the sockets' buffers, or both sides would wait to send. That
   /// holds for this many bytes of commands, and for the replies to this many writes.
   static constexpr std::size_t kBufferedBytes = 64 << 10, kBufferedReplies = 128;
 
-  /// @param name begins each error @param uri Connection::direct_uri()
+  /// @param name begins each error
+  /// @param uri Connection::direct_uri()
   static core::Result<std::unique_ptr<CommandPipeline>> open(const std::string& name, const std::string& uri);
   ~CommandPipeline();
 
-  /// Takes one round trip. @param commands each has `$db` @return a reply for each, including those that failed
+  /// Takes one round trip.
+  /// @param commands each has `$db`
+  /// @return a reply for each, including those that failed
   core::Result<std::vector<Document>> run(std::span<const Document> commands);
   /// As run(), for any number of commands without `$db`, whose replies may be long.
   core::Result<std::vector<Document>> query(const std::string& database, std::vector<Document> commands);

@@ -19,7 +19,8 @@ inline constexpr int kNoCollection = 26, kNoIndex = 27, kValidationFailed = 121,
 }  // namespace codes
 
 /// One session with one server, the primary or a router. After an error that is not the server's answer, it must be
-/// opened again. Lifetime/threads: one thread, which it blocks
+/// opened again.
+/// Lifetime/threads: one thread, which it blocks
 class Connection {
  public:
   /// @param timeout of each command, unless the address has socketTimeoutMS
@@ -38,12 +39,13 @@ class Connection {
   /// Whether the last error was a missing privilege.
   bool is_denied() const { return code_ == codes::kUnauthorized || code_ == codes::kAtlasError; }
 
-  /// Runs a write command. @param durable waits until the majority has it, and all earlier writes of this connection
+  /// Runs a write command.
+  /// @param durable waits until the majority has it, and all earlier writes of this connection
   /// @return the reply, which may have writeErrors
   core::Result<Document> write(Document command, bool durable);
   core::Result<Document> write_on(const char* database, Document command, bool durable);
-  /// Runs write commands in one transaction, and waits for the majority. @return the reply that has writeErrors, or
-  /// else the last
+  /// Runs write commands in one transaction, and waits for the majority.
+  /// @return the reply that has writeErrors, or else the last
   core::Result<Document> write_atomically(std::span<Document> commands);
   /// As a durable write(), but writeErrors are failures too.
   core::Result<Document> write_all(Document command);
@@ -107,14 +109,15 @@ core::Result<Document> find_one(Connection& connection, const std::string& colle
 core::Result<std::optional<Document>> find_id(Connection& connection, const std::string& collection,
                                               const Document& filter);
 
-/// The writeConcern of a durable write. @param timeout of the command
+/// The writeConcern of a durable write.
+/// @param timeout of the command
 Document majority_concern(std::chrono::milliseconds timeout);
 /// Each has one entry.
 Document update_command(const std::string& collection, const Document& entry);
 Document delete_command(const std::string& collection, const Document& filter);
 
-/// Reads the documents that have these ids, each with its id_bytes(). @param after_time the read sees all that is
-/// committed up to this cluster time; 0: it sees our own writes
+/// Reads the documents that have these ids, each with its id_bytes().
+/// @param after_time the read sees all that is committed up to this cluster time; 0: it sees our own writes
 core::Result<void> find_by_ids(Connection& connection, const std::string& collection, const Document& ids,
                                std::uint64_t after_time,
                                const std::function<void(std::string id, View document)>& on_document);

@@ -8,8 +8,8 @@
 
 namespace flexi::connectors::mongodb {
 
-/// Appends `_id`: the value of a single field, or a document of several. @return invalid_argument if one of them has no
-/// value
+/// Appends `_id`: the value of a single field, or a document of several.
+/// @return invalid_argument if one of them has no value
 inline core::Result<void> append_id(Document& to, JsonConverter& converter, std::span<const std::string> names,
                                     std::span<const runtime::JsonMember> fields) {
   Document compound;
@@ -51,7 +51,8 @@ inline View merged_fields(View pipeline) {
   return pipeline["0"]["$replaceWith"]["$mergeObjects"]["1"]["$literal"].view();
 }
 
-/// Appends all but `_id`. @return invalid_argument also if the document has become too large
+/// Appends all but `_id`.
+/// @return invalid_argument also if the document has become too large
 inline core::Result<void> append_fields(Document& to, JsonConverter& converter,
                                         std::span<const runtime::JsonMember> fields) {
   for (const auto& field : fields) {

@@ -35,7 +35,8 @@ class EventWriter {
   void add_control(const tables::ControlEvent& event);
   /// Does nothing unless that event is due.
   void add_settled();
-  /// Pushes the records with the position, and reports each collection's progress. @return as Intake::push()
+  /// Pushes the records with the position, and reports each collection's progress.
+  /// @return as Intake::push()
   bool push();
   void set_estimate(const std::string& collection, std::uint64_t documents) {
     progress_[collection].estimated_rows = documents;

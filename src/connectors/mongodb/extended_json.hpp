@@ -17,8 +17,8 @@ namespace flexi::connectors::mongodb {
 /// "$oid" and the like.
 bool is_wrapper_name(std::string_view name);
 
-/// A missing document is null. @return false: it would be read back changed, because a string is not UTF-8 or a field
-/// is named like a wrapper
+/// A missing document is null.
+/// @return false: it would be read back changed, because a string is not UTF-8 or a field is named like a wrapper
 bool append_extended_json(std::string& out, View document);
 bool append_extended_json(std::string& out, const Element& value);
 

@@ -22,7 +22,8 @@ class LongCommands {
   /// As Connection::code().
   int code() const { return code_; }
   bool is_running() const { return running_.valid(); }
-  /// Waits for up to a second. @return whether no command is running
+  /// Waits for up to a second.
+  /// @return whether no command is running
   bool wait();
   /// Lets equal commands run again.
   void forget() { ended_.clear(); }

@@ -4,10 +4,11 @@
 // How far a mirror has been written, stored both in the mirror and in the destination's checkpoint.
 //
 // Invariant: the document is written after the changes, and before the checkpoint. If it is behind, the database has
-// lost writes. Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, accepted_until, targets}. In the
-// checkpoint: "OFFSET WRITER". Recovery: changes are applied again. An update or delete without a key would then hit
-// another equal document, so the _id that it has chosen is
-//   first stored in `targets`, under its record's offset and the hash of its id.
+// lost writes.
+// Format, in `flexiconnect_cursors`: {_id: Delivery::writer, last_offset, accepted_until, targets}. In the checkpoint:
+// "OFFSET WRITER".
+// Recovery: changes are applied again. An update or delete without a key would then hit another equal document, so the
+//   _id that it has chosen is first stored in `targets`, under its record's offset and the hash of its id.
 
 #include <map>
 
@@ -28,8 +29,8 @@ class MirrorCursor {
   const std::string& writer() const { return writer_; }
   bool is_denied() const { return is_denied_; }
 
-  /// Before each delivery, because a dump can be restored while the connection stays open. @return unavailable, with
-  /// the remedy, if changes are lost
+  /// Before each delivery, because a dump can be restored while the connection stays open.
+  /// @return unavailable, with the remedy, if changes are lost
   core::Result<void> check(Connection& connection, std::string_view writer);
   /// After check(): as tables::RestoreGuard::admit().
   core::Result<std::span<core::Outgoing>> admit(Connection& connection, std::span<core::Outgoing> records);

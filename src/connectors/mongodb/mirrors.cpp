@@ -16,7 +16,8 @@ using tables::ControlEvent;
 
 namespace {
 
-/// Where the documents differ from the source's rows. @param former the definition that the existing documents follow
+/// Where the documents differ from the source's rows.
+/// @param former the definition that the existing documents follow
 void report_differing_columns(const std::string& collection, const tables::Schema& former, const tables::Schema& next,
                               const core::Diagnostics& diagnostics) {
   for (const auto& column : next.columns)

@@ -4,8 +4,9 @@
 // Creates, clears and migrates the collections of a destination with apply=changes.
 //
 // Invariant: a control event is alone in its delivery, so no change is applied again after the migration that follows
-// it. Recovery: the event is applied again. The new definition is stored last, and the number of finished migration
-// steps after each.
+// it.
+// Recovery: the event is applied again. The new definition is stored last, and the number of finished migration steps
+// after each.
 
 #include "connectors/mongodb/catalog.hpp"
 #include "connectors/mongodb/long_commands.hpp"
@@ -41,19 +42,22 @@ class Mirrors {
   /// A write would create a dropped or renamed collection again, without its earlier documents.
   core::Result<void> check_exists(const MirroredTable& table);
   /// Warns if the collection was replaced. For a table without a definition, it follows the writes, which create the
-  /// collection. @return whether it exists
+  /// collection.
+  /// @return whether it exists
   core::Result<bool> check_identity(const MirroredTable& table);
   /// Empties its collection, as far as the options allow.
   core::Result<void> clear(const MirroredTable& table);
   /// A looked-up document may be ahead of the others, and so violate a unique index for a while. If the failure names a
-  /// copied one, this drops it until the next `settled` event. @return whether it did
+  /// copied one, this drops it until the next `settled` event.
+  /// @return whether it did
   core::Result<bool> suspend_index(MirroredTable& table, View failure);
 
  private:
   core::Result<bool> is_shared(const MirroredTable& table);
   core::Result<void> define(const tables::ControlEvent& event);
   core::Result<void> claim_if_empty(const MirroredTable& table);
-  /// For a collection that keeps its documents. @return unavailable if the same rows would get other ids
+  /// For a collection that keeps its documents.
+  /// @return unavailable if the same rows would get other ids
   core::Result<std::map<std::string, std::string>> kept_id_names(const MirroredTable& table,
                                                                  const tables::ControlEvent& event) const;
   core::Result<void> migrate(MirroredTable& table, const tables::Schema& next);

@@ -35,7 +35,8 @@ Document session_of(std::string_view writer) {
 
 bool is_standalone(const ServerInfo& server) { return !server.is_replica && !server.is_router; }
 
-/// How many operations precede the first failure. @param replies one for each run
+/// How many operations precede the first failure.
+/// @param replies one for each run
 std::size_t count_written(std::span<const Operation> operations, std::span<const Document> replies) {
   std::size_t count = 0;
   for (const auto& reply : replies) {

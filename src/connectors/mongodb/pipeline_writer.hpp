@@ -31,13 +31,15 @@ class PipelineWriter {
   PipelineWriter(const Address& address, const std::set<std::string>& unvalidated)
       : address_(address), unvalidated_(unvalidated), planner_(address, unvalidated) {}
 
-  /// Before the first write of each connection. @param writer Delivery::writer
+  /// Before the first write of each connection.
+  /// @param writer Delivery::writer
   core::Result<void> attach(Connection& connection, const ServerInfo& server, std::string_view writer);
   /// After any error, until the next attach().
   void detach() { pipeline_.reset(); }
   /// The first operations, if a pipeline would save time; otherwise none.
   std::span<const Operation> select(std::span<const Operation> operations) const;
-  /// @param operations from select() @return how many the majority has; 0: write them without a pipeline
+  /// @param operations from select()
+  /// @return how many the majority has; 0: write them without a pipeline
   core::Result<std::size_t> write(std::span<const Operation> operations);
   /// Counts operations that were written without a pipeline.
   void note_written(std::size_t count);
@@ -45,10 +47,12 @@ class PipelineWriter {
  private:
   core::Result<void> end_abandoned(Connection& connection) const;
   core::Result<std::size_t> write_standalone(std::span<const Operation> operations);
-  /// One round trip. @param collection any that accepts deletes
+  /// One round trip.
+  /// @param collection any that accepts deletes
   core::Result<std::vector<Document>> run_durably(std::vector<Document> commands, const std::string& collection);
   core::Result<std::size_t> transact(std::span<const Operation> operations);
-  /// @param verb "commitTransaction" or "abortTransaction" @return whether the server did so
+  /// @param verb "commitTransaction" or "abortTransaction"
+  /// @return whether the server did so
   core::Result<bool> finish(std::string_view verb);
   void join(Document& command) const;
 

@@ -19,7 +19,8 @@ bool is_safe_document(View document, std::span<const View> indexes);
 bool is_unique_index(View index);
 /// A command that finds another document with one of the upserts' keys. If there is none, each key belongs to one _id,
 /// so the upserts can also be repeated.
-/// @param upserts entries of an update command @return none if they may conflict with each other
+/// @param upserts entries of an update command
+/// @return none if they may conflict with each other
 std::optional<Document> conflict_query(const std::string& collection, View index, std::span<const View> upserts);
 
 }  // namespace flexi::connectors::mongodb

@@ -13,7 +13,8 @@ struct Scope {
   tables::Selection selection;
 
   bool contains(std::string_view name) const;
-  /// Those that exist. @return invalid_argument if a view or a time series is selected by its name
+  /// Those that exist.
+  /// @return invalid_argument if a view or a time series is selected by its name
   core::Result<Collections> list(Connection& connection, const Address& address) const;
   core::Result<core::SourcePlan> plan(Connection& connection) const;
   /// Those that are selected by name rather than by a pattern.

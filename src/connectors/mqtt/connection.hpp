@@ -44,7 +44,8 @@ class Connection {
   /// Connects without a client id, so that a running source keeps its session.
   static core::Result<std::string> probe(Server server);
 
-  /// Queues a message. @return its packet id; invalid_argument if this record can never be sent
+  /// Queues a message.
+  /// @return its packet id; invalid_argument if this record can never be sent
   core::Result<int> publish(const std::string& topic, const core::Record& record, bool retain);
   core::Result<void> subscribe();
   core::Result<void> unsubscribe(const std::string& filter);

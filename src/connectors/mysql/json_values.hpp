@@ -20,8 +20,8 @@ std::string select_list(std::span<const Column> columns);
 
 /// Also true of a zero date with Column::zero_is_null.
 bool is_null(const Column& column, const Cell& cell);
-/// @param cell as select_expression() gives it @return false: it is text with bytes that are not UTF-8, which are
-/// written as \xNN
+/// @param cell as select_expression() gives it
+/// @return false: it is text with bytes that are not UTF-8, which are written as \xNN
 bool append_json_value(std::string& out, const Column& column, const Cell& cell);
 core::Diagnostic invalid_text(const std::string& table, const Column& column);
 /// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot

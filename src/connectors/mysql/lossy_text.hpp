@@ -16,8 +16,8 @@ namespace flexi::connectors::mysql {
 /// To append to a select list: the name of the row's first column with such a character, or NULL. Empty: no column can
 /// have one.
 std::string select_lossy_column(std::span<const Column> columns);
-/// The same for a query, which is not run. After an error, the connection must not be used again. @param from the query
-/// as a derived table
+/// The same for a query, which is not run. After an error, the connection must not be used again.
+/// @param from the query as a derived table
 core::Result<std::string> select_lossy_column(Connection& connection, const std::string& from);
 core::Diagnostic lossy_text(const std::string& table, std::string_view column);
 

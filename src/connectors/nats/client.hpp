@@ -17,7 +17,8 @@ using drivers::tcp::Clock;
 
 /// A connection that writes whole batches and parses messages in place. README.md explains why this is not libnats.
 /// Operations are buffered until send() or until a read has to wait. It stays usable after permission_denied, and after
-/// no other error. Lifetime/threads: one thread, which it blocks; `server` outlives it
+/// no other error.
+/// Lifetime/threads: one thread, which it blocks; `server` outlives it
 class Client {
  public:
   /// A subject that only this connection receives.
@@ -28,7 +29,8 @@ class Client {
 
   explicit Client(const Server& server) : server_(server) {}
 
-  /// Connects to the first host that accepts the login. @param interrupted see BufferedSocket
+  /// Connects to the first host that accepts the login.
+  /// @param interrupted see BufferedSocket
   core::Result<void> connect(Clock::time_point deadline, const std::function<bool()>& interrupted = {});
   const Server& server() const { return server_; }
   /// Of headers and payload together.
@@ -43,18 +45,21 @@ class Client {
   void send() { socket_->send(); }
   void ping() { output() += "PING\r\n"; }
 
-  /// The next message or PONG, valid until the next read. A past deadline polls. @return null at the deadline
+  /// The next message or PONG, valid until the next read. A past deadline polls.
+  /// @return null at the deadline
   core::Result<const Frame*> next(Clock::time_point deadline);
   /// As next(), but only from the bytes already received.
   core::Result<const Frame*> next_buffered();
   /// As next(), but the deadline is an error.
   core::Result<const Frame*> expect(Clock::time_point deadline);
-  /// Pings a silent server. Call it regularly between reads. @return an error if the server stays silent
+  /// Pings a silent server. Call it regularly between reads.
+  /// @return an error if the server stays silent
   core::Result<void> keep_alive();
 
   /// Waits until the server has processed everything sent. Discards messages.
   core::Result<void> flush(Clock::time_point deadline);
-  /// Discards other messages. @return the reply; nothing if the subject has no responders
+  /// Discards other messages.
+  /// @return the reply; nothing if the subject has no responders
   core::Result<std::optional<std::string>> request(std::string_view subject, std::string_view payload,
                                                    Clock::time_point deadline);
 

@@ -69,7 +69,8 @@ class JetStreamApi {
   core::Result<StreamInfo> stream_info(const std::string& stream);
 
   core::Result<ConsumerInfo> consumer_info(const std::string& stream, const std::string& name);
-  /// Creates the durable pull consumer unless it exists. @param deliver_policy "all" or "new"
+  /// Creates the durable pull consumer unless it exists.
+  /// @param deliver_policy "all" or "new"
   core::Result<ConsumerInfo> open_consumer(const std::string& stream, const std::string& name,
                                            std::string_view deliver_policy);
   /// A pull consumer, which the server removes once it is idle.

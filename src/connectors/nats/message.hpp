@@ -20,7 +20,8 @@ struct ServerHeaders {
   std::string_view expected_stream{};
 };
 
-/// Replaces `block` with the record's header block. @return invalid_argument if NATS cannot carry a header
+/// Replaces `block` with the record's header block.
+/// @return invalid_argument if NATS cannot carry a header
 core::Result<void> encode_headers(std::string& block, const core::Record& record, const ServerHeaders& server_headers);
 
 /// The Nats-Msg-Id in a header block, or empty.

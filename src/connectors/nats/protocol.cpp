@@ -21,7 +21,8 @@ std::string_view take_token(std::string_view& text, char separator) {
   return token;
 }
 
-/// Skips empty tokens, and those that do not fit. @return their number
+/// Skips empty tokens, and those that do not fit.
+/// @return their number
 template <std::size_t kSize>
 std::size_t split_tokens(std::string_view text, char separator, std::array<std::string_view, kSize>& tokens) {
   std::size_t count = 0;

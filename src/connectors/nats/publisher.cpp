@@ -139,7 +139,8 @@ Publisher::Group Publisher::write_group(std::string_view reply, std::size_t max_
   return group;
 }
 
-/// Fills headers_. @return false: the record is rejected
+/// Fills headers_.
+/// @return false: the record is rejected
 bool Publisher::encode(core::Outgoing& outgoing) {
   const auto& server = client_.server();
   const auto expected_stream = stream_.empty() ? std::string_view() : server.options.stream;

@@ -129,7 +129,8 @@ void StreamReader::send_pulls() {
   }
 }
 
-/// Handles the frames of one read, or as many as fill the batch. @return whether there were any
+/// Handles the frames of one read, or as many as fill the batch.
+/// @return whether there were any
 Result<bool> StreamReader::receive(milliseconds wait) {
   FLEXI_TRY(const auto* frame, client_.next(Clock::now() + wait));
   const bool received = frame != nullptr;

@@ -25,13 +25,16 @@ class IndexHistory {
   /// Empty if there is nothing to remember.
   std::string encode() const;
 
-  /// @param uuid empty for an alias, which may move @return whether another index has had this name
+  /// @param uuid empty for an alias, which may move
+  /// @return whether another index has had this name
   bool is_recreated(const std::string& index, const std::string& uuid);
   void forget_index(const std::string& index) { uuids_.erase(index); }
 
-  /// @param unchanged the columns that it did not set @return false if there are too many to remember
+  /// @param unchanged the columns that it did not set
+  /// @return false if there are too many to remember
   bool note_refused(const Operation& operation, std::uint64_t offset, const std::vector<std::string>& unchanged);
-  /// @param fetched the columns that were taken from the index @return one that a refused change may have set, or empty
+  /// @param fetched the columns that were taken from the index
+  /// @return one that a refused change may have set, or empty
   std::string note_stored(const Operation& operation, std::uint64_t offset, const std::vector<std::string>& fetched);
 
  private:

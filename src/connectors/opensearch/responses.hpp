@@ -31,7 +31,8 @@ struct Hit {
 };
 
 core::Result<std::vector<ItemResult>> parse_bulk_response(const std::string& body, std::size_t operations);
-/// Of _search or _refresh. @return unavailable unless all shards answered
+/// Of _search or _refresh.
+/// @return unavailable unless all shards answered
 core::Result<std::vector<Hit>> parse_hits(const std::string& body);
 /// The source of each document of _mget, in which numbers keep their digits; empty if there is no such document.
 core::Result<std::vector<std::string>> parse_sources(const std::string& body, std::size_t documents);

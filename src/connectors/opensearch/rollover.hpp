@@ -20,7 +20,8 @@ struct RolledDocuments {
 };
 
 /// Finds those of the ids that an earlier attempt stored, if `name` has got a new index since then.
-/// @param since no attempt was earlier @return an Error if it is worth trying again
+/// @param since no attempt was earlier
+/// @return an Error if it is worth trying again
 core::Result<RolledDocuments> find_rolled_documents(Server& server, std::string_view name,
                                                     std::span<const std::string_view> ids, core::Timestamp since);
 

@@ -22,7 +22,8 @@ class Server {
  public:
   Server(const drivers::Endpoint& endpoint, const Options& options);
 
-  /// Checks the address and the login. @return "version 2.19.6", if the login may ask
+  /// Checks the address and the login.
+  /// @return "version 2.19.6", if the login may ask
   core::Result<std::string> probe();
   core::Result<std::vector<ItemResult>> bulk(std::string_view body, std::size_t operations);
   /// The stored document of each operation, as parse_sources().

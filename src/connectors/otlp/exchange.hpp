@@ -45,7 +45,8 @@ class Exchanges {
   /// What can be refused before the body is read.
   std::optional<Answer> check_head(const Request& request) const;
   boost::asio::awaitable<Answer> handle(Request& request, std::string_view sender);
-  /// Waits briefly for the commits that requests wait for, and wakes them. @return whether any request was waiting
+  /// Waits briefly for the commits that requests wait for, and wakes them.
+  /// @return whether any request was waiting
   bool await_commits();
 
  private:
@@ -59,7 +60,8 @@ class Exchanges {
   std::list<boost::asio::steady_timer> waiting_;
 };
 
-/// These serve one connection. @param input what has been read from it
+/// These serve one connection.
+/// @param input what has been read from it
 boost::asio::awaitable<void> serve_http1(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection,
                                          std::string input);
 boost::asio::awaitable<void> serve_http2(Exchanges& exchanges, drivers::tcp::SourceServer::Connection& connection,

@@ -25,7 +25,8 @@ namespace {
 constexpr std::int64_t kParsedRecordBytes = 128, kParsedMessageBytes = 48, kParsedUnknownBytes = 16;
 constexpr std::int64_t kBaseBudgetBytes = 32 << 20, kBudgetPerByte = 8;
 
-/// Subtracts the memory that a message needs from the budget. @return false: it is malformed, or the budget is negative
+/// Subtracts the memory that a message needs from the budget.
+/// @return false: it is malformed, or the budget is negative
 bool charge_message(protobuf::io::CodedInputStream& input, const protobuf::Descriptor& type, std::int64_t& budget) {
   using Wire = protobuf::internal::WireFormatLite;
   budget -= &type == flexiconnect::otlp::LogRecord::descriptor() ? kParsedRecordBytes : kParsedMessageBytes;

@@ -97,7 +97,8 @@ std::string key_condition(const tables::Schema& table, std::span<const std::stri
   return rows.empty() ? "" : " AND (" + names + ") IN (VALUES " + rows + ")";
 }
 
-/// The first cells of a line of COPY, which escapes the tabs within values. @param count 0: all
+/// The first cells of a line of COPY, which escapes the tabs within values.
+/// @param count 0: all
 std::string_view leading_cells(std::string_view line, std::size_t count) {
   for (std::size_t at = 0; count > 0 && at < line.size(); ++at) {
     if (line[at] == '\t') --count;

@@ -7,8 +7,10 @@
 //
 //   id                                           definition: the table's oid
 //   schema, extension, enum, type, composite     what the columns need, each before its users. definition: the
-//   statement, or an enum's labels as an array partition_key, partition                     the latter with its schema,
-//   parents first. definition: "PARENT FOR VALUES …" the kinds of table_objects.hpp
+//                                                statement, or an enum's labels as an array
+//   partition_key, partition                     the latter with its schema, parents first. definition: "PARENT FOR
+//                                                VALUES …"
+//   the kinds of table_objects.hpp
 
 #include "connectors/postgres/table.hpp"
 #include "tables/schema.hpp"
@@ -21,7 +23,8 @@ core::Result<tables::Schema> read_definition(pg::BlockingConnection& connection,
 core::Result<std::vector<tables::Schema>> read_definitions(pg::BlockingConnection& connection,
                                                            std::span<const std::int64_t> oids);
 
-/// Null: there is none. @param name empty for the kinds that have none
+/// Null: there is none.
+/// @param name empty for the kinds that have none
 const tables::NativeObject* find_object(const tables::Schema& table, std::string_view kind, std::string_view name = {});
 
 /// SQL for the options of the pg_sequence row `s`, without its type.

@@ -66,7 +66,8 @@ class Outbox {
     std::int64_t number = 0;
     bool may_be_new = false;  ///< false: it was written before the horizon
   };
-  /// Of the rows up to `limit`. @param horizon 0: unknown
+  /// Of the rows up to `limit`.
+  /// @param horizon 0: unknown
   core::Result<std::optional<HighestRow>> highest_row(std::int64_t limit, std::int64_t horizon);
 
  private:

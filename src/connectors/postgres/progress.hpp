@@ -4,8 +4,8 @@
 // The checkpoint of a table source.
 //
 // Invariant: every committed row whose number is at most last() and in no gap has been read. Rows commit in a different
-// order than they draw their numbers, so a gap stays open until all transactions that were writing when it was found
-// have ended.
+//   order than they draw their numbers, so a gap stays open until all transactions that were writing when it was found
+//   have ended.
 //
 // Format: "TABLE RESTARTS SEQUENCE LAST [FROM TO]… | RELATION HORIZON TABLE_FILE SEQUENCE_FILE LAST_CHECKSUM
 // [LAST_XMIN]", in decimal. Older checkpoints end before the bar. The writers of a gap are not stored: after a restart,
@@ -43,7 +43,8 @@ class Progress {
   void take(std::int64_t number);
   /// @param writing looked up after the newest gap was found
   void note_writers(const Writers& writing);
-  /// Call after all gaps were read again. @param were_writing looked up before that read
+  /// Call after all gaps were read again.
+  /// @param were_writing looked up before that read
   void close_gaps(const Writers& were_writing);
   /// The numbers above this one are being reused.
   void rewind(std::int64_t number);

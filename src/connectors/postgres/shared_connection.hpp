@@ -19,7 +19,8 @@ class SharedConnection {
  public:
   using Pointer = std::unique_ptr<pg::BlockingConnection>;
 
-  /// @param address outlives it @param interrupted as for connect()
+  /// @param address outlives it
+  /// @param interrupted as for connect()
   explicit SharedConnection(const TableAddress& address, std::function<bool()> interrupted = {});
 
   /// @return whether what the destination has read from the database before still holds

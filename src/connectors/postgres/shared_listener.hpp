@@ -22,8 +22,9 @@ class SharedListener {
   explicit SharedListener(TableAddress address);
   ~SharedListener();
 
-  /// The first call subscribes. @param seen the channel's count of notifications, at first 0 @return whether it has
-  /// changed
+  /// The first call subscribes.
+  /// @param seen the channel's count of notifications, at first 0
+  /// @return whether it has changed
   bool wait(const std::string& channel, std::uint64_t& seen, std::chrono::milliseconds timeout);
 
  private:

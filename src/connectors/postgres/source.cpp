@@ -91,8 +91,8 @@ class TableReader {
   }
 
  private:
-  /// Keeps the position in a restored copy of the table, and starts over in any other. @return false: it is empty, so
-  /// it may be either
+  /// Keeps the position in a restored copy of the table, and starts over in any other.
+  /// @return false: it is empty, so it may be either
   Result<bool> adopt_relation() {
     if (progress_.relation == outbox_.oid()) return true;
     FLEXI_TRY(const bool empty, outbox_.is_empty());
@@ -232,7 +232,8 @@ class TableReader {
     else if (is_rewritten) refills_.row_rewritten(progress_.last(), outbox_.xmin());
   }
 
-  /// Pushes the page and sizes the next one. @return whether the page was full
+  /// Pushes the page and sizes the next one.
+  /// @return whether the page was full
   bool end_page() {
     const bool full = page_rows_ >= page_limit_;
     if (outbox_.has_lost_bounds())

@@ -61,7 +61,8 @@ struct Table {
   bool has_children = false;  ///< by inheritance, so that its unique indexes do not cover them
   std::map<std::string, Column, std::less<>> columns{};
 
-  /// Reads the definition. @return not_found, naming the table and the remedy
+  /// Reads the definition.
+  /// @return not_found, naming the table and the remedy
   core::Result<void> describe(const TableAddress& address) { return describe(address, *connection); }
   core::Result<void> describe(const TableAddress& address, pg::BlockingConnection& over);
   // Its parts. Without rows, read() leaves no oid.
@@ -78,7 +79,8 @@ struct Table {
 /// Error::code of connect(), whose errors name the address.
 inline constexpr std::string_view kNotConnected = "not-connected";
 
-/// To the first of its hosts that accepts. @param extra further keywords of libpq's
+/// To the first of its hosts that accepts.
+/// @param extra further keywords of libpq's
 core::Result<std::unique_ptr<pg::BlockingConnection>> connect(const TableAddress& address,
                                                               const std::function<bool()>& interrupted = {},
                                                               const std::map<std::string, std::string>& extra = {});

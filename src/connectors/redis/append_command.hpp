@@ -11,11 +11,12 @@
 //
 // Keys, all in the stream's cluster slot. PREFIX is "flexiconnect:{stream}:action".
 //   PREFIX@cursor:WRITER  An id list of the writer's last batch. It outlives `remember`, and so covers a crash followed
-//   by a long outage. PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks
-//   also cover other writers: a restore,
-//                         a new data folder, another member of a source's group.
+//                         by a long outage.
+//   PREFIX@ids:N          An id list of the ids whose position divided by 2^14 is N. These blocks also cover other
+//                         writers: a restore, a new data folder, another member of a source's group.
 //   PREFIX@fence:WRITER   In a cluster, the highest fencing token. A script with a lower one fails before it changes
-//   anything. PREFIX:ID             An empty string for each Outgoing::by_id record.
+//                         anything.
+//   PREFIX:ID             An empty string for each Outgoing::by_id record.
 //
 // An id list is an 8-byte owner, then an 8-byte fingerprint per id (XXH3-64, little-endian). The owner is the random
 // token of the pass that wrote the whole list, or "multiple". A pass never sends an id twice, so it does not search its
@@ -84,7 +85,8 @@ class AppendCommand {
   };
 
   bool may_repeat_ids(const Pass& pass) const;
-  /// Adds the current command to the stream's pass, or begins another. @return its token
+  /// Adds the current command to the stream's pass, or begins another.
+  /// @return its token
   std::string_view join_pass(std::string_view stream, std::span<const core::Outgoing> records);
   void add(core::Outgoing& outgoing, bool has_writer);
   std::size_t add_key(std::string_view separator, std::string_view name);

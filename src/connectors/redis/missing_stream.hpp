@@ -27,7 +27,8 @@ inline core::Result<std::string> suggest_stream(Session& session, Clock::time_po
   return drivers::suggestion(session.server().stream, std::move(names));
 }
 
-/// @param session is open @return not_found; ok also if the server refuses to tell
+/// @param session is open
+/// @return not_found; ok also if the server refuses to tell
 inline core::Result<void> check_stream_exists(Session& session, Clock::time_point deadline) {
   const auto type = session.call({"TYPE", session.server().stream}, deadline);
   if (!type && type.error().sent == core::Sent::maybe) return type.error();

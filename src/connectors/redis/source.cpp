@@ -108,8 +108,8 @@ std::string new_consumer_name() {
 /// Reads one incarnation of the stream over one connection.
 class GroupReader {
  public:
-  /// Everything added to the intake so far must be committed. @param read_bytes the size of a reply to aim for; kept
-  /// from run to run
+  /// Everything added to the intake so far must be committed.
+  /// @param read_bytes the size of a reply to aim for; kept from run to run
   GroupReader(Session& session, const SourceOptions& options, std::string consumer, core::Intake& intake,
               std::size_t& read_bytes)
       : session_(session), options_(options), stream_(session.server().stream), consumer_(std::move(consumer)),

@@ -22,7 +22,8 @@ struct Address {
   std::string profile{}, credentials = "auto";
   drivers::EndpointTls tls{};
 
-  /// Reads the environment and the profile too. @param describe the other options
+  /// Reads the environment and the profile too.
+  /// @param describe the other options
   static core::Result<Address> of(const drivers::Endpoint& endpoint, const runtime::Describe& describe);
 };
 

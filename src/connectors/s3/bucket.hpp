@@ -38,7 +38,8 @@ class Bucket {
   /// Asks for an object's first byte, because the answer to HEAD has no error code. An empty object gives 416.
   core::Result<drivers::http::Response> inspect(drivers::http::Client& client, const std::string& key,
                                                 Cancelled cancelled = {});
-  /// @param permission that the request needed: "s3:GetObject" @param name of the object; empty: the address
+  /// @param permission that the request needed: "s3:GetObject"
+  /// @param name of the object; empty: the address
   core::Error error_of(const drivers::http::Response& response, const std::string& permission,
                        const std::string& name = {}) const;
 

@@ -85,7 +85,8 @@ class BucketStore final : public formats::ObjectStore {
   }
 
  private:
-  /// Backblaze B2 answers a conditional write with 501, so there the key is looked up first. @return 412 if it exists
+  /// Backblaze B2 answers a conditional write with 501, so there the key is looked up first.
+  /// @return 412 if it exists
   Result<drivers::http::Response> put_if_absent(const formats::ObjectName& name, Call call) {
     if (takes_conditions_) {
       auto conditional = call;

@@ -35,7 +35,8 @@ class ReadState {
   /// Of its key and content.
   static std::uint64_t fingerprint(const ListedObject& object);
 
-  /// Call it for each object of a listing. @return whether it must be read
+  /// Call it for each object of a listing.
+  /// @return whether it must be read
   bool observe(const ListedObject& object);
   /// @return the objects that have appeared before the horizon. In the next listing, observe() accepts those that are
   /// identified
@@ -44,8 +45,8 @@ class ReadState {
   std::uint64_t position_of(const ListedObject& object) const;
   /// @param position none: it is complete
   void mark(const ListedObject& object, std::optional<std::uint64_t> position);
-  /// Advances the horizon if there are too many marks. @param limit every object before this time has a mark or has
-  /// been read
+  /// Advances the horizon if there are too many marks.
+  /// @param limit every object before this time has a mark or has been read
   void forget_before(std::int64_t limit);
 
  private:

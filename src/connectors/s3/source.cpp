@@ -247,8 +247,8 @@ class SourceRun {
     return core::ok();
   }
 
-  /// A damaged or forbidden object is noted, and holds up no other. @return false if it has been replaced or deleted
-  /// since the listing
+  /// A damaged or forbidden object is noted, and holds up no other.
+  /// @return false if it has been replaced or deleted since the listing
   Result<bool> read_object(const ListedObject& object) {
     const auto name = name_of(object.key);
     const auto fingerprint = ReadState::fingerprint(object);

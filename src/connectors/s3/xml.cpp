@@ -13,7 +13,8 @@ namespace flexi::connectors::s3 {
 
 namespace {
 
-/// Removes everything up to the end of the next such element. @return its content
+/// Removes everything up to the end of the next such element.
+/// @return its content
 std::optional<std::string_view> take_element(std::string_view& xml, std::string_view name) {
   const auto open = "<" + std::string(name) + ">", close = "</" + open.substr(1);
   const auto begin = xml.find(open), end = xml.find(close, begin);

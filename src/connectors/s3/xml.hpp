@@ -27,7 +27,8 @@ struct ListingPage {
 
 /// The decoded text of the first element with this name; empty if there is none.
 std::string element_text(std::string_view xml, std::string_view name);
-/// The response to ListObjectsV2. @return unavailable if it is incomplete
+/// The response to ListObjectsV2.
+/// @return unavailable if it is incomplete
 core::Result<ListingPage> parse_listing(std::string_view xml);
 std::string unquoted_etag(std::string_view etag);
 

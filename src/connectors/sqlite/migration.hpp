@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Creates and alters tables, within the caller's transaction. Invariant: no column is dropped, and no stored value
-// changes its text. Format: `flexiconnect_tables` has the members of CatalogEntry for each table, the last two as JSON.
+// Creates and alters tables, within the caller's transaction.
+// Invariant: no column is dropped, and no stored value changes its text.
+// Format: `flexiconnect_tables` has the members of CatalogEntry for each table, the last two as JSON.
 
 #include <map>
 #include <string>
@@ -24,8 +25,8 @@ struct CatalogEntry {
 };
 
 /// Creates the table, or adds the missing columns. Other types and keys need a new table, so they are applied only if
-/// the table has no further clauses, such as constraints and defaults. Indexes and triggers are kept. @param wanted
-/// starts with the present columns
+/// the table has no further clauses, such as constraints and defaults. Indexes and triggers are kept.
+/// @param wanted starts with the present columns
 core::Result<void> migrate_table(Session& session, Table wanted);
 core::Result<void> rename_column(Session& session, const std::string& table, const std::string& from,
                                  const std::string& to);
@@ -38,7 +39,8 @@ struct TableClauses {
   friend bool operator==(const TableClauses&, const TableClauses&) = default;
 };
 
-/// Rebuilds the table. @return invalid_argument if it has other clauses than `before`, or if a row is refused
+/// Rebuilds the table.
+/// @return invalid_argument if it has other clauses than `before`, or if a row is refused
 core::Result<void> replace_clauses(Session& session, const Table& table, const TableClauses& before,
                                    const TableClauses& after);
 

@@ -39,7 +39,8 @@ class RowFormat {
   bool observe(std::span<const Value> row);
   /// A primary key that has NULLs or values of several types is left out, because it would not be unique elsewhere.
   tables::Schema schema() const;
-  // These append an observed row or its key as a JSON object. @return invalid_argument if a value has no exact form
+  // These append an observed row or its key as a JSON object.
+  // @return invalid_argument if a value has no exact form
   core::Result<void> append_row(std::string& out, std::span<const Value> row) const {
     return append_columns(out, row, all_);
   }

@@ -77,7 +77,8 @@ class Session {
   core::Result<Statement> prepare(const std::string& sql, std::initializer_list<Value> parameters = {});
   /// Any number of statements.
   core::Result<void> execute(const std::string& sql);
-  /// Keeps the statement prepared. @return the integer in its first row; 0 if there is none
+  /// Keeps the statement prepared.
+  /// @return the integer in its first row; 0 if there is none
   core::Result<std::int64_t> run(const std::string& sql, std::span<const Value> parameters);
   core::Result<std::int64_t> run(const std::string& sql, std::initializer_list<Value> parameters = {}) {
     return run(sql, std::span(parameters));

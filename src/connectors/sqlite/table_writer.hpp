@@ -29,7 +29,8 @@ class TableWriter {
   core::Result<void> upsert(const Columns& key);
   core::Result<bool> contains(const Columns& key);
   core::Result<void> remove(const Columns& key);
-  /// Deletes one row that has all the values. @return whether there was one
+  /// Deletes one row that has all the values.
+  /// @return whether there was one
   core::Result<bool> remove_one();
   /// Selects the stored values of the row's columns, without parameters.
   core::Result<std::string> sample_query(const Columns& key);

@@ -104,8 +104,8 @@ class SqliteTable final : public tables::TargetTable {
     return core::ok();
   }
 
-  /// A source's type does not tell whether a number will be too long for a double. @return whether the column is now
-  /// text
+  /// A source's type does not tell whether a number will be too long for a double.
+  /// @return whether the column is now text
   Result<bool> make_room(const tables::Row::Cell& cell) {
     if (!options_.create || !own(cell.column).auto_scale()) return false;
     auto wanted = writer_->table();

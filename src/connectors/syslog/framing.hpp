@@ -19,8 +19,9 @@ struct Frame {
 /// section 3.4
 class Framer {
  public:
-  /// Removes one frame. @param has_ended no more input follows, so whatever there is counts @return none: it is not
-  /// complete yet
+  /// Removes one frame.
+  /// @param has_ended no more input follows, so whatever there is counts
+  /// @return none: it is not complete yet
   std::optional<Frame> take(std::string_view& input, bool has_ended);
 
  private:

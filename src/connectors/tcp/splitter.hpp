@@ -19,7 +19,8 @@ class Splitter {
   Splitter(Format format, std::size_t max_bytes, Emit emit)
       : format_(format), max_bytes_(max_bytes), emit_(std::move(emit)) {}
 
-  /// Removes the complete messages. @param input starts with what the last call has left
+  /// Removes the complete messages.
+  /// @param input starts with what the last call has left
   void split(std::string_view& input, bool has_ended);
 
  private:

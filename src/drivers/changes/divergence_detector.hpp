@@ -26,8 +26,8 @@ namespace flexi::drivers::changes {
 
 inline constexpr const char* kMarkPrefix = "source:";
 std::string mark_name(std::string_view table);
-/// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them. @param
-/// problem ends where a verb can follow
+/// Appends how to begin a mirror again whose changes wait, so that a new snapshot would wait behind them.
+/// @param problem ends where a verb can follow
 std::string with_restart_advice(const std::string& problem);
 
 /// For a generated column of the source, whose values no change event has.
@@ -55,8 +55,9 @@ class DivergenceDetector {
   void note_omitted_column(const std::string& table, const std::string& column) const {
     diagnostics_.report(omitted_column(table, column));
   }
-  /// Before the first change with the mark `next`. @param stored zero if there is none @return the mark to store; none:
-  /// it stays
+  /// Before the first change with the mark `next`.
+  /// @param stored zero if there is none
+  /// @return the mark to store; none: it stays
   core::Result<std::optional<SourceMark>> check_source(const std::string& table, SourceMark stored, SourceMark next,
                                                        const std::function<core::Result<bool>()>& has_rows) const;
   RowSamples& samples() { return samples_; }

@@ -14,7 +14,8 @@ struct SqlType {
 };
 
 /// Fits the values of another program's events to their columns. Without a schema, 1000000 for an interval may be
-/// seconds or microseconds. Lifetime/threads: one thread
+/// seconds or microseconds.
+/// Lifetime/threads: one thread
 class ForeignValues {
  public:
   /// @return the field in the form of our events, except that JSON's null is a scalar; valid until the next call.

@@ -8,9 +8,10 @@
 // a key, finding a row would take a scan, so its sample is a limited count.
 //
 // Invariant: a table's samples, up to the first that has a row, show it after our last commit. The others are read
-// again before they are compared. Invariant: if a commit's outcome was lost, its records come again, and all samples
-// are dropped. Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are
-// decimal. Earlier samples repeat their table's name.
+// again before they are compared.
+// Invariant: if a commit's outcome was lost, its records come again, and all samples are dropped.
+// Format: a JSON object with "DEFINITION ROW QUERY" for each table, newest first. The two digests are decimal. Earlier
+// samples repeat their table's name.
 
 #include <cstddef>
 #include <cstdint>
@@ -44,9 +45,11 @@ class RowSamples {
   /// @param diagnostics outlives it
   explicit RowSamples(const core::Diagnostics& diagnostics) : diagnostics_(diagnostics) {}
 
-  /// Starts a transaction. @param is_only_writer otherwise nothing is sampled
+  /// Starts a transaction.
+  /// @param is_only_writer otherwise nothing is sampled
   void begin(bool is_only_writer);
-  /// Before each upsert or delete is written. @return whether check() must follow
+  /// Before each upsert or delete is written.
+  /// @return whether check() must follow
   bool note(const std::string& table, const ChangeEvent& event, const core::Outgoing& outgoing);
   bool note(const std::string& table, const KeylessChange& change, const core::Outgoing& outgoing);
   /// Warns if a sampled row has changed. An error is `unavailable`, as in take().
@@ -58,7 +61,8 @@ class RowSamples {
   std::vector<std::string> queries_to_check(const std::string& table, std::uint64_t definition) const;
   std::vector<std::string> queries_to_take(const std::string& table, std::uint64_t definition,
                                            const std::string& query) const;
-  /// What take() reads of a table without a key. @param from the table, as SQL
+  /// What take() reads of a table without a key.
+  /// @param from the table, as SQL
   static std::string count_query(const std::string& from);
   void commit();
 

@@ -31,12 +31,14 @@ inline bool is_about_certificate(const std::string& words) {
   return std::ranges::any_of(kSigns, [&](auto sign) { return words.find(sign) != words.npos; });
 }
 
-/// A failure to connect that explain_certificate_error() understands. @param cause in the library's words
+/// A failure to connect that explain_certificate_error() understands.
+/// @param cause in the library's words
 inline core::Error unreachable(const std::string& name, const std::string& cause) {
   return core::unavailable(name + " can't be reached: " + cause, is_about_certificate(cause) ? cause : "");
 }
 
-/// Rewords a failure to connect whose cause is a certificate. @param name of the address
+/// Rewords a failure to connect whose cause is a certificate.
+/// @param name of the address
 inline core::Error explain_certificate_error(const std::string& name, core::Error error) {
   if (is_about_certificate(error.detail))
     error.message = name +

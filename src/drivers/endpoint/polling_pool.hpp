@@ -37,7 +37,8 @@ class PollingPool {
     std::string login;        ///< everything in which connections differ, including the server
     Interrupted interrupted;  ///< empty for a probe, which never waits for a turn
     std::function<core::Result<Pointer>(const Interrupted&)> connect;
-    /// Prepares a connection for sharing. @return what tells its server from others behind the same address
+    /// Prepares a connection for sharing.
+    /// @return what tells its server from others behind the same address
     std::function<core::Result<std::string>(Connection&)> identify;
   };
 
@@ -126,7 +127,8 @@ class PollingPool {
     }
   };
 
-  /// First come, first served. @return false: it was interrupted
+  /// First come, first served.
+  /// @return false: it was interrupted
   bool await_turn() {
     std::unique_lock lock(group_->mutex);
     const auto place = group_->waiting.emplace(group_->waiting.end());

@@ -21,7 +21,8 @@ inline std::string suggestion(const std::string& typed, std::set<std::string> kn
   return nearest ? " (did you mean " + *nearest + "?)" : "";
 }
 
-/// For a table that create=yes cannot create. @param fields of the message
+/// For a table that create=yes cannot create.
+/// @param fields of the message
 inline std::string missing_upsert_field(const std::string& name, const std::vector<runtime::JsonMember>& fields) {
   std::set<std::string> names;
   for (const auto& field : fields) names.emplace(field.name);

@@ -42,8 +42,8 @@ struct TemplateSupport {
   bool drops_leading_slash = false;  ///< of the path of an address without a host
   /// Why a whole target is invalid: "has …". Null or empty: it is valid.
   std::string (*target_problem)(std::string_view target) = nullptr;
-  /// A destination that honours Outgoing::target. Null: the connector's usual one does. @param to has a sample value in
-  /// place of each expression
+  /// A destination that honours Outgoing::target. Null: the connector's usual one does.
+  /// @param to has a sample value in place of each expression
   core::Result<std::unique_ptr<core::Destination>> (*destination)(const Endpoint& to,
                                                                   const TargetPattern& pattern) = nullptr;
   /// Whether a source of the same server could read one of the targets. Null: its address does not tell.

@@ -31,7 +31,8 @@ struct ClientOptions {
 /// A request body that is not in memory.
 struct BodyReader {
   std::uint64_t size = 0;
-  /// Fills the start of `buffer`, like pread(); an offset may be asked for again. @return at least 1
+  /// Fills the start of `buffer`, like pread(); an offset may be asked for again.
+  /// @return at least 1
   std::function<core::Result<std::size_t>(std::uint64_t offset, std::span<char> buffer)> read{};
 };
 
@@ -53,7 +54,8 @@ struct Response {
   std::string body{};
 
   bool ok() const { return status / 100 == 2; }
-  /// @param name in lower case. @return empty if it is absent
+  /// @param name in lower case.
+  /// @return empty if it is absent
   std::string_view header(std::string_view name) const;
   /// At most 24 hours. Source: RFC 9110 section 10.2.3
   std::optional<std::chrono::milliseconds> retry_after() const;

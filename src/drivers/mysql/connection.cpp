@@ -45,7 +45,8 @@ class WaitLimit {
   WaitLimit(const WaitLimit&) = delete;
   ~WaitLimit() { current = outer_; }
 
-  /// Extends the wait for the TCP connection until the server has greeted. @param accepts false ends the attempt
+  /// Extends the wait for the TCP connection until the server has greeted.
+  /// @param accepts false ends the attempt
   void inspect_greeting(std::function<bool(int socket)> accepts) { accepts_greeting_ = std::move(accepts); }
   void renew() { deadline_.reset(); }
   bool has_expired() const { return has_expired_; }

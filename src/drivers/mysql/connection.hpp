@@ -48,10 +48,12 @@ struct Answer {
 bool is_installed();
 
 /// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is
-/// broken. Lifetime/threads: one thread at a time
+/// broken.
+/// Lifetime/threads: one thread at a time
 class Connection {
  public:
-  /// The cells are valid during the call. @return whether to continue; stopping breaks the connection
+  /// The cells are valid during the call.
+  /// @return whether to continue; stopping breaks the connection
   using RowHandler = std::function<bool(std::span<const Cell> row)>;
   static constexpr std::chrono::milliseconds kTimeout{4'000};
   static constexpr std::chrono::seconds kNoStallTimeout{2'147'483};  ///< that of a new session
@@ -63,7 +65,8 @@ class Connection {
   /// Each call takes one statement.
   core::Result<Rows> query(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
   core::Result<void> execute(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);
-  /// Holds one row in memory at a time. @param idle_timeout applies to each row
+  /// Holds one row in memory at a time.
+  /// @param idle_timeout applies to each row
   core::Result<void> stream(std::string_view sql, const RowHandler& handle, std::chrono::milliseconds idle_timeout);
   /// The halves of execute(), between which the caller can prepare the next statement.
   core::Result<void> send(std::string_view sql, std::chrono::milliseconds timeout = kTimeout);

@@ -55,8 +55,8 @@ class BlockingConnection {
   /// @return PostgreSQL's error as errors.hpp has it; Sent::maybe where nobody knows whether it was done, and the
   /// connection is of no use any more
   core::Result<Rows> ask(const std::string& sql, const std::vector<Value>& values, std::chrono::milliseconds patience);
-  /// As ask() for each, in one round trip and one transaction. @return the first error, after which no statement has
-  /// run
+  /// As ask() for each, in one round trip and one transaction.
+  /// @return the first error, after which no statement has run
   core::Result<std::vector<Rows>> ask_all(std::span<const BoundStatement> statements,
                                           std::chrono::milliseconds timeout);
   /// As ask_all(), for the fixed set of catalog queries that take longer to plan than to run. The server plans each
@@ -69,14 +69,15 @@ class BlockingConnection {
   core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
-  /// Ends a COPY … FROM STDIN, which run() has begun and write_stream() has filled. @return how many rows it has
-  /// inserted
+  /// Ends a COPY … FROM STDIN, which run() has begun and write_stream() has filled.
+  /// @return how many rows it has inserted
   core::Result<std::size_t> end_copy(std::chrono::milliseconds timeout);
-  /// Runs COPY … TO STDOUT, holding one row in memory at a time. @param idle_timeout applies to each wait
+  /// Runs COPY … TO STDOUT, holding one row in memory at a time.
+  /// @param idle_timeout applies to each wait
   core::Result<void> copy_out(const std::string& sql, const std::function<void(std::string_view)>& on_row,
                               std::chrono::milliseconds idle_timeout);
-  /// After run() of START_REPLICATION. @return the next message, valid until the next call; empty: none came in time;
-  /// an Error if the stream has ended
+  /// After run() of START_REPLICATION.
+  /// @return the next message, valid until the next call; empty: none came in time; an Error if the stream has ended
   core::Result<std::string_view> read_stream(std::chrono::milliseconds timeout);
   core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
   /// Whether it leads to a pooler, such as PgBouncer. Only the first call asks.
@@ -107,7 +108,8 @@ class BlockingConnection {
   bool has_failed_transaction() const;
   /// As the argument of open().
   void set_interrupted(std::function<bool()> interrupted);
-  /// Until a channel that was LISTENed to has something to say, or the time has passed. @return the channels that had
+  /// Until a channel that was LISTENed to has something to say, or the time has passed.
+  /// @return the channels that had
   core::Result<std::set<std::string>> wait_for_notice(std::chrono::milliseconds patience);
 
  private:
@@ -120,7 +122,8 @@ class BlockingConnection {
   core::Result<std::string> prepared_name(const std::string& sql, std::size_t parameters, Deadline deadline);
   /// @param name of the prepared statement; empty: it is not prepared
   core::Result<void> send(const std::string& sql, const std::string& name, const std::vector<Value>& values);
-  /// Ends the pipeline. @param skipped how many of its first answers are not returned
+  /// Ends the pipeline.
+  /// @param skipped how many of its first answers are not returned
   core::Result<std::vector<Rows>> read_pipeline(std::size_t skipped, Deadline deadline);
   core::Result<void> receive(Deadline deadline, short events);
   core::Result<void> flush(Deadline deadline);

@@ -23,11 +23,13 @@ struct PageCounts {
 /// What a file occupies on its disk; 0 if it does not exist.
 std::int64_t allocated_bytes(const std::string& path);
 
-/// Copies the log into the database and empties it. Waits only briefly for readers. @return whether it is empty
+/// Copies the log into the database and empties it. Waits only briefly for readers.
+/// @return whether it is empty
 bool truncate_wal(Connection& connection);
 
 /// Turns the free pages into holes of the file, which keeps its size. This needs no space, and others may use the
-/// database meanwhile. @return unavailable if the log is not empty; unimplemented if no hole can be made
+/// database meanwhile.
+/// @return unavailable if the log is not empty; unimplemented if no hole can be made
 core::Result<void> deallocate_free_pages(Connection& connection, const RawFile& database);
 
 /// Shrinks a database that this process has not opened. Without room to rewrite it, deallocates its free pages.

@@ -25,7 +25,8 @@ class SpaceGuard {
 
   /// Before and after a transaction: truncates the log and deallocates free pages, if the disk needs their space.
   void reclaim(Connection& writer);
-  /// Before COMMIT. @return core::kDiskFull if the transaction adds pages that a checkpoint might not be able to store
+  /// Before COMMIT.
+  /// @return core::kDiskFull if the transaction adds pages that a checkpoint might not be able to store
   core::Result<void> check_growth(Connection& writer);
   core::DiskSpace space();
 

@@ -100,7 +100,8 @@ bool mark_superseded_frames(const RawFile& wal, const WalHeader& header, std::in
   return wal.sync();
 }
 
-/// Moves pages until the disk is full, and then frees their frames. @return false if none could be moved
+/// Moves pages until the disk is full, and then frees their frames.
+/// @return false if none could be moved
 bool move_last_frames(const RawFile& wal, const WalHeader& header, const RawFile& database) {
   std::string frame(header.frame_bytes(), '\0');
   auto end = wal.size();

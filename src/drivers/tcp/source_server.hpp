@@ -41,7 +41,8 @@ bool accepts_any_sender(const Endpoint& endpoint);
 std::string sender_text(const boost::asio::ip::address& address);
 
 /// Serves the connections of a source that listens. They are coroutines on the source's thread, and run only within
-/// run(). Lifetime/threads: the source's thread; the destructor closes all connections
+/// run().
+/// Lifetime/threads: the source's thread; the destructor closes all connections
 class SourceServer {
  public:
   using Clock = std::chrono::steady_clock;
@@ -62,7 +63,8 @@ class SourceServer {
   core::Result<void> listen(Serve serve, std::string protocol = {});
   boost::asio::io_context& context() { return context_; }
   void spawn(boost::asio::awaitable<void> task) { tasks_.spawn(std::move(task)); }
-  /// Waits for work, and does a bounded amount of it. @return whether there was any
+  /// Waits for work, and does a bounded amount of it.
+  /// @return whether there was any
   bool run(std::chrono::milliseconds timeout);
 
  private:

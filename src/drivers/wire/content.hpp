@@ -38,7 +38,8 @@ std::string type_of(const Content& content);
 
 /// Null becomes empty; header types and the event time are dropped.
 Content copy_of(const core::Record& record);
-/// An empty key becomes null. @param header_buffer is overwritten, and must outlive the result
+/// An empty key becomes null.
+/// @param header_buffer is overwritten, and must outlive the result
 core::Record view_of(const Content& content, std::string& header_buffer);
 core::Json payload_of(const core::Record& record);
 std::string type_of(const core::Record& record);

@@ -29,7 +29,8 @@ bool is_string_or_absent(std::string_view object, std::string_view name) {
   return value.empty() || value.starts_with('"');
 }
 
-/// @param out ends with an object that has members @param members a result of other_members()
+/// @param out ends with an object that has members
+/// @param members a result of other_members()
 void merge_members(std::string& out, std::string_view members) {
   if (members.empty()) return;
   out.back() = ',';

@@ -35,7 +35,8 @@ bool is_envelope(std::string_view answer);
 void append_reply(std::string& out, const core::Reply& reply);
 void append_error(std::string& out, const core::Error& error);
 
-/// The id that a response names. @param admitted the id that the ingress gave the request
+/// The id that a response names.
+/// @param admitted the id that the ingress gave the request
 inline std::string_view response_id(const core::Result<core::Reply>& result, std::string_view admitted) {
   const auto& scoped = result ? result.value().id : result.error().id;
   return scoped.empty() ? admitted : scoped;

@@ -37,7 +37,8 @@ void read_file(std::string_view input) {
   ::close(fd);
 }
 
-/// What is encoded must be decodable. @return whether the row fits
+/// What is encoded must be decodable.
+/// @return whether the row fits
 bool round_trip(const SchemaPtr& schema, const FileRecord& record) {
   RowParser parser;
   std::string encoded, json;

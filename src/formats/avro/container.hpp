@@ -2,7 +2,8 @@
 #pragma once
 
 // Format: the magic, a map with the schema and the codec, and a marker; then blocks of a count, the compressed records
-// and the marker. Source: Apache Avro 1.12 specification, "Object Container Files"
+// and the marker.
+// Source: Apache Avro 1.12 specification, "Object Container Files"
 
 #include <cstdint>
 #include <memory>

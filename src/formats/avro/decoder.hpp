@@ -26,7 +26,8 @@ class Decoder {
   const Schema& writer() const { return *writer_; }
   /// Removes one record from the input. If it is intact but cannot be converted, the result has a defect, and its value
   /// is the Avro bytes.
-  /// @param json the buffer that the result views @return invalid_argument: the record's end is unknown
+  /// @param json the buffer that the result views
+  /// @return invalid_argument: the record's end is unknown
   core::Result<ContainerRecord> decode(std::string_view& input, std::string& json);
 
  private:

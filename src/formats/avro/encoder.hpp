@@ -14,12 +14,15 @@
 namespace flexi::formats::avro {
 
 /// Converts JSON to Avro's binary encoding. It drops no field and rounds no value. A missing field takes its default,
-/// or else null. Lifetime/threads: one thread at a time
+/// or else null.
+/// Lifetime/threads: one thread at a time
 class Encoder {
  public:
-  /// Appends the row. @return invalid_argument that names the field; `out` is then unchanged
+  /// Appends the row.
+  /// @return invalid_argument that names the field; `out` is then unchanged
   core::Result<void> encode(const Schema& schema, const Row& row, std::string& out);
-  /// Appends a part of a row, or a default. @param cells not null: the value, if it is a string, is a CSV cell
+  /// Appends a part of a row, or a default.
+  /// @param cells not null: the value, if it is a string, is a CSV cell
   bool encode(const Type& type, const JsonValue& value, Fit fit, const runtime::CellOptions* cells, std::string& out);
 
  private:

@@ -18,7 +18,8 @@ namespace flexi::formats::avro {
 
 /// Encodes the messages of one subject. Unless the schema is chosen, it takes the first of these that a record fits:
 /// the Avro schema that it was read with, the subject's latest, and a derived one. A subject whose latest schema we did
-/// not derive is never extended. Lifetime/threads: one thread at a time; the registry outlives it
+/// not derive is never extended.
+/// Lifetime/threads: one thread at a time; the registry outlives it
 class MessageWriter {
  public:
   using Messages = std::vector<core::Result<std::string>>;
@@ -33,7 +34,8 @@ class MessageWriter {
   core::Result<const RegisteredSchema*> registered_original(const tables::Schema& table);
   core::Result<std::string> encode(const RegisteredSchema& registered, const Row& row);
   core::Result<std::string> encode(const FileRecord& record);
-  /// Encodes the records that have no message yet. @return whether all have one now
+  /// Encodes the records that have no message yet.
+  /// @return whether all have one now
   core::Result<bool> encode_rest(std::span<const FileRecord> records, Messages& messages);
   core::Result<void> extend_schema(std::span<const FileRecord> records, std::span<core::Result<std::string>> messages);
 

@@ -40,7 +40,8 @@ struct RegisteredSchema {
 std::string registration_of(const Schema& schema);
 
 /// Its errors are invalid_argument only if they concern one schema. All others concern the registry, and records must
-/// wait. Lifetime/threads: one thread at a time, which it blocks
+/// wait.
+/// Lifetime/threads: one thread at a time, which it blocks
 class RegistryClient {
  public:
   explicit RegistryClient(RegistryAddress address, std::function<bool()> cancelled = {});
@@ -65,7 +66,8 @@ class RegistryClient {
     std::vector<std::string> texts;
     std::size_t bytes = 0;
   };
-  /// @param body empty: it is a GET @return null: the registry has no such subject, version or schema
+  /// @param body empty: it is a GET
+  /// @return null: the registry has no such subject, version or schema
   core::Result<std::unique_ptr<Answer>> request(const std::string& path, std::string_view body = {});
   core::Result<SchemaPtr> schema_in(const JsonValue& answer);
   core::Result<std::uint32_t> id_in(const JsonValue& answer) const;

@@ -11,7 +11,8 @@
 
 namespace flexi::formats::avro {
 
-/// The reader's type, or its branch, as which a written value is read. Null: there is none. @param written not a union
+/// The reader's type, or its branch, as which a written value is read. Null: there is none.
+/// @param written not a union
 const Type* resolve_type(const Type& written, const Type& wanted);
 /// For each written field, the position of the reader's field with its name or alias.
 std::vector<std::optional<std::size_t>> resolve_fields(const Type& written, const Type& wanted);

@@ -16,8 +16,8 @@ enum class Fit {
   schema,   ///< a default, which ignores logical types
 };
 
-/// Appends the value, unless the type is an array, a map, a record or a union. @return false: it does not fit, and
-/// `out` is unchanged
+/// Appends the value, unless the type is an array, a map, a record or a union.
+/// @return false: it does not fit, and `out` is unchanged
 bool encode_scalar(const Type& type, const JsonValue& value, Fit fit, std::string& out);
 
 }  // namespace flexi::formats::avro

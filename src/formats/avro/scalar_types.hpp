@@ -26,7 +26,8 @@ class ScalarTypes {
   void add(const JsonValue& value, tables::Type type, bool is_cell);
   /// False: no numeric type holds all its numbers.
   bool is_representable() const { return fits_double_ || integer_digits_ + scale_ <= kMaxPrecision; }
-  /// No two have the same kind. @param is_sample later values may have more digits
+  /// No two have the same kind.
+  /// @param is_sample later values may have more digits
   std::vector<Branch> branches(bool is_sample) const;
 
  private:

@@ -96,7 +96,8 @@ using SchemaPtr = std::shared_ptr<const Schema>;
 class Schema {
  public:
   /// @param references schemas whose named types it may use, each after those that it uses itself
-  /// @param listed how a registry lists the direct ones, as JSON @return invalid_argument
+  /// @param listed how a registry lists the direct ones, as JSON
+  /// @return invalid_argument
   static core::Result<SchemaPtr> parse(std::string_view text, std::span<const std::string> references = {},
                                        std::string_view listed = {});
 

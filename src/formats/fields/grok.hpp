@@ -20,7 +20,8 @@ struct GrokExpansion {
   std::string regex{};
   std::map<std::string, CapturedField> fields{};  ///< by the name of their group
 
-  /// Replaces each %{PATTERN}, %{PATTERN:field} and %{PATTERN:field:type}. @return invalid_argument
+  /// Replaces each %{PATTERN}, %{PATTERN:field} and %{PATTERN:field:type}.
+  /// @return invalid_argument
   core::Result<void> append(std::string_view pattern);
 };
 

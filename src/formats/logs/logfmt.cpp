@@ -16,7 +16,8 @@ bool is_logfmt_name(std::string_view name) {
   });
 }
 
-/// @param text begins with the opening quote @return the bytes taken; 0: it is not closed
+/// @param text begins with the opening quote
+/// @return the bytes taken; 0: it is not closed
 std::size_t unquote(std::string_view text, std::string& value) {
   constexpr std::string_view kLetters = "nrt\"\\", kMeanings = "\n\r\t\"\\";
   for (std::size_t at = 1; at < text.size(); ++at) {

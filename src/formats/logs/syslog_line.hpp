@@ -20,8 +20,9 @@ struct SyslogLine {
   /// Its host and tag may be the first words of a sentence, as in "TIME Connection refused: retry"
   bool may_be_prose = false;
 
-  /// A time without year and zone is taken as local, in the year that is nearest to `now`. @param text UTF-8 @return
-  /// none if it is no syslog
+  /// A time without year and zone is taken as local, in the year that is nearest to `now`.
+  /// @param text UTF-8
+  /// @return none if it is no syslog
   static std::optional<SyslogLine> parse(std::string_view text, core::Timestamp now);
   void append_json(std::string& out) const;
 };

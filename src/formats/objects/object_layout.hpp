@@ -28,7 +28,8 @@ struct ObjectLayout {
   std::string unique_key(std::string_view target, std::uint64_t first_offset) const;
 };
 
-/// Where ".csv.gz" begins. @return the key's size if it has no extension
+/// Where ".csv.gz" begins.
+/// @return the key's size if it has no extension
 std::size_t extension_position(std::string_view key);
 /// ObjectName::token
 std::string random_token();

@@ -37,7 +37,8 @@ class ObjectStore {
   /// Equal for stores in which a key means the same object. It is stored, so it has no secrets.
   virtual std::string location() const = 0;
   virtual core::Result<Found> find(const ObjectName& name) = 0;
-  /// Stores the object atomically and durably, unless its key exists. @return whether it did
+  /// Stores the object atomically and durably, unless its key exists.
+  /// @return whether it did
   virtual core::Result<bool> create(const ObjectName& name, const TemporaryFile& content,
                                     const std::atomic<bool>& cancelled) = 0;
   /// core::Destination::probe()

@@ -16,7 +16,8 @@ class PartitionFields {
   /// @param types the option; the columns that it names stay
   explicit PartitionFields(std::string_view types);
 
-  /// A field stays if its value differs from the folder's. @return valid until the next call
+  /// A field stays if its value differs from the folder's.
+  /// @return valid until the next call
   std::string_view remove(std::string_view row, std::string_view key);
   /// By the last call.
   const std::vector<OmittedField>& removed() const { return removed_; }

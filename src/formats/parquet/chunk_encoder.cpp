@@ -57,7 +57,8 @@ void append_page(const Page& page, Codec codec, ChunkMetadata& chunk, std::strin
   chunk.uncompressed_bytes += header.size() + page.body.size();
 }
 
-/// The high bits are the good ones. @param value at least four bytes
+/// The high bits are the good ones.
+/// @param value at least four bytes
 std::uint64_t hash_plain_value(std::string_view value) {
   using runtime::load_bits;
   constexpr std::uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;

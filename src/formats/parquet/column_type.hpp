@@ -60,7 +60,8 @@ struct ColumnType {
 
   /// Of a value in DuckDB's vectors. 0: it is not a number there.
   std::size_t value_bytes() const;
-  /// @param hint where it probably is @return children.size() if there is none
+  /// @param hint where it probably is
+  /// @return children.size() if there is none
   std::size_t find_field(std::string_view field, std::size_t hint) const;
   std::string str() const;
   tables::Column to_column() const;
@@ -70,7 +71,8 @@ struct ColumnType {
 bool is_known(Kind kind);
 /// Whether DuckDB keeps this name, unless a sibling differs from it only in case.
 inline bool is_storable_name(std::string_view name) { return !name.empty() && name.find('\0') == name.npos; }
-/// "total:decimal(12,2),day:date" @return none unless all are types that can be written
+/// "total:decimal(12,2),day:date"
+/// @return none unless all are types that can be written
 std::optional<std::vector<ColumnType>> parse_fields(std::string_view text);
 /// @return none if the values must decide
 std::optional<ColumnType> declared_type(const tables::Column& column, std::string_view engine);

@@ -37,7 +37,8 @@ std::optional<Wide> string_bits(Kind kind, std::string_view text);
   return *number >= least && *number < least + range ? number : std::nullopt;
 }
 
-/// For a type that has value_bytes(). @return none if the value does not fit
+/// For a type that has value_bytes().
+/// @return none if the value does not fit
 [[gnu::always_inline]] inline std::optional<Wide> bits_of(const ColumnType& type, const Token& value) {
   if (type.kind == Kind::float32 || type.kind == Kind::float64) {
     if (value.is != Token::Is::number && value.text != "NaN" && value.text != "Infinity" && value.text != "-Infinity")
@@ -50,7 +51,9 @@ std::optional<Wide> string_bits(Kind kind, std::string_view text);
   return std::nullopt;
 }
 
-/// For text, bytes and JSON. @param value fits the type @return a view of the value or of the buffer
+/// For text, bytes and JSON.
+/// @param value fits the type
+/// @return a view of the value or of the buffer
 std::string_view stored_bytes(Kind kind, const Token& value, std::string& buffer);
 /// A member's name as the key of a map.
 Token key_token(const ColumnType& key, std::string_view name);

@@ -13,7 +13,8 @@ namespace flexi::formats::parquet {
 
 namespace duck {
 
-/// Loads the library, which must precede any call below. @return invalid_argument that says how to install it
+/// Loads the library, which must precede any call below.
+/// @return invalid_argument that says how to install it
 core::Result<void> load();
 void* find_function(const char* name);
 

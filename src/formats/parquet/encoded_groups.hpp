@@ -25,8 +25,8 @@ class EncodedGroups {
 
   explicit EncodedGroups(Codec codec) : codec_(codec) {}
 
-  /// Adds or replaces a group. It waits for a free thread. @return the failure of an earlier group, after which the
-  /// file must be discarded
+  /// Adds or replaces a group. It waits for a free thread.
+  /// @return the failure of an earlier group, after which the file must be discarded
   core::Result<void> encode(std::size_t number, RowSpool rows, Types types);
   void set_partition_metadata(std::string text) { partition_metadata_ = std::move(text); }
   /// @param types those of every group

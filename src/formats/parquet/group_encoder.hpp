@@ -11,7 +11,8 @@
 
 namespace flexi::formats::parquet {
 
-/// Appends the rows' pages, which may be placed anywhere in a file. @param types each value fits that of its column
+/// Appends the rows' pages, which may be placed anywhere in a file.
+/// @param types each value fits that of its column
 core::Result<GroupMetadata> encode_group(RowSpool rows, std::span<const ColumnType> types, Codec codec,
                                          std::string& out);
 

@@ -29,7 +29,8 @@ struct Number {
   bool looks_binary = false;  ///< it has an exponent, or is a negative zero
 
   static Number of(std::string_view json);
-  /// As a decimal of this precision and scale. @return none unless that is exact
+  /// As a decimal of this precision and scale.
+  /// @return none unless that is exact
   std::optional<Wide> scaled(int precision, int to_scale) const;
 
  private:
@@ -80,8 +81,9 @@ template <class Integer>
   return mantissa % power == 0 ? std::optional(mantissa / power) : std::nullopt;
 }
 
-/// The bits of the nearest Real. @param text a JSON number, NaN, Infinity or -Infinity @return none if it is out of
-/// range
+/// The bits of the nearest Real.
+/// @param text a JSON number, NaN, Infinity or -Infinity
+/// @return none if it is out of range
 template <class Real>
 std::optional<Wide> real_bits(std::string_view text);
 enum class Printed { shortest, any_length };

@@ -21,8 +21,8 @@ struct PageHeader {
   static std::optional<PageHeader> parse(std::string_view bytes);
 };
 
-/// Reads the whole file if its first page has a checksum. Damaged headers are left to the decoder. @return
-/// invalid_argument
+/// Reads the whole file if its first page has a checksum. Damaged headers are left to the decoder.
+/// @return invalid_argument
 core::Result<void> verify_page_checksums(int fd, Session& session);
 
 }  // namespace flexi::formats::parquet

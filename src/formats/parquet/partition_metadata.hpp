@@ -27,7 +27,8 @@ struct RestoredField {
   std::optional<tables::Column> column{};
 };
 
-/// @param schema FileRecord::schema @return empty if there are no fields
+/// @param schema FileRecord::schema
+/// @return empty if there are no fields
 std::string encode_partition_metadata(std::span<const OmittedField> fields, std::string_view schema);
 /// @return invalid_argument
 core::Result<std::vector<RestoredField>> decode_partition_metadata(std::string_view text);

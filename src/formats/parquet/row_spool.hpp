@@ -35,7 +35,8 @@ class RowSpool {
   core::Result<void> flush();
   std::size_t size() const { return rows_; }
   std::size_t bytes() const { return bytes_; }
-  /// Call it size() times. @param row valid until the next call
+  /// Call it size() times.
+  /// @param row valid until the next call
   core::Result<void> next(std::vector<Field>& row);
 
  private:

@@ -9,7 +9,8 @@
 namespace flexi::formats::parquet {
 
 /// A DuckDB instance for one file, so that a damaged file affects no other. It starts no threads, loads no extensions
-/// and spills nothing. Lifetime/threads: one thread at a time
+/// and spills nothing.
+/// Lifetime/threads: one thread at a time
 class Session {
  public:
   /// @param memory_limit "1GiB"
@@ -18,7 +19,8 @@ class Session {
   /// The file, as an SQL string. Its own name would be taken for a pattern, and could be replaced meanwhile.
   std::string file() const { return "'" + path_ + "'"; }
   duck::Connection* connection() const { return connection_.get(); }
-  /// These end the previous statement. @return invalid_argument with DuckDB's message
+  /// These end the previous statement.
+  /// @return invalid_argument with DuckDB's message
   core::Result<void> execute(const std::string& sql);
   core::Result<duck::Rows*> stream(const std::string& sql);
   /// @return valid until the next call; null at the end

@@ -30,8 +30,8 @@ class TableLayout {
 
   /// Before the first record. These columns come first.
   void fix_types(const std::vector<ColumnType>& types);
-  /// @param row is set to its fields, which are valid until the next call @return invalid_argument, and the record has
-  /// no effect
+  /// @param row is set to its fields, which are valid until the next call
+  /// @return invalid_argument, and the record has no effect
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   std::vector<ColumnType> types() const;
   /// Names the cells that have made columns of numbers or dates text.

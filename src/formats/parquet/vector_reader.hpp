@@ -14,7 +14,8 @@
 
 namespace flexi::formats::parquet {
 
-/// @param has_int96 whether the file has such timestamps @return none if it cannot be read
+/// @param has_int96 whether the file has such timestamps
+/// @return none if it cannot be read
 std::optional<ColumnType> column_type_of(const duck::Owned<duck::Type>& type, bool has_int96);
 
 /// Turns one column of DuckDB's chunks into JSON.
@@ -30,8 +31,8 @@ class VectorReader {
   /// Of a row that is not null.
   std::string_view text(duck::Index row) const { return at<duck::String>(row).view(); }
   Wide integer(duck::Index row) const;
-  /// Appends `"name":value`, but stops soon after kMaxRecordBytes. @return false if a JSON value is invalid, and was
-  /// appended as a string
+  /// Appends `"name":value`, but stops soon after kMaxRecordBytes.
+  /// @return false if a JSON value is invalid, and was appended as a string
   bool append_member(std::string& out, duck::Index row) const { return append(out += label_, row); }
 
  private:

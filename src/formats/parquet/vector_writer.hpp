@@ -20,7 +20,8 @@ class VectorWriter {
   explicit VectorWriter(const ColumnType& type);
 
   void attach(duck::Vector* vector);
-  /// Rows increase, and those that are left out are null. @param value fits the type
+  /// Rows increase, and those that are left out are null.
+  /// @param value fits the type
   void set(duck::Index row, const Token& value);
   void end(duck::Index rows);
 

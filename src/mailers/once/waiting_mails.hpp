@@ -22,8 +22,8 @@ struct WaitingOptions {
 };
 
 /// Sends mails that a server took for some recipients to those whom it refused for now (4xx), until it takes or refuses
-/// them, or they have waited for long enough. Source: RFC 5321 section 4.5.4.1 Lifetime/threads: the executor's thread;
-/// `sender`, `slots`, `ledger`, `log` outlive it
+/// them, or they have waited for long enough. Source: RFC 5321 section 4.5.4.1
+/// Lifetime/threads: the executor's thread; `sender`, `slots`, `ledger`, `log` outlive it
 class WaitingMails {
  public:
   WaitingMails(HeldSender& sender, SendSlots& slots, core::SentMails& ledger, WaitingOptions options,

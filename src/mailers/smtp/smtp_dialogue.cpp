@@ -22,7 +22,8 @@ bool same_word(std::string_view text, std::string_view upper) {
   return text.size() == upper.size() && std::equal(text.begin(), text.end(), upper.begin(), same);
 }
 
-/// Source: RFC 5321 section 4.2. @return 0 where the line begins with no code
+/// Source: RFC 5321 section 4.2.
+/// @return 0 where the line begins with no code
 int code_of(std::string_view line) {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   if (line.size() < 3 || !std::all_of(line.begin(), line.begin() + 3, is_digit)) return 0;

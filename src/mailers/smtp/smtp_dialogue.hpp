@@ -27,7 +27,8 @@ class Dialogue {
   /// @param line of an answer, as it came
   /// @return false: the server can't take this mail
   bool heard(std::string_view line);
-  /// Bytes of the mail for libcurl. @return how many
+  /// Bytes of the mail for libcurl.
+  /// @return how many
   std::size_t read(char* buffer, std::size_t size);
 
   Stage stage() const { return stage_; }

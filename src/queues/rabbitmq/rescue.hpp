@@ -19,7 +19,8 @@ struct Break {
 /// Puts back into their queues the messages that RabbitMQ dead-lettered for the delivery limit while a connection was
 /// broken: nobody died of them. What a process does die of has no such witness, and stays a dead letter. It is for
 /// queues whose messages have come again often: a look costs a connection, and keeps operators waiting where there are
-/// many letters. Lifetime/threads: on the executor; stop() before it is destroyed
+/// many letters.
+/// Lifetime/threads: on the executor; stop() before it is destroyed
 class Rescue {
  public:
   Rescue(boost::asio::any_io_executor executor, const Shared& shared);

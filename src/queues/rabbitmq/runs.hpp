@@ -34,8 +34,8 @@ struct Run {
 /// The runs of one queue. A message whose channel breaks comes again, to this process or to another one: here it is
 /// recognised, so that it is not begun a second time, and its new delivery ends as the first one does. That holds for
 /// what ended, too: an acknowledgement that was under way when the connection broke may be lost. Each run ends one
-/// delivery only, unless its message is certain: of two that look alike none is taken for the other. Lifetime/threads:
-/// one thread; a Handle is good until end() or forget()
+/// delivery only, unless its message is certain: of two that look alike none is taken for the other.
+/// Lifetime/threads: one thread; a Handle is good until end() or forget()
 class Runs {
  public:
   using Handle = std::list<Run>::iterator;

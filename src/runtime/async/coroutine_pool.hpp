@@ -11,7 +11,8 @@
 namespace flexi::runtime {
 
 /// Runs many short tasks, as a server's calls, on coroutines of a TaskScope that it keeps: a new one for each costs
-/// more than most tasks. Lifetime/threads: the scope's thread; end() comes before the scope is joined
+/// more than most tasks.
+/// Lifetime/threads: the scope's thread; end() comes before the scope is joined
 class CoroutinePool {
  public:
   explicit CoroutinePool(TaskScope& scope) : scope_(scope) {}

@@ -44,7 +44,8 @@ struct MaskedTemplate {
 
   static std::string marker(std::size_t index) { return {'\1', static_cast<char>('a' + index), '\2'}; }
 
-  /// Puts the expressions back into any part of `text`. @param substitute if not empty, is inserted instead
+  /// Puts the expressions back into any part of `text`.
+  /// @param substitute if not empty, is inserted instead
   std::string unmask(std::string part, std::string_view substitute = {}) const {
     for (std::size_t i = 0; i < expressions.size(); ++i)
       if (const auto at = part.find(marker(i)); at != part.npos)

@@ -61,8 +61,8 @@ struct ListenerShared {
 };
 
 /// One shard's part of a listener: accepts, counts, shakes hands, drains and stops. A transport's own says what is done
-/// with a connection. One timer looks after all of them every 20 ms, so that a request needs none. Lifetime/threads:
-/// the shard's thread only, but for the constructor
+/// with a connection. One timer looks after all of them every 20 ms, so that a request needs none.
+/// Lifetime/threads: the shard's thread only, but for the constructor
 class ListenerShard {
  public:
   using Clock = std::chrono::steady_clock;

@@ -15,7 +15,9 @@ namespace flexi::runtime::net {
 class TlsSession;
 
 /// A connected socket, plain or under TLS. One read and one write at a time, side by side. A plain one costs what its
-/// socket does. Cancellation: as the socket's; cancel() and close() end what waits Lifetime/threads: one thread
+/// socket does.
+/// Cancellation: as the socket's; cancel() and close() end what waits
+/// Lifetime/threads: one thread
 class Stream {
  public:
   using Socket = boost::asio::ip::tcp::socket;
@@ -32,7 +34,8 @@ class Stream {
   /// Shakes hands as a server.
   /// @return why not, in words; empty: done
   boost::asio::awaitable<std::string> accept(std::shared_ptr<const Tls> tls);
-  /// … as a client. @param name whom the certificate must be for
+  /// … as a client.
+  /// @param name whom the certificate must be for
   boost::asio::awaitable<std::string> connect(std::shared_ptr<const Tls> tls, std::string name);
   /// After a handshake that failed: the peer spoke plain text, and would read an answer in it.
   bool peer_is_plain() const;
@@ -41,7 +44,8 @@ class Stream {
   /// @param stop ends this read alone
   boost::asio::awaitable<std::size_t> read_some(boost::asio::mutable_buffer buffer, boost::system::error_code& ec,
                                                 boost::asio::cancellation_slot stop);
-  /// All of it. @return how much has left, where that is not all
+  /// All of it.
+  /// @return how much has left, where that is not all
   boost::asio::awaitable<std::size_t> write(boost::asio::const_buffer bytes, boost::system::error_code& ec);
   boost::asio::awaitable<std::size_t> write_some(boost::asio::const_buffer bytes, boost::system::error_code& ec);
   /// What the socket takes without waiting. The rest must be written next, and unchanged.

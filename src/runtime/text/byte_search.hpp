@@ -24,7 +24,8 @@ template <class Plain>
   return value;
 }
 
-/// One bit for each byte. @param matches the result of comparing a ByteVector
+/// One bit for each byte.
+/// @param matches the result of comparing a ByteVector
 [[gnu::always_inline]] inline unsigned match_mask(auto matches) {
 #ifdef __SSE2__
   return static_cast<unsigned>(_mm_movemask_epi8(reinterpret_cast<__m128i>(matches)));

@@ -23,10 +23,11 @@ struct CellOptions {
 
 /// Whether the text is a number in JSON's syntax.
 bool is_json_number(std::string_view text);
-/// "1.234,50" → "1234.50". @return a JSON number with the same digits; invalid_argument with the reason, which follows
-/// the quoted value
+/// "1.234,50" → "1234.50".
+/// @return a JSON number with the same digits; invalid_argument with the reason, which follows the quoted value
 core::Result<std::string> read_number(std::string_view cell, const CellOptions& options);
-/// "03.04.2026 17:30" → "2026-04-03 17:30". @return none unless it starts with three numbers; invalid_argument as above
+/// "03.04.2026 17:30" → "2026-04-03 17:30".
+/// @return none unless it starts with three numbers; invalid_argument as above
 core::Result<std::optional<std::string>> read_date(std::string_view cell, const CellOptions& options);
 
 /// `column "total": "n/a" ` followed by the problem. A long value is shortened.

@@ -16,7 +16,8 @@ namespace flexi::runtime {
 /// Lifetime/threads: one thread; views are valid until the next start()
 class JsonReader {
  public:
-  /// Copies the text. @return the position of its value; null if it is not UTF-8
+  /// Copies the text.
+  /// @return the position of its value; null if it is not UTF-8
   const char* start(std::string_view json) {
     text_.assign(json);
     return begin_text();
@@ -28,10 +29,12 @@ class JsonReader {
     return begin_text();
   }
 
-  /// Whether only white space follows. @param at may be null
+  /// Whether only white space follows.
+  /// @param at may be null
   bool ends_at(const char* at) const { return at && skip_json_space(at) == text_.data() + text_.size() - kJsonPadding; }
 
-  /// Visits the characters of each name, with the position of its value. @param at may be null, or at no object
+  /// Visits the characters of each name, with the position of its value.
+  /// @param at may be null, or at no object
   [[gnu::always_inline]] const char* for_each_member(const char* at, auto visit) {
     if (!at || *at != '{') return nullptr;
     return lexer_.for_each_member(at, [this, visit](std::string_view literal, const char* value) {

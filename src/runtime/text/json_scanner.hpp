@@ -33,8 +33,8 @@ inline std::size_t closing_quote(std::string_view json, std::size_t at) {
   return at;
 }
 
-/// Appends the characters of a string, which never take more bytes than `escaped`. @param escaped the text between its
-/// quotes
+/// Appends the characters of a string, which never take more bytes than `escaped`.
+/// @param escaped the text between its quotes
 void append_unescaped(std::string& out, std::string_view escaped);
 
 /// The length of the number that `text` begins with; 0 if it is missing or malformed.
@@ -59,7 +59,8 @@ inline std::size_t json_number_size(std::string_view text) {
   return take_digits() == 0 ? 0 : at;
 }
 
-/// The next number outside strings; empty if there is none. @param at outside a string; it moves to the number's end
+/// The next number outside strings; empty if there is none.
+/// @param at outside a string; it moves to the number's end
 std::string_view next_json_number(std::string_view json, std::size_t& at);
 
 /// Whether an object, at any depth, has two members of the same name.
@@ -71,7 +72,8 @@ inline std::size_t json_scalar_end(std::string_view json, std::size_t at) {
   return at;
 }
 
-/// The whole value that starts at `at`, or else the one separator there. @param at less than json.size()
+/// The whole value that starts at `at`, or else the one separator there.
+/// @param at less than json.size()
 std::string_view json_value_at(std::string_view json, std::size_t at);
 
 /// Finds where each object or array ends in a stream of them, scanning every byte once.

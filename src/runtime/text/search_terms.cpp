@@ -38,7 +38,8 @@ bool is_accent(ucs4_t c) {
          (c >= 0x20d0 && c <= 0x20ff) || (c >= 0xfe20 && c <= 0xfe2f);
 }
 
-/// Of text that is decomposed. @return its new size
+/// Of text that is decomposed.
+/// @return its new size
 std::size_t remove_accents(std::uint8_t* text, std::size_t size) {
   std::size_t kept = 0;
   for (std::size_t at = 0; at < size;) {

@@ -18,7 +18,8 @@ std::optional<QueryParameter> take_parameter(std::string_view& query);
 
 /// The value as it is written.
 std::optional<std::string_view> find_parameter(std::string_view url, std::string_view name);
-/// Encodes the name and the value. @param url may be empty, to build only "?a=1&b=2"
+/// Encodes the name and the value.
+/// @param url may be empty, to build only "?a=1&b=2"
 void append_parameter(std::string& url, std::string_view name, std::string_view value);
 /// Replaces or appends it, and leaves the rest of the query as it is.
 std::string with_parameter(std::string url, std::string_view name, std::string_view value);

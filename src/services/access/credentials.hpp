@@ -14,7 +14,8 @@
 namespace flexi::services::access {
 
 /// Verifies tokens and API keys with the authentication service. A token is verified each time, and a valid key is
-/// cached. Lifetime/threads: any thread
+/// cached.
+/// Lifetime/threads: any thread
 class Credentials {
  public:
   using Clock = std::chrono::steady_clock;

@@ -11,7 +11,8 @@
 namespace flexi::services::access {
 
 /// Applies the policy to every request from an ingress, and replaces its credential by the verified
-/// CallContext::caller. Lifetime/threads: any thread; all that it is given outlives it
+/// CallContext::caller.
+/// Lifetime/threads: any thread; all that it is given outlives it
 class Gate final : public core::Handler {
  public:
   /// The policy in force, which a reload replaces.

@@ -31,7 +31,8 @@ struct Rule {
   std::set<std::string> named_keys{};  ///< "key:shop", if it lists the action
   bool administrators = true;
 
-  /// Reads the setting `callers`. @return invalid_argument that names the valid entries
+  /// Reads the setting `callers`.
+  /// @return invalid_argument that names the valid entries
   static core::Result<Rule> parse(const std::vector<std::string>& callers);
   /// In the words of that setting, and "local".
   std::vector<std::string> words() const;

@@ -9,7 +9,8 @@
 namespace flexi::services::access {
 
 /// Ends a tail once the credential that opened it is revoked, has expired or has lost its rights. It is verified before
-/// an event, at most once a second. Lifetime/threads: as EventStream; `credentials` outlives it
+/// an event, at most once a second.
+/// Lifetime/threads: as EventStream; `credentials` outlives it
 class VerifiedStream final : public core::EventStream {
  public:
   VerifiedStream(std::unique_ptr<core::EventStream> inner, Credentials& credentials, std::string bearer)

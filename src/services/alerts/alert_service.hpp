@@ -30,9 +30,9 @@ struct AlertPorts {
 };
 
 /// Looks at the system every few seconds, and tells people what is wrong, once, and when it is over. Answers
-/// "system.alerts"
-/// ({"after"?: number}: the last ones) and "system.alerts.try" (tells everybody something harmless, and who got it);
-/// all else goes on. Lifetime/threads: handle() from any thread; start() once, stop() before it is destroyed
+/// "system.alerts" ({"after"?: number}: the last ones) and "system.alerts.try" (tells everybody something harmless, and
+/// who got it); all else goes on.
+/// Lifetime/threads: handle() from any thread; start() once, stop() before it is destroyed
 class AlertService final : public core::Handler {
  public:
   AlertService(AlertOptions options, std::string host, core::Handler& inner, boost::asio::any_io_executor executor,

@@ -30,7 +30,8 @@ struct DerivedHash {
   /// @return none unless it is_bearable()
   static std::optional<DerivedHash> parse(std::string_view text);
 
-  /// Computes it in the calling thread. @return as many bytes as `digest` has
+  /// Computes it in the calling thread.
+  /// @return as many bytes as `digest` has
   core::Result<std::string> digest_of(const std::string& password) const;
 };
 

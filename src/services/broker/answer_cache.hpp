@@ -13,7 +13,8 @@ namespace flexi::services::broker {
 
 /// The successful answers of custom services to requests with an idempotency key, in memory. An answer is found only by
 /// the same caller, action, id and payload. Failures and a queue's "queued" are never kept. The oldest answers are
-/// evicted first. Lifetime/threads: any thread; outlives its calls
+/// evicted first.
+/// Lifetime/threads: any thread; outlives its calls
 class AnswerCache {
  public:
   struct Limits {

@@ -10,7 +10,8 @@ namespace flexi::services::broker {
 core::MessageId scoped_id(std::string_view key, std::string_view caller);
 
 /// Scopes the idempotency keys of users and API keys, who are not yet verified when the ingress assigns the id, and
-/// names the new id in the result. Lifetime/threads: any thread; `inner` outlives it
+/// names the new id in the result.
+/// Lifetime/threads: any thread; `inner` outlives it
 class KeyScope final : public core::Handler {
  public:
   explicit KeyScope(core::Handler& inner) : inner_(inner) {}

@@ -11,7 +11,8 @@
 namespace flexi::services::broker {
 
 /// Tells a service that is down behind a proxy from a message that breaks it. Both end in a lost connection or a 502,
-/// but only in an outage does the service answer nothing in between. Lifetime/threads: any thread
+/// but only in an outage does the service answer nothing in between.
+/// Lifetime/threads: any thread
 class OutageDetector {
  public:
   using Time = std::chrono::steady_clock::time_point;
@@ -19,7 +20,8 @@ class OutageDetector {
   /// Without later attempts, an old failure says nothing about the present.
   static constexpr std::chrono::hours kReportFor{1};
 
-  /// Records the result of a call. @return whether it failed because of an outage, so that a queue should not count it
+  /// Records the result of a call.
+  /// @return whether it failed because of an outage, so that a queue should not count it
   bool observe(const core::Result<core::Reply>& result, Time now);
   /// The last error of the current outage; empty: there is none.
   std::string failure(Time now) const;

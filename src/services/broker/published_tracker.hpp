@@ -10,7 +10,8 @@
 namespace flexi::services::broker {
 
 /// Finds out what became of the messages that are noted: their store has them, they are dead letters, or they are
-/// nowhere. Lifetime/threads: on the ports' executor; `options` and `ports` outlive it
+/// nowhere.
+/// Lifetime/threads: on the ports' executor; `options` and `ports` outlive it
 class PublishedTracker {
  public:
   /// Asks a store which of some ids it has.

@@ -14,7 +14,8 @@ constexpr unsigned kCandidatesPerRead = 500;
 
 /// The matches of one page of the result.
 struct ComparedPage {
-  /// Adds all matches among the candidates, or none if they do not fit. @return how many of the candidates fit
+  /// Adds all matches among the candidates, or none if they do not fit.
+  /// @return how many of the candidates fit
   std::size_t add(std::vector<core::LogRecord>& candidates, const FieldComparisons& comparisons) {
     auto rest = budget;
     std::vector<core::LogRecord*> matches;

@@ -21,7 +21,8 @@ struct FieldSearch {
   FieldComparisons comparisons{};            ///< checked on what the store finds
 };
 
-/// @param list "user=ada, status>=500" @return invalid_argument for an item that is not a condition
+/// @param list "user=ada, status>=500"
+/// @return invalid_argument for an item that is not a condition
 core::Result<FieldSearch> parse_field_filters(std::string_view list);
 
 bool meets_comparisons(const core::LogEntry& entry, const FieldComparisons& comparisons);

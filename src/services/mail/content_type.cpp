@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t kMaxBytes = 255;
 
-/// Takes the token that `text` begins with. @return false where there is none
+/// Takes the token that `text` begins with.
+/// @return false where there is none
 bool take_token(std::string_view& text) {
   const auto ends = [](char c) {
     return c <= 0x20 || c >= 0x7f || std::string_view("()<>@,;:\\\"/[]?=").find(c) != std::string_view::npos;

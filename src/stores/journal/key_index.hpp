@@ -22,7 +22,8 @@ core::Result<void> remove_from_key_index(Connection& connection, const core::Key
 /// Lifetime/threads: any thread
 class KeyIndex {
  public:
-  /// Call it once the keys are committed. @return whether it is time to extend the stored index
+  /// Call it once the keys are committed.
+  /// @return whether it is time to extend the stored index
   bool add(const std::vector<core::KeyRow>& keys);
   /// Drops the entries that the stored index covers.
   core::Result<void> shrink(Connection& connection);

@@ -26,7 +26,8 @@ struct JournalOptions {
 core::Result<std::unique_ptr<core::SharedJournal>> open_shared(const JournalOptions& options,
                                                                core::Journal* former = nullptr);
 
-/// Checks, without side effects, that the journal exists or can be created. @return a short description
+/// Checks, without side effects, that the journal exists or can be created.
+/// @return a short description
 core::Result<std::string> probe_shared(const JournalOptions& options);
 
 /// Fails unless the embedded journal may be used (`options.url` is empty) or ignored (it is set): either mistake would

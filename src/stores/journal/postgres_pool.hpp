@@ -15,7 +15,8 @@
 namespace flexi::stores::journal {
 
 /// The connections to the journal's primary server. They rely on no session state, so they work through a transaction
-/// pooler. Lifetime/threads: any thread
+/// pooler.
+/// Lifetime/threads: any thread
 class ConnectionPool {
  public:
   /// The heartbeat has a connection of its own. While that finds the server unreachable, all other calls fail at once.
@@ -25,7 +26,8 @@ class ConnectionPool {
 
   /// One statement. On the work lane, it is part of this thread's transaction, if there is one.
   core::Result<pg::Rows> ask(const std::string& sql, const Parameters& parameters, Lane lane = Lane::work);
-  /// Begins a transaction of this thread, which waits for the flows' locks. @param flows empty: all
+  /// Begins a transaction of this thread, which waits for the flows' locks.
+  /// @param flows empty: all
   core::Result<void> begin(std::span<const core::RowId> flows);
   /// These do nothing if this thread has no transaction.
   core::Result<void> commit();
@@ -77,7 +79,8 @@ class ConnectionPool {
   Clock::time_point next_write_check_;
 };
 
-/// Creates the tables if there are none, and begins a generation if one is due. @return the journal's epoch
+/// Creates the tables if there are none, and begins a generation if one is due.
+/// @return the journal's epoch
 core::Result<std::string> ensure_schema(JournalSession& connection);
 
 }  // namespace flexi::stores::journal

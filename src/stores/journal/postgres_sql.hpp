@@ -40,7 +40,8 @@ class Parameters {
     }
     return "$" + std::to_string(values_.size()) + (is_bytes<Value> ? "::bytea[]" : "::bigint[]");
   }
-  /// "unnest(…)". @param columns of one row, as a tuple
+  /// "unnest(…)".
+  /// @param columns of one row, as a tuple
   std::string table(const auto& rows, auto columns) {
     using Tuple = decltype(columns(*std::begin(rows)));
     std::vector<Tuple> tuples;

@@ -9,8 +9,9 @@
 namespace flexi::stores::sqlite {
 
 /// Which sequences of 2, 3 and 4 bytes stand in some texts: a Bloom filter. It tells where a text certainly does not
-/// stand, so that nobody reads there. Source: B. H. Bloom, "Space/Time Trade-offs in Hash Coding with Allowable
-/// Errors", Communications of the ACM 13 (7), 1970
+/// stand, so that nobody reads there.
+/// Source: B. H. Bloom, "Space/Time Trade-offs in Hash Coding with Allowable Errors", Communications of the ACM 13 (7),
+/// 1970
 class GramFilter {
  public:
   GramFilter();

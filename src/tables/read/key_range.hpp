@@ -20,7 +20,8 @@ struct KeyRange {
 };
 using KeyRanges = std::vector<KeyRange>;
 
-/// They cover all keys. @param bounds ascending
+/// They cover all keys.
+/// @param bounds ascending
 KeyRanges split_at(std::span<const KeyValues> bounds);
 
 // Up to 0.3.0, a checkpoint had only the last key. No ranges, like no key, mean that the table starts again.

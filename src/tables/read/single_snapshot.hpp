@@ -40,7 +40,8 @@ struct SnapshotAttempt {
   bool replaces_rows = false;      ///< destinations may have earlier rows, so each table begins with a truncate
 };
 
-/// Does nothing if the snapshot is complete. @param read adds all tables and the `settled` event, and disconnects
+/// Does nothing if the snapshot is complete.
+/// @param read adds all tables and the `settled` event, and disconnects
 core::Result<void> read_single_snapshot(core::Intake& intake,
                                         const std::function<core::Result<void>(const SnapshotAttempt&)>& read);
 

@@ -33,14 +33,16 @@ class SnapshotJobs {
   /// Called on each further job's thread. If it fails, the other jobs do its share.
   using OpenReader = std::function<core::Result<std::unique_ptr<RangeReader>>()>;
 
-  /// @param jobs the option @param estimated_rows of each table
+  /// @param jobs the option
+  /// @param estimated_rows of each table
   SnapshotJobs(core::Intake& intake, std::int64_t jobs, std::span<const std::uint64_t> estimated_rows);
 
   /// How many there is work for. A single job runs on the source's thread.
   std::size_t count() const { return count_; }
   /// For the readers' connections. Any thread may call it while this object lives.
   std::function<bool()> interrupted() const;
-  /// It returns early after a table has been abandoned. @param first begins with table 0
+  /// It returns early after a table has been abandoned.
+  /// @param first begins with table 0
   /// @return cancelled if the intake is stopping
   core::Result<void> run(RangeReader& first, const OpenReader& open_further, SnapshotSink& sink);
 

@@ -29,10 +29,12 @@ class RangeReader {
   using RowHandler = std::function<bool(SnapshotRow)>;
 
   virtual ~RangeReader() = default;
-  /// Keeps migrations away until unlock(). @return false: the table has been altered, and needs a newer snapshot
+  /// Keeps migrations away until unlock().
+  /// @return false: the table has been altered, and needs a newer snapshot
   virtual core::Result<bool> lock(std::size_t table) = 0;
   /// Called once for each table, after its first lock(). What it stores about the table is visible to all later calls,
-  /// also of other readers and the sink. @param wanted_ranges applies unless an earlier snapshot is resumed
+  /// also of other readers and the sink.
+  /// @param wanted_ranges applies unless an earlier snapshot is resumed
   virtual core::Result<RangePlan> plan(std::size_t table, std::size_t wanted_ranges) = 0;
   /// @return as lock()
   virtual core::Result<bool> scan(std::size_t table, const KeyRange& range, const RowHandler& handle) = 0;
@@ -41,11 +43,13 @@ class RangeReader {
   virtual core::Result<void> close() = 0;
 };
 
-/// Makes the events, and keeps the position. Lifetime/threads: the source's thread
+/// Makes the events, and keeps the position.
+/// Lifetime/threads: the source's thread
 class SnapshotSink {
  public:
   virtual ~SnapshotSink() = default;
-  /// Adds the table's definition and truncate, unless it is resumed. @return as Intake::add()
+  /// Adds the table's definition and truncate, unless it is resumed.
+  /// @return as Intake::add()
   virtual bool begin(std::size_t table) = 0;
   virtual bool add(std::size_t table, SnapshotRow row) = 0;
   /// Only of a resumable table, as is the next.

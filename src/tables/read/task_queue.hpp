@@ -24,12 +24,14 @@ class TaskQueue {
   std::optional<RangeTask> take_task();
   /// It returns as soon as all are taken.
   bool has_tasks_after(std::chrono::milliseconds delay);
-  /// Offers all its ranges but the first to other jobs. @return the stored plan
+  /// Offers all its ranges but the first to other jobs.
+  /// @return the stored plan
   const RangePlan* add_plan(std::size_t table, RangePlan plan);
   /// No further table is begun, because the migration may concern those too.
   void abandon(std::size_t table);
 
-  /// Blocks until the chunk is taken, so jobs take turns and none of their connections stalls. @return false: closed
+  /// Blocks until the chunk is taken, so jobs take turns and none of their connections stalls.
+  /// @return false: closed
   bool send(RowChunk chunk);
   std::optional<RowChunk> receive(std::chrono::milliseconds timeout);
 

@@ -19,7 +19,8 @@ struct DdlToken {
 
 using DdlTokens = std::vector<DdlToken>;
 
-/// Splits a definition from a catalog. @param engine Schema::engine
+/// Splits a definition from a catalog.
+/// @param engine Schema::engine
 DdlTokens ddl_tokens(std::string_view sql, std::string_view engine);
 std::string written_text(std::span<const DdlToken> tokens);
 

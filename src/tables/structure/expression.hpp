@@ -20,7 +20,8 @@ struct TablePair {
 
 /// None: it has a column that the mirror lacks, or something that may mean another thing there.
 std::optional<std::string> translate_expression(const DdlTokens& expression, const TablePair& pair);
-/// Likewise. @param column of the mirror
+/// Likewise.
+/// @param column of the mirror
 std::optional<std::string> translate_default(const DdlTokens& expression, const Column& column, const TablePair& pair);
 
 }  // namespace flexi::tables

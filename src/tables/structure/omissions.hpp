@@ -16,8 +16,8 @@ using Omissions = std::vector<NativeObject>;
 
 /// A line for each kind: "views: a, b"
 std::vector<std::string> summarize(const Omissions& omissions);
-/// A mirror that a server runs has no end, so its source names them at its first start. @param list as
-/// SourcePlan::not_copied
+/// A mirror that a server runs has no end, so its source names them at its first start.
+/// @param list as SourcePlan::not_copied
 void announce_omissions(core::Intake& intake, const std::function<core::Result<std::vector<std::string>>()>& list);
 /// Empty: none has SQL.
 std::string omissions_script(const Omissions& omissions);

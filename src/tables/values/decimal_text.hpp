@@ -9,7 +9,8 @@
 
 namespace flexi::tables {
 
-/// "1.50e2" → "150". @return empty if its exponent is beyond every type
+/// "1.50e2" → "150".
+/// @return empty if its exponent is beyond every type
 std::string without_exponent(std::string_view number);
 /// "-0.0190e5" → "19"
 std::string significant_digits(std::string_view number);

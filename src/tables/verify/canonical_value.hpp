@@ -19,7 +19,8 @@ class CanonicalValues {
 
   /// @param type of an array, that of its elements
   void append(std::string& out, const runtime::JsonMember& value, Type type, std::size_t depth = 0);
-  /// Of JSON that is stored as text. @return false: it is not JSON
+  /// Of JSON that is stored as text.
+  /// @return false: it is not JSON
   bool append_parsed(std::string& out, std::string_view json, Type type);
 
  private:

@@ -18,7 +18,8 @@ class TableComparison {
 
   /// The first pass, over all rows. Those in buckets that differ are read a second time.
   core::Result<void> compare();
-  /// Reads the suspects again, and drops those that have caught up. @return whether any has changed on either side
+  /// Reads the suspects again, and drops those that have caught up.
+  /// @return whether any has changed on either side
   core::Result<bool> recheck();
   const TableVerdict& verdict() const { return verdict_; }
   const std::optional<Schema>& mirror_table() const { return mirror_table_; }

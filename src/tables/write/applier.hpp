@@ -22,7 +22,8 @@ class Applier {
   enum class Outcome { written, postponed, committed, migrating, grouping, preparing };
 
   virtual ~Applier() = default;
-  /// Checks the table, and changes nothing. @return as Destination::probe()
+  /// Checks the table, and changes nothing.
+  /// @return as Destination::probe()
   virtual core::Result<std::string> probe() = 0;
   /// Called before the first transaction.
   virtual core::Result<Deduplication> deduplication() = 0;

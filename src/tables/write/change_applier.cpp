@@ -252,7 +252,8 @@ class ChangeApplier final : public Applier {
     return outcome_of_ddl();
   }
 
-  /// Creates or extends a table for an event with a schema. @return none: the event can be applied now
+  /// Creates or extends a table for an event with a schema.
+  /// @return none: the event can be applied now
   Result<std::optional<Outcome>> fit_to_event(const ChangeEvent& event, const EventTables::RowType& row) {
     if (event_tables_.is_known(event, row)) return std::nullopt;
     FLEXI_TRY(name_table(event.schema, event.table));

@@ -23,7 +23,8 @@ struct ColumnReport {
   bool is_new_table = false;
   std::vector<Entry> columns{};  ///< those that were added or changed
 
-  /// @param records from which the types were inferred @param cells the destination's
+  /// @param records from which the types were inferred
+  /// @param cells the destination's
   void send(const core::Diagnostics& diagnostics, std::span<const core::Outgoing> records,
             const runtime::CellOptions& cells) const;
 };

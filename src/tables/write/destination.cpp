@@ -204,7 +204,8 @@ class TableDestination final
     return core::ok();
   }
 
-  /// After a failed transaction. @return the records with which the delivery continues
+  /// After a failed transaction.
+  /// @return the records with which the delivery continues
   Result<Records> recover(Applier& applier, Records records, const Attempt& attempt, const core::Error& error) {
     if (const auto undone = store_->roll_back(); !undone) return error;
     const auto attempted = records.first(std::max<std::size_t>(attempt.count, 1));

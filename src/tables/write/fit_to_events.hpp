@@ -28,7 +28,8 @@ class EventTables {
 
   EventTables(TableStore& store, const core::Diagnostics& diagnostics) : store_(store), diagnostics_(diagnostics) {}
 
-  /// @param schema Outgoing::schema @return valid until the next call; null if the event has no schema
+  /// @param schema Outgoing::schema
+  /// @return valid until the next call; null if the event has no schema
   const RowType* row_type_of(const Event& event, std::string_view schema);
   /// The migration that must precede a change with a schema. None: the table fits, or was not created from events.
   core::Result<std::optional<ControlEvent>> plan(const std::string& table, const Event& event, const RowType& row);

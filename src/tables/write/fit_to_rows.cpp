@@ -32,7 +32,8 @@ class RowsPlan {
       : store_(store), storage_(store.traits().storage), options_(options), roles_(roles),
         converter_(options.cells, options.empty) {}
 
-  /// Starts again, from the table's current definition. @return how many of the first records it covers
+  /// Starts again, from the table's current definition.
+  /// @return how many of the first records it covers
   Result<std::size_t> cover(std::span<const core::Outgoing> records) {
     FLEXI_TRY(reset());
     if (!roles_.payload.empty()) return records.size();

@@ -23,7 +23,8 @@ struct RoleNames {
   std::string payload{};
 };
 
-/// Creates or widens the table of `options`. @return invalid_argument if no table can take the first record
+/// Creates or widens the table of `options`.
+/// @return invalid_argument if no table can take the first record
 core::Result<TableFit> fit_table_to_rows(TableStore& store, const WriteOptions& options, const RoleNames& roles,
                                          std::span<const core::Outgoing> records, const core::Diagnostics& diagnostics);
 

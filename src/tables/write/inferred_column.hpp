@@ -30,7 +30,8 @@ struct InferredColumn {
   bool is_padded = false;         ///< a number needs those zeros
   bool has_long_numbers = false;  ///< a double would round one
 
-  /// Makes room for a value. @param text as it will be stored
+  /// Makes room for a value.
+  /// @param text as it will be stored
   void widen(InferredType value, std::string_view text, const ValueStorage& storage);
   friend bool operator==(const InferredColumn&, const InferredColumn&) = default;
 };

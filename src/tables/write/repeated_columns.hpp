@@ -12,7 +12,8 @@ namespace flexi::tables {
 /// @return invalid_argument, with the remedy
 core::Error two_fields_error(const TableStore& store, std::string_view first, std::string_view second,
                              const TargetColumn& column);
-/// Removes each cell that repeats the column and the value of an earlier one. @return that error if the values differ
+/// Removes each cell that repeats the column and the value of an earlier one.
+/// @return that error if the values differ
 core::Result<void> merge_repeated_columns(Row& row, const TableStore& store);
 
 }  // namespace flexi::tables

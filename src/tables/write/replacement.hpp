@@ -38,7 +38,8 @@ class ReplacingStore {
  public:
   virtual ~ReplacingStore() = default;
 
-  /// May take an hour. @return the first value of its result
+  /// May take an hour.
+  /// @return the first value of its result
   virtual core::Result<std::optional<std::string>> run_long(const std::string& sql) = 0;
   virtual core::Result<std::vector<Reference>> references(std::span<const std::string> /*tables*/) {
     return std::vector<Reference>();

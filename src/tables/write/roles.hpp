@@ -11,7 +11,8 @@ namespace flexi::tables {
 /// Error::code for an option that names a column which the table lacks.
 inline constexpr std::string_view kUnknownColumn = "unknown-column";
 
-/// @param table exists @return not_found, with the remedy, if it does not suit the options
+/// @param table exists
+/// @return not_found, with the remedy, if it does not suit the options
 core::Result<Roles> find_roles(const TableStore& store, TargetTable& table, const WriteOptions& options);
 /// The column of WriteOptions::implied_payload, or null.
 const TargetColumn* find_implied_payload(const TableDefinition& table, const WriteOptions& options);

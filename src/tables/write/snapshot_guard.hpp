@@ -37,7 +37,8 @@ class SnapshotGuard {
 
   void begin_transaction() { marks_.reset(); }
 
-  /// Refuses a snapshot that would duplicate rows. @param lsn empty unless the change is a row of a snapshot
+  /// Refuses a snapshot that would duplicate rows.
+  /// @param lsn empty unless the change is a row of a snapshot
   core::Result<void> check_keyless(const Table& table, std::string_view lsn, const core::Outgoing& outgoing);
   core::Result<void> check_keyed(const Table& table, drivers::changes::SourceMark mark);
 

@@ -32,10 +32,12 @@ class NativeMigrations {
   /// Whether a truncate of this open table is a migration. Otherwise TableStore::clear() does it.
   virtual bool takes_truncate(const std::string& table) const = 0;
   virtual void schedule_truncate(const std::string& table, std::string_view action) = 0;
-  /// After a failed transaction, for the next one. @param is_alone it had one change
+  /// After a failed transaction, for the next one.
+  /// @param is_alone it had one change
   /// @return whether a migration may help
   virtual bool schedule_repair(const core::Error& error, bool is_alone, std::string_view action) = 0;
-  /// Replaces TableStore::commit(). @return false: it is still running, and the store may only be asked this again
+  /// Replaces TableStore::commit().
+  /// @return false: it is still running, and the store may only be asked this again
   virtual core::Result<bool> commit() = 0;
 };
 
@@ -44,7 +46,8 @@ class CopiedTypes {
  public:
   virtual ~CopiedTypes() = default;
 
-  /// @param type empty: the column has none yet @return unavailable, with the remedy, if no type holds both
+  /// @param type empty: the column has none yet
+  /// @return unavailable, with the remedy, if no type holds both
   virtual core::Result<void> widen_for_column(std::string& type, const std::string& column, const Schema& source,
                                               const Column& declared) = 0;
   /// @return an error for runtime::cell_problem(), if the column would change such a value

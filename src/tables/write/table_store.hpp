@@ -114,9 +114,11 @@ class TableStore {
 
   // A delivery begins with connect(), and ends with release(), or after an error with disconnect().
   virtual core::Result<void> connect(const core::Diagnostics& diagnostics) = 0;
-  /// Connects without side effects. @return false: the first delivery will create the database
+  /// Connects without side effects.
+  /// @return false: the first delivery will create the database
   virtual core::Result<bool> connect_to_probe() = 0;
-  /// For a probe. @param first_run the writer of a copy that is about to start, or null
+  /// For a probe.
+  /// @param first_run the writer of a copy that is about to start, or null
   virtual core::Result<void> check_privileges(const Writer* /*first_run*/, const core::Diagnostics&) {
     return core::ok();
   }
@@ -127,7 +129,8 @@ class TableStore {
 
   // Locks that last at least for the transaction. A database whose transactions exclude each other needs none.
   virtual core::Result<bool> try_lock_writer(const std::string& /*writer*/) { return true; }
-  /// Ends the connection that has the lock, because a frozen process would keep it for ever.
+  /// Ends the connection that has the lock,
+  ///   because a frozen process would keep it for ever.
   virtual core::Result<void> seize_writer(const std::string& /*writer*/) { return core::ok(); }
   virtual core::Result<void> lock_definition(const std::string& /*table*/) { return core::ok(); }
 
@@ -166,13 +169,15 @@ class TableStore {
   virtual core::Error missing_table(const std::string& table) = 0;
   /// Without columns if the table does not exist.
   virtual core::Result<TableDefinition> describe(const std::string& table) = 0;
-  /// Likewise. @param source of a mirror, or null; outlives the result
+  /// Likewise.
+  /// @param source of a mirror, or null; outlives the result
   virtual core::Result<std::unique_ptr<TargetTable>> open(const std::string& table, const Schema* source) = 0;
   virtual core::Result<bool> has_rows(const std::string& table) = 0;
   virtual core::Result<void> clear(const std::string& table) = 0;
   /// Runs queries of TargetTable::sample_query() and RowSamples::count_query(); a server does so in one round trip.
   virtual core::Result<std::vector<SampleDigest>> read_samples(std::span<const std::string> queries) = 0;
-  /// @param index how many columns precede it @return invalid_argument if there cannot be such a column
+  /// @param index how many columns precede it
+  /// @return invalid_argument if there cannot be such a column
   virtual core::Result<void> check_new_column(std::string_view name, std::size_t index) const = 0;
   virtual core::Result<void> alter(const TableDefinition& table, const Alteration& alteration) = 0;
   /// The old and new names take effect together.

@@ -50,7 +50,8 @@ struct TableDefinition {
   const TargetColumn* find(std::string_view column) const;
   /// Ignores case, unless several columns would match. A space or hyphen also matches an underscore.
   const TargetColumn* find_similar(std::string_view field) const;
-  /// For the fields of rows. @param creates a field that only resembles a created column gets its own
+  /// For the fields of rows.
+  /// @param creates a field that only resembles a created column gets its own
   const TargetColumn* column_of(std::string_view field, bool creates) const;
 };
 
@@ -115,7 +116,8 @@ class TargetTable {
   virtual core::Result<void> check_deferred() { return core::ok(); }
 
   // Only for mirrors.
-  /// Deletes one row that has all these values. @return whether there was one
+  /// Deletes one row that has all these values.
+  /// @return whether there was one
   virtual core::Result<bool> remove_one(const Row&) { return core::unimplemented("the table is no mirror"); }
   /// Likewise, gives one row new values.
   virtual core::Result<bool> update_one(const Row& before, const Row& after);

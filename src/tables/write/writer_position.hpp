@@ -4,10 +4,10 @@
 // Which records a database has, and who may write it.
 //
 // Invariant: the writer's row of `flexiconnect_cursors` is updated in the transaction of its records, and never passes
-// a rejected record whose outcome is not committed.
+//   a rejected record whose outcome is not committed.
 //
 // Format: that row has the name Delivery::writer and a WriterCursor. The row "WRITER/fence" has a cluster's token as
-// its offset.
+//   its offset.
 //
 // Recovery: after a crash or an unknown outcome, the records that the row covers are not written again. Without a
 // cursor row they are, and their ids or keys prevent duplicates.
@@ -39,7 +39,8 @@ class WriterPosition {
   core::Result<void> open(std::string name, Deduplication deduplication);
   /// For each transaction. Fails if another process has taken over, or if a mirror has lost commits.
   core::Result<void> load();
-  /// Marks the first records if they are stored already. @return those that may be written next
+  /// Marks the first records if they are stored already.
+  /// @return those that may be written next
   core::Result<Records> skip_stored(Records records);
   /// Within the transaction of these records.
   core::Result<void> advance(std::span<const core::Outgoing> records);

@@ -34,7 +34,8 @@ struct ReceivedRequest {
   /// Without the headers that concern only one connection.
   /// @return invalid_argument if a receiver might read the path as one outside the destination's
   core::Result<ReceivedRequest> for_forwarding() const;
-  /// Signatures stay. @param signature_header a further header that holds one
+  /// Signatures stay.
+  /// @param signature_header a further header that holds one
   void remove_credentials(std::string_view signature_header);
 };
 

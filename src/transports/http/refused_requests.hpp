@@ -40,8 +40,8 @@ class RefusedRequests {
 
   /// The requests of other actions stay until they expire.
   void set_limits(const std::map<std::string, Limits>& limits);
-  /// Stores it under the current time, and deletes the oldest to make room. @return why it is not kept, although the
-  /// action keeps some
+  /// Stores it under the current time, and deletes the oldest to make room.
+  /// @return why it is not kept, although the action keeps some
   core::Result<void> add(const std::string& action, const RefusedRequest& refused);
   /// The times of each action's requests, oldest first.
   std::map<std::string, std::vector<std::int64_t>> list();

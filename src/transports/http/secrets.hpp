@@ -12,7 +12,8 @@
 namespace flexi::transports::http {
 
 /// The secrets of webhooks, one a line of a file: two while one is changed for another. The file is read again while
-/// the process runs; what can't be used then leaves the old ones in place. Lifetime/threads: any thread
+/// the process runs; what can't be used then leaves the old ones in place.
+/// Lifetime/threads: any thread
 class Secrets {
  public:
   static constexpr std::size_t kMost = 2;

@@ -29,7 +29,8 @@ struct Plan {
 };
 
 /// A call's request as a core::Request, and a handler's result as an answer: the server's counterpart of
-/// client_codec.hpp. Lifetime/threads: immutable, any thread; views of a Head must live while it is read
+/// client_codec.hpp.
+/// Lifetime/threads: immutable, any thread; views of a Head must live while it is read
 class ServerCodec {
  public:
   ServerCodec(const HttpServerOptions& options, const Ingress& ingress, core::Via log_grpc, std::string own_host);

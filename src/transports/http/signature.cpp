@@ -138,7 +138,8 @@ Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf
              timestamp = standard_header(header, "timestamp");
   if (list.empty()) return missing(kName);
   if (id.empty()) return missing("webhook-id");
-  // What is signed could else be read as another id, time and body. Source: Standard Webhooks, "Signature scheme"
+  // What is signed could else be read as another id, time and body.
+  // Source: Standard Webhooks, "Signature scheme"
   if (id.find('.') != id.npos) return core::unauthenticated("webhook-id must not contain a dot");
   std::vector<std::string_view> given;
   split(list, ' ', [&given](std::string_view part) { given.push_back(part); });

@@ -19,7 +19,8 @@ class StaticFiles {
   explicit StaticFiles(std::vector<StaticResource> files);
 
   bool contains(std::string_view path) const { return files_.contains(path); }
-  /// Answers GET and HEAD. @return none where no file has this path
+  /// Answers GET and HEAD.
+  /// @return none where no file has this path
   std::optional<Answer> answer(const Head& head) const;
 
  private:

@@ -27,8 +27,8 @@ struct Hearing {
 };
 
 /// A connection that is made again whenever it breaks. Who says something never waits for a socket. No stream keeps
-/// what it says. Lifetime/threads: any thread; `hear` and `changed` run on the library's thread and on its own, and not
-/// after end()
+/// what it says.
+/// Lifetime/threads: any thread; `hear` and `changed` run on the library's thread and on its own, and not after end()
 class Messenger {
  public:
   using Hear = std::function<void(Telegram)>;

@@ -33,7 +33,8 @@ struct Capture {
 
   /// Sets the position, unless it has begun.
   void begin_at(const binlog::GtidSet& executed);
-  /// A transaction is logged before it is visible. @return all that are executed
+  /// A transaction is logged before it is visible.
+  /// @return all that are executed
   core::Result<binlog::GtidSet> wait_until_executed(const binlog::GtidSet& transactions);
   core::Result<void> choose_tables();
   /// From the catalog.
@@ -47,7 +48,8 @@ struct Capture {
   /// Its name in the position, if this transaction's changes of it are read; otherwise null.
   const std::string* followed(const binlog::TableName& name, const binlog::Gtid& transaction) const;
 
-  /// The transaction has changed rows that the log lacks. @param name without a table: any may have changed
+  /// The transaction has changed rows that the log lacks.
+  /// @param name without a table: any may have changed
   void mark_missing(const binlog::TableName& name, const binlog::Gtid& transaction, const std::string& reason);
   void mark_cascade(const std::string& table, const binlog::Gtid& transaction);
   void mark_dependents(const binlog::TableName& parent, const binlog::Gtid& transaction);

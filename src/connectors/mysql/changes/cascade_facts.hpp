@@ -23,7 +23,8 @@ int spelling_of(std::string_view text);
 /// Whether values of this spelling are equal in the column only if their bytes are.
 bool compares_exactly(const tables::Column& column, int spelling);
 
-/// Before snapshots. @return the tables that get one
+/// Before snapshots.
+/// @return the tables that get one
 core::Result<std::vector<std::string>> begin_cascade_facts(Capture& capture);
 /// After them, for the rows that were written just before they began.
 core::Result<void> read_spellings(Capture& capture, std::span<const std::string> names);

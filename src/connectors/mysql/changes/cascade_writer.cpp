@@ -94,7 +94,8 @@ class CascadeWriter {
     follow(key, std::move(action), spellings);
   }
 
-  /// Sets the action's table and columns. @return whether the mirror can repeat it
+  /// Sets the action's table and columns.
+  /// @return whether the mirror can repeat it
   bool find_columns(const ActingKey& key, tables::CascadeAction& action, const Spellings& spellings) const {
     const auto* name = capture_.followed(key.table, transaction_);
     if (!name || capture_.needs_snapshot(*name) || !capture_.position.cascade_facts.contains(*name)) return false;

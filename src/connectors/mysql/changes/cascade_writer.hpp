@@ -10,7 +10,8 @@
 
 namespace flexi::connectors::mysql::changes {
 
-/// After the event of a deleted or updated row. Requires Options::mirror_differences. @return as Intake::add()
+/// After the event of a deleted or updated row. Requires Options::mirror_differences.
+/// @return as Intake::add()
 bool add_cascades(Capture& capture, const RowLayout& layout, const RowEvent& event, const binlog::Gtid& transaction);
 
 }  // namespace flexi::connectors::mysql::changes

@@ -46,7 +46,8 @@ class Cascades {
   /// @param parent as Server::normal() gives it
   const Dependents& dependents(const binlog::TableName& parent) const;
   const std::map<binlog::TableName, Dependents>& by_parent() const { return by_parent_; }
-  /// The keys with an action that refer to a table. @param parent as Server::normal() gives it
+  /// The keys with an action that refer to a table.
+  /// @param parent as Server::normal() gives it
   std::span<const ActingKey> keys_to(const binlog::TableName& parent) const;
   std::span<const ActingKey> keys_of(const binlog::TableName& table) const;
 

@@ -111,7 +111,8 @@ std::shared_ptr<const TableEvents> events_of(const RowLayout& layout, const Writ
   return std::make_shared<const TableEvents>(envelope, std::move(fields), source);
 }
 
-/// The text that DebeziumType::encode takes. @param json the value in our own events
+/// The text that DebeziumType::encode takes.
+/// @param json the value in our own events
 std::string text_of(const Column& column, std::string_view cell, std::string json) {
   if (column.family == Family::bit)
     return std::bitset<64>(std::strtoull(std::string(cell).c_str(), nullptr, 10))

@@ -44,9 +44,11 @@ class EventWriter {
   /// These set what the following events say of their source.
   void begin_snapshot(const RowLayout& layout);
   void begin_transaction(const Landmark& transaction);
-  /// An update that changes the key, if only its case, becomes a delete and an insert. @return as Intake::add()
+  /// An update that changes the key, if only its case, becomes a delete and an insert.
+  /// @return as Intake::add()
   bool add(const RowLayout& layout, const RowEvent& event);
-  /// Adds nothing unless the intake needs it. @param table of the position; empty for `settled`
+  /// Adds nothing unless the intake needs it.
+  /// @param table of the position; empty for `settled`
   void add_control_event(tables::ControlEvent::Kind kind, const std::string& table);
   /// @return as Intake::add()
   bool add_cascade(const tables::CascadePlan& plan, const tables::CascadeEvent& event) {

@@ -15,7 +15,8 @@ class RowChanges {
  public:
   explicit RowChanges(Capture& capture) : capture_(capture) {}
 
-  /// Pushes full batches, and skips the rows that the position includes. @param number of the event in its transaction
+  /// Pushes full batches, and skips the rows that the position includes.
+  /// @param number of the event in its transaction
   core::Result<void> add(const binlog::Event& event, const Landmark& transaction, std::uint64_t number);
   /// Call it between statements, after a definition has changed.
   void forget_tables() { tables_.clear(); }

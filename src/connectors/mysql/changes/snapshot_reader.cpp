@@ -59,7 +59,8 @@ Result<tables::KeyRanges> split_by_number(Connection& connection, const Table& t
   return tables::split_at(bounds);
 }
 
-/// Locks it against migrations. @return whether the view shows it as planned
+/// Locks it against migrations.
+/// @return whether the view shows it as planned
 Result<bool> pin_table(Connection& connection, const PlannedTable& planned) {
   constexpr unsigned kDefinitionChanged = 1412;
   const auto read = connection.execute("SELECT " + select_list(planned.table.columns) + " FROM " +

@@ -4,9 +4,8 @@
 // Polls rows by an increasing integer column.
 //
 // Invariant: every committed row whose number is at most `last` and in no gap has been read. Rows commit in another
-// order than they draw their
-//   numbers, so a gap stays open while READ UNCOMMITTED finds a row in it. An INSERT that waits for a lock has a number
-//   but no row yet, so the newest gaps also stay open for some minutes.
+//   order than they draw their numbers, so a gap stays open while READ UNCOMMITTED finds a row in it. An INSERT that
+//   waits for a lock has a number but no row yet, so the newest gaps also stay open for some minutes.
 // Format: "number RESTARTS LAST LAST_HASH COLUMNS STORAGE [FROM TO]…", in decimal.
 
 #include <chrono>

@@ -41,7 +41,8 @@ class TableSource final : public core::Source, public tables::DescribedRows {
   }
 
  private:
-  /// A source that has begun keeps its way of reading. @return null: it reads once
+  /// A source that has begun keeps its way of reading.
+  /// @return null: it reads once
   Result<const Column*> choose_cursor(const Table& table, const std::string& checkpoint) const {
     const Column* const none = nullptr;
     if (options_.cursor == "none") return none;

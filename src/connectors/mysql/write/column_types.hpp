@@ -42,8 +42,8 @@ class ColumnTypes {
   std::set<std::string> collations_;
 };
 
-/// CREATE TABLE, or ALTER TABLE if it has columns. @param clauses of ALTER TABLE; for a new table, each starts with
-/// "ADD "
+/// CREATE TABLE, or ALTER TABLE if it has columns.
+/// @param clauses of ALTER TABLE; for a new table, each starts with "ADD "
 std::string table_statement(const Table& table, const std::vector<std::string>& clauses);
 
 }  // namespace flexi::connectors::mysql

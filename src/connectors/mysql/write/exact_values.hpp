@@ -14,7 +14,8 @@ namespace flexi::connectors::mysql {
 
 /// @param number in JSON's syntax
 core::Result<void> append_number(std::string& sql, std::string_view number, const Column& column, bool may_round);
-/// Converts a time with a zone to UTC. @param text ISO 8601
+/// Converts a time with a zone to UTC.
+/// @param text ISO 8601
 core::Result<void> append_time(std::string& sql, std::string_view text, const Column& column, bool may_round);
 /// Whether MySQL's binary JSON, which has 64-bit integers and doubles, keeps the values of all its numbers.
 bool fits_binary_json(std::string_view json);

@@ -33,7 +33,8 @@ class WriteSession {
   /// After the transaction has written to the table, which keeps its definition from changing.
   /// @return the statement of a BulkCommand, valid until the next call; none if rows must be sent as SQL
   core::Result<std::optional<std::uint32_t>> prepare_bulk(const std::string& table, const std::string& sql);
-  /// As write(). @param required_rows if it affects fewer, the transaction is repeated as SQL
+  /// As write().
+  /// @param required_rows if it affects fewer, the transaction is repeated as SQL
   core::Result<void> write_bulk(const std::string& table, const BulkCommand& command, std::uint64_t expected_rows,
                                 std::uint64_t required_rows);
   /// Sends a statement that stores no user's rows along with the writes.

@@ -34,7 +34,8 @@ class TableWriter {
   /// As write(), for a row that may lack required columns.
   core::Result<void> write_partial(const LiteralRow& row);
   core::Result<void> remove(const LiteralRow& row);
-  /// Deletes one row that equals it. @return whether there was one
+  /// Deletes one row that equals it.
+  /// @return whether there was one
   core::Result<bool> remove_one(const LiteralRow& row);
   core::Result<void> flush();
   /// Selects the stored values of that row's columns.

@@ -4,14 +4,14 @@
 // Reads the changes of some tables: a snapshot of each, then the slot's stream.
 //
 // Invariant: a snapshot is that of a new slot, which waits for all open transactions. The stream begins no later, so
-// there is no gap. Invariant: a table is read only if its definition and storage are the same as before the snapshot,
-// because TRUNCATE and rewrites ignore MVCC.
-//   Otherwise a newer snapshot is taken. The stream skips a table's changes from before the snapshot in which its first
-//   row was read.
+// there is no gap.
+// Invariant: a table is read only if its definition and storage are the same as before the snapshot, because TRUNCATE
+//   and rewrites ignore MVCC. Otherwise a newer snapshot is taken. The stream skips a table's changes from before the
+//   snapshot in which its first row was read.
 // Recovery: an interrupted snapshot continues with its unread keys, in a newer snapshot. The stream then repeats
-// changes that those rows already
-//   show, and ends in the same state. An interrupted transaction is sent again from its start, and its first records
-//   are skipped by their ordinals. A snapshot that cannot continue starts again with a truncate event.
+//   changes that those rows already show, and ends in the same state. An interrupted transaction is sent again from its
+//   start, and its first records are skipped by their ordinals. A snapshot that cannot continue starts again with a
+//   truncate event.
 
 #include <algorithm>
 #include <optional>
@@ -66,7 +66,8 @@ core::Result<void> choose_tables(Capture& capture);
 /// them.
 void mark_outdated_tables(Capture& capture, const std::set<std::uint32_t>& published);
 
-/// Starts the transaction for read_snapshots(). @param exported the name of a slot's snapshot; empty: any will do
+/// Starts the transaction for read_snapshots().
+/// @param exported the name of a slot's snapshot; empty: any will do
 core::Result<void> begin_snapshot(Catalog& catalog, const std::string& exported);
 
 /// Against migrations, until the transaction ends. It does not start the transaction's snapshot.

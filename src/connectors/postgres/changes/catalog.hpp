@@ -53,7 +53,8 @@ struct SlotState {
 };
 
 /// What a change source asks its database over an ordinary connection. Errors name what is missing, and the SQL that
-/// adds it. Lifetime/threads: one thread
+/// adds it.
+/// Lifetime/threads: one thread
 class Catalog {
  public:
   static core::Result<Catalog> open(const TableAddress& address, const std::function<bool()>& interrupted,
@@ -76,8 +77,8 @@ class Catalog {
 
   bool is_standby() const { return is_standby_; }
   core::Result<void> check_wal_level();
-  /// @param quoted as in SQL @return invalid_argument if it cannot be published, or publishing it would break its
-  /// UPDATEs
+  /// @param quoted as in SQL
+  /// @return invalid_argument if it cannot be published, or publishing it would break its UPDATEs
   /// @param fix gets the SQL with which an error ends, if any
   core::Result<CapturedTable> table(const std::string& quoted, TableUse use, std::string* fix = nullptr);
   core::Result<std::vector<std::string>> key_of(std::uint32_t table);

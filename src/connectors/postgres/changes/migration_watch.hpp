@@ -4,9 +4,9 @@
 // Notices migrations while the stream is read, and writes the control events.
 //
 // The catalog shows the present and the stream the past. A new definition is therefore announced just before the first
-// change that has its columns, or else once the stream has passed the position at which it was read. Invariant: every
-// change fits the last definition announced. If it fits neither that nor the present one, the table gets a new
-// snapshot.
+// change that has its columns, or else once the stream has passed the position at which it was read.
+// Invariant: every change fits the last definition announced. If it fits neither that nor the present one, the table
+// gets a new snapshot.
 
 #include <optional>
 
@@ -36,8 +36,8 @@ class MigrationWatch {
   /// Whether a mirror has been told all that the catalog had when the stream started.
   bool has_settled() const { return has_settled_ || !capture_.intake.needs_control_events(); }
 
-  /// Before the first change that has these columns, or a label that the last result lacked. @param partition of that
-  /// change; 0: none or known
+  /// Before the first change that has these columns, or a label that the last result lacked.
+  /// @param partition of that change; 0: none or known
   /// @return the labels that a mirror knows
   core::Result<std::map<std::uint32_t, TableState::Labels>> prepare(const CapturedTable& table,
                                                                     std::uint32_t partition);

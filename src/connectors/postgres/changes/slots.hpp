@@ -14,7 +14,8 @@ struct SlotRow {
 
 /// The database's logical replication slots.
 core::Result<std::vector<SlotRow>> list_slots(drivers::Endpoint endpoint);
-/// Also drops the publication of the same name. @return not_found; unavailable while it is being read
+/// Also drops the publication of the same name.
+/// @return not_found; unavailable while it is being read
 core::Result<void> drop_slot(drivers::Endpoint endpoint, const std::string& name);
 
 }  // namespace flexi::connectors::postgres

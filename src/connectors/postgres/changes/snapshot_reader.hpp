@@ -31,9 +31,11 @@ struct SharedSnapshot {
   std::optional<Catalog> current{};  ///< sees the catalog outside the snapshot; none: the tables are locked already
 };
 
-/// Its rows have one cell, which is a row of COPY. @param catalog within the snapshot's transaction
+/// Its rows have one cell, which is a row of COPY.
+/// @param catalog within the snapshot's transaction
 core::Result<std::unique_ptr<tables::RangeReader>> make_snapshot_reader(SharedSnapshot& shared, Catalog& catalog);
-/// Likewise, on a connection of its own. @param exported the snapshot's name
+/// Likewise, on a connection of its own.
+/// @param exported the snapshot's name
 core::Result<std::unique_ptr<tables::RangeReader>> join_snapshot(SharedSnapshot& shared, Catalog catalog,
                                                                  const std::string& exported);
 

@@ -8,7 +8,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// For `changes` with `follow=no`. @param options their `slot` is the one that the source would have with follow=yes
+/// For `changes` with `follow=no`.
+/// @param options their `slot` is the one that the source would have with follow=yes
 std::unique_ptr<core::Source> make_snapshot_source(TableAddress address, ChangeOptions options, std::string database);
 
 }  // namespace flexi::connectors::postgres

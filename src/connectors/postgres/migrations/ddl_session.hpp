@@ -24,7 +24,8 @@ class DdlSession {
   core::Result<pg::Rows> ask(const std::string& sql, const std::vector<pg::Value>& values = {});
   core::Result<void> run(const std::string& sql);
   core::Result<bool> is_true(const std::string& condition, const std::vector<pg::Value>& values = {});
-  /// The transaction continues if the server refuses the statement. @return its reason; empty: it has run
+  /// The transaction continues if the server refuses the statement.
+  /// @return its reason; empty: it has run
   core::Result<std::string> attempt(const std::string& sql);
   /// As attempt() for each, and in one round trip unless one is refused.
   core::Result<std::vector<std::string>> attempt_all(const std::vector<std::string>& statements);

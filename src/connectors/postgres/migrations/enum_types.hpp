@@ -22,11 +22,13 @@ inline constexpr const char* kSelectIsEnum = "SELECT typtype = 'e' FROM pg_type 
 core::Result<tables::NativeObject> cast_enum_object(const tables::EnumCast& cast, const tables::Schema& source);
 /// Null: the column has no such cast.
 const tables::NativeObject* find_cast_enum(const tables::Schema& definition, const std::string& column);
-/// Why it can be neither used nor created, if so. @param existing of kSelectIsEnum
+/// Why it can be neither used nor created, if so.
+/// @param existing of kSelectIsEnum
 std::string cast_enum_problem(const tables::NativeObject& type, const pg::Rows& existing);
 /// Creates the type, or adds the labels that it lacks.
 core::Result<void> create_cast_enum(DdlSession& session, const tables::NativeObject& type);
-/// For a value of the source. @return false: the type cannot have it
+/// For a value of the source.
+/// @return false: the type cannot have it
 core::Result<bool> add_enum_label(DdlSession& session, const tables::NativeObject& type, const std::string& label);
 /// Removes the checks that the types imply, lets the others compare text, and names the types and labels that are
 /// missing.

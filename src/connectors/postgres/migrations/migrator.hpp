@@ -12,7 +12,8 @@
 namespace flexi::connectors::postgres {
 
 /// What a mirror with `create=yes` does besides writing rows. Each method runs within a transaction of its own, and may
-/// take long. Lifetime/threads: one transaction
+/// take long.
+/// Lifetime/threads: one transaction
 class Migrator {
  public:
   struct Context {

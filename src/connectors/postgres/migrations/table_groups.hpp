@@ -13,8 +13,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// Creates and registers the tables. @return false: it has created none, because one has a predecessor or partitions,
-/// or was refused
+/// Creates and registers the tables.
+/// @return false: it has created none, because one has a predecessor or partitions, or was refused
 core::Result<bool> create_table_group(DdlSession& session, TableRegistry& registry,
                                       std::span<const MirroredTable> group);
 

@@ -15,7 +15,9 @@ namespace flexi::connectors::postgres {
 /// In MirroredTable::omitted: the table has a sequence that its source lacks.
 inline constexpr const char* kOwnSequenceKind = "own sequence";
 
-/// Of a table or an index. @param schema quoted, with a dot @return the new name, quoted
+/// Of a table or an index.
+/// @param schema quoted, with a dot
+/// @return the new name, quoted
 core::Result<std::string> rename_relation_aside(DdlSession& session, const std::string& schema, std::string_view name);
 core::Result<void> clear_table(DdlSession& session, const std::string& scope);
 
@@ -34,10 +36,12 @@ class TableMigration {
   /// changed.
   enum class Rows { current, cleared, kept };
   core::Result<void> migrate(const tables::Schema& wanted, Rows rows, std::string_view action);
-  /// Of the objects that came from the source. @return whether any was dropped
+  /// Of the objects that came from the source.
+  /// @return whether any was dropped
   core::Result<bool>
   drop_objects(const std::function<bool(const ObjectKind&, const tables::NativeObject&)>& is_dropped);
-  /// Gives a column with a provisional type the next wider one. @return `refusal` if there is none
+  /// Gives a column with a provisional type the next wider one.
+  /// @return `refusal` if there is none
   core::Result<void> widen(const std::string& column, const core::Error& refusal);
   /// Adds it to the enum type of the column's cast, or else widens the column.
   core::Result<void> admit_label(const std::string& column, const std::string& label, const core::Error& refusal);

@@ -25,8 +25,9 @@ std::string quoted_names(const std::vector<std::string>& names);
 
 /// Creates the schemas, extensions and types that are missing, and adds enum labels.
 core::Result<void> create_prerequisites(DdlSession& session, const tables::Schema& definition);
-/// None is set back that somebody else has advanced. @param registry TableRegistry::table() @param never_lowers other
-/// sources write the same tables
+/// None is set back that somebody else has advanced.
+/// @param registry TableRegistry::table()
+/// @param never_lowers other sources write the same tables
 core::Result<void> set_sequences(DdlSession& session, const std::string& registry, const tables::Schema& settled,
                                  bool never_lowers);
 

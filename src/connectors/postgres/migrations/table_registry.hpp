@@ -40,7 +40,8 @@ class TableRegistry {
   /// Creates the table in `schema`, unless the role can write one elsewhere.
   static core::Result<TableRegistry> open(DdlSession& session, const std::string& schema);
 
-  /// Only rows that have a definition. @param condition SQL
+  /// Only rows that have a definition.
+  /// @param condition SQL
   core::Result<std::vector<MirroredTable>> select(const std::string& condition, const std::vector<pg::Value>& values);
   /// @param flow is not counted as another writer
   core::Result<tables::Ownership> ownership(const std::string& name, const std::string& flow);

@@ -33,7 +33,8 @@ tables::TableStyle style_of(const MirroredTable& table);
 
 /// Whether set_planned_objects() has made it, as opposed to translate().
 bool is_planned(const tables::NativeObject& object);
-/// @param actual the table as it is @return what it cannot have
+/// @param actual the table as it is
+/// @return what it cannot have
 core::Result<tables::Omissions> set_planned_objects(DdlSession& session, tables::Schema& definition,
                                                     const std::string& table, const tables::Schema& actual,
                                                     tables::Neighbours& neighbours);

@@ -16,7 +16,8 @@ namespace flexi::connectors::postgres {
 class RowSchema {
  public:
   /// Call it in the transaction that reads the rows, whose lock then keeps the columns as they are.
-  /// @param from SQL for the rows @param address names no table for a query
+  /// @param from SQL for the rows
+  /// @param address names no table for a query
   core::Result<void> refresh(pg::BlockingConnection& connection, const std::string& from, const TableAddress& address);
 
   /// Its key is unique and never NULL.
@@ -24,8 +25,9 @@ class RowSchema {
   const std::vector<ValueType>& value_types() const { return value_types_; }
   /// The columns of the types json and jsonb.
   const std::vector<std::size_t>& json_columns() const { return json_columns_; }
-  /// Origin::schema. @param json_nulls for each of json_columns(), '1' if the row has the JSON value null there @return
-  /// valid until the next call
+  /// Origin::schema.
+  /// @param json_nulls for each of json_columns(), '1' if the row has the JSON value null there
+  /// @return valid until the next call
   std::string_view text(std::string_view json_nulls);
 
  private:

@@ -20,7 +20,8 @@ class BinaryCopy {
   BinaryCopy(WriteSession& session, const TableAddress& address, WriteSession::Handlers handlers)
       : session_(session), address_(address), handlers_(std::move(handlers)) {}
 
-  /// Counts a row that has been written while a COPY of text runs. @return whether start() now pays off
+  /// Counts a row that has been written while a COPY of text runs.
+  /// @return whether start() now pays off
   bool count_text_row() { return ++text_rows_ == rows_before_start_; }
   /// After the earlier rows have been flushed. Has no effect if the type of a column has no encoder.
   core::Result<void> start(const std::vector<const Column*>& columns);

@@ -16,7 +16,8 @@
 
 namespace flexi::connectors::postgres {
 
-/// Appends the length and the bytes. @return false: the value must be sent as text, and `out` is of no use
+/// Appends the length and the bytes.
+/// @return false: the value must be sent as text, and `out` is of no use
 using BinaryEncoder = bool (*)(runtime::ByteBuffer& out, std::string_view text);
 
 /// Null: the type has none.

@@ -26,7 +26,8 @@ class CursorTable {
   CursorTable(WriteSession& session, bool creates_schema) : session_(session), creates_schema_(creates_schema) {}
 
   /// For each new connection, before its first transaction. Creates the table if the writer needs it.
-  /// @param table quoted; empty: the destination is a database @return permission_denied, with the remedy
+  /// @param table quoted; empty: the destination is a database
+  /// @return permission_denied, with the remedy
   core::Result<void> open(const std::string& table, const tables::Writer& writer);
   const std::string& schema() const { return schema_; }
   /// For SQL.

@@ -44,7 +44,8 @@ struct Mirror {
 
   /// Of the table for a source's table, as SQL. Marks and samples depend on it.
   static std::string name_for(std::string_view schema, std::string_view table, bool creates);
-  /// The queries that describe it. @param registry as from find_registry()
+  /// The queries that describe it.
+  /// @param registry as from find_registry()
   static std::vector<pg::BoundStatement> statements(const std::string& table, std::int64_t oid,
                                                     const std::string& registry);
   /// From their answers. It has no columns if it does not exist.

@@ -25,7 +25,8 @@ class MirrorCatalog {
 
   /// Definitions stay the same until the next transaction begins.
   void begin_transaction();
-  /// Takes at most three round trips for all. @param names quoted
+  /// Takes at most three round trips for all.
+  /// @param names quoted
   core::Result<void> load(std::span<const std::string> names);
   /// Without columns if it does not exist.
   core::Result<const Mirror*> find(const std::string& name);

@@ -22,7 +22,8 @@ class WriteSession {
   using OnError = std::function<core::Error(core::Error)>;
   struct Handlers {
     OnError on_error{};  ///< without one, the error concerns no row
-    /// May run further statements. @param count of the rows that it has written or selected
+    /// May run further statements.
+    /// @param count of the rows that it has written or selected
     std::function<core::Result<void>(std::size_t count, const pg::BoundStatement&)> on_done{};
   };
 
@@ -53,7 +54,8 @@ class WriteSession {
   /// The COPY lasts until another statement follows, or until it has row_limit() rows.
   /// @param handlers on_done gets the number of rows that the table has dropped
   core::Result<void> begin_copy(const void* owner, const std::string& sql, Handlers handlers);
-  /// Likewise. @param sql without options
+  /// Likewise.
+  /// @param sql without options
   core::Result<void> begin_binary_copy(const void* owner, const std::string& sql, Handlers handlers);
   bool is_copying(const void* owner) const {
     return copy_.owner == owner && statements_.empty() && load_ < copy_.row_limit;

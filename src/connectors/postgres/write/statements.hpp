@@ -23,11 +23,12 @@ inline bool is_raw(const Column* column, const Target& target) {
 }
 
 std::string copy_statement(const TableAddress& address, Columns columns);
-/// Skips known ids, or updates known keys. @param reset further columns, which an update sets to their defaults
+/// Skips known ids, or updates known keys.
+/// @param reset further columns, which an update sets to their defaults
 std::string insert_statement(const TableAddress& address, const Target& target, Columns columns, bool has_own_ids,
                              Columns reset = {});
-/// Inserts the rows whose keys the table lacks, without ON CONFLICT. @param scope here and below: the table's name,
-/// possibly after ONLY
+/// Inserts the rows whose keys the table lacks, without ON CONFLICT.
+/// @param scope here and below: the table's name, possibly after ONLY
 std::string insert_missing_statement(const TableAddress& address, const std::string& scope, const Target& target,
                                      Columns columns);
 /// Updates the rows with the given keys, and inserts none.

@@ -27,7 +27,8 @@ struct ValueLimit {
 
   /// A malformed number or time fits, because the server refuses it.
   bool fits(std::string_view value) const;
-  /// @param cell JSON if the column is an array @return the first value that does not fit
+  /// @param cell JSON if the column is an array
+  /// @return the first value that does not fit
   std::optional<std::string> find_misfit(std::string_view cell, const Column& column) const;
 };
 

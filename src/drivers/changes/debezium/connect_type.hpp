@@ -50,7 +50,8 @@ struct ConnectType {
 
   static ConnectType of(const JsonNode& schema);
 
-  /// @param hint its likely index @return null if the structure has no such field
+  /// @param hint its likely index
+  /// @return null if the structure has no such field
   const ConnectType* find(std::string_view field_name, std::size_t hint = 0) const;
   /// @return JSON; none if the value does not have this type
   std::optional<std::string> decode(const JsonNode& value) const;

@@ -26,7 +26,8 @@ inline constexpr std::string_view kUnavailableUuid = "b68a35a7-17ad-35b3-af2a-ae
 inline constexpr std::string_view kUnavailableMap =
     R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
 
-/// These return the members of a schema, without braces. @param parameters a JSON object
+/// These return the members of a schema, without braces.
+/// @param parameters a JSON object
 std::string schema_type(std::string_view type, std::string_view logical_name = {}, std::string_view parameters = {});
 std::string struct_type(std::string_view name, std::string_view fields);
 std::string array_type(std::string_view element_type);
@@ -44,7 +45,8 @@ struct SchemaFields {
 /// append_end().
 class Envelope {
  public:
-  /// @param prefix empty: the database's name @param schema only PostgreSQL has one
+  /// @param prefix empty: the database's name
+  /// @param schema only PostgreSQL has one
   Envelope(std::string_view connector, std::string_view prefix, std::string_view database, std::string_view schema,
            std::string_view table);
 
@@ -52,7 +54,9 @@ class Envelope {
   const std::string& topic() const { return topic_; }
   /// Both end with the payload's opening brace.
   std::string key_start(const SchemaFields& fields) const;
-  /// @param fields those before "source" @param source_fields its further ones @param key_names for kKeyParameter
+  /// @param fields those before "source"
+  /// @param source_fields its further ones
+  /// @param key_names for kKeyParameter
   std::string value_start(SchemaFields fields, const SchemaFields& source_fields, std::string_view key_names) const;
   void append_source(std::string& out, char op, std::int64_t unix_micros) const;
   static void append_end(std::string& out, char op, std::int64_t unix_micros);

@@ -36,7 +36,8 @@ Encoded encode_timestamp(std::string_view text, std::int64_t per_second);
 DebeziumType timestamp_type(bool in_millis);
 DebeziumType zoned_timestamp_type(std::size_t digits);
 DebeziumType bit_type(std::int32_t length);
-/// @param mode WrittenFormat::decimal_mode @param precision 0: it is not declared
+/// @param mode WrittenFormat::decimal_mode
+/// @param precision 0: it is not declared
 DebeziumType decimal_type(std::string_view mode, int precision, int scale);
 
 }  // namespace flexi::drivers::changes

@@ -12,7 +12,8 @@
 
 namespace flexi::drivers::changes {
 
-/// @param row of Debezium's PostgreSQL connector, not yet converted @return ForeignOrigin::loss
+/// @param row of Debezium's PostgreSQL connector, not yet converted
+/// @return ForeignOrigin::loss
 const core::Diagnostic* find_postgres_loss(const ConnectType& row_type, const Members& row);
 
 /// Converts the rows of another program's event to the forms of our own, as far as its schemas tell.

@@ -46,7 +46,8 @@ class TableEvents {
 
  private:
   void write_schemas();
-  /// Appends the members and the closing brace. @param misfits receives the fields whose types cannot hold their values
+  /// Appends the members and the closing brace.
+  /// @param misfits receives the fields whose types cannot hold their values
   void append_row(std::string& out, const Row& row, bool only_key, std::vector<std::size_t>& misfits) const;
 
   Envelope envelope_;

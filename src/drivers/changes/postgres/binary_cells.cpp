@@ -95,7 +95,8 @@ bool print_if_infinite(std::string& out, Integer time) {
   return true;
 }
 
-/// @param days since 2000 @return the suffix of its era
+/// @param days since 2000
+/// @return the suffix of its era
 std::string_view print_day(std::string& out, std::int64_t days) {
   // The calendar repeats after 400 years, and std::chrono::year has only 16 bits.
   constexpr std::int64_t kCycleDays = 146'097;

@@ -32,14 +32,16 @@ struct CellLayout {
 
   std::string str() const;
   static std::optional<CellLayout> parse(std::string_view stored);
-  /// The cells view the row or `buffer`. @return false: the row does not fit this layout
+  /// The cells view the row or `buffer`.
+  /// @return false: the row does not fit this layout
   bool split(std::string_view row, Tuple& cells, std::string& buffer) const;
 };
 
 /// Lifetime/threads: one thread
 class CellRenderer {
  public:
-  /// @param layout CellLayout::str() @return the event, valid until the next call; internal if either is damaged
+  /// @param layout CellLayout::str()
+  /// @return the event, valid until the next call; internal if either is damaged
   core::Result<core::Record> render(std::string_view layout, std::string_view row);
   /// Of the last row, if that was rendered.
   const CellLayout& layout() const { return layout_; }

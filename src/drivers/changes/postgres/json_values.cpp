@@ -52,7 +52,8 @@ void append_scalar(auto& out, std::string_view text, ValueType::Kind kind) {
   else append_text(out, text);
 }
 
-/// @param at the opening quote @return the position after the closing one
+/// @param at the opening quote
+/// @return the position after the closing one
 std::size_t read_quoted_element(std::string_view text, std::size_t at, std::string& element) {
   for (element.clear(), ++at; at < text.size() && text[at] != '"'; ++at)
     element += text[at] == '\\' && at + 1 < text.size() ? text[++at] : text[at];

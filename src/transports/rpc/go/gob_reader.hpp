@@ -26,7 +26,8 @@ struct GobShape {
 };
 
 /// Reads gob values from a stream: any type that a Go program may send where a known one is wanted. What is not wanted
-/// is skipped whole. Source: package encoding/gob, "Encoding Details"
+/// is skipped whole.
+/// Source: package encoding/gob, "Encoding Details"
 class GobReader {
  public:
   enum class Step {

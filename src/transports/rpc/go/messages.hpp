@@ -11,8 +11,8 @@
 #include "core/request.hpp"
 
 // What goes over a connection of Go's net/rpc. Texts are views of what is read or written. Fields are matched by name,
-// and a side that does not know one skips it: so ours may have more than Go's programs ask for. Source: package
-// net/rpc, server.go and client.go
+// and a side that does not know one skips it: so ours may have more than Go's programs ask for.
+// Source: package net/rpc, server.go and client.go
 
 namespace flexi::transports::rpc::go {
 

@@ -60,7 +60,8 @@ class ServerCodec {
   virtual void refuse(std::string& out, const CallHead& head, std::string_view message, const FailureBody& failure) = 0;
 };
 
-/// rpc.ServeConn's. @param max_bytes of one call's arguments
+/// rpc.ServeConn's.
+/// @param max_bytes of one call's arguments
 std::unique_ptr<ServerCodec> make_gob_codec(std::size_t max_bytes, MethodLookup lookup);
 /// jsonrpc.ServeConn's: one JSON object after the other.
 std::unique_ptr<ServerCodec> make_json_codec(std::size_t max_bytes, MethodLookup lookup);

@@ -14,14 +14,16 @@
 namespace flexi::transports::rpc::go {
 
 /// A socket whose owner reads when it likes, and whose output is collected and written at once, without waiting where
-/// the peer takes it. Lifetime/threads: the shard's thread; `scope` runs the writer; ends after finish() has returned
+/// the peer takes it.
+/// Lifetime/threads: the shard's thread; `scope` runs the writer; ends after finish() has returned
 class Stream {
  public:
   using Clock = std::chrono::steady_clock;
 
   Stream(runtime::TaskScope& scope, runtime::net::Stream stream);
 
-  /// Returns when more has come. @return false: the connection has ended, by one side or the other
+  /// Returns when more has come.
+  /// @return false: the connection has ended, by one side or the other
   boost::asio::awaitable<bool> read(Incoming& incoming);
   /// What flush() writes.
   std::string& output() { return output_; }

@@ -21,7 +21,8 @@ class RowReader {
 
   /// Whether each image of this event has the column's whole value.
   bool has_column(std::size_t index) const;
-  /// Fills the images that this kind of event has. @return false: there are no more rows
+  /// Fills the images that this kind of event has.
+  /// @return false: there are no more rows
   core::Result<bool> next(RowImage& before, RowImage& after);
 
  private:

@@ -11,8 +11,8 @@
 
 namespace flexi::connectors::mysql::binlog {
 
-/// Text keeps the column's character set, a BIT is a number, and a FLOAT has the digits of a DOUBLE. @return false: the
-/// value is damaged
+/// Text keeps the column's character set, a BIT is a number, and a FLOAT has the digits of a DOUBLE.
+/// @return false: the value is damaged
 bool append_value_text(std::string& out, const LoggedColumn& column, std::string_view stored);
 
 /// In bytes. 0: there is no such type.
