@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The checkpoint of a source whose partitions are divided among the parts of a flow (pipeline/parts.hpp). The pipeline
-// writes the first one. A source that is given one reads only that part's partitions, whose numbers are its
+// The checkpoint of a source whose partitions are divided among the parts of a flow (pipeline/cluster/parts.hpp). The
+// pipeline writes the first one. A source that is given one reads only that part's partitions, whose numbers are its
 // Origin::partition. It pushes the offsets at which it starts before it adds a record, and new ones with every batch.
 //
 // Format: kPrefix, and then varints: index, count, has_begun, and for each partition its Key, offset and LastRecord

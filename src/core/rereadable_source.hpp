@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What lets a shared journal store the offsets of a part's records instead of the records (pipeline/part_recovery.hpp).
+// What lets a shared journal store the offsets of a part's records instead of the records
+// (pipeline/cluster/part_recovery.hpp).
 #pragma once
 
 #include <cstdint>

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "core/shared_journal.hpp"
+#include "pipeline/delivery/server_slots.hpp"
 #include "pipeline/scheduler.hpp"
-#include "pipeline/server_slots.hpp"
 #include "pipeline/spec.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 #include "runtime/telemetry/log_sink.hpp"

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "pipeline/disk_reserve.hpp"
-#include "pipeline/generation.hpp"
+#include "pipeline/admin/disk_reserve.hpp"
+#include "pipeline/cluster/generation.hpp"
 #include "pipeline/progress.hpp"
 
 namespace flexi::pipeline {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "pipeline/environment.hpp"
+#include "pipeline/intake/waiters.hpp"
 #include "pipeline/status.hpp"
-#include "pipeline/step_pool.hpp"
-#include "pipeline/waiters.hpp"
+#include "pipeline/steps/step_pool.hpp"
 
 namespace flexi::pipeline {
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "pipeline/delivery/rejection_streaks.hpp"
 #include "pipeline/flow.hpp"
-#include "pipeline/rejection_streaks.hpp"
 
 namespace flexi::pipeline {
 

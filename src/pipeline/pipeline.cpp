@@ -6,12 +6,12 @@
 
 #include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/query_id.hpp"
-#include "pipeline/generation.hpp"
+#include "pipeline/admin/lineage.hpp"
+#include "pipeline/cluster/generation.hpp"
+#include "pipeline/cluster/reports.hpp"
 #include "pipeline/ids.hpp"
-#include "pipeline/kept_origin.hpp"
-#include "pipeline/lineage.hpp"
+#include "pipeline/intake/kept_origin.hpp"
 #include "pipeline/pipeline_impl.hpp"
-#include "pipeline/reports.hpp"
 #include "runtime/async/completion.hpp"
 #include "runtime/text/json.hpp"
 

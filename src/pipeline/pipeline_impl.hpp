@@ -9,14 +9,14 @@
 #include <mutex>
 #include <shared_mutex>
 
-#include "pipeline/parts.hpp"
+#include "pipeline/admin/receipts.hpp"
+#include "pipeline/admin/reconcile.hpp"
+#include "pipeline/cluster/parts.hpp"
+#include "pipeline/cluster/supervisor.hpp"
+#include "pipeline/delivery/sender.hpp"
+#include "pipeline/intake/retained_meter.hpp"
+#include "pipeline/intake/source_reader.hpp"
 #include "pipeline/pipeline.hpp"
-#include "pipeline/receipts.hpp"
-#include "pipeline/reconcile.hpp"
-#include "pipeline/retained_meter.hpp"
-#include "pipeline/sender.hpp"
-#include "pipeline/source_reader.hpp"
-#include "pipeline/supervisor.hpp"
 
 namespace flexi::pipeline {
 

@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
+#include "pipeline/delivery/server_slots.hpp"
 #include "pipeline/scheduler.hpp"
-#include "pipeline/server_slots.hpp"
 
 namespace flexi::pipeline {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <numeric>
 
-#include "pipeline/assignment.hpp"
+#include "pipeline/cluster/assignment.hpp"
 #include "tests/simulation/seeds.hpp"
 #include "tests/simulation/shared_fakes.hpp"
 

@@ -11,8 +11,8 @@
 #include "core/progress.hpp"
 #include "formats/objects/manifest.hpp"
 #include "formats/objects/object_store.hpp"
-#include "pipeline/range_plan.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/delivery/range_plan.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "tests/simulation/fakes.hpp"
 #include "tests/simulation/seeds.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One action in parts, on a shared journal. The processes crash, freeze, are cut off, and restart with another
 // parallelism, while the topic grows. The table checks each row as it arrives.
-#include "pipeline/parts.hpp"
+#include "pipeline/cluster/parts.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include <set>
 
 #include "core/part_checkpoint.hpp"
-#include "pipeline/part_locator.hpp"
+#include "pipeline/cluster/part_locator.hpp"
 #include "tests/simulation/seeds.hpp"
 #include "tests/simulation/shared_fakes.hpp"
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "pipeline/ids.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tests/simulation/fakes.hpp"
 

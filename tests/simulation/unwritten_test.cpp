@@ -4,8 +4,8 @@
 
 #include <numeric>
 
-#include "pipeline/batch_locator.hpp"
-#include "pipeline/batch_recovery.hpp"
+#include "pipeline/intake/batch_locator.hpp"
+#include "pipeline/intake/batch_recovery.hpp"
 #include "tests/simulation/fakes.hpp"
 #include "tests/simulation/seeds.hpp"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/simulation/world.hpp"
 
-#include "pipeline/outgoing_batch.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/delivery/outgoing_batch.hpp"
+#include "pipeline/steps/shape.hpp"
 
 namespace flexi::simulation {
 

@@ -29,7 +29,7 @@
 #include "apps/server/flows.hpp"
 #include "core/object_destination.hpp"
 #include "drivers/endpoint/first_run.hpp"
-#include "pipeline/batch_recovery.hpp"
+#include "pipeline/intake/batch_recovery.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
 namespace flexi::apps {

@@ -14,7 +14,7 @@
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "core/object_destination.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"

@@ -31,7 +31,7 @@
 #include "connectors/syslog/syslog.hpp"
 #include "connectors/tcp/tcp.hpp"
 #include "drivers/endpoint/suggestion.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"

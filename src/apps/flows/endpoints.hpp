@@ -12,7 +12,7 @@
 #include "core/diagnostics.hpp"
 #include "core/transport.hpp"
 #include "drivers/wire/ingress.hpp"
-#include "pipeline/destination_client.hpp"
+#include "pipeline/delivery/destination_client.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::expressions {

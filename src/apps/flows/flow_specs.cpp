@@ -18,7 +18,7 @@
 #include "expressions/ambiguous_names.hpp"
 #include "expressions/expression.hpp"
 #include "pipeline/rendered_batch.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/config/references.hpp"
 #include "services/broker/batch_body.hpp"

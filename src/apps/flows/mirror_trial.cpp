@@ -12,7 +12,7 @@
 #include "apps/flows/step_settings.hpp"
 #include "expressions/change_view.hpp"
 #include "expressions/json_parser.hpp"
-#include "pipeline/shape.hpp"
+#include "pipeline/steps/shape.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/murmur.hpp"

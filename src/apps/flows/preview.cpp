@@ -7,8 +7,8 @@
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
-#include "pipeline/forwarder.hpp"
-#include "pipeline/outgoing_batch.hpp"
+#include "pipeline/delivery/outgoing_batch.hpp"
+#include "pipeline/steps/forwarder.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json_fault.hpp"
 

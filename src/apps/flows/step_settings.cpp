@@ -7,8 +7,8 @@
 #include "apps/flows/plain_paths.hpp"
 #include "apps/flows/read_source.hpp"
 #include "apps/flows/table_rule_check.hpp"
-#include "pipeline/shape.hpp"
 #include "pipeline/spec.hpp"
+#include "pipeline/steps/shape.hpp"
 
 namespace flexi::apps {
 
