@@ -25,5 +25,5 @@ add_executable(flexiconnect main.cpp)
 target_link_libraries(flexiconnect PRIVATE flexi_apps_cli flexi_allocator)
 set_target_properties(flexiconnect PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-flexi_test(apps_test SOURCES backup/backup_test.cpp flows/endpoint_names_test.cpp flows/queue_destination_test.cpp server/custom_actions_test.cpp server/data_directory_test.cpp server/letter_rules_test.cpp server/loop_back_test.cpp config/settings_test.cpp LINKS flexi_apps_backup)
+flexi_test(apps_test SOURCES backup/backup_test.cpp flows/addresses/endpoint_names_test.cpp flows/adapters/queue_destination_test.cpp server/custom_actions_test.cpp server/data_directory_test.cpp server/letter_rules_test.cpp server/loop_back_test.cpp config/settings_test.cpp LINKS flexi_apps_backup)
 flexi_test(transfer_test SOURCES transfer/export_file_test.cpp transfer/transfer_test.cpp LINKS flexi_apps_transfer)

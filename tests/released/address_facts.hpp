@@ -11,8 +11,8 @@
 #include <string>
 
 #include "apps/copy/copy_folder.hpp"
+#include "apps/flows/addresses/service_address.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/service_address.hpp"
 
 namespace flexi::tests {
 

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <thread>
 
-#include "apps/flows/journal_restore.hpp"
+#include "apps/flows/admin/journal_restore.hpp"
 #include "drivers/sqlite/database.hpp"
 #include "drivers/sqlite/wal_merge.hpp"
 #include "queues/embedded/parking.hpp"

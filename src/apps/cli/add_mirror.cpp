@@ -9,7 +9,7 @@
 #include "apps/client/exchange.hpp"
 #include "apps/copy/copy_folder.hpp"
 #include "apps/flows/job_settings.hpp"
-#include "apps/flows/mirror_steps.hpp"
+#include "apps/flows/mirrors/mirror_steps.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "apps/mirror/mirror_schema.hpp"
 #include "core/diagnostics.hpp"

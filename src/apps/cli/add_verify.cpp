@@ -7,7 +7,7 @@
 #include "apps/cli/rule_flags.hpp"
 #include "apps/cli/warnings.hpp"
 #include "apps/client/exchange.hpp"
-#include "apps/flows/table_rule_check.hpp"
+#include "apps/flows/mirrors/table_rule_check.hpp"
 #include "apps/mirror/masked_database.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "core/diagnostics.hpp"

@@ -12,7 +12,7 @@
 
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
-#include "apps/flows/table_progress.hpp"
+#include "apps/flows/admin/table_progress.hpp"
 #include "runtime/text/json.hpp"
 #include "tables/read/single_snapshot.hpp"
 

@@ -12,7 +12,7 @@
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
 #include "apps/copy/saved_copies.hpp"
-#include "apps/flows/journal_restore.hpp"
+#include "apps/flows/admin/journal_restore.hpp"
 
 namespace flexi::apps::cli {
 

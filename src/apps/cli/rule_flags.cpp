@@ -7,7 +7,7 @@
 
 #include "apps/cli/copy_report.hpp"
 #include "apps/copy/copy_folder.hpp"
-#include "apps/flows/table_rule_check.hpp"
+#include "apps/flows/mirrors/table_rule_check.hpp"
 
 namespace flexi::apps::cli {
 

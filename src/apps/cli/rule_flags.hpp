@@ -8,7 +8,7 @@
 
 #include "apps/cli/commands.hpp"
 #include "apps/copy/copy.hpp"
-#include "apps/flows/table_rules.hpp"
+#include "apps/flows/mirrors/table_rules.hpp"
 #include "apps/mirror/mirror_addresses.hpp"
 
 namespace flexi::apps::cli {

@@ -9,8 +9,8 @@
 #include <sstream>
 
 #include "apps/client/exchange.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
 #include "apps/flows/read_source.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/net/origin_names.hpp"

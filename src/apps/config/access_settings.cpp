@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/config/service_list.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
 
 namespace flexi::apps {
 

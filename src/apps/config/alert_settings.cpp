@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/config/alert_settings.hpp"
 
-#include "apps/flows/address_template.hpp"
+#include "apps/flows/addresses/address_template.hpp"
 #include "apps/flows/endpoints.hpp"
 
 namespace flexi::apps {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/config/source_paths.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
 #include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {

@@ -12,7 +12,7 @@
 #include "apps/config/as_meant.hpp"
 #include "apps/config/service_list.hpp"
 #include "apps/config/warning_codes.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
 #include "apps/flows/job_settings.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "core/error_codes.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/config/settings.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

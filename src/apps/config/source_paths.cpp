@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "apps/flows/plain_paths.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "runtime/url/url_parts.hpp"
 
 namespace flexi::apps {

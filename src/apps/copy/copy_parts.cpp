@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "apps/copy/copy_addresses.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
+#include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
-#include "apps/flows/table_addresses.hpp"
 #include "connectors/file/file_names.hpp"
 #include "tables/write/replacement.hpp"
 

@@ -11,7 +11,7 @@
 #include <random>
 
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/table_rules.hpp"
+#include "apps/flows/mirrors/table_rules.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
 #include "connectors/file/whole_file.hpp"

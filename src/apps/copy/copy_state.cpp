@@ -10,7 +10,7 @@
 
 #include "apps/copy/copy_folder.hpp"
 #include "apps/copy/single_files.hpp"
-#include "apps/flows/endpoint_names.hpp"
+#include "apps/flows/addresses/endpoint_names.hpp"
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/whole_file.hpp"
 #include "drivers/sqlite/connection.hpp"

@@ -10,10 +10,10 @@
 #include "apps/copy/copy_state.hpp"
 #include "apps/copy/replaced_output.hpp"
 #include "apps/copy/staged_reports.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
+#include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/job_settings.hpp"
-#include "apps/flows/plain_paths.hpp"
-#include "apps/flows/table_addresses.hpp"
 #include "connectors/file/file_names.hpp"
 
 namespace flexi::apps {

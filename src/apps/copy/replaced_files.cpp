@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "apps/copy/replaced_output.hpp"
-#include "apps/flows/address_template.hpp"
+#include "apps/flows/addresses/address_template.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
 #include "apps/flows/read_source.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "connectors/file/journal.hpp"

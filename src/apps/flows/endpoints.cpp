@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <set>
 
-#include "apps/flows/address_template.hpp"
-#include "apps/flows/chained_actions.hpp"
-#include "apps/flows/events_source.hpp"
-#include "apps/flows/http_source.hpp"
-#include "apps/flows/log_destination.hpp"
-#include "apps/flows/mail_client.hpp"
-#include "apps/flows/service_address.hpp"
+#include "apps/flows/adapters/chained_actions.hpp"
+#include "apps/flows/adapters/events_source.hpp"
+#include "apps/flows/adapters/http_source.hpp"
+#include "apps/flows/adapters/log_destination.hpp"
+#include "apps/flows/adapters/mail_client.hpp"
+#include "apps/flows/addresses/address_template.hpp"
+#include "apps/flows/addresses/service_address.hpp"
 #include "connectors/amqp/amqp.hpp"
 #include "connectors/cron/cron.hpp"
 #include "connectors/duckdb/duckdb.hpp"

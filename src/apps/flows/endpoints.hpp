@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "apps/flows/endpoint_names.hpp"
+#include "apps/flows/addresses/endpoint_names.hpp"
 #include "connectors/connector.hpp"
 #include "core/diagnostics.hpp"
 #include "core/transport.hpp"

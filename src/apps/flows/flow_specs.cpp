@@ -4,16 +4,16 @@
 #include <algorithm>
 #include <iterator>
 
-#include "apps/flows/address_template.hpp"
-#include "apps/flows/chained_actions.hpp"
+#include "apps/flows/adapters/chained_actions.hpp"
+#include "apps/flows/adapters/mailed_rows.hpp"
+#include "apps/flows/adapters/webhook_client.hpp"
+#include "apps/flows/addresses/address_template.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/mailed_rows.hpp"
-#include "apps/flows/mirror_cascades.hpp"
-#include "apps/flows/mirror_masks.hpp"
+#include "apps/flows/mirrors/mirror_cascades.hpp"
+#include "apps/flows/mirrors/mirror_masks.hpp"
+#include "apps/flows/mirrors/rename_guard.hpp"
 #include "apps/flows/parallelism.hpp"
-#include "apps/flows/rename_guard.hpp"
 #include "apps/flows/step_settings.hpp"
-#include "apps/flows/webhook_client.hpp"
 #include "core/object_destination.hpp"
 #include "expressions/ambiguous_names.hpp"
 #include "expressions/expression.hpp"

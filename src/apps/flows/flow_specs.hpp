@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "apps/flows/handler_target.hpp"
-#include "apps/flows/job_destination.hpp"
-#include "apps/flows/mirror_steps.hpp"
+#include "apps/flows/adapters/handler_target.hpp"
+#include "apps/flows/adapters/job_destination.hpp"
+#include "apps/flows/mirrors/mirror_steps.hpp"
 #include "connectors/connector.hpp"
 #include "core/diagnostics.hpp"
 #include "pipeline/spec.hpp"

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "apps/flows/address_template.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/addresses/address_template.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
+#include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
-#include "apps/flows/table_addresses.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/write/replacement.hpp"

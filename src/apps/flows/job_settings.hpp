@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/flows/endpoint_names.hpp"
+#include "apps/flows/addresses/endpoint_names.hpp"
 #include "services/broker/custom_action_options.hpp"
 
 namespace flexi::apps {

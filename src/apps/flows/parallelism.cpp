@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/parallelism.hpp"
 
-#include "apps/flows/chained_actions.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/adapters/chained_actions.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/kafka/kafka.hpp"
 

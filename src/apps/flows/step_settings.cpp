@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/step_settings.hpp"
 
-#include "apps/flows/chained_actions.hpp"
-#include "apps/flows/endpoint_settings.hpp"
+#include "apps/flows/adapters/chained_actions.hpp"
+#include "apps/flows/addresses/endpoint_settings.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
+#include "apps/flows/mirrors/table_rule_check.hpp"
 #include "apps/flows/read_source.hpp"
-#include "apps/flows/table_rule_check.hpp"
 #include "pipeline/spec.hpp"
 #include "pipeline/steps/shape.hpp"
 

@@ -3,7 +3,7 @@
 
 // The settings of an action that need the journal: steps, origin() and `action:`.
 
-#include "apps/flows/endpoint_names.hpp"
+#include "apps/flows/addresses/endpoint_names.hpp"
 #include "core/diagnostics.hpp"
 #include "steps/chain.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "apps/flows/table_rules.hpp"
+#include "apps/flows/mirrors/table_rules.hpp"
 #include "core/diagnostics.hpp"
 #include "tables/database.hpp"
 

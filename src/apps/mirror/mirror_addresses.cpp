@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/plain_paths.hpp"
 #include "runtime/config/config.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/url/address_secrets.hpp"

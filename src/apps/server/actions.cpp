@@ -7,7 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "apps/config/access_settings.hpp"
-#include "apps/flows/flow_health.hpp"
+#include "apps/flows/admin/flow_health.hpp"
 #include "apps/server/outage_client.hpp"
 #include "core/diagnostics.hpp"
 #include "runtime/config/config.hpp"

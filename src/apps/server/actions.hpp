@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/flows/flow_service.hpp"
+#include "apps/flows/admin/flow_service.hpp"
 #include "apps/server/custom_actions.hpp"
 #include "apps/server/deliveries.hpp"
 #include "apps/server/flows.hpp"

@@ -3,8 +3,8 @@
 
 #include <array>
 
-#include "apps/flows/service_address.hpp"
-#include "apps/flows/webhook_client.hpp"
+#include "apps/flows/addresses/service_address.hpp"
+#include "apps/flows/adapters/webhook_client.hpp"
 #include "apps/server/services.hpp"
 #include "core/diagnostics.hpp"
 #include "core/error_codes.hpp"

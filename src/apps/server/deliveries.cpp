@@ -5,8 +5,8 @@
 #include <chrono>
 #include <mutex>
 
-#include "apps/flows/mirror_steps.hpp"
-#include "apps/flows/webhook_client.hpp"
+#include "apps/flows/adapters/webhook_client.hpp"
+#include "apps/flows/mirrors/mirror_steps.hpp"
 #include "core/diagnostics.hpp"
 #include "core/hops.hpp"
 #include "runtime/policies/fallback.hpp"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "apps/flows/flow_service.hpp"
+#include "apps/flows/admin/flow_service.hpp"
 #include "apps/server/queueing.hpp"
 #include "apps/server/ways.hpp"
 #include "services/broker/ledger_service.hpp"

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "apps/config/settings.hpp"
-#include "apps/flows/job_destination.hpp"
+#include "apps/flows/adapters/job_destination.hpp"
 #include "runtime/async/shards.hpp"
 #include "runtime/net/address_health.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/flows/endpoints.hpp"
-#include "apps/flows/queue_destination.hpp"
+#include "apps/flows/adapters/queue_destination.hpp"
 #include "apps/server/services.hpp"
 
 namespace flexi::apps {

@@ -15,7 +15,7 @@
 #include "apps/client/client_commands.hpp"
 #include "apps/client/secret.hpp"
 #include "apps/config/access_settings.hpp"
-#include "apps/flows/mail_client.hpp"
+#include "apps/flows/adapters/mail_client.hpp"
 #include "apps/server/actions.hpp"
 #include "apps/server/alerting.hpp"
 #include "apps/server/example_user.hpp"

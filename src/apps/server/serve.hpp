@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "apps/config/settings.hpp"
-#include "apps/flows/job_destination.hpp"
+#include "apps/flows/adapters/job_destination.hpp"
 
 namespace flexi::apps {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/storage.hpp"
 
-#include "apps/flows/journal_restore.hpp"
+#include "apps/flows/admin/journal_restore.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 #include "stores/postgres/cluster_keys.hpp"
 #include "stores/sqlite/key_store.hpp"

@@ -7,7 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <filesystem>
 
-#include "apps/flows/flow_status.hpp"
+#include "apps/flows/admin/flow_status.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/text/json.hpp"
 

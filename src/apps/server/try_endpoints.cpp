@@ -4,9 +4,9 @@
 #include <future>
 #include <thread>
 
+#include "apps/flows/addresses/service_address.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/job_settings.hpp"
-#include "apps/flows/service_address.hpp"
 #include "apps/server/server_checks.hpp"
 #include "drivers/endpoint/certificate_errors.hpp"
 #include "drivers/tcp/buffered_socket.hpp"

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/flows/mirrors/table_rules.hpp"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+
+#include "runtime/config/typed_values.hpp"
+#include "steps/chain.hpp"
+
+namespace flexi::apps {
+
+using core::Result;
+
+namespace {
+
+struct RulesOfTable {
+  std::set<std::string> conditions;
+  std::map<std::string, std::string> masks;  ///< by column
+};
+using RulesByTable = std::map<std::string, RulesOfTable>;
+
+std::string in_step_quotes(std::string_view text, char quote) {
+  std::string quoted(1, quote);
+  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
+  return quoted + quote;
+}
+
+std::string ruled_table_name(std::string_view written) {
+  constexpr std::string_view kDefaultSchema = "public.";
+  const std::string name(runtime::trimmed(written));
+  return name.starts_with(kDefaultSchema) ? name.substr(kDefaultSchema.size()) : name;
+}
+
+/// These would read the message instead of the row. In a subquery, they may be columns of json_each().
+Result<void> refuse_message_names(std::span<const expressions::Token> tokens) {
+  using Kind = expressions::Token::Kind;
+  static const std::set<std::string> kNames{"id",      "type",    "action",      "key",
+                                            "payload", "headers", "accepted_at", "event_time"};
+  for (const auto& token : tokens) {
+    if (token.is("select")) break;
+    if ((token.kind == Kind::word || token.kind == Kind::quoted_name) && kNames.contains(token.value))
+      return core::invalid_argument("write the column " + token.value + " as $." + token.value);
+  }
+  return core::ok();
+}
+
+/// Replaces `$` by `$.after`, and removes comments.
+Result<std::string> as_event_expression(std::string_view text, expressions::Use use) {
+  const auto compiled = expressions::Expression::compile(text, use);
+  if (!compiled) return core::invalid_argument(compiled.error().message);
+  auto tokens = expressions::tokenize(text).value();
+  tokens.pop_back();
+  FLEXI_TRY(refuse_message_names(tokens));
+  std::string rewritten;
+  std::size_t end = text.size();
+  for (const auto& token : tokens) {
+    if (token.offset > end) rewritten += ' ';
+    if (token.kind == expressions::Token::Kind::field) rewritten.append("$.after").append(token.text.substr(1));
+    else rewritten += token.text;
+    end = token.end();
+  }
+  return rewritten;
+}
+
+Result<void> add_mask(RulesByTable& rules, std::string_view text) {
+  const auto equals = text.find('=');
+  const auto target = text.substr(0, equals);
+  const auto dot = target.rfind('.');
+  const auto table = ruled_table_name(target.substr(0, dot));
+  const std::string column(runtime::trimmed(target.substr(dot + 1)));
+  if (equals == text.npos || dot == text.npos || table.empty() || column.empty())
+    return core::invalid_argument("write TABLE.COLUMN=EXPRESSION, as in users.email=sha256($.email)");
+  FLEXI_TRY(const auto expression, as_event_expression(text.substr(equals + 1), expressions::Use::value));
+  const bool is_first = rules[table].masks.emplace(column, expression).second;
+  if (!is_first) return core::invalid_argument("this column already has a mask: combine them in one expression");
+  return core::ok();
+}
+
+Result<void> add_row_filter(RulesByTable& rules, std::string_view text) {
+  const auto colon = text.find(':');
+  const auto table = ruled_table_name(text.substr(0, colon));
+  if (colon == text.npos || table.empty() || table.find("$.") != table.npos)
+    return core::invalid_argument("write TABLE:CONDITION, as in orders:$.total > 100");
+  FLEXI_TRY(const auto condition, as_event_expression(text.substr(colon + 1), expressions::Use::condition));
+  rules[table].conditions.insert(condition);
+  return core::ok();
+}
+
+/// The filter comes first, so that it sees the source's values.
+std::vector<std::string> steps_of_table(const std::string& table, const RulesOfTable& rules) {
+  const auto prefix = "table " + in_step_quotes(table, '\'');
+  std::string filter, mask;
+  for (const auto& condition : rules.conditions) {
+    filter += filter.empty() ? prefix + " where " : " AND ";
+    filter += rules.conditions.size() == 1 ? condition : "(" + condition + ")";
+  }
+  for (const auto& [column, expression] : rules.masks) {
+    mask += mask.empty() ? prefix + " mask " : ", ";
+    mask += "$.after." + in_step_quotes(column, '"') + " = " + expression;
+  }
+  std::vector texts{filter, mask};
+  std::erase(texts, "");
+  return texts;
+}
+
+}  // namespace
+
+Result<TableRules> TableRules::parse(std::span<const std::string> masks, std::span<const std::string> filters) {
+  RulesByTable by_table;
+  for (const auto& text : masks)
+    if (const auto added = add_mask(by_table, text); !added)
+      return core::invalid_argument("the mask `" + text + "`: " + added.error().message);
+  for (const auto& text : filters)
+    if (const auto added = add_row_filter(by_table, text); !added)
+      return core::invalid_argument("the filter `" + text + "`: " + added.error().message);
+  TableRules rules;
+  for (const auto& [table, own] : by_table) rules.steps_[table] = steps_of_table(table, own);
+  if (const auto chain = steps::Chain::compile(rules.steps(), {}); !chain)
+    return core::invalid_argument("the masks and filters: " + chain.error().message);
+  return rules;
+}
+
+TableRules TableRules::of_steps(std::span<const std::string> texts) {
+  TableRules rules;
+  for (const auto& text : texts) {
+    const auto tokens = expressions::tokenize(text);
+    if (!tokens || !tokens.value().front().is("table")) break;
+    rules.steps_[tokens.value()[1].value].push_back(text);
+  }
+  return rules;
+}
+
+std::vector<std::string> TableRules::steps() const {
+  std::vector<std::string> texts;
+  for (const auto& [table, own] : steps_) texts.insert(texts.end(), own.begin(), own.end());
+  return texts;
+}
+
+steps::TableUses TableRules::uses() const {
+  const auto chain = steps::Chain::compile(steps(), {});
+  return chain ? chain.value()->table_uses() : steps::TableUses();  // whatever runs the steps reports their error
+}
+
+std::vector<std::string> TableRules::tables_that_differ(const TableRules& other) const {
+  std::vector<std::string> names;
+  for (const auto& [table, own] : steps_)
+    if (!other.steps_.contains(table) || other.steps_.at(table) != own) names.push_back(table);
+  for (const auto& [table, own] : other.steps_)
+    if (!steps_.contains(table)) names.push_back(table);
+  return names;
+}
+
+}  // namespace flexi::apps
