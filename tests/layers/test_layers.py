@@ -12,7 +12,7 @@ DRIVERS = {"mongoc/mongoc.h": {"drivers/mongo"}, "bson/bson.h": {"stores/mongo",
            "sqlite3.h": {"drivers/sqlite", "stores/sqlite", "expressions/statement.cpp", "expressions/packed_tables.cpp", "connectors/sqlite/session.cpp"},
            "curl/curl.h": {"runtime/libcurl.hpp"}, "uninorm.h": {"runtime/text/unicode.cpp", "runtime/text/search_terms"}, "crypt.h": {"services/authentication"},
            "argon2.h": {"services/authentication"}, "jwt.h": {"services/authentication"},
-           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron", "drivers/changes/debezium/times.cpp"},
+           "cctz/time_zone.h": {"connectors/cron", "connectors/mongodb/json/wrapped_values.cpp", "expressions/time_functions.cpp"}, "cctz/civil_time.h": {"connectors/cron", "drivers/changes/debezium/times.cpp"},
            "gumbo.h": {"services/mail"}, "capnp/rpc.h": {"transports/rpc"}, "capnp/message.h": {"transports/rpc"}, "kj/async.h": {"transports/rpc"},
            "librdkafka/rdkafka.h": {"connectors/kafka"}, "nats/nats.h": {"drivers/nats"}, "mosquitto.h": {"connectors/mqtt"}, "mysql.h": {"drivers/mysql"}}
 

@@ -2,12 +2,12 @@
 find_package(mongoc-1.0 CONFIG REQUIRED)
 find_library(CCTZ cctz REQUIRED)
 flexi_library(flexi_connector_mongodb
-  SOURCES address.cpp change_destination.cpp connection.cpp destination.cpp document.cpp earlier_writes.cpp event_writer.cpp from_json.cpp mongodb.cpp position.cpp
-          snapshot.cpp source.cpp stream.cpp to_json.cpp wrapped_values.cpp catalog.cpp database.cpp definitions.cpp history.cpp scope.cpp
-          field_migration.cpp keyless_targets.cpp long_commands.cpp mirror_cursor.cpp mirrors.cpp native_objects.cpp operations.cpp registry.cpp upserter.cpp
+  SOURCES address.cpp write/change_destination.cpp connection.cpp write/destination.cpp document.cpp write/earlier_writes.cpp read/event_writer.cpp json/from_json.cpp mongodb.cpp read/position.cpp
+          read/snapshot.cpp read/source.cpp read/stream.cpp json/to_json.cpp json/wrapped_values.cpp catalog.cpp database.cpp read/definitions.cpp read/history.cpp read/scope.cpp
+          migrations/field_migration.cpp write/keyless_targets.cpp migrations/long_commands.cpp write/mirror_cursor.cpp migrations/mirrors.cpp migrations/native_objects.cpp write/operations.cpp migrations/registry.cpp write/upserter.cpp
   LINKS flexi_table_engine flexi_endpoint PRIVATE_LINKS flexi_changes flexi_content flexi_tables mongo::bson_shared simdjson::simdjson ${CCTZ})
 target_include_directories(flexi_connector_mongodb SYSTEM PRIVATE $<TARGET_PROPERTY:mongo::mongoc_shared,INTERFACE_INCLUDE_DIRECTORIES>)
 flexi_fuzz(extended_json_fuzz SOURCES extended_json_fuzz.cpp LINKS flexi_connector_mongodb mongo::bson_shared)
 flexi_test(mongodb_endpoint_test SOURCES mongodb_test.cpp LINKS flexi_connector_mongodb)
-target_sources(flexi_connector_mongodb PRIVATE bulk_write.cpp)
-target_sources(flexi_connector_mongodb PRIVATE field_merge.cpp command_pipeline.cpp statement_planner.cpp pipeline_writer.cpp preflight.cpp safe_documents.cpp)
+target_sources(flexi_connector_mongodb PRIVATE write/bulk_write.cpp)
+target_sources(flexi_connector_mongodb PRIVATE write/field_merge.cpp write/command_pipeline.cpp write/statement_planner.cpp write/pipeline_writer.cpp write/preflight.cpp write/safe_documents.cpp)

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "connectors/mongodb/extended_json.hpp"
+#include "connectors/mongodb/json/extended_json.hpp"
 #include "runtime/text/hex.hpp"
 
 namespace flexi::connectors::mongodb {

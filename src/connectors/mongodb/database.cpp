@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "connectors/mongodb/catalog.hpp"
-#include "connectors/mongodb/extended_json.hpp"
+#include "connectors/mongodb/json/extended_json.hpp"
 #include "connectors/mongodb/mongodb.hpp"
 #include "runtime/text/hex.hpp"
 

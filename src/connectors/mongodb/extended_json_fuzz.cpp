@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <cstdlib>
 
-#include "connectors/mongodb/extended_json.hpp"
+#include "connectors/mongodb/json/extended_json.hpp"
 #include "runtime/text/json.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -2,7 +2,7 @@
 #include "connectors/mongodb/mongodb.hpp"
 
 #include "connectors/mongodb/address.hpp"
-#include "connectors/mongodb/position.hpp"
+#include "connectors/mongodb/read/position.hpp"
 
 namespace flexi::connectors::mongodb {
 

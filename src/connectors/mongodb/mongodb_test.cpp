@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include "connectors/mongodb/position.hpp"
+#include "connectors/mongodb/read/position.hpp"
 
 TEST(MongodbPosition, KeepsItsStoredFormat) {
   const std::string stored =
