@@ -13,6 +13,9 @@ import uuid
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent / "support"))
+# The tests of connectors import their helpers, and each other, by name.
+ENDPOINTS = pathlib.Path(__file__).parent / "endpoints"
+sys.path += [str(folder) for folder in (ENDPOINTS, *sorted(ENDPOINTS.glob("[a-z]*/"))) if folder.is_dir()]
 
 import case_markers  # noqa: E402
 import gate as gates  # noqa: E402
@@ -39,16 +42,16 @@ SLOW = (
     "deploy/test_proxy_recipe.py::test_25_mib",
     "deploy/test_proxy_updates.py",
     "deploy/test_systemd.py",
-    "endpoints/test_mongodb_recovery.py",
-    "endpoints/test_conformance.py::test_order_is_kept_through_an_outage",
-    "endpoints/test_conformance.py::test_our_process_is_killed_while",
-    "endpoints/test_cron.py::test_comes_every_minute",
-    "endpoints/test_verify.py::test_tells_lag",
-    "endpoints/test_verify.py::test_with_mongodb",
-    "endpoints/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mongodb-",
-    "endpoints/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mysql-",
-    "endpoints/test_sqlite.py::test_a_mirror_of_a_collection",
-    "endpoints/test_sqlite.py::test_a_mirror_of_postgres",
+    "endpoints/documents/test_mongodb_recovery.py",
+    "endpoints/common/test_conformance.py::test_order_is_kept_through_an_outage",
+    "endpoints/common/test_conformance.py::test_our_process_is_killed_while",
+    "endpoints/common/test_cron.py::test_comes_every_minute",
+    "endpoints/mirrors/test_verify.py::test_tells_lag",
+    "endpoints/mirrors/test_verify.py::test_with_mongodb",
+    "endpoints/mirrors/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mongodb-",
+    "endpoints/mirrors/test_verify_types.py::test_converted_values_are_equal_and_changed_ones_are_not[mysql-",
+    "endpoints/tables/test_sqlite.py::test_a_mirror_of_a_collection",
+    "endpoints/tables/test_sqlite.py::test_a_mirror_of_postgres",
     "style/",
     "system/test_amqp_outage.py",
     "tools/",

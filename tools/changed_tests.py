@@ -39,8 +39,8 @@ REQUEST_FOLDERS = ("src/transports", "src/queues", "src/stores", "src/services",
 FLOW_TESTS_OF = {
     "src/transports/http": {"endpoints/@http|hook"},
     "src/queues/rabbitmq": {"endpoints/@rabbitmq|vhost"},
-    "src/apps/server": {"cluster/", "released/", "endpoints/test_copy_command.py"},
-    "src/apps/config": {"endpoints/test_addresses.py", "cluster/test_deployed_settings.py"},
+    "src/apps/server": {"cluster/", "released/", "endpoints/commands/test_copy_command.py"},
+    "src/apps/config": {"endpoints/common/test_addresses.py", "cluster/test_deployed_settings.py"},
     "src/apps/cli": {"cluster/test_operations.py"},
 }
 
@@ -62,7 +62,7 @@ def python_modules() -> dict[str, str]:
     """The text of each module, by its path below tests/."""
     return {
         str(file.relative_to(ROOT / "tests")): file.read_text()
-        for file in ROOT.glob("tests/*/[!.]*.py")
+        for file in (*ROOT.glob("tests/*/[!.]*.py"), *ROOT.glob("tests/endpoints/*/[!.]*.py"))
         if file.parent.name != "containers"
     }
 
@@ -118,7 +118,7 @@ def select_library(folder: str) -> Selection:
     if layer == "connectors":
         places = ("endpoints/", "chaos/test_power", "cluster/test_failover.py", "system/test_flow_", "released/")
         about = tests_about(name, *places) | FURTHER_TESTS.get(name, set())
-        return Selection(python=about | {f"cluster/test_{name}_", "endpoints/test_addresses.py"})
+        return Selection(python=about | {f"cluster/test_{name}_", "endpoints/common/test_addresses.py"})
     if layer in ("transports", "stores") and name not in ("http", "inproc", "sqlite", ""):
         return Selection({f"tests/conformance/{layer}"}, tests_about(name, *everywhere) | {"system/test_matrix.py"})
     if layer == "mailers" or folder == "src/services/mail":
@@ -173,7 +173,7 @@ def select_path(path: str) -> Selection | None:
     # running.py finds these without importing them by name.
     if system := re.fullmatch(r"tests/(endpoints/(\w+)_system\.py)", path):
         return Selection(python=tests_about(system[2], "endpoints/", "cluster/") | tests_using([system[1]]))
-    if re.fullmatch(r"tests/(?!support/|containers/)\w+/\w+\.py", path):
+    if re.fullmatch(r"tests/(?!support/|containers/)(endpoints/)?\w+/\w+\.py", path):
         return Selection(python=tests_using([path.removeprefix("tests/")]) | {f"{MANUAL}@each_guarantee"})
     return None
 

@@ -18,7 +18,7 @@ def test_includes_follow_links_that_have_no_cycle():
     visible, wrong = {}, []
     for folder in graphlib.TopologicalSorter({folder: linked_by(folder) for folder in FOLDERS}).static_order():
         visible[folder] = {folder}.union(*(visible[linked] for linked in linked_by(folder)))
-        for source in (APPS / folder).glob("*.?pp"):
+        for source in (APPS / folder).rglob("*.?pp"):
             included = set(re.findall(r'^#include "apps/(\w+)/', source.read_text(), re.M))
             wrong += [f"{folder}/{source.name} includes apps/{other}" for other in included - visible[folder]]
     assert wrong == []

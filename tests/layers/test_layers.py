@@ -70,7 +70,7 @@ def test_coroutines_are_never_detached():
 
 # Folders that no conformance suite runs over, each with its reason. The list may only shrink.
 NO_CONFORMANCE = {
-    "connectors/cron": "nobody can put a message into a clock: cron_test has one of its own, tests/endpoints/test_cron.py the machine's",
+    "connectors/cron": "nobody can put a message into a clock: cron_test has one of its own, tests/endpoints/common/test_cron.py the machine's",
     "queues/spool": "a Client in front of another queue and no Server, so it is no Transport: spool_test and spool_crash_test hold its guarantees",
 }
 

@@ -63,7 +63,7 @@ def test_pages_that_the_program_and_the_deployment_files_name_exist():
 
 def test_each_guarantee_names_a_test_that_exists():
     cited = re.findall(
-        r"`(\w+/test_\w+\.py)`: ((?:`\w+`(?:, )?)+)", (ROOT / "docs/reference/guarantees.md").read_text()
+        r"`([\w/]+/test_\w+\.py)`: ((?:`\w+`(?:, )?)+)", (ROOT / "docs/reference/guarantees.md").read_text()
     )
     assert len(cited) > 15
     for file, names in cited:

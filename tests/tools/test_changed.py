@@ -56,7 +56,10 @@ def test_a_connector_selects_its_own_tests():
 @pytest.mark.parametrize(
     ("path", "wanted"),
     [
-        ("tests/endpoints/test_nats.py", "endpoints/test_stored_formats.py"),  # through test_nats_streams.py
+        (
+            "tests/endpoints/brokers/test_nats.py",
+            "endpoints/common/test_stored_formats.py",
+        ),  # through test_nats_streams.py
         ("tests/endpoints/syslog_system.py", "endpoints/@syslog"),
         ("tests/system/smtp_support.py", "system/"),  # through conftest.py
         ("docs/reference/matrix.md", "system/test_matrix.py"),

@@ -8,7 +8,7 @@
 namespace flexi::connectors::postgres {
 namespace {
 
-// tests/endpoints/test_bulk_loads.py compares the accepted values with the server's reading.
+// tests/endpoints/tables/test_bulk_loads.py compares the accepted values with the server's reading.
 void expect_only_first_encoded(std::int64_t type_oid, std::string_view plain,
                                std::initializer_list<std::string_view> others) {
   runtime::ByteBuffer out;

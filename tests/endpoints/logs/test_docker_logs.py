@@ -12,7 +12,7 @@ import running  # noqa: F401, I001  extends the import path
 from copying import copying, json_lines, run_copy
 from flow_support import lines, until
 
-sys.path.append(str(pathlib.Path(__file__).parents[1] / "containers"))
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "containers"))
 
 import engine
 

@@ -20,7 +20,7 @@ from program import BINARY
 from sql_databases import ENGINES, open_database
 from test_kafka_avro import Topic, kafka, registry  # noqa: F401
 
-TABLE = tomllib.loads((pathlib.Path(__file__).parents[1] / "tables/cases/values.toml").read_text())
+TABLE = tomllib.loads((pathlib.Path(__file__).parents[2] / "tables/cases/values.toml").read_text())
 CASES = TABLE["cases"]
 STORES = [*ENGINES, "parquet", "avro", "mongodb"]
 

@@ -17,7 +17,7 @@ from waiting import eventually
 
 SEED = int(os.environ.get("FLEXI_TEST_SEED", 1))
 RECORDS_PER_CASE = 25
-PAGE = pathlib.Path(__file__).parents[2] / "docs/guides/flows.md"
+PAGE = pathlib.Path(__file__).parents[3] / "docs/guides/flows.md"
 ROW_OF = {
     "Nats": "NATS",
     "NatsCore": "NATS",

@@ -18,7 +18,7 @@ from payloads import message_of, payload_of
 from system import Message
 from waiting import eventually
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "cluster"))
+sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "cluster"))
 
 from cluster_support import cluster  # noqa: E402, F401
 

@@ -17,7 +17,7 @@ from test_parquet import pa  # noqa: F401
 
 # ruff: noqa: F811
 
-MANUAL = (pathlib.Path(__file__).parents[2] / "docs/connectors/http.md").read_text()
+MANUAL = (pathlib.Path(__file__).parents[3] / "docs/connectors/http.md").read_text()
 ADDRESSES = dict(re.findall(r"^\| ([\w ]+) \| `(/.*)` \|$", MANUAL, re.MULTILINE))
 CURSOR = "#items=$.data&cursor=$.next&cursor_param=after"
 

@@ -158,7 +158,7 @@ def test_connectors_describe_themselves():
         assert connector["order"] and all(
             f"as_{side}" in connector for side in ("source", "destination") if side in connector
         ), connector["name"]
-    page = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/connector-options.md"
+    page = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/connector-options.md"
     assert run_cli("connectors", "--page").stdout == page.read_text(), "run `make reference`"
 
 

@@ -81,7 +81,7 @@ def test_mistakes_in_a_search_address(make_api, tmp_path):
 
 def test_a_webhook_batch_in_a_body_as_in_the_manual(make_api, serve, tmp_path):
     api = make_api(lambda request: (400 if b"refused" in request.body else 204, b"", {}))
-    manual = (pathlib.Path(__file__).parents[2] / "docs/connectors/webhooks.md").read_text()
+    manual = (pathlib.Path(__file__).parents[3] / "docs/connectors/webhooks.md").read_text()
     [entry] = [block for block in re.findall(r"```toml\n(.*?)```", manual, re.DOTALL) if "batch_body" in block]
     texts = [f'line "{number}"\n' for number in range(20)]
     append(

@@ -12,12 +12,12 @@ import running  # noqa: F401, I001  extends the import path
 from copying import json_lines, run_copy
 from flow_support import append, serve, until  # noqa: F401
 
-sys.path.append(str(pathlib.Path(__file__).parents[1] / "cluster"))
+sys.path.append(str(pathlib.Path(__file__).parents[2] / "cluster"))
 
 from cluster_support import cluster  # noqa: F401
 
 TIME = "2026-04-03T15:30:00.123456789Z"
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/connectors/log.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/connectors/log.md"
 
 
 def docker(text, stream="stdout", last=True):

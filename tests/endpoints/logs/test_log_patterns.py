@@ -60,7 +60,7 @@ def test_a_pattern_takes_the_whole_value(tmp_path, name):
 
 
 def test_every_pattern_is_valid(tmp_path):
-    source = pathlib.Path(__file__).parents[2] / "src/formats/fields/grok_patterns.cpp"
+    source = pathlib.Path(__file__).parents[3] / "src/formats/fields/grok_patterns.cpp"
     names = re.findall(r'\{"(\w+)",', source.read_text())
     assert parse(tmp_path, "grok '" + "|".join(f"%{{{name}:v}}" for name in names) + "'", "word")["v"] == "word"
 
