@@ -4,4 +4,5 @@ flexi_library(flexi_steps
           kept_types.cpp call_history.cpp service_calls.cpp table_step.cpp
   LINKS flexi_expressions flexi_tables
   PRIVATE_LINKS flexi_content flexi_endpoint flexi_formats)
+flexi_test(steps_test SOURCES steps_test.cpp LINKS flexi_steps flexi_formats)
 flexi_fuzz(steps_fuzz SOURCES steps_fuzz.cpp LINKS flexi_steps)

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps in `copy` and `try`, and what `when` and `shape` warn of."""
+"""Steps in `copy` and `try`, and what `when` and `shape` warn of. src/steps/steps_test.cpp has what they compute."""
 
 import functools
 import gzip
 import json
-import random
 
 import pytest
 from flow_support import action, append, copy, lines, make_webhook, received, serve, until  # noqa: F401
@@ -32,114 +31,15 @@ def tried(tmp_path):
     return run
 
 
-# In the model, a scalar is its JSON text, so that any change of its spelling shows.
-SCALARS = [
-    "19.90",
-    "9007199254740993",
-    "123456789012345678901234567890",
-    "-0",
-    "1E+2",
-    "true",
-    "false",
-    "null",
-    '""',
-    r'"\u00e9\/\n"',
-    '"é😀"',
-]
-NAMES = ["a", "b", "straße", "log.level", 'say "hi"']
-
-
-def random_value(generator, depth):
-    kind = generator.randrange(4) if depth else 0
-    if kind < 2:
-        return generator.choice(SCALARS)
-    return (
-        random_object(generator, depth)
-        if kind == 2
-        else [random_value(generator, depth - 1) for _ in range(generator.randrange(4))]
-    )
-
-
-def random_object(generator, depth):
-    return {name: random_value(generator, depth - 1) for name in generator.sample(NAMES, generator.randrange(6))}
-
-
-def printed(value):
-    if isinstance(value, dict):
-        return "{" + ",".join(f"{json.dumps(name)}:{printed(each)}" for name, each in value.items()) + "}"
-    return "[" + ",".join(map(printed, value)) + "]" if isinstance(value, list) else value
-
-
-def random_step(generator):
-    """Its text, and a function from a message to its outputs that raises LookupError for a dead letter."""
-    first, second = generator.sample(NAMES, 2)
-    one, other = ('$."' + name.replace('"', '""') + '"' for name in (first, second))
-
-    def without(message):
-        return {name: value for name, value in message.items() if name != first}
-
-    def split(message):
-        if not isinstance(message[first], list):
-            raise LookupError
-        return [without(message) | {second: element} for element in message[first]]
-
-    return generator.choice(
-        [
-            (f"where {one} IS NOT NULL", lambda message: [message] * (message.get(first, "null") != "null")),
-            (f"remove {one}", lambda message: [without(message)]),
-            (
-                f"set {other} = {one}",
-                lambda message: [
-                    message | {second: message.get(first, "null")} if {first, second} & message.keys() else message
-                ],
-            ),
-            (
-                f"select {one}, {other}",
-                lambda message: [{name: message[name] for name in (first, second) if name in message}],
-            ),
-            (f"split {one} as {other}", split),
-        ]
-    )
-
-
-@pytest.mark.parametrize("seed", range(12))
-def test_generated_steps_agree_with_a_model(tmp_path, seed):
-    generator = random.Random(seed)
-    messages = [random_object(generator, 3) for _ in range(400)]
-    texts, functions = zip(*(random_step(generator) for _ in range(3)), strict=True)
-    expected, failed = [], 0
-    for message in messages:
-        try:
-            expected += functools.reduce(
-                lambda inputs, step: [output for each in inputs for output in step(each)], functions, [message]
-            )
-        except LookupError:
-            failed += 1
-    done = run_steps(tmp_path, map(printed, messages), *texts)
-    assert done.stdout.replace("ß", r"\u00df").splitlines() == list(map(printed, expected)), texts
-    assert f" {failed} failed" in done.stderr and f" {len(expected)} written" in done.stderr
+def test_outputs_and_failures_are_counted(tmp_path):
+    done = run_steps(tmp_path, ["[19.90,1E+2]", "{}", "[]", '["\\u00e9"]'], "split $", "where $ IS NOT NULL")
+    assert done.stdout.splitlines() == ["19.90", "1E+2", '"\\u00e9"']
+    assert " 1 failed" in done.stderr and " 3 written" in done.stderr
 
 
 @pytest.mark.parametrize(
     ("message", "steps", "outputs"),
     [
-        (
-            '{"p":1,"a":{"p":2},"p":3}',
-            ["remove $.p, $.a.p", "set $.b.c = 1.50, $.d = $.b.c > 1"],
-            ['{"a":{},"b":{"c":1.50},"d":true}'],
-        ),
-        ('[{"t":"a\\r\\n\\nb"}]', ["split $", "split lines from $.t", "text upper(payload)"], ["A", "B"]),
-        ('{"log":"{\\"n\\":1.0}"}', ["parse json from $.log", "remove $.log"], ['{"n":1.0}']),
-        ('{"log":"plain"}', ["parse json from $.log optional"], ['{"log":"plain"}']),
-        ('7;"a;b"', ["parse csv 'n;s'", "where $.n < 10"], ['{"n":"7","s":"a;b"}']),
-        ("[0,1,2]", ["remove $[0], $[1]"], ["[2]"]),
-        (
-            "Jul 27 14:41:57 web syslogd 1.4: up",
-            ["parse syslog", "remove $.time"],
-            ['{"host":"web","message":"syslogd 1.4: up"}'],
-        ),
-        ("ms=15 at=x", ["parse logfmt", "select $.ms / 1000 as $.took.seconds"], ['{"took":{"seconds":0.015}}']),
-        ("E: full", [r"parse regex '(?P<level>\w): (?P<text>.*)' as $.log"], ['{"log":{"level":"E","text":"full"}}']),
         ('{"id":1,"c":7}', ["lookup $.c in 'c.csv' by id"], ['{"id":1,"c":7,"name":"Zoë"}']),
         (
             '{"c":"DE"}',
@@ -148,7 +48,7 @@ def test_generated_steps_agree_with_a_model(tmp_path, seed):
         ),
     ],
 )
-def test_verbs(tmp_path, message, steps, outputs):
+def test_lookup_reads_files(tmp_path, message, steps, outputs):
     (tmp_path / "c.csv").write_bytes("id;name\r\n7;Zoë\r\n".encode("utf-8-sig"))
     (tmp_path / "map.json").write_text('{\n  "DE": 0.190\n}\n')
     done = run_steps(tmp_path, [message], *steps)
@@ -158,17 +58,10 @@ def test_verbs(tmp_path, message, steps, outputs):
 @pytest.mark.parametrize(
     ("message", "step", "said"),
     [
-        ("{}", "wher $.a", "did you mean where?"),
-        ("{}", "select $.a.id, $.b.id", 'column 16: two values are named "id"'),
         ("{}", "call nobody", "column 6: nobody is not an action"),
         ("{}", "lookup $.a in 'twice.csv' by id", 'twice.csv:3: the key "1" occurs twice'),
         ("{}", "lookup $.a in 'commas.csv?decimal=,' by id", "types=price:number"),
-        ("{}", "where payload regexp '\bE'", "this is a backspace"),
-        ("plain", "remove $.a", "is not JSON"),
-        ('[{"password":1}]', "remove $.password", "split $"),
         ('{"a":"9"}', "where $.a > 10", 'stdin:1: step 1, column 7: $.a is the text "9", not a number'),
-        ('{"a":1}', "text $.a || $.b", "$.b is missing or null"),
-        pytest.param(json.dumps([0] * 100_001), "split $", "at most 100000 outputs", id="too many outputs"),
     ],
 )
 def test_mistakes_are_named(tmp_path, message, step, said):
@@ -182,14 +75,6 @@ def test_a_backlog_with_large_outputs_keeps_its_order(tmp_path):
     sizes = [300_000 if number % 300 < 10 else 1 for number in range(1000)]
     done = run_steps(tmp_path, map(json.dumps, enumerate(sizes)), "text $[0] || hex(zeroblob($[1]))")
     assert done.stdout.splitlines() == [f"{number}{'00' * size}" for number, size in enumerate(sizes)]
-
-
-def test_a_misspelt_field_draws_a_warning(tmp_path):
-    assert (
-        "step 1: no message so far has had $.pasword"
-        in run_steps(tmp_path, ['{"password":1}'], "remove $.pasword").stderr
-    )
-    assert "is written $.action" in run_steps(tmp_path, ['{"action":"opened"}'], "where action = 'opened'").stderr
 
 
 def test_a_copy_retries_failures_through_corrected_steps(tmp_path):
@@ -306,13 +191,3 @@ def test_when_and_shape_read_the_action_and_a_gzip_body(serve, make_webhook):
         None,
     )
     assert (relayed.requests[0]["body"], relayed.requests[0]["headers"]["content-encoding"]) == (body, "gzip")
-
-
-@pytest.mark.parametrize(
-    ("name", "rest", "count"), [('"Lamp"', "", 1), ('"Lamp"', " as $.customer", 0), ('"Ada"', "", 0), ("null", "", 0)]
-)
-def test_a_lookup_that_replaces_a_value_warns_once(tmp_path, name, rest, count):
-    (tmp_path / "c.csv").write_text("id,name\n7,Ada\n")
-    done = run_steps(tmp_path, [f'{{"id":1,"c":7,"name":{name}}}'] * 2, "lookup $.c in 'c.csv' by id" + rest)
-    assert done.stdout.count("Ada") == 2
-    assert done.stderr.count("replaces the message's field") == count, done.stderr

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Notations from Vector, Logstash and Fluent Bit either work or are reported."""
 
-import json
 import subprocess
 
 import pytest
@@ -12,10 +11,6 @@ from mock_api import make_api  # noqa: F401
 # ruff: noqa: F811
 
 EVENT = b'{"t":"2026-03-04T05:06:07.250Z","id.orig_h":"10.0.0.1"}\n'
-
-
-def run_step(folder, step, line=EVENT, status=0):
-    return run_copy(folder, "-", "-", "--step", step, stdin=line, status=status)
 
 
 @pytest.mark.parametrize("name", ["app-%Y-%m-%d.log", "file:%{host}.log", "date=%F/{{ date($.t) }}.log"])
@@ -40,42 +35,6 @@ def test_a_template_in_a_header_warns(tmp_path, make_api):
 def test_a_poll_interval_in_the_query_warns(tmp_path, make_api):
     api = make_api(lambda _: [1])
     assert "[option-in-query]" in run_copy(tmp_path, api.url + "/?count=3&every=1m", "-").said
-
-
-@pytest.mark.parametrize(
-    ("call", "advice"),
-    [
-        ("format_time($.t, '%S.%L')", "%E3S"),
-        ("format_time($.t, '%S.%3N')", "%E3S"),
-        ("parse_time($.t, '%FT%T%.3fZ')", "%E3S"),
-        ("format_time($.t, '%+')", "ISO 8601"),
-        ("strftime('yyyy-MM-dd', $.t)", "%Y-%m-%d"),
-        ("strftime('%b', $.t)", "use format_time()"),
-    ],
-)
-def test_an_unknown_time_format_is_refused(tmp_path, call, advice):
-    assert advice in run_step(tmp_path, f"text {call}", status=1).said
-
-
-def test_known_time_formats(tmp_path):
-    assert run_step(tmp_path, "text format_time($.t, '%-d.%m. %E3f %:z %%L')").stdout == b"4.03. 250 +00:00 %L\n"
-
-
-@pytest.mark.parametrize(
-    ("form", "line", "fields"),
-    [
-        (r"csv 'ts\tuid'", b"1\ta,b", {"ts": "1", "uid": "a,b"}),
-        (r"csv 'C:\temp,n'", b"1,2", {r"C:\temp": "1", "n": "2"}),
-        ("logfmt ','", b"""a=x y,b="1,2", c=,d='3,4',""", {"a": "x y", "b": "1,2", "c": "", "d": "3,4"}),
-        ("logfmt '|'", b"a=1,2|b='3'", {"a": "1,2", "b": "3"}),
-    ],
-)
-def test_separators(tmp_path, form, line, fields):
-    assert json.loads(run_step(tmp_path, f"parse {form}", line).stdout) == fields
-
-
-def test_the_warning_shows_how_to_write_a_name_with_dots(tmp_path):
-    assert '$."id.orig_h"' in run_step(tmp_path, "remove $.id.orig_h").said
 
 
 def test_a_column_without_a_type_is_listed_by_its_name(tmp_path):
