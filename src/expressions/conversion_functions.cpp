@@ -107,6 +107,9 @@ core::Result<Value> to_number(const Value& value, const Document& document) {
 
 core::Result<Value> to_boolean(const Value& value, const Document& document) {
   if (value.is_null() || is_null_cell(value, document.cell_options(value))) return Value();
+  // PostgreSQL's CSV has these.
+  if (value.cell != Value::Cell::no && (value.text == "t" || value.text == "f"))
+    return Value::boolean(value.text == "t");
   if (const auto flag = runtime::parse_switch(runtime::trimmed(value.text))) return Value::boolean(*flag);
   return core::invalid_argument(describe(value) + " is not true, false, yes, no, on, off, 1 or 0");
 }

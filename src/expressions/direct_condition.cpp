@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "expressions/comparison.hpp"
+#include "expressions/functions.hpp"
 #include "runtime/text/cell_values.hpp"
 
 namespace flexi::expressions {
@@ -14,7 +16,7 @@ namespace {
 
 /// A longer integer may exceed 64 bits, which is an error.
 constexpr std::size_t kMaxDirectDigits = std::numeric_limits<std::int64_t>::digits10;
-/// SQLite rounds constants in its own way, and compares integers exactly.
+/// Numbers that are closer than this are compared by their digits.
 constexpr double kRoundingMargin = 1e-12;
 
 }  // namespace
@@ -27,7 +29,11 @@ std::optional<DirectCondition::Term> DirectCondition::compile_term(const Token& 
             .if_equal = comparison.is_any({"=", "==", "<=", ">="}),
             .if_greater = comparison.is_any({">", ">=", "!=", "<>"})};
   if (field.kind != Token::Kind::field || !(term.if_less || term.if_equal || term.if_greater)) return std::nullopt;
-  if (constant.kind == Token::Kind::string) return term;
+  if (constant.kind == Token::Kind::string) {
+    term.may_be_time = may_be_time(constant.value);
+    term.time = TimeValue::read(constant.value);
+    return term;
+  }
   const auto digits = constant.text;
   if (!runtime::is_json_number(digits) || digits.size() > kMaxDirectDigits || digits.find_first_of("eE") != digits.npos)
     return std::nullopt;
@@ -51,22 +57,31 @@ std::optional<DirectCondition> DirectCondition::compile(std::span<const Token> t
   return std::nullopt;
 }
 
-std::optional<int> DirectCondition::Term::compare(const Value& value) const {
+std::optional<int> DirectCondition::Term::compare_with_time(const Value& value, const Document& document) const {
+  const auto own = time ? TimeValue::read(value.text) : std::nullopt;
+  if (own && own->kind == time->kind) return own->compare(*time);
+  if (value.cell != Value::Cell::no || !document.entry().cell_format.empty()) return std::nullopt;
+  return value.text.compare(constant);
+}
+
+std::optional<int> DirectCondition::Term::compare(const Value& value, const Document& document) const {
   if (value.kind != kind) return std::nullopt;
-  if (kind == Value::Kind::string) return value.text.compare(constant);
+  if (kind == Value::Kind::string)
+    return may_be_time ? compare_with_time(value, document) : value.text.compare(constant);
   if (value.text.size() > kMaxDirectDigits) return std::nullopt;
   const double difference = value.to_double() - number;
   if (std::abs(difference) > std::abs(number) * kRoundingMargin) return difference < 0 ? -1 : 1;
-  if (value.text == constant && value.to_integer()) return 0;
-  return std::nullopt;
+  return value.text == constant ? 0 : compare_numbers(value.text, constant);
 }
 
 std::optional<bool> DirectCondition::test_all(std::span<const Term> terms, Document& document) {
   for (const auto& term : terms) {
-    const auto value = document.field(term.field);
+    auto value = document.field(term.field);
+    if (value && term.kind == Value::Kind::number && value.value().cell != Value::Cell::no)
+      value = to_number(value.value(), document);
     if (!value) return std::nullopt;
     if (value.value().is_null()) return false;
-    const auto sign = term.compare(value.value());
+    const auto sign = term.compare(value.value(), document);
     if (!sign) return std::nullopt;
     const bool holds = *sign == 0 ? term.if_equal : *sign < 0 ? term.if_less : term.if_greater;
     if (!holds) return false;

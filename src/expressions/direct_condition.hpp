@@ -8,11 +8,12 @@
 
 #include "expressions/document.hpp"
 #include "expressions/lexer.hpp"
+#include "expressions/time_value.hpp"
 
 namespace flexi::expressions {
 
 /// Comparisons of fields with constants, joined by AND and OR, which need no SQLite. SQLite remains the authority: it
-/// gets every record for which a conversion, an error or the last digit of a number could matter.
+/// gets every record for which an error or a source's format of dates could matter.
 class DirectCondition {
  public:
   /// @param tokens of a valid condition
@@ -27,10 +28,13 @@ class DirectCondition {
     Value::Kind kind = Value::Kind::string;
     std::string constant{};
     double number = 0;
+    bool may_be_time = false;
+    std::optional<TimeValue> time{};
     bool if_less = false, if_equal = false, if_greater = false;
 
     /// @return negative, zero or positive
-    std::optional<int> compare(const Value& value) const;
+    std::optional<int> compare(const Value& value, const Document& document) const;
+    std::optional<int> compare_with_time(const Value& value, const Document& document) const;
   };
 
   static std::optional<Term> compile_term(const Token& field, const Token& comparison, const Token& constant);

@@ -14,8 +14,10 @@ namespace {
 
 TEST(DirectCondition, AgreesWithSqlite) {
   const std::vector<std::string> comparisons{"=", "==", "!=", "<>", "<", "<=", ">", ">="}, connectives{" AND ", " or "};
-  const std::vector<std::string> constants{"0",  "250",    "250.0",   "0.1", "9007199254740993",
-                                           "''", "'paid'", "'it''s'", "'ü'", "'250'"};
+  const std::vector<std::string> constants{
+      "0",      "250",        "250.0",       "0.1",   "9007199254740993", "0.1000000000000001", "''",
+      "'paid'", "'it''s'",    "'ü'",         "'250'", "'2026-03-01'",     "'2026-03-01 10:00'", "'10:00'",
+      "'2026'", "'infinity'", "'01.03.2026'"};
   const std::vector<std::string> values{
       "0",
       "-0",
@@ -43,9 +45,22 @@ TEST(DirectCondition, AgreesWithSqlite) {
       R"("it's")",
       R"("\u00fc")",
       R"("z")",
+      R"("2026-03-01T10:00:00Z")",
+      R"("2026-03-01 01:00:00+01")",
+      R"("2026-02-30")",
+      R"("10:00:00")",
+      R"("-infinity")",
+      R"("01.03.2026")",
+      R"("1.3.26")",
+      R"({"$date":"2026-03-01T10:00:00Z"})",
+      R"("0.10")",
+      R"("1.250,0")",
       R"("250")"};
   std::mt19937 random(1);
   const auto any_of = [&random](const std::vector<std::string>& texts) { return texts[random() % texts.size()]; };
+  std::string german;
+  core::append_header(german, {"dates", "dmy"});
+  core::append_header(german, {"decimal", ","});
   int decided = 0;
   for (int round = 0; round < 300; ++round) {
     const auto names = std::string_view("abcd").substr(0, 1 + random() % 4);
@@ -63,7 +78,9 @@ TEST(DirectCondition, AgreesWithSqlite) {
       for (const char name : names) json += std::string{'"', name, '"', ':'} + any_of(values) + ",";
       json.back() = '}';
       Arena arena;
-      const core::Entry entry{.record = {.value = json}, .is_csv_row = record % 4 == 0};
+      const core::Entry entry{.record = {.value = json},
+                              .is_csv_row = record % 4 == 0,
+                              .cell_format = record % 8 == 0 ? std::string_view(german) : ""};
       Document document(entry, "", arena);
       const auto holds = direct->test(document);
       if (!holds) continue;

@@ -83,6 +83,15 @@ Parsed<void> check_syntax(Program program, std::span<const Token> tokens) {
   return core::ok();
 }
 
+/// An expression that SQLite would refuse with the collations, because it is nested too deeply, stays as it is.
+void compare_times_as_times(Program& program, std::span<const Token> tokens, std::unique_ptr<Statement>& statement) {
+  auto sql = with_time_collations(tokens);
+  if (sql.empty()) return;
+  program.sql = std::move(sql);
+  if (auto collated = Statement::prepare(program)) statement = std::move(collated).value();
+  else program.sql = program.text;
+}
+
 }  // namespace
 
 Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view text, Use use, Dialect dialect) {
@@ -116,6 +125,7 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
     return SyntaxError{0, "the expression is too complex (" + statement.error().message +
                               "): divide it among several steps"};
   if (!statement) return explain(statement.error(), tokens);
+  if (!program.is_strict) compare_times_as_times(program, tokens, statement.value());
   if (use == Use::condition) expression->direct_ = DirectCondition::compile(tokens);
   expression->idle_.push_back(std::move(statement).value());
   return expression;
@@ -163,9 +173,13 @@ std::optional<PayloadExtraction> payload_extraction_at(std::span<const Token> to
 std::vector<std::string> origin_names(std::string_view text) {
   std::vector<std::string> names;
   const auto tokens = tokenize(text);
-  for (std::size_t i = 0; tokens && i + 2 < tokens.value().size(); ++i)
-    if (const auto* call = &tokens.value()[i]; call[0].value == "origin" && call[1].is("("))
-      names.push_back(runtime::net::normalized_origin_name(call[2].value));
+  for (std::size_t i = 0; tokens && i + 2 < tokens.value().size(); ++i) {
+    const auto* token = &tokens.value()[i];
+    if (token[0].value != "origin" || !token[1].is("(")) continue;
+    ++token;
+    while (token->is("(")) ++token;
+    names.push_back(runtime::net::normalized_origin_name(token->value));
+  }
   return names;
 }
 

@@ -14,7 +14,7 @@ namespace flexi::expressions {
 class Expression {
  public:
   /// `compatible`, for `when` and `shape`: an expression without field references and without our functions is left to
-  /// SQLite's own rules.
+  /// SQLite's own rules, except that times compare as times.
   enum class Dialect { strict, compatible };
 
   static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use,

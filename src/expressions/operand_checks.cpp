@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <limits>
 
+#include "expressions/comparison.hpp"
 #include "expressions/functions.hpp"
 
 namespace flexi::expressions {
@@ -26,6 +27,7 @@ Result<Value> named(const Call& call, Result<Value> result) {
 
 Result<Value> require_number(const Call& call) {
   auto value = call.arguments[0];
+  if (value.is_container()) value = without_type_wrapper(value, call.arena());
   if (value.cell != Value::Cell::no) {
     FLEXI_TRY(value, named(call, to_number(value, call.document)));
   }
@@ -38,6 +40,23 @@ Result<Value> require_number(const Call& call) {
   return value;
 }
 
+/// A number that SQLite compares with constants of at most 15 digits. If it would round to the same double as such a
+/// constant although it differs from it, the next double takes its place.
+Result<Value> require_comparand(const Call& call) {
+  constexpr std::size_t kExactDigits = std::numeric_limits<double>::digits10;
+  FLEXI_TRY(const auto value, require_number(call));
+  const auto is_exponent = [](char c) { return c == 'e' || c == 'E'; };
+  if (value.kind != Kind::number ||
+      (value.text.size() <= kExactDigits && std::ranges::none_of(value.text, is_exponent)))
+    return value;
+  const double rounded = value.to_double();
+  if (value.to_integer() || !std::isfinite(rounded)) return value;
+  FLEXI_TRY(const auto shortest, Value::real(rounded, call.arena()));
+  if (shortest.text == value.text || Decimal::of(shortest.text).digits.size() > kExactDigits) return value;
+  const int sign = compare_numbers(value.text, shortest.text);
+  return sign == 0 ? value : Value::real(std::nextafter(rounded, sign * HUGE_VAL), call.arena());
+}
+
 /// printf() would print null as 0.
 Result<Value> require_present_number(const Call& call) {
   FLEXI_TRY(const auto value, require_number(call));
@@ -46,10 +65,30 @@ Result<Value> require_present_number(const Call& call) {
 }
 
 Result<Value> require_text(const Call& call) {
-  const auto& value = call.arguments[0];
+  if (call.arguments[0].kind == Kind::string) return call.arguments[0];
+  const auto value = without_type_wrapper(call.arguments[0], call.arena());
   if (value.kind == Kind::string) return value;
   return operand_error(call, " is " + describe(value) +
                                  ", but is compared with text (convert it with string(), or remove the quotes)");
+}
+
+bool is_missing_cell(const Value& value, const Document& document) {
+  if (value.cell == Value::Cell::no) return false;
+  if (document.entry().cell_format.empty()) return runtime::trimmed(value.text).empty();
+  return is_null_cell(value, document.cell_options(value));
+}
+
+Result<Value> without_empty_cell(const Call& call) {
+  return is_missing_cell(call.arguments[0], call.document) ? Value() : call.arguments[0];
+}
+
+/// Text that a collation compares with times. The collation cannot tell that it is a cell.
+Result<Value> require_time(const Call& call) {
+  FLEXI_TRY(const auto value, require_text(call));
+  if (value.cell == Value::Cell::no || TimeValue::read(value.text)) return value;
+  if (is_missing_cell(value, call.document)) return Value();
+  const auto time = expected_time_of(value, call.document);
+  return time && time->kind == TimeValue::Kind::instant ? call.string(time->text()) : value;
 }
 
 Result<Value> require_truth(const Call& call) {
@@ -102,19 +141,21 @@ Result<Value> divide(const Call& call) {
                      call.arena());
 }
 
-enum class Comparison { equality, order };
+enum class Comparison { equality, order, extremum };
 
 /// Compares the first argument with another one.
 /// @return negative, zero or positive; none if either is null
 Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparison comparison) {
   auto left = call.arguments[0], right = call.arguments[other];
+  for (auto* value : {&left, &right})
+    if (value->is_container()) *value = without_type_wrapper(*value, call.arena());
   const auto is_numeric = [](const Value& value) { return value.kind == Kind::number || value.kind == Kind::boolean; };
   const auto is_numeric_cell = [&call](const Value& value) {
     return value.cell != Value::Cell::no && to_number(value, call.document);
   };
   if (left.is_null() || right.is_null()) return std::nullopt;
   if (is_numeric(left) || is_numeric(right) ||
-      (comparison == Comparison::order && is_numeric_cell(left) && is_numeric_cell(right)))
+      (comparison != Comparison::equality && is_numeric_cell(left) && is_numeric_cell(right)))
     for (auto* value : {&left, &right}) {
       if (!is_numeric(*value) && value->cell == Value::Cell::no) continue;
       FLEXI_TRY(*value, named(call, to_number(*value, call.document)));
@@ -124,6 +165,13 @@ Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparis
     return operand_error(call,
                          " compares " + describe(left) + " with " + describe(right) + " (use number() or string())");
   if (left.kind == Kind::number) return std::optional(compare_numbers(left.text, right.text));
+  if (left.kind == Kind::string) {
+    const auto lacks_time = [&call](const Value& cell, const Value& time) {
+      return is_missing_cell(cell, call.document) && time_of(time, call.document);
+    };
+    if (comparison != Comparison::extremum && (lacks_time(left, right) || lacks_time(right, left))) return std::nullopt;
+    return std::optional(compare_texts(left, right, call.document));
+  }
   FLEXI_TRY(const auto left_text, text_of(left, call.arena()));
   FLEXI_TRY(const auto right_text, text_of(right, call.arena()));
   return std::optional(left_text.compare(right_text));
@@ -137,8 +185,14 @@ Result<Value> sign_of(const Call& call) {
 
 template <class Precedes>
 Result<Value> choose(const Call& call) {
-  FLEXI_TRY(const auto sign, compare(call, 1, Comparison::order));
+  FLEXI_TRY(const auto sign, compare(call, 1, Comparison::extremum));
   return sign ? call.arguments[Precedes()(0, *sign) ? 1 : 0] : Value();
+}
+
+/// Values that cannot be compared differ, so that nullif() can remove a marker of another type.
+Result<Value> null_if_equal(const Call& call) {
+  const auto sign = compare(call, 1, Comparison::equality);
+  return sign && sign.value() == 0 ? Value() : call.arguments[0];
 }
 
 Result<Value> is_distinct(const Call& call) {
@@ -171,13 +225,32 @@ bool is_impossible_date(std::string_view text) {
          !(std::chrono::year(year) / month / day).ok();
 }
 
+/// Source: https://sqlite.org/lang_datefunc.html section 2
+bool has_sqlite_spelling(std::string_view text, const TimeValue& time) {
+  constexpr std::size_t kLastDayDigit = 9, kOffsetLength = 6;
+  if (text.size() <= kLastDayDigit || text[4] != '-' || text[7] != '-' || text[kLastDayDigit] > '9' ||
+      text[kLastDayDigit] < '0' || text.find_first_not_of("0123456789-:.TZz +") != text.npos)
+    return false;
+  const auto offset = text.substr(text.size() - kOffsetLength);
+  return !time.has_offset || (text.back() | 0x20) == 'z' ||
+         ((offset[0] == '+' || offset[0] == '-') && offset[3] == ':');
+}
+
+/// Rewrites the times that comparisons accept but SQLite's date functions do not, such as those that end in +00.
+Value readable_time(const Call& call) {
+  const auto value = without_type_wrapper(call.arguments[0], call.arena());
+  const auto time = value.kind == Kind::string ? time_of(value, call.document) : std::nullopt;
+  if (!time || time->kind != TimeValue::Kind::instant || has_sqlite_spelling(value.text, *time)) return value;
+  return call.string(time->text());
+}
+
 Result<Value> note_date_input(const Call& call) {
   FLEXI_TRY(refuse_nul(call));
   if (is_impossible_date(call.text(0)))
     return operand_error(call, " is " + describe(call.arguments[0]) + ", but the calendar has no such day");
   call.date_input = call.arguments[0];
   call.date_input.text = call.arena().keep(call.date_input.text);
-  return call.arguments[0];
+  return readable_time(call);
 }
 
 /// SQLite's date functions return NULL for what they cannot read.
@@ -194,6 +267,9 @@ Result<Value> require_date(const Call& call) {
 constexpr auto kValues = Function::Arguments::values, kNullable = Function::Arguments::nullable;
 constexpr Function kChecks[] = {
     {"_number(value, name)", require_number, kValues},
+    {"_comparand(value, name)", require_comparand, kValues},
+    {"_present(value, name)", without_empty_cell, kValues},
+    {"_time(value, name)", require_time, kValues},
     {"_format_number(value, name)", require_present_number, kNullable},
     {"_text(value, name)", require_text, kValues},
     {"_truth(value, name)", require_truth, kValues},
@@ -209,6 +285,7 @@ constexpr Function kChecks[] = {
     {"_max(left, right, name)", choose<std::greater<>>, kValues},
     {"_order(left, right, name)", sign_of<Comparison::order>, kValues},
     {"_difference(left, right, name)", sign_of<Comparison::equality>, kValues},
+    {"_nullif(left, right)", null_if_equal, kNullable},
     {"_distinct(left, right, name)", is_distinct, kNullable},
     {"_outside(value, low, high, name)", is_outside, kNullable},
     {"_date_input(value, name)", note_date_input, kNullable},

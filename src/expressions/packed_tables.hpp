@@ -5,8 +5,13 @@ struct sqlite3;
 
 namespace flexi::expressions {
 
+class Document;
+
+/// `_packed` is the order of sort_packed(), and `_times` compares plain texts as compare_texts() does.
+/// @param document outlives the connection, and points to the current record whenever a statement runs
+void define_time_collations(sqlite3* db, Document*& document);
 /// Replaces json_each(), json_tree(), NOCASE and RTRIM with versions for packed values. BINARY cannot be replaced, so
-/// its version is `_packed`.
+/// its version is `_bytes`.
 void define_packed_tables(sqlite3* db);
 
 }  // namespace flexi::expressions

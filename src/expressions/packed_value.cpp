@@ -5,6 +5,7 @@
 
 #include <random>
 
+#include "expressions/comparison.hpp"
 #include "expressions/functions.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -22,6 +23,18 @@ const std::string& packed_marker() {
 std::string_view packed_digits(const PackedValue& value) {
   if (value.kind == Value::Kind::boolean) return value.text == "true" ? "1" : "0";
   return value.kind == Value::Kind::number ? value.text : "";
+}
+
+PackedValue unpacked_or_plain(std::string_view bytes) {
+  return PackedValue::unpack(bytes).value_or(PackedValue{.text = bytes});
+}
+
+/// None: neither is a number or a boolean.
+std::optional<int> compare_packed_numbers(const PackedValue& left, const PackedValue& right) {
+  const auto left_digits = packed_digits(left), right_digits = packed_digits(right);
+  if (left_digits.empty() != right_digits.empty()) return left_digits.empty() ? 1 : -1;
+  if (left_digits.empty()) return std::nullopt;
+  return compare_numbers(left_digits, right_digits);
 }
 
 std::string_view without_trailing_spaces(std::string_view text) {
@@ -54,14 +67,18 @@ std::optional<PackedValue> PackedValue::unpack(std::string_view bytes) {
 }
 
 int compare_packed(std::string_view left, std::string_view right, Collation collation) {
-  const auto a = PackedValue::unpack(left).value_or(PackedValue{.text = left});
-  const auto b = PackedValue::unpack(right).value_or(PackedValue{.text = right});
-  const auto a_digits = packed_digits(a), b_digits = packed_digits(b);
-  if (a_digits.empty() != b_digits.empty()) return a_digits.empty() ? 1 : -1;
-  if (!a_digits.empty()) return compare_numbers(a_digits, b_digits);
+  const auto a = unpacked_or_plain(left), b = unpacked_or_plain(right);
+  if (const auto sign = compare_packed_numbers(a, b)) return *sign;
   if (collation == Collation::nocase) return runtime::in_lower_case(a.text).compare(runtime::in_lower_case(b.text));
   if (collation == Collation::rtrim) return without_trailing_spaces(a.text).compare(without_trailing_spaces(b.text));
   return a.text.compare(b.text);
+}
+
+int sort_packed(std::string_view left, std::string_view right, const Document& document) {
+  const auto a = unpacked_or_plain(left), b = unpacked_or_plain(right);
+  if (const auto sign = compare_packed_numbers(a, b)) return *sign;
+  return sort_texts({.kind = a.kind, .cell = a.cell, .text = a.text}, {.kind = b.kind, .cell = b.cell, .text = b.text},
+                    document);
 }
 
 }  // namespace flexi::expressions

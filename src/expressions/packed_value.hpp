@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "expressions/value.hpp"
+#include "expressions/document.hpp"
 
 namespace flexi::expressions {
 
@@ -31,5 +31,7 @@ enum class Collation { binary, nocase, rtrim };
 /// Numbers and booleans come before text.
 /// @return negative, zero or positive
 int compare_packed(std::string_view left, std::string_view right, Collation collation);
+/// The same, with texts in the order of sort_texts().
+int sort_packed(std::string_view left, std::string_view right, const Document& document);
 
 }  // namespace flexi::expressions

@@ -16,6 +16,12 @@ void QueryRewriter::enclose(const Operand& operand, std::string_view before, std
   sql_[operand.last] += after;
 }
 
+Operand QueryRewriter::value() {
+  const auto operand = bare_value();
+  keep(operand);
+  return operand;
+}
+
 /// Expressions only follow certain keywords, so all else is skipped: names, aliases, and lists of columns.
 std::size_t QueryRewriter::query() {
   ++depth_;
@@ -72,6 +78,7 @@ std::size_t QueryRewriter::item(Clause clause) {
   if (clause == Clause::limit || is_ordinal || tokens_[operand.last].is("*")) return 1;
   if (clause == Clause::compound_terms) pack(operand);  // it repeats a result column, whose collation applies
   else pack_with_collation(operand);
+  if (clause == Clause::terms) collate_plain(operand, "_packed");
   return 1;
 }
 
@@ -101,7 +108,11 @@ void QueryRewriter::window() {
 Operand::Type QueryRewriter::parenthesized() {
   const auto first = at_ - 1;
   if (!starts_query()) {
-    const auto items = list();
+    std::vector items{bare_value()};
+    while (accept(",")) items.push_back(bare_value());
+    accept(")");
+    if (items.size() > 1)
+      for (const auto& cell : items) keep(cell);
     parts_[first] = {.kind = Part::Kind::list, .last = at_ - 1, .items = items};
     return items.size() == 1 ? items.front().type : Operand::Type::opaque;
   }
@@ -125,7 +136,7 @@ Operand::Type QueryRewriter::column(std::size_t first) {
 
 void QueryRewriter::collation() {
   collations_[at_] = depth_;
-  if (runtime::in_lower_case(peek().value) == "binary") sql_[at_] = "_packed";
+  if (runtime::in_lower_case(peek().value) == "binary") sql_[at_] = "_bytes";
   take();
 }
 
@@ -153,9 +164,11 @@ void QueryRewriter::prepare_comparison(std::span<const Operand> operands) {
     for (const auto& operand : operands) pack(operand);
     return;
   }
-  // The collation that aggregate() has inserted on the left would take precedence.
-  if (depth_ > 0 && operands.size() == 2 && collations_.contains(operands[1].last) && !names_collation(operands[0]))
-    enclose(operands[0], "(", ") COLLATE " + std::string(tokens_[operands[1].last].text));
+  // A collation that was inserted within the left operand would take precedence.
+  const auto* name = operands.size() == 2 ? collation_of(operands[1]) : nullptr;
+  if (!name || names_collation(operands[0]) || is_row(operands[0])) return;
+  enclose(operands[0], "(", ") COLLATE " + std::string(name->text));
+  if (!plain_.empty()) enclose_plain(operands[0], name->text);
 }
 
 bool QueryRewriter::is_subquery(const Operand& operand) const {
@@ -192,9 +205,38 @@ Operand QueryRewriter::bare(Operand operand) const {
   return part && part->items.size() == 1 ? bare(part->items.front()) : operand;
 }
 
-bool QueryRewriter::names_collation(const Operand& operand) const {
-  return std::any_of(collations_.lower_bound(operand.first), collations_.upper_bound(operand.last),
-                     [this](auto& each) { return each.second == depth_; });
+std::span<const Operand> QueryRewriter::row_items(const Operand& operand) const {
+  const auto* part = part_of(bare(operand));
+  if (!part) return {};
+  return part->items;
+}
+
+const Token* QueryRewriter::collation_of(const Operand& operand) const {
+  const Token* name = nullptr;
+  for (auto each = collations_.lower_bound(operand.first); each != collations_.upper_bound(operand.last); ++each)
+    if (each->second == depth_) name = &tokens_[each->first];
+  return name;
+}
+
+void QueryRewriter::collate_plain(const Operand& operand, std::string_view collation) {
+  if (operand.type != Operand::Type::unknown && operand.type != Operand::Type::text) return;
+  // A subquery's column keeps its collation.
+  const auto is_collate = [](const Token& token) { return token.is("collate"); };
+  if (names_collation(operand) || (depth_ > 0 && std::ranges::any_of(tokens_, is_collate))) return;
+  if (plain_.empty())
+    for (const auto& token : tokens_) plain_.emplace_back(token.text);
+  enclose_plain(operand, collation);
+}
+
+void QueryRewriter::enclose_plain(const Operand& operand, std::string_view collation) {
+  plain_[operand.first].insert(0, "(");
+  plain_[operand.last].append(") COLLATE ").append(collation);
+}
+
+std::string QueryRewriter::plain_sql() const {
+  std::string sql;
+  for (const auto& text : plain_) sql.append(text).append(" ");
+  return sql;
 }
 
 }  // namespace flexi::expressions

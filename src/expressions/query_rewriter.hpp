@@ -29,8 +29,11 @@ class QueryRewriter {
   virtual ~QueryRewriter() = default;
 
   // Each rewrites the expression at the current token.
-  virtual Operand value() = 0;
+  virtual Operand bare_value() = 0;
   virtual Operand condition() = 0;
+  Operand value();
+  /// Makes a bare value keep its type when it is stored or passed on. AND and OR then evaluate both their operands.
+  virtual void keep(const Operand& operand) = 0;
 
   const Token& peek() const { return tokens_[at_]; }
   const Token& take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
@@ -60,6 +63,15 @@ class QueryRewriter {
   bool is_subquery(const Operand& operand) const;
   /// @return whether it has a collation for packed values
   bool pack(const Operand& operand);
+  /// Without its parentheses and collation.
+  Operand bare(Operand operand) const;
+  /// Empty unless it is a row without SELECT.
+  std::span<const Operand> row_items(const Operand& operand) const;
+
+  /// Gives an operand a collation in the plain SQL, unless it may have the user's.
+  void collate_plain(const Operand& operand, std::string_view collation);
+  /// The expression without checks. Empty: collate_plain() has not changed it.
+  std::string plain_sql() const;
 
   const std::span<const Token> tokens_;
   std::vector<std::string> sql_;  ///< what each token becomes
@@ -81,10 +93,12 @@ class QueryRewriter {
   std::vector<Operand> list();
   void pack_with_collation(const Operand& operand);
   const Part* part_of(const Operand& operand) const;
-  /// Without its parentheses and collation.
-  Operand bare(Operand operand) const;
-  bool names_collation(const Operand& operand) const;
+  /// The name of its last collation outside subqueries, or null.
+  const Token* collation_of(const Operand& operand) const;
+  bool names_collation(const Operand& operand) const { return collation_of(operand) != nullptr; }
+  void enclose_plain(const Operand& operand, std::string_view collation);
 
+  std::vector<std::string> plain_;         ///< like `sql_`; empty until it differs from the tokens
   std::map<std::size_t, Part> parts_;      ///< by their first token
   std::map<std::size_t, int> collations_;  ///< the depth of each collation's name
   int depth_ = 0;                          ///< of subqueries

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "expressions/rewriter.hpp"
 
+#include "expressions/comparison_rewriter.hpp"
 #include "expressions/functions.hpp"
-#include "expressions/query_rewriter.hpp"
 #include "expressions/time_formats.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -55,7 +55,7 @@ std::string_view argument_check(const Token& name, std::size_t index) {
   if (name.is_any({"json_object", "json_group_object"})) return index % 2 == 1 ? "_json" : "string";
   if (name.is_any({"json_set", "json_insert", "json_replace"}) && index > 0 && index % 2 == 0) return "_json";
   if (is_date_function(name) && index == (name.is("strftime") ? 1 : 0)) return "_date_input";
-  return name.is("iif") && index == 0 ? "_truth" : "";
+  return "";
 }
 
 /// The check for each argument after a constant format of printf().
@@ -73,18 +73,21 @@ std::vector<std::string_view> format_checks(std::string_view format) {
   return checks;
 }
 
-class Rewriter final : QueryRewriter {
+class Rewriter final : ComparisonRewriter {
  public:
-  explicit Rewriter(std::span<const Token> tokens) : QueryRewriter(tokens) {}
+  explicit Rewriter(std::span<const Token> tokens) : ComparisonRewriter(tokens) {}
 
   Parsed<Rewritten> run(Use use) {
     const auto whole = starts_query() ? query_without_parentheses() : use == Use::value ? value() : expression();
     if (use == Use::condition && whole.type == Type::text) return SyntaxError{0, "this is text, not a condition"};
     if (use == Use::condition) require(whole, Type::boolean);
     if (error_) return *error_;
+    read_empty_cells_as_null();
     for (const auto& text : sql_) result_.sql.append(text).append(" ");
     return std::move(result_);
   }
+
+  using QueryRewriter::plain_sql;
 
  private:
   Operand query_without_parentheses() {
@@ -94,58 +97,16 @@ class Rewriter final : QueryRewriter {
     return whole;
   }
 
-  /// The internal functions also get the operand's text, for their errors.
-  void wrap(const Operand& operand, std::string_view function) {
-    constexpr std::size_t kMaxNameBytes = 80;
-    if (operand.type == Type::opaque || function.empty()) return;
-    if (function == "_without_nul" && constant(operand)) return;
-    if (auto& sql = sql_[operand.first];
-        operand.first == operand.last && sql.starts_with("_field(") && (function == "_number" || function == "_text")) {
-      sql.insert(0, function);  // one call instead of two
-      return;
-    }
-    sql_[operand.first].insert(0, std::string(function) + "(");
-    auto& end = sql_[operand.last];
-    if (function.starts_with('_')) {
-      const auto& first = tokens_[operand.first];
-      const std::string_view name(first.text.data(), tokens_[operand.last].end() - first.offset);
-      end += ", '";
-      for (const char c : name.size() > kMaxNameBytes ? "an operand" : name) end.append(c == '\'' ? 2 : 1, c);
-      end += "'";
-    }
-    end += ")";
-  }
-
-  Operand require(const Operand& operand, Type type) {
-    if (operand.type != type)
-      wrap(operand, type == Type::number    ? "_number"
-                    : type == Type::text    ? "_text"
-                    : type == Type::boolean ? "_truth"
-                                            : "");
-    return operand;
-  }
-
   void stringify(const Operand& operand) {
     if (operand.type == Type::boolean) wrap(operand, "bool");
     if (operand.type != Type::text) wrap(operand, "string");
   }
 
-  /// Makes all operands agree with those whose type is known.
-  /// @return whether there is such a type
-  bool unify(std::span<const Operand> operands) {
-    for (const auto type : {Type::number, Type::boolean, Type::text}) {
-      if (std::ranges::count(operands, type, &Operand::type) == 0) continue;
-      for (const auto& operand : operands) require(operand, type);
-      return true;
-    }
-    return false;
-  }
+  Operand bare_value() override { return expression(); }
 
   /// A comparison whose result is kept yields true or false, instead of 1 or 0.
-  Operand value() override {
-    const auto operand = expression();
+  void keep(const Operand& operand) override {
     if (operand.type == Type::boolean) wrap(operand, "bool");
-    return operand;
   }
 
   Operand condition() override { return require(expression(), Type::boolean); }
@@ -159,8 +120,7 @@ class Rewriter final : QueryRewriter {
   }
 
   /// The expressions up to the closing parenthesis, skipping the commas and keywords between them.
-  std::vector<Operand> sequence() {
-    std::vector<Operand> operands;
+  std::vector<Operand> sequence(std::vector<Operand> operands = {}) {
     while (peek().kind != Token::Kind::end && !accept(")")) {
       if (peek().is("order")) {
         window();
@@ -210,7 +170,7 @@ class Rewriter final : QueryRewriter {
     if (accept("else")) value();
     accept("end");
     prepare_comparison(compared);
-    unify(compared);
+    prepare_matches(compared, Mixture::refused);
     return Type::unknown;
   }
 
@@ -234,7 +194,7 @@ class Rewriter final : QueryRewriter {
 
   Type call(std::size_t first) {
     const auto& name = tokens_[first];
-    const auto arguments = sequence();
+    const auto arguments = name.is("iif") ? sequence({condition()}) : sequence();
     const auto* format = name.is_any({"printf", "format"}) && !arguments.empty() ? constant(arguments[0]) : nullptr;
     const auto formatted = format_checks(format ? format->value : "");
     for (std::size_t i = 0; i < arguments.size(); ++i) {
@@ -244,7 +204,9 @@ class Rewriter final : QueryRewriter {
       wrap(arguments[i], check);
       check_constant(name, i, arguments[i]);
     }
-    if (name.is("nullif") && arguments.size() == 2 && arguments[1].type == Type::number) unify(arguments);
+    if (name.is_any({"coalesce", "ifnull"})) note_coalesce(since(first, Type::unknown), arguments);
+    if (name.is("nullif") && arguments.size() == 2) prepare_nullif(first, arguments);
+    if (name.is_any({"min", "max"}) && !arguments.empty()) collate_plain_times(arguments, "_times");
     if (name.is_any({"min", "max"}) && arguments.size() > 1) extremum(first, arguments);
     if (name.is("json_extract") && arguments.size() == 2) {
       sql_[first] = "(";
@@ -264,10 +226,6 @@ class Rewriter final : QueryRewriter {
     sql_[name].clear();
     for (const auto& argument : arguments.subspan(1))
       wrap({.first = arguments.front().first, .last = argument.last}, "_" + tokens_[name].value);
-  }
-
-  const Token* constant(const Operand& operand) const {
-    return operand.first == operand.last && operand.type == Type::text ? &tokens_[operand.first] : nullptr;
   }
 
   /// Of the first modifier of a date function.
@@ -328,7 +286,7 @@ class Rewriter final : QueryRewriter {
     accept("not");
     const auto at = at_;
     const auto& symbol = take();
-    if (symbol.is_any({"isnull", "notnull", "null"})) return;
+    if (symbol.is_any({"isnull", "notnull", "null"})) return note_null_test(left);
     if (symbol.is("in")) return membership(left);
     if (symbol.is("is"))
       for (const auto* word : {"not", "distinct", "from"}) accept(word);
@@ -343,8 +301,7 @@ class Rewriter final : QueryRewriter {
       return;
     }
     if (symbol.is("between") && accept("and")) operands.push_back(expression(precedence));
-    prepare_comparison(operands);
-    if (unify(operands) || std::ranges::count(operands, Type::opaque, &Operand::type) > 0) return;
+    if (prepare_operator(operands)) return;
     // The types are known only at run time, so one function sees all operands.
     const bool is_negated =
         tokens_[at - 1].is("not") || (symbol.is("is") && (operands[1].first - at == 2 || operands[1].first - at == 3));
@@ -367,18 +324,18 @@ class Rewriter final : QueryRewriter {
       if (names_table) take();
       else query();
       pack(left);
+      collate_plain(left, "_packed");
       return;
     }
     auto items = sequence();
     if (items.size() == 1 && is_subquery(items.front())) {  // SQLite takes IN ((SELECT …)) for IN (SELECT …)
       pack(left);
       pack(items.front());
+      collate_plain(left, "_packed");
       return;
     }
-    const auto has = [&items](Type type) { return std::ranges::count(items, type, &Operand::type) > 0; };
-    if (has(Type::text) && (has(Type::number) || has(Type::boolean))) return;  // a mixed list expects both
-    items.push_back(left);
-    unify(items);
+    items.insert(items.begin(), left);
+    prepare_matches(items, Mixture::allowed);
   }
 
   Rewritten result_;
@@ -388,5 +345,11 @@ class Rewriter final : QueryRewriter {
 }  // namespace
 
 Parsed<Rewritten> rewrite(std::span<const Token> tokens, Use use) { return Rewriter(tokens).run(use); }
+
+std::string with_time_collations(std::span<const Token> tokens) {
+  Rewriter rewriter(tokens);
+  (void)rewriter.run(Use::value);  // its checks do not apply
+  return rewriter.plain_sql();
+}
 
 }  // namespace flexi::expressions

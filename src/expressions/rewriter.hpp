@@ -15,10 +15,13 @@ enum class Use { value, condition };
 
 struct Rewritten {
   std::string sql{};
-  std::vector<Path> fields{};  ///< `_field(N)` reads one; `_number_field(N)` and `_text_field(N)` also check it
+  std::vector<Path> fields{};  ///< `_field(N)` reads one; `_number_field(N)` and the like also check it
 };
 
 /// @return an error if a function's constant argument is wrong
 Parsed<Rewritten> rewrite(std::span<const Token> tokens, Use use);
+/// For an expression that is left to SQLite's rules: only adds the collations that compare times as times.
+/// @return empty if it needs none
+std::string with_time_collations(std::span<const Token> tokens);
 
 }  // namespace flexi::expressions

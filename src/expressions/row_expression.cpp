@@ -73,12 +73,32 @@ core::Error unknown_value_error() {
   return error;
 }
 
+/// Keeps only the parentheses of calls and lists, so that no others hide a pattern of neighbouring tokens.
+std::vector<Token> without_grouping(std::vector<Token> tokens) {
+  std::vector<Token> kept;
+  std::vector<bool> is_grouping;
+  bool follows_name = false;
+  for (auto& token : tokens) {
+    if (token.is("(")) is_grouping.push_back(!follows_name);
+    const bool is_dropped = token.is_any({"(", ")"}) && !is_grouping.empty() && is_grouping.back();
+    if (token.is(")") && !is_grouping.empty()) is_grouping.pop_back();
+    follows_name = token.kind == Token::Kind::word &&
+                   !token.is_any({"and", "or", "not", "is", "between", "case", "when", "then", "else"});
+    if (!is_dropped) kept.push_back(std::move(token));
+  }
+  return kept;
+}
+
 /// The second field of `coalesce($.after.a, $.before.a) = …`, which is a condition on the row.
 bool is_compared_fallback(TokenSpan tokens, std::size_t index) {
   if (index < 4 || !tokens[index - 4].is_any({"coalesce", "ifnull"}) || !tokens[index + 1].is(")")) return false;
   const auto first = EventField::of(tokens[index - 2].path), second = EventField::of(tokens[index].path);
+  const auto compares = [](const Token& token) {
+    return token.is_any({"=", "==", "!=", "<>", "<", "<=", ">", ">=", "like", "between"});
+  };
+  const auto& next = tokens[index + 2];
   return first.member == "after" && second.member == "before" && first.column == second.column &&
-         tokens[index + 2].is_any({"=", "==", "!=", "<>", "<", "<=", ">", ">=", "in", "not", "like", "between"});
+         (compares(next) || next.is_any({"in", "not"}) || (index > 4 && compares(tokens[index - 5])));
 }
 
 EventUse event_use_of(const Path& path, const Token& next) {
@@ -106,7 +126,7 @@ EventUse& EventUse::operator|=(const EventUse& other) {
 }
 
 RowExpression::RowExpression(std::shared_ptr<const Expression> expression) : expression_(std::move(expression)) {
-  const auto tokens = tokenize(expression_->text()).value();
+  const auto tokens = without_grouping(tokenize(expression_->text()).value());
   bool reads_message = !expression_->fields().empty();
   for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
     is_volatile_ |= begins_volatile(TokenSpan(tokens).subspan(i));

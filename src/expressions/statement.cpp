@@ -133,6 +133,7 @@ class SqliteStatement final : public Statement {
         SQLITE_OK)
       throw std::bad_alloc();
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kMaxValueBytes);
+    if (program_.is_strict || program_.sql != program_.text) define_time_collations(db_, document_);
     if (program_.is_strict) define_packed_tables(db_);
     // Their first use declares them, which is denied below.
     sqlite3_exec(db_, "SELECT 1 FROM json_each('[]'), json_tree('[]')", nullptr, nullptr, nullptr);
@@ -144,6 +145,8 @@ class SqliteStatement final : public Statement {
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     define("_field", 1, &SqliteStatement::read_field);
     define("_number_field", 1, &SqliteStatement::read_field, find_function("_number"));
+    define("_comparand_field", 1, &SqliteStatement::read_field, find_function("_comparand"));
+    define("_present_field", 1, &SqliteStatement::read_field, find_function("_present"));
     define("_text_field", 1, &SqliteStatement::read_field, find_function("_text"));
     define("_json", 2, &SqliteStatement::quote_json);
     define("_json_text", 1, &SqliteStatement::json_text);

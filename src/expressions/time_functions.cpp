@@ -7,6 +7,7 @@
 
 #include "expressions/functions.hpp"
 #include "expressions/time_formats.hpp"
+#include "expressions/time_value.hpp"
 
 namespace flexi::expressions {
 
@@ -89,7 +90,9 @@ std::string with_fraction_point(std::string_view time) {
 
 core::Result<Instant> read_instant(const Call& call, std::string_view zone) {
   constexpr std::size_t kDateLength = 10;
-  const auto& value = call.arguments[0];
+  auto value = call.arguments[0];
+  if (const auto wrapped = value.text.starts_with('{') ? TimeValue::read(value.text) : std::nullopt)
+    value = call.string(wrapped->text());
   const auto options = call.document.cell_options(value);
   const auto normalised = runtime::read_date(with_fraction_point(value.text), options);
   const bool has_known_order =

@@ -13,7 +13,7 @@ ENGINES = ["postgres", "mysql", "sqlite", "duckdb"]
 
 class OnServer:
     def __init__(self, database):
-        self.sql, self.url = database.sql, database.url
+        self.sql, self.url, self.connect = database.sql, database.url, database.connect
 
     def address(self, table="", options=""):
         return self.url((table and f"/{table}") + (options and f"?{options}"))

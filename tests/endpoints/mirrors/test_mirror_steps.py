@@ -186,6 +186,8 @@ HISTORY = [
     [
         (["where $.op != 'd'"], {"moved": "ES", "gone": "PT"}),
         (["where $.after IS NOT NULL"], {"moved": "ES", "gone": "PT"}),
+        (["where ($.after) IS NOT NULL"], {"moved": "ES", "gone": "PT"}),
+        (["where 'PT' = (coalesce($.after.country, ($.before.country)))"], {}),
         (["where $.op != 'd'", FILTER], {"moved": "PT", "gone": "PT"}),
         (["where $.op = 'd' OR $.after.country = 'PT'"], {"moved": "PT"}),
         (["--when=$.op = 'd' OR $.after.country = 'PT'"], {"moved": "PT"}),
