@@ -3,6 +3,8 @@ flexi_library(flexi_tables SOURCES control_event.cpp ownership.cpp schema.cpp se
 target_sources(flexi_tables PRIVATE inference.cpp)
 target_sources(flexi_tables PRIVATE document_key.cpp)
 target_sources(flexi_tables PRIVATE column_renames.cpp extended_json.cpp row_scan.cpp scan_position.cpp cascade_event.cpp text_evidence.cpp)
+target_sources(flexi_tables PRIVATE read/cursor_begin.cpp read/cursor_time.cpp read/open_transactions.cpp read/time_cursor.cpp)
+flexi_test(cursor_test SOURCES read/cursor_begin_test.cpp read/number_cursor_test.cpp read/time_cursor_test.cpp LINKS flexi_tables)
 flexi_library(flexi_table_reads
   SOURCES read/single_snapshot.cpp read/key_range.cpp read/chunk_writer.cpp read/task_queue.cpp read/snapshot_jobs.cpp
   LINKS flexi_runtime)

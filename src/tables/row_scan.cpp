@@ -64,29 +64,4 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
   return core::ok();
 }
 
-Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position, const RowScan::Order& order,
-                          const std::string& horizon) {
-  constexpr std::size_t kMaxRowsAhead = 2'000;
-  FLEXI_TRY(scanner.resume(position, order.front() + " <= " + horizon, order, [&] {
-    if (position.ahead.empty() || !position.ahead.extract(scanner.row_hash())) scanner.add_row(intake, position);
-  }));
-  position.last.resize(std::min<std::size_t>(position.last.size(), 1));
-  position.is_complete = true;
-  auto absent = position.ahead;
-  std::size_t count = 0;
-  bool has_waiting_rows = false;
-  FLEXI_TRY(scanner.scan(order.front() + " > " + horizon, order, kMaxRowsAhead + 1, [&] {
-    ++count;
-    if (absent.extract(scanner.row_hash())) return;
-    has_waiting_rows |= position.ahead.size() >= 2 * kMaxRowsAhead;
-    if (has_waiting_rows) return;
-    position.ahead.insert(scanner.row_hash());
-    scanner.add_row(intake, position);
-  }));
-  has_waiting_rows |= count > kMaxRowsAhead;
-  if (count <= kMaxRowsAhead)
-    for (const auto hash : absent) position.ahead.erase(position.ahead.find(hash));
-  return has_waiting_rows;
-}
-
 }  // namespace flexi::tables

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the rows of an SQL server once, or by a time cursor, and resumes at a ScanPosition.
+// Reads the rows of an SQL server once, and resumes at a ScanPosition. read/time_cursor.hpp uses the same scans.
 
 #include <cstdint>
 #include <functional>
@@ -51,12 +51,5 @@ struct SingleRead {
 /// @param begin called unless all rows have been read
 core::Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string& name,
                             const std::function<core::Result<SingleRead>()>& begin);
-
-/// One poll. The position advances up to the horizon; later rows are remembered by their hashes.
-/// @param order starts with the time column
-/// @param horizon an SQL literal: no row can still commit with a time up to it
-/// @return whether there are too many later rows, so that some wait
-core::Result<bool> read_by_time(RowScan& scanner, core::Intake& intake, ScanPosition& position,
-                                const RowScan::Order& order, const std::string& horizon);
 
 }  // namespace flexi::tables

@@ -13,7 +13,9 @@ std::string describe_read_position(const std::string& checkpoint) {
   if (const auto text = changes::describe_checkpoint(checkpoint)) return *text;
   if (const auto scan = tables::ScanPosition::parse(checkpoint)) return "after " + std::to_string(scan->rows) + " rows";
   const auto position = NumberPosition::parse(checkpoint);
-  return position && position->has_rows() ? "after row " + std::to_string(position->last) : "the beginning";
+  return position && position->numbers.has_rows()
+             ? "after row " + std::to_string(position->numbers.last())
+             : "the beginning";
 }
 
 bool reads_changes(const drivers::Endpoint& from) { return !from.option("changes").empty(); }
@@ -32,7 +34,8 @@ const Guarantee kSourceGuarantee{
     .conditions = {
         "An integer cursor reads late commits too. An `INSERT` that has drawn its number and waits for a lock is "
         "awaited for ten minutes, or 1,000 later gaps.",
-        "A time cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers late "
+        "A time or date cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers "
+        "late "
         "commits. No cursor sees deletes.",
         "An interrupted snapshot resumes if the primary key consists of numbers and short strings; otherwise that "
         "table starts again.",

@@ -9,12 +9,13 @@ using core::Result;
 
 void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("query", query, "A SELECT statement to read instead of a table");
-  v.field(
-      "cursor", cursor,
-      "An increasing integer column, a time column, or none to read all rows once; by default id, if the table has it");
+  v.field("cursor", cursor,
+          "An increasing integer column, a time or date column, or none to read all rows once; by default id, if the "
+          "table has it");
+  begin.describe(v);
   v.field("payload", payload, "The column that is the message; by default the whole row is");
   v.field("poll", poll, "How often to look for new rows", {.least = 10});
-  v.field("lag", lag, "With a time cursor: how much a row's time may precede the start of its transaction");
+  v.field("lag", lag, "With a time or date cursor: how much a row's time may precede the start of its transaction");
   zero_dates.describe(v);
 }
 
@@ -29,6 +30,7 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
   for (const std::string name :
        {"exclude", "snapshot", "follow", "jobs", "cascades", "events", "topic_prefix", "decimal_mode"})
     if (!from.option(name).empty()) return from.wrong("option " + name + " has no effect without changes");
+  if (const auto parsed = options.begin.parse(); !parsed) return from.wrong(parsed.error().message);
   options.query.erase(options.query.find_last_not_of("; \t\r\n") + 1);
   if (options.address.table.empty() == options.query.empty())
     return from.wrong(

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "connectors/mysql/catalog.hpp"
+#include "tables/read/cursor_begin.hpp"
 #include "tables/write/options.hpp"
 
 namespace flexi::connectors::mysql {
@@ -13,6 +14,7 @@ struct ReadOptions {
   Address address{};
   std::string query{}, cursor{}, payload{};
   std::chrono::milliseconds poll{500}, lag{5'000};
+  tables::CursorBegin begin{};
   ZeroDates zero_dates{};
 
   void describe(runtime::OptionVisitor& v);

@@ -166,7 +166,7 @@ Result<void> Outbox::check_sequence() {
 core::Error Outbox::unsuitable_cursor(const std::string& problem) const {
   return core::invalid_argument(address_->name + ": the column \"" + cursor_name_ + "\" " + problem +
                                 ": ?cursor= must name an integer column that increases from row to row, or a timestamp "
-                                "column (cursor=none reads the table once). If there is none: ALTER TABLE " +
+                                "or date column (cursor=none reads the table once). If there is none: ALTER TABLE " +
                                 address_->table + " ADD COLUMN position bigint GENERATED ALWAYS AS IDENTITY UNIQUE");
 }
 
@@ -227,12 +227,12 @@ Result<void> Outbox::read_after(std::int64_t number, std::size_t limit, const Ro
   return stream(select() + range + " ORDER BY " + cursor_ + " LIMIT " + std::to_string(limit + 1), limit, handler);
 }
 
-Result<void> Outbox::read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler) {
+Result<void> Outbox::read_gaps(const Progress::Gaps& gaps, std::size_t limit, const RowHandler& handler) {
   FLEXI_TRY(begin_read());
   std::string from, to;
-  for (auto& gap : gaps) {
+  for (const auto& [highest, gap] : gaps) {
     from.append(from.empty() ? "" : ",").append(std::to_string(gap.from));
-    to.append(to.empty() ? "" : ",").append(std::to_string(gap.to));
+    to.append(to.empty() ? "" : ",").append(std::to_string(highest));
   }
   const auto limited = " LIMIT " + std::to_string(limit + 1);
   // The gaps are sorted, so the server need not sort all rows. The subqueries hide the arrays' length, which would

@@ -56,7 +56,7 @@ class Outbox {
   /// there are later rows
   core::Result<void> read_after(std::int64_t number, std::size_t limit, const RowHandler& handler,
                                 std::int64_t horizon = 0);
-  core::Result<void> read_gaps(const std::vector<Progress::Gap>& gaps, std::size_t limit, const RowHandler& handler);
+  core::Result<void> read_gaps(const Progress::Gaps& gaps, std::size_t limit, const RowHandler& handler);
   /// The highest number up to `limit` whose row was committed before `horizon`.
   core::Result<std::optional<std::int64_t>> last_row_before(std::int64_t horizon, std::int64_t limit);
   /// Whether the row was written after an index of its table had been created. A restore loads the rows first.

@@ -16,7 +16,7 @@ std::string describe_progress(const std::string& checkpoint) {
            changes->slot;
   if (const auto scan = tables::ScanPosition::parse(checkpoint)) return "after " + std::to_string(scan->rows) + " rows";
   const auto progress = Progress::parse(checkpoint);
-  return progress ? "after row " + std::to_string(progress->last()) : "the beginning";
+  return progress && progress->has_rows() ? "after row " + std::to_string(progress->last()) : "the beginning";
 }
 
 bool reads_once(const drivers::Endpoint& from) {
@@ -42,7 +42,8 @@ const Guarantee kSourceGuarantee{
         "An integer cursor reads rows in the order in which they become visible. It skips no late commit, provided "
         "that the `INSERT` itself draws the number (as identity and `serial` columns do) from a sequence without "
         "`CACHE` and `CYCLE`.",
-        "A time cursor reads once each version of a row that a poll sees. It misses deletes, and a row whose time is "
+        "A time or date cursor reads once each version of a row that a poll sees. It misses deletes, and a row whose "
+        "time is "
         "more than `lag` before the start of its transaction. Rows beyond its position are repeated if a column is "
         "added, or if a query's values differ in each poll.",
         "An interrupted read without a cursor resumes after the last key, so a row whose key was changed meanwhile can "

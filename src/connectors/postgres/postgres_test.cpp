@@ -47,9 +47,8 @@ TEST(Progress, WaitsForRowsThatAreCommittedLate) {
   EXPECT_EQ(progress.gaps().size(), 2u);
   progress.take(5);
   ASSERT_EQ(progress.gaps().size(), 3u);
-  EXPECT_EQ(progress.gaps()[1].from, 4);
-  EXPECT_EQ(progress.gaps()[1].to, 4);
-  EXPECT_EQ(progress.gaps()[2].from, 6);
+  EXPECT_EQ(progress.gaps().at(4).from, 4);
+  EXPECT_EQ(progress.gaps().at(6).from, 6);
   progress.take(6);
   EXPECT_EQ(progress.gaps().size(), 2u);
   progress.close_gaps({"three"});

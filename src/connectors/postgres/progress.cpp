@@ -6,46 +6,30 @@
 
 namespace flexi::connectors::postgres {
 
-void Progress::take(std::int64_t number) {
-  if (number > last_) {
-    if (number > last_ + 1) gaps_.push_back({last_ + 1, number - 1});
-    last_ = number;
-    return;
-  }
-  const auto found =
-      std::find_if(gaps_.begin(), gaps_.end(), [number](auto& gap) { return gap.from <= number && number <= gap.to; });
-  if (found == gaps_.end()) return;
-  Gap upper{number + 1, found->to, found->writers};
-  found->to = number - 1;
-  const auto next = found->from > found->to ? gaps_.erase(found) : found + 1;
-  if (upper.from <= upper.to) gaps_.insert(next, std::move(upper));
-}
-
 void Progress::note_writers(const Writers& writing) {
-  for (auto& gap : gaps_)
-    if (!gap.writers) gap.writers = writing;
+  for (auto& [to, gap] : gaps())
+    if (!gap.evidence) gap.evidence = writing;
 }
 
 void Progress::close_gaps(const Writers& were_writing) {
   const auto is_writing = [&were_writing](auto& writer) { return were_writing.contains(writer); };
-  std::erase_if(gaps_, [&](auto& gap) {
-    return gap.writers && std::none_of(gap.writers->begin(), gap.writers->end(), is_writing);
+  std::erase_if(gaps(), [&](const auto& entry) {
+    const auto& writers = entry.second.evidence;
+    return writers && std::ranges::none_of(*writers, is_writing);
   });
 }
 
-void Progress::rewind(std::int64_t number) {
+void Progress::restart_after(std::int64_t number) {
+  rewind(number);
   ++restarts;
-  last_ = number;
   last_checksum = 0;
   last_xmin = 0;
-  std::erase_if(gaps_, [number](auto& gap) { return gap.from > number; });
-  if (!gaps_.empty()) gaps_.back().to = std::min(gaps_.back().to, number);
 }
 
 std::string Progress::str() const {
   std::ostringstream text;
-  text << table << ' ' << restarts << ' ' << sequence << ' ' << last_;
-  for (auto& gap : gaps_) text << ' ' << gap.from << ' ' << gap.to;
+  text << table << ' ' << restarts << ' ' << sequence << ' ' << last();
+  write_gaps(text);
   text << " | " << relation << ' ' << horizon << ' ' << table_file << ' ' << sequence_file << ' ' << last_checksum;
   if (last_xmin != 0) text << ' ' << last_xmin;
   return text.str();
@@ -54,8 +38,10 @@ std::string Progress::str() const {
 std::optional<Progress> Progress::parse(const std::string& text) {
   Progress progress;
   std::istringstream in(text);
-  if (!(in >> progress.table >> progress.restarts >> progress.sequence >> progress.last_)) return std::nullopt;
-  for (Gap gap; in >> gap.from >> gap.to;) progress.gaps_.push_back(gap);
+  std::int64_t last = 0;
+  if (!(in >> progress.table >> progress.restarts >> progress.sequence >> last)) return std::nullopt;
+  progress.skip_to(last);
+  progress.read_gaps(in);
   in.clear();
   progress.relation = progress.table;
   if (char bar = 0; in >> bar)

@@ -1,33 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The checkpoint of a table source.
-//
-// Invariant: every committed row whose number is at most last() and in no gap has been read. Rows commit in a different
-//   order than they draw their numbers, so a gap stays open until all transactions that were writing when it was found
-//   have ended.
+// The checkpoint of an integer cursor. A gap stays open until all transactions that were writing when it was found have
+// ended.
 //
 // Format: "TABLE RESTARTS SEQUENCE LAST [FROM TO]… | RELATION HORIZON TABLE_FILE SEQUENCE_FILE LAST_CHECKSUM
 // [LAST_XMIN]", in decimal. Older checkpoints end before the bar. The writers of a gap are not stored: after a restart,
 // the current ones take their place.
 
 #include <cstdint>
-#include <limits>
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
+
+#include "tables/read/number_cursor.hpp"
 
 namespace flexi::connectors::postgres {
 
-class Progress {
+/// The evidence of a gap is its writers. None: they are not looked up yet.
+class Progress : public tables::NumberCursor<std::optional<std::set<std::string>>> {
  public:
-  static constexpr std::int64_t kBeforeAll = std::numeric_limits<std::int64_t>::min();
   using Writers = std::set<std::string>;  ///< virtual transaction ids
-  struct Gap {
-    std::int64_t from = 0, to = 0;     ///< inclusive
-    std::optional<Writers> writers{};  ///< none: not looked up yet
-  };
 
   /// Part of each id: the oid at the first read, and how often numbers were reused.
   std::int64_t table = 0, restarts = 0;
@@ -38,23 +31,16 @@ class Progress {
   std::uint64_t last_checksum = 0;                 ///< XXH3 of the message of row last(); 0: unknown
   std::uint32_t last_xmin = 0;                     ///< the transaction that wrote that row; 0: unknown
 
-  std::int64_t last() const { return last_; }
-  const std::vector<Gap>& gaps() const { return gaps_; }
-  void take(std::int64_t number);
   /// @param writing looked up after the newest gap was found
   void note_writers(const Writers& writing);
   /// Call after all gaps were read again.
   /// @param were_writing looked up before that read
   void close_gaps(const Writers& were_writing);
-  /// The numbers above this one are being reused.
-  void rewind(std::int64_t number);
+  /// As rewind(), and the rows that follow get new ids.
+  void restart_after(std::int64_t number);
 
   std::string str() const;
   static std::optional<Progress> parse(const std::string& text);
-
- private:
-  std::int64_t last_ = kBeforeAll;
-  std::vector<Gap> gaps_;
 };
 
 }  // namespace flexi::connectors::postgres

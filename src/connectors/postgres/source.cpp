@@ -37,17 +37,20 @@ struct ReadOptions {
   SourceColumns columns{};
   std::string listen{}, query{};
   milliseconds poll{1'000}, lag{5'000};
+  tables::CursorBegin begin{};
   bool is_cursor_given = false, is_lag_given = false;
   ChangeOptions changes{};
   TableAddress::Tls tls{};
   void describe(runtime::OptionVisitor& v) {
     v.field("cursor", columns.cursor,
-            "An integer column that increases from row to row, a timestamp column, or none to read all rows once",
+            "An integer column that increases from row to row, a timestamp or date column, or none to read all rows "
+            "once",
             {.never_empty = true});
+    begin.describe(v);
     v.field("query", query,
-            "A SELECT to read instead of a table; once, unless cursor names one of its timestamp columns");
+            "A SELECT to read instead of a table; once, unless cursor names one of its timestamp or date columns");
     v.field("lag", lag,
-            "With a timestamp cursor, how much earlier than the start of its transaction a row's time may be",
+            "With a timestamp or date cursor, how much earlier than the start of its transaction a row's time may be",
             {.least = 10});
     v.field("payload", columns.payload,
             "The column that is the message. Without such a column, or with none, the whole row is");
@@ -62,11 +65,17 @@ std::uint64_t message_checksum(std::optional<std::string_view> message) {
   return message ? XXH3_64bits(message->data(), message->size()) : 1;
 }
 
+bool is_time_column(const Column* column) {
+  return column && (column->base_type.starts_with("timestamp") || column->base_type == "date");
+}
+
 /// Reads one relation of one server.
 class TableReader {
  public:
-  TableReader(Outbox& outbox, SourceConnection& connection, core::Intake& intake, Progress& progress, milliseconds poll)
-      : outbox_(outbox), connection_(connection), intake_(intake), progress_(progress), poll_(poll) {}
+  TableReader(Outbox& outbox, SourceConnection& connection, core::Intake& intake, Progress& progress,
+              const ReadOptions& options)
+      : outbox_(outbox), connection_(connection), intake_(intake), progress_(progress), poll_(options.poll),
+        begin_(options.begin) {}
 
   /// Returns when the source stops or another relation has taken the name.
   Result<void> run() {
@@ -74,8 +83,12 @@ class TableReader {
       FLEXI_TRY(connection_.borrow(outbox_.table()));
       FLEXI_TRY(const auto state, outbox_.state());
       if (state.relation != outbox_.oid()) break;
+      if (progress_.relation == 0 && begin_.kind == tables::CursorBegin::Kind::latest) {
+        FLEXI_TRY(skip_existing_rows());
+      }
       FLEXI_TRY(bool more, adopt_relation());
       if (more) {
+        if (progress_.restarts == 0) progress_.begin_at(begin_);
         FLEXI_TRY(follow_sequence(state));
         FLEXI_TRY(more, read_page());
       }
@@ -91,6 +104,19 @@ class TableReader {
   }
 
  private:
+  Result<void> skip_existing_rows() {
+    FLEXI_TRY(const auto highest, outbox_.highest_row(std::numeric_limits<std::int64_t>::max(), 0));
+    progress_.table = progress_.relation = outbox_.oid();
+    progress_.sequence = Progress::kBeforeAll;
+    changed_ = true;
+    if (!highest) return core::ok();
+    progress_.skip_to(highest->number);
+    if (!progress_.has_rows()) return core::ok();
+    return outbox_.read_after(highest->number - 1, 1, [this](std::int64_t number, auto message) {
+      if (number == progress_.last()) note_last_row(message);
+    });
+  }
+
   /// Keeps the position in a restored copy of the table, and starts over in any other.
   /// @return false: it is empty, so it may be either
   Result<bool> adopt_relation() {
@@ -103,11 +129,13 @@ class TableReader {
       restored = !inserted_again;
     }
     if (!restored) {
-      if (progress_.last() != Progress::kBeforeAll)
+      const bool had_rows = progress_.has_rows();
+      if (had_rows)
         intake_.diagnostics().report("table-read-again"_code,
                                      "the table or view was replaced, so all its rows are read");
       progress_ = {};
       progress_.table = outbox_.oid();
+      if (had_rows && begin_.kind == tables::CursorBegin::Kind::number) progress_.restart_after(Progress::kBeforeAll);
     }
     progress_.relation = outbox_.oid();
     progress_.sequence = Progress::kBeforeAll;
@@ -139,7 +167,7 @@ class TableReader {
         progress_.sequence_file != 0 && state.sequence_file != progress_.sequence_file && new_table_file;
     if (truncated || *state.sequence < progress_.sequence) {
       FLEXI_TRY(const auto position, last_unaffected_number(*state.sequence, truncated));
-      if (position < progress_.last()) progress_.rewind(position);
+      if (position < progress_.last()) progress_.restart_after(position);
       refills_.forget();
       changed_ = true;
     } else {
@@ -157,8 +185,7 @@ class TableReader {
   /// @param horizon rows that are older than this are no refill; 0: any may be
   Result<void> check_highest_number(std::int64_t horizon) {
     const auto now = std::chrono::steady_clock::now();
-    if (refills_.has_reported_gone(progress_.last()) || progress_.last() == Progress::kBeforeAll ||
-        now < next_number_check_)
+    if (refills_.has_reported_gone(progress_.last()) || !progress_.has_rows() || now < next_number_check_)
       return core::ok();
     next_number_check_ = now + kHighestNumberPoll;
     FLEXI_TRY(const auto highest, outbox_.highest_row(std::numeric_limits<std::int64_t>::max(), horizon));
@@ -212,7 +239,7 @@ class TableReader {
   /// A sequence that was set back and has caught up between two polls shows only in the rows, where it looks like an
   /// update.
   Result<void> read_new_rows() {
-    const auto last = progress_.last(), horizon = std::exchange(read_horizon_, progress_.horizon);
+    const auto last = progress_.after(), horizon = std::exchange(read_horizon_, progress_.horizon);
     const bool compares = progress_.last_checksum != 0;
     const auto on_row = [&](std::int64_t number, auto message) {
       if (number > last && page_rows_ < page_limit_) add(number, message);
@@ -246,13 +273,15 @@ class TableReader {
     return full;
   }
 
+  void note_last_row(std::optional<std::string_view> message) {
+    progress_.last_checksum = message_checksum(message);
+    progress_.last_xmin = outbox_.xmin();
+    last_row_horizon_ = progress_.horizon;
+  }
+
   void add(std::int64_t number, std::optional<std::string_view> message) {
     if (intake_.stopping()) return;
-    if (number > progress_.last()) {
-      progress_.last_checksum = message_checksum(message);
-      progress_.last_xmin = outbox_.xmin();
-      last_row_horizon_ = progress_.horizon;
-    }
+    if (number > progress_.last()) note_last_row(message);
     progress_.take(number);
     core::Origin origin{.partition = partition_,
                         .sequence = static_cast<std::uint64_t>(number),
@@ -307,6 +336,7 @@ class TableReader {
   core::Intake& intake_;
   Progress& progress_;
   const milliseconds poll_;
+  const tables::CursorBegin& begin_;
   std::string partition_, dedup_key_;
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
   std::int64_t read_horizon_ = progress_.horizon;      ///< from before the last read
@@ -355,7 +385,10 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
     if (mode != Mode::by_number) {
       RowScanner scanner(address_, std::move(table), options_.query);
       FLEXI_TRY(scanner.begin());
-      FLEXI_TRY(mode == Mode::by_time ? check_time_cursor(scanner, options_.columns.cursor) : core::ok());
+      if (mode == Mode::by_time) {
+        FLEXI_TRY(const auto column, describe_time_column(scanner, options_.columns.cursor));
+        FLEXI_TRY(tables::check_time_cursor(scanner, column, options_.begin));
+      }
       if (mode == Mode::once_by_default) diagnostics().report(tables::lacks_cursor());
       return std::string();
     }
@@ -381,13 +414,19 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
     if (must_scan || (!Outbox::is_integer(cursor) && !Progress::parse(checkpoint))) {
       if (!options_.is_cursor_given) mode = options_.query.empty() ? Mode::once_by_default : Mode::once;
       else if (columns.cursor == "none") mode = Mode::once;
-      else if (must_scan || (cursor && cursor->base_type.starts_with("timestamp"))) mode = Mode::by_time;
+      else if (must_scan || is_time_column(cursor)) mode = Mode::by_time;
     }
     if (mode != Mode::by_number && columns.is_payload_given && columns.payload != "none")
       return core::invalid_argument(
           address_.name + ": the option payload requires an integer cursor; otherwise use the step `set $ = $.column`");
     if (mode != Mode::by_time && options_.is_lag_given)
       return core::invalid_argument(address_.name + ": the option lag requires ?cursor= with a timestamp column");
+    if (mode == Mode::once || mode == Mode::once_by_default) {
+      FLEXI_TRY(options_.begin.check_unused(address_.name));
+    } else if (mode == Mode::by_number && Outbox::is_integer(cursor)) {
+      const auto name = address_.name + ": the cursor " + pg::quoted_name(columns.cursor);
+      FLEXI_TRY(options_.begin.check_fits(tables::Type::integer, name));
+    }
     return mode;
   }
 
@@ -404,8 +443,10 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
     }
     if (mode == Mode::once_by_default) intake.diagnostics().report(tables::lacks_cursor());
     RowScanner scanner(address_, std::move(table), options_.query);
-    const TimeCursor cursor{
-        .column = options_.columns.cursor, .channel = channel(), .lag = options_.lag, .poll = options_.poll};
+    const TimeCursor cursor{.column = options_.columns.cursor,
+                            .channel = channel(),
+                            .poll = options_.poll,
+                            .options = {.lag = options_.lag, .begin = options_.begin}};
     FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, connection, cursor, intake)
                                     : read_once(scanner, intake));
     return true;
@@ -418,7 +459,7 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
     FLEXI_TRY(connection.listen(outbox.table(), channel()));
     intake.report_connected();
     for (const auto& finding : outbox.findings()) intake.diagnostics().report(finding);
-    return TableReader(outbox, connection, intake, progress, options_.poll).run();
+    return TableReader(outbox, connection, intake, progress, options_).run();
   }
 
   const TableAddress address_;
@@ -435,6 +476,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
   };
   if (is_given("changes") && (is_given("query") || is_given("lag")))
     return from.wrong("the options query and lag have no effect with changes");
+  if (is_given("changes") && is_given("begin"))
+    return from.wrong("option begin has no effect with changes; to skip the existing rows, add snapshot=no");
   if (is_given("changes")) return make_change_source(from, options.changes, options.tls);
   if (is_given("whole_rows")) return from.wrong("option whole_rows requires changes");
   if (is_given("follow")) return from.wrong("option follow requires changes; to read a table once, add cursor=none");
@@ -442,6 +485,7 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
     if (is_given(name)) return from.wrong(std::string("option ") + name + " requires changes");
   if (is_given("snapshot") || is_given("slot") || is_given("publication"))
     return from.wrong("the options snapshot, slot and publication require changes");
+  if (const auto parsed = options.begin.parse(); !parsed) return from.wrong(parsed.error().message);
   options.columns.is_payload_given = is_given("payload");
   options.is_cursor_given = is_given("cursor");
   options.is_lag_given = is_given("lag");

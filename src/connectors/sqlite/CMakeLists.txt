@@ -5,4 +5,4 @@ flexi_library(flexi_connector_sqlite
           created_columns.cpp migration.cpp storage_class.cpp store.cpp table.cpp target_table.cpp table_writer.cpp
   LINKS flexi_table_engine flexi_changes flexi_content flexi_endpoint flexi_sqlite flexi_tables
   PRIVATE_LINKS SQLite::SQLite3)
-target_sources(flexi_connector_sqlite PRIVATE statements.cpp structure.cpp)
+target_sources(flexi_connector_sqlite PRIVATE statements.cpp structure.cpp cursor_values.cpp)

@@ -26,7 +26,8 @@ void ReadOptions::describe(runtime::OptionVisitor& v) {
   v.field("table", table, "The table or view to read");
   v.field("query", query, "A SELECT statement to read instead of a table");
   v.field("cursor", cursor,
-          "An integer or time column that increases with each write; without it, the rows are read once");
+          "An integer, time or date column that increases with each write; without it, the rows are read once");
+  begin.describe(v);
   v.field("payload", payload, "The column that is the message; by default the whole row is");
   v.field("changes", changes,
           "Tables or patterns with *, separated by commas, whose rows and changes are read as change events");
@@ -41,8 +42,12 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
   if (!options.table.empty() + !options.query.empty() + !options.changes.empty() != 1)
     return from.wrong("is an SQLite database: add one of ?table=NAME, ?query=SELECT… and ?changes=*");
   FLEXI_TRY(options.changes.empty() ? refuse_options(from, {"exclude", "follow"}, "without changes")
-                                    : refuse_options(from, {"cursor", "payload"}, "with changes"));
+                                    : refuse_options(from, {"cursor", "begin", "payload"}, "with changes"));
   if (options.cursor == "none") options.cursor.clear();
+  if (const auto parsed = options.begin.parse(); !parsed) return from.wrong(parsed.error().message);
+  if (options.cursor.empty()) {
+    FLEXI_TRY(options.begin.check_unused(from.name));
+  }
   if (options.payload == "none") options.payload.clear();
   return options;
 }

@@ -6,6 +6,7 @@
 
 #include "drivers/endpoint/endpoint.hpp"
 #include "drivers/endpoint/file_address.hpp"
+#include "tables/read/cursor_begin.hpp"
 #include "tables/write/options.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -15,6 +16,7 @@ using Address = drivers::FileAddress;
 struct ReadOptions {
   std::string table{}, query{}, cursor{}, payload{}, changes{}, exclude{};
   std::chrono::milliseconds poll{1'000};
+  tables::CursorBegin begin{};
   bool follow = true;
 
   static core::Result<ReadOptions> of(const drivers::Endpoint& from);

@@ -5,6 +5,8 @@
 #include <iomanip>
 #include <sstream>
 
+#include "connectors/sqlite/cursor_values.hpp"
+
 namespace flexi::connectors::sqlite {
 
 namespace {
@@ -32,11 +34,13 @@ Value CursorPosition::last() const {
   return parsed;
 }
 
+bool CursorPosition::is_date() const { return cursor_type_of(last()) == tables::Type::date; }
+
 std::string CursorPosition::str() const {
   std::ostringstream out;
   out << "cursor " << file << ' ' << restarts << ' ' << static_cast<int>(storage) << ' ' << std::quoted(value) << ' '
       << ties.rows << ' ' << ties.digest;
-  if (hashes.size() <= kMaxStoredHashes)
+  if (hashes.size() <= kMaxStoredHashes || is_date())
     for (const auto hash : hashes) out << ' ' << hash;
   return out.str();
 }

@@ -32,10 +32,12 @@ struct CursorPosition {
   Value::Class storage = Value::Class::null;  ///< null: nothing has been read
   std::string value{};                        ///< the highest that was read
   Prefix ties{};                              ///< the rows that have it
-  std::vector<std::uint64_t> hashes{};        ///< of each of them, unless they are too many
+  std::vector<std::uint64_t> hashes{};        ///< of each of them, unless they are too many; 0: the row is gone
 
   /// It views `value`.
   Value last() const;
+  /// Then many rows share the value, and a row can change without getting a new one.
+  bool is_date() const;
   std::string str() const;
   static CursorPosition parse(const std::string& text);
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // SQLite has one writer at a time, so cursor values that are drawn inside transactions commit in order, although
-// several rows may share one.
+// several rows may share one. It has no clock either, so this reader needs no horizon, and no row ever waits.
 //
 // Invariant: every row below the position's value has been read. Of the rows at that value, those in `ties` have.
 // Invariant: no lock on the user's database is held while a push waits.
@@ -12,9 +12,11 @@
 #include <array>
 #include <unordered_set>
 
+#include "connectors/sqlite/cursor_values.hpp"
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
 #include "core/diagnostics.hpp"
+#include "tables/read/time_cursor.hpp"
 #include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -23,7 +25,7 @@ using core::Result;
 
 namespace {
 
-constexpr std::size_t kMaxTieHashes = 250'000;
+constexpr std::size_t kMaxTieHashes = tables::kMaxRowsOfOpenDays;
 
 std::uint64_t file_identity(const std::string& path) {
   struct statx status {};
@@ -37,22 +39,16 @@ std::string cursor_text(const Value& value) {
   return value.storage == Value::Class::real ? real_text(value.real) : std::string(value.bytes);
 }
 
-/// The separator and the offset of a time such as "2026-04-03 10:00:00+02:00", which decide how it sorts. Empty: it is
-/// no such time.
-std::string time_format_of(std::string_view text) {
-  constexpr std::size_t kDateBytes = 10;
-  if (text.size() < kDateBytes + 6 || text[4] != '-' || text[7] != '-' || text[kDateBytes + 3] != ':') return {};
-  const auto offset = text.substr(std::min(text.find_first_of("+-", kDateBytes + 1), text.size()));
-  return text[kDateBytes] + std::string(offset.find_first_of("123456789") == offset.npos ? "" : offset);
-}
-
 class CursorReader {
  public:
   CursorReader(const Address& address, const ReadOptions& options, core::Intake& intake)
       : address_(address), options_(options), intake_(intake), column_(quoted_name(options.cursor)),
-        position_(CursorPosition::parse(intake.checkpoint())) {}
+        position_(CursorPosition::parse(intake.checkpoint())),
+        must_skip_existing_(options.begin.kind == tables::CursorBegin::Kind::latest && intake.checkpoint().empty()) {}
 
   Result<void> catch_up(Session& live) {
+    if (has_polled_ && position_.is_date()) intake_.sleep(tables::pause_after_scanning(position_.ties.rows));
+    has_polled_ = true;
     auto rest = Rest::pages;
     while (rest == Rest::pages) {
       FLEXI_TRY(live.execute("BEGIN"));
@@ -84,8 +80,10 @@ class CursorReader {
 
   Result<Statement> select(Session& session, const std::string& comparison) {
     const auto rows = "SELECT * FROM " + relation_->from(), order = " ORDER BY " + column_;
-    return has_started() ? session.prepare(rows + " WHERE " + column_ + comparison + "?1" + order, {position_.last()})
-                         : session.prepare(rows + order);
+    if (has_started())
+      return session.prepare(rows + " WHERE " + column_ + comparison + "?1" + order, {position_.last()});
+    if (position_.restarts > 0) return session.prepare(rows + order);
+    return session.prepare(rows + " WHERE " + begin_condition(column_, options_.begin) + order);
   }
 
   Result<void> describe(Session& session) {
@@ -101,7 +99,25 @@ class CursorReader {
     // NULLs and numbers sort before all text, so no later query would find them.
     FLEXI_TRY(auto lowest, session.prepare("SELECT " + column_ + " FROM " + relation_->from() + " ORDER BY 1 LIMIT 1"));
     FLEXI_TRY(const bool has_row, lowest.step());
-    return has_row ? check_value(lowest.row().front()) : core::ok();
+    if (!has_row) return core::ok();
+    FLEXI_TRY(check_value(lowest.row().front()));
+    return options_.begin.check_fits(cursor_type_of(lowest.row().front()), "the cursor " + column_);
+  }
+
+  Result<void> skip_existing_rows(Session& session) {
+    FLEXI_TRY(auto highest, session.prepare("SELECT max(" + column_ + ") FROM " + relation_->from()));
+    FLEXI_TRY(highest.step());
+    const auto& value = highest.row().front();
+    if (value.storage == Value::Class::null) return core::ok();
+    FLEXI_TRY(check_value(value));
+    position_.storage = value.storage;
+    position_.value = cursor_text(value);
+    FLEXI_TRY(auto rows, select(session, " = "));
+    for (;;) {
+      FLEXI_TRY(const bool has_row, rows.step());
+      if (!has_row) return core::ok();
+      advance(rows.row()[cursor_index_], row_hash(rows.row()));
+    }
   }
 
   Result<void> check_value(const Value& value) const {
@@ -225,15 +241,26 @@ class CursorReader {
     return relation_->add(intake_, row, partition + " " + position_.value, position_.ties.rows);
   }
 
+  /// A row that changes back within its day is read again. The hashes keep their number, which is part of each id.
+  void forget_former_rows(std::unordered_multiset<std::uint64_t> absent) {
+    if (!position_.is_date()) return;
+    for (auto& hash : position_.hashes)
+      if (absent.extract(hash)) hash = 0;
+  }
+
   Result<Rest> read(Session& session, bool is_snapshot) {
     FLEXI_TRY(describe(session));
     FLEXI_TRY(check_position(session));
+    if (must_skip_existing_) {
+      FLEXI_TRY(skip_existing_rows(session));
+      must_skip_existing_ = false;
+    }
     FLEXI_TRY(auto rows, select(session, is_key() ? " > " : " >= "));
     std::unordered_multiset<std::uint64_t> known;
     if (!is_key() && knows_each_tie()) known.insert(position_.hashes.begin(), position_.hashes.end());
     for (auto known_first = knows_each_tie() ? 0 : position_.ties.rows;;) {
       FLEXI_TRY(const bool has_row, rows.step());
-      if (!has_row) return Rest::none;
+      if (!has_row) break;
       if (known_first > 0) {
         --known_first;
         continue;
@@ -251,6 +278,8 @@ class CursorReader {
                    : Rest::pages;
       FLEXI_TRY(push_snapshot_batch(intake_, position_.str()));
     }
+    forget_former_rows(std::move(known));
+    return Rest::none;
   }
 
   const Address& address_;
@@ -258,6 +287,7 @@ class CursorReader {
   core::Intake& intake_;
   const std::string column_;
   CursorPosition position_;
+  bool must_skip_existing_, has_polled_ = false;
   std::optional<Relation> relation_;
   std::size_t cursor_index_ = 0;
   tables::RefillDetector refills_{intake_.diagnostics()};

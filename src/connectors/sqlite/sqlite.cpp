@@ -64,7 +64,8 @@ const Guarantee kSourceGuarantee{
         "have been set back.",
         "Without `AUTOINCREMENT`, SQLite reuses ids. If the last row read is deleted or changed, the source therefore "
         "warns of a possible loss.",
-        "If more than 1,000 rows share the last value and one of them changes, all may be read again, with a warning.",
+        "If more than 1,000 rows share the last value, or 250,000 the last date, and one of them changes, all may be "
+        "read again, with a warning.",
     }};
 
 const Guarantee kDestinationGuarantee{

@@ -9,8 +9,8 @@ namespace flexi::tables {
 inline core::Diagnostic lacks_cursor() {
   return {
       "table-read-once"_code, "it has no integer column \"id\", so it is read only once",
-      "for a fresh export at each run, add --replace; to follow it, add ?cursor= with an integer or timestamp column; "
-      "to accept this, add ?cursor=none"};
+      "for a fresh export at each run, add --replace; to follow it, add ?cursor= with an integer, timestamp or date "
+      "column; to accept this, add ?cursor=none"};
 }
 
 }  // namespace flexi::tables

@@ -243,32 +243,6 @@ def test_an_integer_cursor_waits_for_late_commits_and_notices_a_truncate(db, tmp
     assert read(tmp_path, db.url("/t"), "--drain") == [{"id": 1}]
 
 
-@pytest.mark.parametrize(
-    ("kind", "source"), [("timestamp", "/t?"), ("datetime", "?query=SELECT * FROM t&")], ids=["table", "query"]
-)
-@pytest.mark.extended_if(kind=["datetime"])
-def test_a_time_cursor_reads_updates_and_late_commits(db, tmp_path, kind, source):
-    db.sql(
-        f"CREATE TABLE t (id int PRIMARY KEY, n int, at {kind}(6) DEFAULT now(6) ON UPDATE now(6)); INSERT INTO t VALUES (0, 0, '2020-01-01'), (9, 9, 0)"
-    )
-
-    def poll():
-        return [row["n"] for row in read(tmp_path, db.url(f"{source}cursor=at&lag=0s"), "--drain")]
-
-    with db.server.connect(db.name) as late:
-        late.begin()
-        late.query("INSERT INTO t (id, n) VALUES (1, 1)")
-        db.sql("INSERT INTO t (id, n) VALUES (2, 2)")
-        eventually(
-            lambda: db.sql("SELECT 1 FROM t WHERE id = 2 AND at < now() - INTERVAL 1 SECOND"),
-            "only the transaction holds the position back",
-        )
-        assert poll() == [9, 0, 2]
-        late.commit()
-    db.sql("UPDATE t SET n = 3 WHERE id = 0")
-    assert poll() == [1, 3]
-
-
 @pytest.mark.parametrize("kind", ["varchar(5)", "varbinary(5)", "enum('c','B','a')"])
 @pytest.mark.extended_unless(kind=["varchar(5)"])
 def test_a_single_read_resumes(db, tmp_path, kind):

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tables and queries that are read once, or by a time cursor."""
+"""Tables and queries that are read once. test_cursors.py has the cursors."""
 
-import contextlib
-import datetime
-import os
-import random
 import urllib.parse
 
 import pytest
@@ -72,16 +68,15 @@ def test_every_way_of_reading_copies_types_and_values(server, tmp_path):
     assert texts(server, "every", "without_types") == texts(server, "every")
 
 
-@pytest.mark.parametrize("cursor", ["", "?cursor=at"])
 @pytest.mark.parametrize("key", ["u", "name, n", None])
-def test_an_interrupted_read_resumes(server, tmp_path, key, cursor):
-    server.run("""DROP TABLE IF EXISTS parts; CREATE TABLE parts AS SELECT gen_random_uuid() AS u, E'\\\\''"\\n' || mod(n, 7) AS name, n,
-        timestamp '2020-01-01' + mod(n, 3) * interval '1 h' AS at FROM generate_series(1, 90) n""")
+def test_an_interrupted_read_resumes(server, tmp_path, key):
+    server.run("""DROP TABLE IF EXISTS parts; CREATE TABLE parts AS SELECT gen_random_uuid() AS u, E'\\\\''"\\n' || mod(n, 7) AS name, n
+        FROM generate_series(1, 90) n""")
     server.run(f"ALTER TABLE parts ADD PRIMARY KEY ({key})" if key else "INSERT INTO parts TABLE parts")
     wanted, read = server.run("SELECT n FROM parts ORDER BY n"), []
-    for flags in (["--limit", 7], ["--limit", len(wanted) * 2 // 3], ["--drain"] if cursor else [], ["--drain"]):
-        read += json_lines(run_copy(tmp_path, server.source("parts") + cursor, "-", *flags).stdout)
-        if key or cursor:
+    for flags in (["--limit", 7], ["--limit", len(wanted) * 2 // 3], [], ["--drain"]):
+        read += json_lines(run_copy(tmp_path, server.source("parts"), "-", *flags).stdout)
+        if key:
             server.run("DELETE FROM parts WHERE n = %s", read[0]["n"])
     assert sorted((row["n"],) for row in read) == wanted
 
@@ -124,79 +119,3 @@ def test_a_query_only_reads(server, tmp_path):
         assert json_lines(run_copy(tmp_path, query(server, f"SELECT n + {n} AS n FROM safe"), "-").stdout) == [
             {"n": n + 1}
         ]
-
-
-def test_ties_future_times_and_nulls(server, tmp_path):
-    server.run("CREATE TABLE dated (n serial PRIMARY KEY, at timestamptz)")
-    source = server.source("dated") + "?cursor=at"
-    for n, time in enumerate(["2020-01-01", "2020-01-01", "infinity", "now"], 1):
-        server.run("INSERT INTO dated (at) VALUES (%s)", time)
-        assert [row["n"] for row in json_lines(run_copy(tmp_path, source, "-", "--drain").stdout)] == [n]
-    server.run("INSERT INTO dated DEFAULT VALUES")
-    assert "is NULL in some rows" in run_copy(tmp_path, source, "-", "--drain", status=1).said
-
-
-@pytest.mark.parametrize("seed", range(int(os.environ.get("FLEXI_TEST_SEEDS", "2"))))
-def test_a_time_cursor_reads_late_commits_once(server, tmp_path, seed):
-    """Transactions commit in a random order, long after the lag. With an odd seed, the reader's role cannot see when
-    they began."""
-    r, table, out = random.Random(seed), f"live{seed}", tmp_path / "out.jsonl"
-    server.run(
-        f"CREATE TABLE {table} (u uuid PRIMARY KEY DEFAULT gen_random_uuid(), writer int, version serial, at timestamptz DEFAULT now())"
-    )
-    source = server.source(table) + "?cursor=at&lag=100ms&poll=10ms"
-    if seed % 2:
-        server.run(
-            f"CREATE ROLE {table} LOGIN PASSWORD %s; GRANT SELECT ON {table} TO {table}",
-            urllib.parse.urlsplit(source).password,
-        )
-        source = source.replace("//postgres:", f"//{table}:")
-    with contextlib.ExitStack() as stack:
-        writers = [stack.enter_context(transaction(server)) for _ in range(3)]
-        for _ in range(2):
-            with copying(tmp_path, source, out) as copy:
-                for _ in range(3):
-                    for n, writer in enumerate(writers):
-                        insert = f"INSERT INTO {table} (writer) SELECT {n} FROM generate_series(1, {r.randint(1, 40)})"
-                        writer.cursor().execute(
-                            r.choice(
-                                [
-                                    "SELECT",
-                                    insert,
-                                    insert,
-                                    f"UPDATE {table} SET version = DEFAULT, at = now() WHERE writer = {n}",
-                                ]
-                            )
-                        )
-                    r.choice(writers[1:]).commit()
-                    [(version,)] = server.run(
-                        f"INSERT INTO {table} (at) SELECT clock_timestamp() FROM pg_sleep(0.11) RETURNING version"
-                    )
-                    eventually(
-                        lambda version=version: f'"version":{version},' in "".join(lines(out)),
-                        "open transactions delay no other row",
-                    )
-                copy.kill()
-        for n, writer in enumerate(writers):
-            writer.cursor().execute(f"INSERT INTO {table} (writer) SELECT {n} FROM generate_series(1, 900)")
-            writer.commit()
-    with copying(tmp_path, source, out, "--drain") as copy:
-        copy.finish()
-    rows = json_lines(out.read_bytes())
-    assert len({row["version"] for row in rows}) == len(rows)
-    assert {row["u"]: row["version"] for row in rows} == dict(server.run(f"SELECT u::text, version FROM {table}"))
-
-
-def test_a_time_cursor_reads_the_hour_that_the_clocks_repeat(server, tmp_path):
-    now = datetime.datetime.now(datetime.UTC).replace(tzinfo=None) + datetime.timedelta(hours=1)
-    start, end = now - datetime.timedelta(days=100), now + datetime.timedelta(minutes=30)
-    zone = "STD0DST," + ",".join(f"{time.timetuple().tm_yday - 1}/{time:%H:%M}" for time in (start, end))
-    server.run("CREATE TABLE autumn (n int PRIMARY KEY, at timestamp)")
-    source = (
-        server.source("autumn").split("?")[0]
-        + "?cursor=at&options="
-        + urllib.parse.quote(f"-c TimeZone={zone}", safe="")
-    )
-    for number, time in enumerate([now - datetime.timedelta(minutes=1), now, end - datetime.timedelta(minutes=55)]):
-        server.run(f"INSERT INTO autumn VALUES ({number}, '{time}')")
-        assert [row["n"] for row in json_lines(run_copy(tmp_path, source, "-", "--drain").stdout)] == [number]

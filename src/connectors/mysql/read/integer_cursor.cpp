@@ -36,7 +36,9 @@ class IntegerCursorReader {
  public:
   IntegerCursorReader(Scanner& scanner, const std::string& column, core::Intake& intake)
       : scanner_(scanner), intake_(intake), name_(column), column_(quoted_name(column)), pushed_(intake.checkpoint()),
-        position_(NumberPosition::parse(pushed_).value_or(NumberPosition())) {}
+        position_(NumberPosition::parse(pushed_).value_or(NumberPosition())) {
+    if (position_.restarts == 0) position_.numbers.begin_at(scanner.options().begin);
+  }
 
   Result<void> run() {
     while (!intake_.stopping()) {
@@ -45,6 +47,9 @@ class IntegerCursorReader {
       FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
       FLEXI_TRY(scanner_.begin());
       FLEXI_TRY(check_for_restart());
+      if (pushed_.empty() && scanner_.options().begin.kind == tables::CursorBegin::Kind::latest) {
+        FLEXI_TRY(skip_existing_rows());
+      }
       FLEXI_TRY(const bool has_more, read_page());
       FLEXI_TRY(scanner_.end());
       FLEXI_TRY(close_gaps());
@@ -78,11 +83,20 @@ class IntegerCursorReader {
     unpushed_bytes_ = 0;
   }
 
+  Result<void> skip_existing_rows() {
+    const auto is_highest = column_ + " = (SELECT max(" + column_ + ") FROM " + scanner_.from() + ")";
+    return scanner_.scan(is_highest, {column_}, 1, [this] {
+      position_.numbers.skip_to(std::strtoll(std::string(scanner_.row().back().value_or("")).c_str(), nullptr, 10));
+      position_.last_hash = scanner_.row_hash();
+    });
+  }
+
   /// @param gaps their highest numbers
   std::string within(std::span<const std::int64_t> gaps) const {
     std::string sql = "false";
     for (const auto to : gaps)
-      sql += " OR " + column_ + " BETWEEN " + std::to_string(position_.gaps.at(to).from) + " AND " + std::to_string(to);
+      sql += " OR " + column_ + " BETWEEN " + std::to_string(position_.numbers.gaps().at(to).from) + " AND " +
+             std::to_string(to);
     return sql;
   }
 
@@ -107,14 +121,13 @@ class IntegerCursorReader {
   /// @return whether there may be more rows
   Result<bool> read_page() {
     std::vector<std::int64_t> gaps;
-    for (const auto& entry : position_.gaps) gaps.push_back(entry.first);
+    for (const auto& entry : position_.numbers.gaps()) gaps.push_back(entry.first);
     FLEXI_TRY(gaps, find_filled(gaps));
     const bool has_more_gaps = gaps.size() > kGapsPerQuery;
     // Reading the last row again shows whether its number is repeated.
-    const auto condition =
-        has_more_gaps
-            ? within(std::span(gaps).first(kGapsPerQuery))
-            : column_ + " >= " + std::to_string(position_.last) + " OR " + column_ + " IS NULL OR " + within(gaps);
+    const auto condition = has_more_gaps ? within(std::span(gaps).first(kGapsPerQuery))
+                                         : column_ + " >= " + std::to_string(position_.numbers.after()) + " OR " +
+                                               column_ + " IS NULL OR " + within(gaps);
     const auto partition = "rows " + std::to_string(position_.restarts);
     std::size_t count = 0;
     std::optional<std::int64_t> previous;
@@ -125,10 +138,10 @@ class IntegerCursorReader {
       const auto text = scanner_.row().back().value_or("NULL");
       std::int64_t number = 0;
       if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc() ||
-          number == NumberPosition().last)
+          number == NumberPosition::Numbers::kBeforeAll)
         problem = text;
       else if (std::exchange(previous, number) == number) problem = std::string(text) + " in several rows";
-      else if (position_.take(number)) add_row(partition, number);
+      else if (position_.numbers.take(number)) add_row(partition, number);
     }));
     if (problem.empty()) return has_more_gaps || count == kPageRows;
     push_in_transaction();
@@ -137,7 +150,7 @@ class IntegerCursorReader {
   }
 
   void add_row(const std::string& partition, std::int64_t number) {
-    if (number == position_.last) position_.last_hash = scanner_.row_hash();
+    if (number == position_.numbers.last()) position_.last_hash = scanner_.row_hash();
     for (const auto& cell : scanner_.row()) unpushed_bytes_ += cell.value_or("").size();
     const bool has_room = scanner_.add_row(intake_, partition, static_cast<std::uint64_t>(number));
     // Pushing can block, and the transaction would hold up ALTER TABLE meanwhile.
@@ -147,15 +160,17 @@ class IntegerCursorReader {
 
   Result<void> close_gaps() {
     std::vector<std::int64_t> closing;
-    for (const auto& [to, gap] : position_.gaps) {
-      if (position_.gaps.size() - closing.size() <= kMaxEmptyGaps && Clock::now() - gap.found_at < kGapLifetime) break;
+    for (const auto& [to, gap] : position_.numbers.gaps()) {
+      if (position_.numbers.gaps().size() - closing.size() <= kMaxEmptyGaps &&
+          Clock::now() - gap.evidence.found_at < kGapLifetime)
+        break;
       closing.push_back(to);
     }
     if (closing.empty()) return core::ok();
     FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"));
     FLEXI_TRY(const auto filled, find_filled(closing));
     for (const auto to : closing)
-      if (!std::ranges::binary_search(filled, to)) position_.gaps.erase(to);
+      if (!std::ranges::binary_search(filled, to)) position_.numbers.gaps().erase(to);
     return core::ok();
   }
 
@@ -177,7 +192,7 @@ class IntegerCursorReader {
   Result<void> check_for_restart() {
     const auto& table = scanner_.table();
     std::uint64_t hash = 0;
-    FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.last), {column_}, 1, [&] {
+    FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.numbers.last()), {column_}, 1, [&] {
       hash = scanner_.row_hash();
     }));
     const bool has_changed = std::exchange(position_.last_hash, hash) != hash;
@@ -187,7 +202,7 @@ class IntegerCursorReader {
                              literal(table.name)));
     const auto next = std::strtoll(status.at(0)[0].c_str(), nullptr, 10);
     const bool has_counter = table.find(name_) && table.find(name_)->is_auto_increment && next > 0;
-    const bool is_behind = hash == 0 && has_counter && next <= position_.last;
+    const bool is_behind = hash == 0 && has_counter && next <= position_.numbers.last();
     if (!has_changed && !is_behind && checked_at_ && Clock::now() - *checked_at_ < kStorageCheckInterval)
       return core::ok();
     checked_at_ = Clock::now();
@@ -196,7 +211,7 @@ class IntegerCursorReader {
                storage = runtime::murmur64(status.at(0)[1] + " " + id);
     const bool is_altered = std::exchange(position_.columns, columns) != columns,
                is_rebuilt = std::exchange(position_.storage, storage) != storage;
-    if (!position_.has_rows()) return core::ok();
+    if (!position_.numbers.has_rows()) return core::ok();
     FLEXI_TRY(const bool is_emptied, hash == 0 && is_rebuilt ? has_no_earlier_row() : false);
     if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};
@@ -204,12 +219,12 @@ class IntegerCursorReader {
       intake_.diagnostics().report("table-read-again"_code,
                                    "the table was truncated, replaced or restored, so all its rows are read");
     } else if (hash != 0 && has_changed) {
-      refills_.row_changed(position_.last, hash);
+      refills_.row_changed(position_.numbers.last(), hash);
     } else if (hash != 0 && is_rebuilt) {
-      refills_.table_rebuilt(position_.last, storage);
+      refills_.table_rebuilt(position_.numbers.last(), storage);
     } else if (has_changed && is_rebuilt) {
-      refills_.row_gone(position_.last);
-    } else if (hash == 0 && !refills_.has_reported_gone(position_.last)) {
+      refills_.row_gone(position_.numbers.last());
+    } else if (hash == 0 && !refills_.has_reported_gone(position_.numbers.last())) {
       return check_highest_number();
     }
     return core::ok();
@@ -218,16 +233,16 @@ class IntegerCursorReader {
   /// Then starting again repeats nothing.
   Result<bool> has_no_earlier_row() {
     FLEXI_TRY(const auto rows, scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ +
-                                              " <= " + std::to_string(position_.last) + " LIMIT 1"));
+                                              " <= " + std::to_string(position_.numbers.last()) + " LIMIT 1"));
     return rows.empty();
   }
 
   /// Numbers that begin again without their counter look like a delete of the newest rows.
   Result<void> check_highest_number() {
-    const auto last = std::to_string(position_.last);
+    const auto last = std::to_string(position_.numbers.last());
     FLEXI_TRY(const auto is_lower,
               scanner_.query("SELECT max(" + column_ + ") < " + last + " FROM " + scanner_.from()));
-    if (is_lower.at(0)[0] == "1") refills_.row_gone(position_.last);
+    if (is_lower.at(0)[0] == "1") refills_.row_gone(position_.numbers.last());
     return core::ok();
   }
 
@@ -243,24 +258,10 @@ class IntegerCursorReader {
 
 }  // namespace
 
-bool NumberPosition::take(std::int64_t number) {
-  if (number > last) {
-    if (number - 1 > last) gaps[number - 1] = {.from = last + 1};
-    last = number;
-    return true;
-  }
-  const auto found = gaps.lower_bound(number);
-  if (found == gaps.end() || found->second.from > number) return false;
-  if (found->second.from < number) gaps[number - 1] = found->second;
-  if (found->first == number) gaps.erase(found);
-  else found->second.from = number + 1;
-  return true;
-}
-
 std::string NumberPosition::str() const {
   std::ostringstream text;
-  text << "number " << restarts << ' ' << last << ' ' << last_hash << ' ' << columns << ' ' << storage;
-  for (const auto& [to, gap] : gaps) text << ' ' << gap.from << ' ' << to;
+  text << "number " << restarts << ' ' << numbers.last() << ' ' << last_hash << ' ' << columns << ' ' << storage;
+  numbers.write_gaps(text);
   return text.str();
 }
 
@@ -268,9 +269,11 @@ std::optional<NumberPosition> NumberPosition::parse(const std::string& text) {
   NumberPosition position;
   std::istringstream in(text);
   std::string tag;
-  in >> tag >> position.restarts >> position.last >> position.last_hash >> position.columns >> position.storage;
+  std::int64_t last = 0;
+  in >> tag >> position.restarts >> last >> position.last_hash >> position.columns >> position.storage;
   if (!in || tag != "number") return std::nullopt;
-  for (std::int64_t from = 0, to = 0; in >> from >> to;) position.gaps[to] = {.from = from};
+  position.numbers.skip_to(last);
+  position.numbers.read_gaps(in);
   return position;
 }
 

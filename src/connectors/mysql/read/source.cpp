@@ -36,7 +36,8 @@ class TableSource final : public core::Source, public tables::DescribedRows {
     Scanner scanner(options_, core::Intake::kDefaultStallTimeout);
     FLEXI_TRY(scanner.connect({}));
     FLEXI_TRY(scanner.begin());
-    FLEXI_TRY(choose_cursor(scanner.table(), ""));
+    FLEXI_TRY(const auto* cursor, choose_cursor(scanner.table(), ""));
+    FLEXI_TRY(check_begin(cursor));
     return std::string();
   }
 
@@ -53,12 +54,18 @@ class TableSource final : public core::Source, public tables::DescribedRows {
     if (is_integer) return column;
     if (!NumberPosition::parse(checkpoint)) {
       if (options_.cursor.empty()) return none;
-      if (column && (column->family == Family::datetime || column->family == Family::timestamp)) return column;
+      if (column && is_time_cursor(*column)) return column;
     }
-    return core::invalid_argument(options_.address.name + ": the column " + quoted_name(name) + " is " +
-                                  (column ? column->declared : "missing") +
-                                  ": ?cursor= must name a DATETIME or TIMESTAMP column, or an integer column of a "
-                                  "table or view. After a change, restart");
+    return core::invalid_argument(
+        options_.address.name + ": the column " + quoted_name(name) + " is " + (column ? column->declared : "missing") +
+        ": ?cursor= must name a DATETIME, TIMESTAMP or DATE column, or an integer column of a "
+        "table or view. After a change, restart");
+  }
+
+  Result<void> check_begin(const Column* cursor) const {
+    if (!cursor) return options_.begin.check_unused(options_.address.name);
+    const auto type = cursor->family == Family::integer ? tables::Type::integer : cursor->type();
+    return options_.begin.check_fits(type, options_.address.name + ": the cursor " + quoted_name(cursor->name));
   }
 
   Result<void> read(core::Intake& intake) {
@@ -66,6 +73,7 @@ class TableSource final : public core::Source, public tables::DescribedRows {
     FLEXI_TRY(scanner.connect([&intake] { return intake.stopping(); }));
     FLEXI_TRY(scanner.begin());
     FLEXI_TRY(const auto* cursor, choose_cursor(scanner.table(), intake.checkpoint()));
+    FLEXI_TRY(check_begin(cursor));
     if (cursor) {
       FLEXI_TRY(scanner.end());
       return cursor->family == Family::integer ? follow_integer_cursor(scanner, cursor->name, intake)

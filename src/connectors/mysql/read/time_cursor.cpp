@@ -6,77 +6,145 @@
 #include <utility>
 
 #include "core/diagnostics.hpp"
+#include "tables/read/time_cursor.hpp"
 
 namespace flexi::connectors::mysql {
 
 using core::Result;
+using tables::CursorTime;
 
 namespace {
 
-class TimeCursorReader {
+std::chrono::seconds seconds_of(const std::string& cell) {
+  return std::chrono::seconds(std::strtoll(cell.c_str(), nullptr, 10));
+}
+
+/// innodb_trx shows starts in the zone of the server's host, so only their differences are used.
+/// @param own_start of a transaction that has just begun
+std::chrono::seconds transaction_age(std::chrono::seconds start, std::chrono::seconds own_start) {
+  const bool were_clocks_set_back = start > own_start + std::chrono::minutes(1);
+  return own_start - start + std::chrono::hours(were_clocks_set_back ? 1 : 0);
+}
+
+class MysqlTimeTable final : public tables::TimeCursorTable {
  public:
-  TimeCursorReader(Scanner& scanner, const std::string& column, core::Intake& intake)
-      : scanner_(scanner), intake_(intake), column_(quoted_name(column)),
-        has_zone_(scanner.table().find(column)->family == Family::timestamp),
-        position_(tables::ScanPosition::parse(intake.checkpoint()).value_or(tables::ScanPosition())) {}
+  MysqlTimeTable(Scanner& scanner, const std::string& column, core::Intake& intake)
+      : scanner_(scanner), intake_(intake), name_(column), column_(quoted_name(column)) {}
 
-  Result<void> run() {
-    while (!intake_.stopping()) {
-      FLEXI_TRY(scanner_.borrow_connection());
-      FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
-      FLEXI_TRY(find_oldest_transaction());
-      FLEXI_TRY(scanner_.begin());
-      const auto order = choose_order();
-      FLEXI_TRY(const auto horizon, find_horizon());
-      intake_.report_connected();
-      FLEXI_TRY(const bool has_waiting_rows, tables::read_by_time(scanner_, intake_, position_, order, horizon));
-      FLEXI_TRY(scanner_.end());
-      scanner_.give_back_connection();
-      intake_.push(position_.str());
-      report(has_waiting_rows);
-      intake_.sleep(scanner_.options().poll);
-    }
-    return core::ok();
-  }
-
- private:
-  using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kMaxIdleRowsAhead = 100;
-  static constexpr std::chrono::seconds kWaitWorthReporting{10}, kTransactionCheckInterval{1};
-
-  /// innodb_trx is a cache that is refreshed only after 100 ms without a reader, so it counts only if it shows this
-  /// very statement.
-  Result<void> find_oldest_transaction() {
-    if (Clock::now() < next_check_) return core::ok();
+  Result<tables::ServerClock> read_clock() override {
+    FLEXI_TRY(scanner_.borrow_connection());
+    FLEXI_TRY(scanner_.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"));
+    if (Clock::now() < next_check_) return clock_;
     // Varies, so that two sources do not keep asking at the same moment.
     next_check_ = Clock::now() + kTransactionCheckInterval +
                   Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
-    FLEXI_TRY(const auto now, scanner_.query("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF')"));
-    if (now.at(0)[1] == "1")
+    FLEXI_TRY(const auto found, scanner_.query("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF'), "
+                                               "@@global.time_zone"));
+    const auto& server = found.at(0);
+    if (server[1] == "1")
       intake_.diagnostics()
           .report("cursor-misses-late-rows"_code,
                   "the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time",
                   "read the primary, or use ?changes=");
+    // The starts of transactions have whole seconds, so their ages may be a second too low.
+    clock_ = {.now = CursorTime(seconds_of(server[0]) - std::chrono::seconds(1)), .zone = server[2]};
+    auto clock = clock_;
+    FLEXI_TRY(clock.transactions, list_writers(server[0]));
+    return clock;
+  }
+
+  Result<tables::TimeColumn> begin() override {
+    FLEXI_TRY(scanner_.begin());
+    const auto* column = scanner_.table().find(name_);
+    if (!column || !is_time_cursor(*column))
+      return core::invalid_argument(scanner_.name() + ": the cursor " + column_ + " is now " +
+                                    (column ? column->declared : "missing") + ": name another with ?cursor=");
+    is_timestamp_ = column->family == Family::timestamp;
+    return tables::TimeColumn{.name = scanner_.name() + ": the cursor " + column_,
+                              .type = column->type(),
+                              .order = order(),
+                              .order_identity = scanner_.order_identity(),
+                              .is_null = column_ + " <=> NULL",  // IS NULL would also match the zero date
+                              .is_stored = !scanner_.table().storage_engine.empty()};
+  }
+
+  Result<void> end() override {
+    FLEXI_TRY(scanner_.end());
+    scanner_.give_back_connection();
+    return core::ok();
+  }
+
+  Result<void> wait() override {
+    intake_.sleep(scanner_.options().poll);
+    return core::ok();
+  }
+
+  tables::RowScan& rows() override { return scanner_; }
+
+  Result<std::optional<CursorTime>> newest() override {
+    FLEXI_TRY(const auto found, scanner_.query("SELECT timestampdiff(MICROSECOND, '1970-01-01', max(" + column_ +
+                                               ")) FROM " + scanner_.from()));
+    const auto& micros = found.at(0)[0];
+    if (micros.empty()) return std::optional<CursorTime>();
+    return std::optional(CursorTime(CursorTime::duration(std::strtoll(micros.c_str(), nullptr, 10))));
+  }
+
+  Result<std::vector<std::chrono::seconds>> utc_offsets(std::span<const CursorTime> times) override {
+    std::string selected;
+    for (const auto time : times) {
+      const auto utc = mysql::literal(tables::cursor_time_text(tables::Type::timestamp, time));
+      // If the server cannot convert to its own zone, that may be the westernmost.
+      selected += ", coalesce(timestampdiff(SECOND, " + utc + ", convert_tz(" + utc +
+                  ", '+00:00', @@global.time_zone)), -12 * 3600)";
+    }
+    FLEXI_TRY(const auto found, scanner_.query("SELECT" + selected.substr(1)));
+    std::vector<std::chrono::seconds> offsets;
+    for (const auto& cell : found.at(0)) offsets.push_back(seconds_of(cell));
+    return offsets;
+  }
+
+  std::string position_value(const std::string& text) const override {
+    return mysql::literal(is_timestamp_ ? std::max<std::string>(text, kEarliestTimestamp) : text);
+  }
+  std::string literal(const std::string& value) const override { return value; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  using Transactions = std::vector<tables::ServerClock::Transaction>;
+  static constexpr std::chrono::seconds kTransactionCheckInterval{1};
+  static constexpr const char* kEarliestTimestamp = "1970-01-01 00:00:01";
+
+  /// innodb_trx is a cache that is refreshed only after 100 ms without a reader, so it counts only if it shows this
+  /// very statement.
+  /// @param mark tells this statement from earlier ones
+  Result<std::optional<Transactions>> list_writers(const std::string& mark) {
     FLEXI_TRY(scanner_.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
     FLEXI_TRY(scanner_.query("START TRANSACTION WITH CONSISTENT SNAPSHOT"));
-    const auto age =
-        scanner_.query("SELECT timestampdiff(SECOND, min(trx_started), max(IF(trx_mysql_thread_id = connection_id() "
-                       "AND instr(trx_query, " +
-                       literal(now.at(0)[0]) +
-                       "), trx_started, NULL))) FROM information_schema.innodb_trx WHERE trx_mysql_thread_id = "
-                       "connection_id() OR trx_rows_modified > 0 OR (trx_query IS NOT NULL AND NOT trx_is_read_only)");
-    if (!age && age.error().kind != core::ErrorKind::permission_denied) return age.error();
-    if (!age && oldest_seconds_ == 0)
+    const auto listed = scanner_.query(
+        "SELECT trx_mysql_thread_id = connection_id() AND instr(trx_query, " + mysql::literal(mark) +
+        "), trx_mysql_thread_id, timestampdiff(SECOND, '1970-01-01', trx_started) FROM information_schema.innodb_trx "
+        "WHERE trx_mysql_thread_id = connection_id() OR trx_rows_modified > 0 OR (trx_query IS NOT NULL AND NOT "
+        "trx_is_read_only)");
+    if (!listed && listed.error().kind != core::ErrorKind::permission_denied) return listed.error();
+    FLEXI_TRY(scanner_.end());
+    if (!listed) {
       intake_.diagnostics()
           .report("cursor-misses-late-rows"_code,
                   "without the PROCESS privilege, a row is missed if it commits more than `lag` after its time");
-    if (const auto seconds = age ? age.value().at(0)[0] : "0"; !seconds.empty())
-      oldest_seconds_ =
-          std::strtoll(now.at(0)[0].c_str(), nullptr, 10) - std::strtoll(seconds.c_str(), nullptr, 10) - 1;
-    return scanner_.end();
+      return std::optional(Transactions());
+    }
+    const auto own = std::ranges::find_if(listed.value(), [](const auto& row) { return row[0] == "1"; });
+    if (own == listed.value().end()) return std::optional<Transactions>();
+    Transactions writers;
+    for (const auto& row : listed.value())
+      if (row[0] != "1")
+        writers.push_back({.id = row[1] + " " + row[2],
+                           .name = "the transaction of connection " + row[1],
+                           .start = clock_.now - transaction_age(seconds_of(row[2]), seconds_of((*own)[2]))});
+    return std::optional(std::move(writers));
   }
 
-  Scanner::Order choose_order() {
+  Scanner::Order order() const {
     auto order = scanner_.key_order();
     if (order.empty()) {
       std::string cells;
@@ -85,65 +153,22 @@ class TimeCursorReader {
       order.push_back("sha2(concat_ws(','" + cells + "), 256)");
     }
     order.insert(order.begin(), column_);
-    if (const auto identity = scanner_.order_identity();
-        std::exchange(position_.order, identity) != identity && position_.last.size() > 1) {
-      position_.last.resize(1);
-      intake_.diagnostics().report("rows-read-again"_code, "its columns have changed, so the rows of " +
-                                                               position_.last.front() + " are read again");
-    }
     return order;
-  }
-
-  /// @return an SQL literal
-  Result<std::string> find_horizon() {
-    // IS NULL would also match the zero date.
-    FLEXI_TRY(const auto nulls,
-              scanner_.query("SELECT 1 FROM " + scanner_.from() + " WHERE " + column_ + " <=> NULL LIMIT 1"));
-    if (!nulls.empty())
-      return core::invalid_argument(scanner_.name() + ": the cursor " + column_ +
-                                    " is NULL in some rows, which would never be read. Set it there, or use a " +
-                                    "?query= that selects coalesce(" + column_ + ", …) as its cursor");
-    auto sql = "from_unixtime(" + std::to_string(oldest_seconds_) + ")";
-    if (!has_zone_) sql = "convert_tz(" + sql + ", '+00:00', @@global.time_zone)";
-    // While that is cheap, the lag also counts from a table's newest row, which protects times that do not come from a
-    // current clock.
-    if (!scanner_.table().storage_engine.empty() && position_.ahead.size() <= kMaxIdleRowsAhead)
-      sql = "least(" + sql + ", (SELECT max(" + column_ + ") FROM " + scanner_.from() + "))";
-    FLEXI_TRY(const auto found,
-              scanner_.query("SELECT " + sql + " - INTERVAL " + std::to_string(scanner_.options().lag.count() * 1'000) +
-                             " MICROSECOND"));
-    const auto horizon = literal(std::max<std::string>(found.at(0)[0], "1970-01-01 00:00:01"));
-    return position_.last.empty() ? horizon : std::max(horizon, position_.last.front());
-  }
-
-  void report(bool has_waiting_rows) {
-    if (!has_waiting_rows) {
-      intake_.report_caught_up();
-      caught_up_at_ = Clock::now();
-    }
-    const bool is_late = Clock::now() - caught_up_at_ > scanner_.options().lag + kWaitWorthReporting;
-    if (!std::exchange(was_late_, is_late) && is_late)
-      intake_.diagnostics()
-          .report("cursor-waits"_code,
-                  "more than 2,000 rows are too recent to be final, and wait until their time has passed and older "
-                  "transactions have ended",
-                  "see information_schema.innodb_trx");
   }
 
   Scanner& scanner_;
   core::Intake& intake_;
-  const std::string column_;
-  const bool has_zone_;
-  tables::ScanPosition position_;
-  std::int64_t oldest_seconds_ = 0;  ///< Unix time, by the server's clock
-  Clock::time_point next_check_, caught_up_at_ = Clock::now();
-  bool was_late_ = false;
+  const std::string name_, column_;
+  tables::ServerClock clock_;  ///< of the last check, without its transactions
+  Clock::time_point next_check_;
+  bool is_timestamp_ = false;
 };
 
 }  // namespace
 
 Result<void> follow_time_cursor(Scanner& scanner, const std::string& column, core::Intake& intake) {
-  return TimeCursorReader(scanner, column, intake).run();
+  MysqlTimeTable table(scanner, column, intake);
+  return tables::follow_time_cursor(table, {.lag = scanner.options().lag, .begin = scanner.options().begin}, intake);
 }
 
 }  // namespace flexi::connectors::mysql

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Polls rows by a time column. The horizon of tables::read_by_time() is the start of the oldest transaction that
-// writes, less the lag.
+// MySQL's SQL and clock for tables::follow_time_cursor().
 
 #include <string>
 
 #include "connectors/mysql/read/scanner.hpp"
 
 namespace flexi::connectors::mysql {
+
+inline bool is_time_cursor(const Column& column) {
+  return column.family == Family::date || column.family == Family::datetime || column.family == Family::timestamp;
+}
 
 core::Result<void> follow_time_cursor(Scanner& scanner, const std::string& column, core::Intake& intake);
 
