@@ -75,9 +75,9 @@ Samples instant_samples() {
        Samples{{"-infinity", -kFar - 2},
                {"0045-03-15 10:00:00+00 BC", -kFar - 1},
                {"-0044-03-15T10:00:00Z", -kFar - 1},
-               {"0044-03-15 BC", -kFar},
+               {"0044-03-15 BC", -kFar, false, R"({"$date":{"$numberLong":"-63517824000000"}})"},
                {"9999-12-31 24:00", kFar},
-               {"10000-01-01", kFar},
+               {"10000-01-01", kFar, false, R"({"$date":{"$numberLong":"253402300800000"}})"},
                {"infinity", kFar + 1}})
     samples.insert(samples.end(), 9, far);
   return samples;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "expressions/time_value.hpp"
 
-#include <cctz/civil_time.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cstdio>
 #include <limits>
 
@@ -14,13 +13,14 @@ namespace flexi::expressions {
 namespace {
 
 constexpr std::int64_t kSecondsPerDay = 86'400, kInfiniteSeconds = std::numeric_limits<std::int64_t>::max();
+constexpr std::int64_t kYearsPerCycle = 400, kDaysPerCycle = 146'097;  // of leap years
 constexpr std::int64_t kAttosecondsPerSecond = 1'000'000'000'000'000'000;
 
 /// Days since 1970 in the proleptic Gregorian calendar, or none if the day does not exist.
 std::optional<std::int64_t> days_of_date(std::int64_t year, std::int64_t month, std::int64_t day) {
   static constexpr std::array<int, 13> kDaysBefore{0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
   // Whole leap cycles make every year positive.
-  constexpr std::int64_t kCycles = 25'000, kYearsPerCycle = 400, kDaysPerCycle = 146'097, kDaysBefore1970 = 719'162;
+  constexpr std::int64_t kCycles = 25'000, kDaysBefore1970 = 719'162;
   if (month < 1 || month > 12) return std::nullopt;
   const bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
   const int length = kDaysBefore[month] - kDaysBefore[month - 1] + (is_leap && month == 2 ? 1 : 0);
@@ -189,11 +189,17 @@ int TimeValue::compare(const TimeValue& other) const {
 std::string TimeValue::text() const {
   if (seconds == kInfiniteSeconds) return "infinity";
   if (seconds == -kInfiniteSeconds) return "-infinity";
-  const auto civil = cctz::civil_second(1970, 1, 1) + seconds;
+  // The years of std::chrono end at 32767, so whole cycles are counted apart.
+  constexpr auto kSecondsPerCycle = kDaysPerCycle * kSecondsPerDay;
+  const std::chrono::sys_seconds in_cycle{std::chrono::seconds(seconds % kSecondsPerCycle)};
+  const auto midnight = std::chrono::floor<std::chrono::days>(in_cycle);
+  const std::chrono::year_month_day date(midnight);
+  const auto year = static_cast<int>(date.year()) + seconds / kSecondsPerCycle * kYearsPerCycle;
+  const auto of_day = static_cast<int>((in_cycle - midnight).count());
   std::array<char, 80> buffer{};
-  std::snprintf(buffer.data(), buffer.size(), "%.4lld-%02d-%02dT%02d:%02d:%02d.%018lld",
-                static_cast<long long>(civil.year()), civil.month(), civil.day(), civil.hour(), civil.minute(),
-                civil.second(), static_cast<long long>(attoseconds));
+  std::snprintf(buffer.data(), buffer.size(), "%.4lld-%02u-%02uT%02d:%02d:%02d.%018lld", static_cast<long long>(year),
+                static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), of_day / 3600, of_day / 60 % 60,
+                of_day % 60, static_cast<long long>(attoseconds));
   std::string result(buffer.data());
   result.erase(result.find_last_not_of('0') + 1);
   if (result.ends_with('.')) result.pop_back();
