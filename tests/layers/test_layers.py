@@ -25,7 +25,8 @@ def sources():
 
 def room(path):
     parts = path.split("/")
-    return parts[0], parts[1] if len(parts) > 2 else ""
+    is_one_library = parts[0] == "pipeline"  # its folders are subjects, not adapters
+    return parts[0], parts[1] if len(parts) > 2 and not is_one_library else ""
 
 
 def test_includes_point_one_way():
