@@ -22,7 +22,8 @@ def fake_apt(tree, offered):
     tree.fake("apt-get")
     tree.fake(
         "apt-cache",
-        f'[[ " {offered} " == *" $2 "* ]] && version=1.0; printf "%s\\n" "$2:" "  Installed: (none)" "  Candidate: ${{version:-(none)}}"',
+        f'for name in "${{@:2}}"; do [[ " {offered} " == *" $name "* ]] && version=1.0 || version="(none)"; '
+        'printf "%s\\n" "$name:" "  Installed: (none)" "  Candidate: $version"; done',
     )
 
 
