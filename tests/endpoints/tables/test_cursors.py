@@ -125,6 +125,15 @@ def test_numbers_above_begin_may_commit_late(db):
 
 
 @on_servers
+def test_begin_may_be_ahead_of_the_counter_of_the_default_cursor(db):
+    db.sql("CREATE TABLE t (id serial PRIMARY KEY, n int)")
+    for wanted in ([], [4]):
+        db.sql("INSERT INTO t (n) VALUES (0), (0)")
+        done = run_copy(db.folder, db.url("/t?begin=4"), "-", "--drain", "--strict")
+        assert [row["id"] for row in json_lines(done.stdout)] == wanted
+
+
+@on_servers
 def test_begin_hides_no_row_of_a_table_that_was_replaced(db):
     db.create("integer", 9, 10)
     assert db.drain("begin=10") == [2]
