@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <sys/stat.h>
-
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -9,6 +7,7 @@
 
 #include "apps/cli/command_line.hpp"
 #include "pipeline/scheduler.hpp"
+#include "runtime/output_files.hpp"
 
 /// Read by jemalloc (flexi_allocator) before main(). A coroutine's frame is one of its larger blocks, of which a thread keeps 20 for itself
 /// unless told more; a hundred calls at once want a hundred of each.
@@ -41,6 +40,6 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   std::set_terminate(explain_termination);
-  ::umask(077);  // what is stored here holds password hashes and mails
+  flexi::runtime::make_new_files_private();  // what is stored here holds password hashes and mails
   return flexi::apps::cli::run_command_line(argc, argv);
 }

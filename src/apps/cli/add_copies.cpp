@@ -10,6 +10,7 @@
 #include "core/timestamp.hpp"
 #include "drivers/wire/content.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::apps::cli {
@@ -101,6 +102,7 @@ void add_copy(Commands& commands) {
   auto& command = commands.add(
       commands.app, "copy", "Copy files, rows or messages, in order and resumably",
       [&] {
+        runtime::write_outputs_for_user();
         return commands.with_settings([&](const Settings& settings) {
           return run_reported_copy(settings, request, options.json, printing_diagnostic_log(settings.silence_warnings));
         });

@@ -13,6 +13,7 @@
 #include "apps/mirror/mirror_plan.hpp"
 #include "apps/mirror/mirror_schema.hpp"
 #include "core/diagnostics.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 #include "runtime/text/json.hpp"
 #include "tables/read/snapshot_jobs.hpp"
@@ -156,6 +157,7 @@ void add_mirror(Commands& commands) {
   auto& options = commands.keep<MirrorOptions>();
   auto& request = options.request;
   const auto run = [&options](const Settings& settings) {
+    runtime::write_outputs_for_user();
     const auto code = run_mirror(settings, options);
     return code ? code.value() : report_copy_error(code.error());
   };

@@ -87,7 +87,7 @@ std::string shared_instance(const CopyRecord& record, const CopyAddresses& addre
 }
 
 Result<void> write_state_mark(const std::string& path, const std::string& content) {
-  connectors::file::PartialFile file(path);
+  connectors::file::PartialFile file(path, runtime::FileRole::state);
   FLEXI_TRY(file.append(content));
   return file.publish(connectors::file::PartialFile::Existing::replace);
 }

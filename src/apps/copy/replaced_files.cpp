@@ -105,7 +105,7 @@ class ReplacedFiles final : public ReplacedOutput {
     FLEXI_TRY(auto row, sample());
     if (row.value.empty()) row = former_columns(options.format);
     if (row.value.empty() && is_binary) row.value = R"({"empty":null})";  // a file needs a column
-    files::PartialFile file(path_->staged());
+    files::PartialFile file(path_->staged(), runtime::FileRole::output);
     FLEXI_TRY(const auto writer,
               formats::make_file_writer(options, to_.path, std::bind_front(&files::PartialFile::append, &file)));
     FLEXI_TRY(writer->write_empty({.value = row.value, .schema = row.schema}));

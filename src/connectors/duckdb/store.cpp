@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <utility>
 
 #include "connectors/duckdb/alteration.hpp"
 #include "connectors/duckdb/target_table.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/write/replacement.hpp"
 
@@ -45,7 +45,7 @@ class DuckdbStore final : public tables::TableStore, public tables::ReplacingSto
 
   Result<bool> connect_to_probe() override {
     FLEXI_TRY(duck::load());
-    if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0)
+    if (!runtime::can_create_output(path_))
       return core::not_found("its folder is missing or read-only");
     if (options_.create && !file_exists()) return false;
     FLEXI_TRY(open_file());
@@ -193,9 +193,11 @@ class DuckdbStore final : public tables::TableStore, public tables::ReplacingSto
 
   Result<void> open_file() {
     disconnect();
-    if (!options_.create && !file_exists())
-      return core::not_found("there is no such file: to create it, add ?create=yes");
+    const bool is_new = !file_exists();
+    if (is_new && !options_.create) return core::not_found("there is no such file: to create it, add ?create=yes");
+    FLEXI_TRY(runtime::prepare_output_folder(path_));
     FLEXI_TRY(session_, Session::open(path_, Session::Mode::write));
+    if (is_new) runtime::set_output_permissions(path_);
     return core::ok();
   }
 

@@ -27,6 +27,7 @@
 #include "formats/sqlite_header.hpp"
 #include "runtime/folder_sync.hpp"
 #include "runtime/new_file.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/prefetch.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -91,12 +92,13 @@ class FileDestination final : public core::Destination {
   Result<std::string> probe() override {
     if (const auto status = status_of(path_); status && status->is_folder)
       return core::unavailable(name_ + " is a folder: name a file in it");
+    if (path_.ends_with('/')) return core::unavailable(name_ + " names a folder: name a file in it");
     if (path_ == "-") return std::string();
     if (::access(path_.c_str(), W_OK) == 0) {
       FLEXI_TRY(check_foreign_content());
       return std::string();
     }
-    if (errno != ENOENT || ::access(folder().c_str(), W_OK) != 0) return failure();
+    if (errno != ENOENT || !runtime::can_create_output(path_)) return failure();
     return std::string("as a new file");
   }
 
@@ -137,7 +139,8 @@ class FileDestination final : public core::Destination {
   Result<void> open() {
     if (stream_ || (file_ && identity_of(path_) == identity_)) return core::ok();
     constexpr int kFlags = O_APPEND | O_CLOEXEC | O_NONBLOCK;
-    OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO) : ::open(path_.c_str(), O_RDWR | O_CREAT | kFlags, 0644));
+    FLEXI_TRY(runtime::prepare_output_folder(path_));
+    OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO) : runtime::open_or_create(path_, O_RDWR | kFlags, runtime::FileRole::output));
     // A write-only pipe or device.
     if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));
     struct stat status {};

@@ -14,6 +14,7 @@
 #include "formats/objects/object_store.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/folder_sync.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -51,7 +52,7 @@ class FolderStore final : public formats::ObjectStore {
     FLEXI_TRY(prepare_folder(path));
     FLEXI_TRY(auto versions, name.token.empty() ? FileVersions::read(path) : FileVersions::lock(path));
     if (versions.file()) return false;
-    PartialFile partial(path);
+    PartialFile partial(path, runtime::FileRole::output);
     FLEXI_TRY(content.copy_to([&](std::string_view bytes) {
       return cancelled ? core::cancelled("the destination is stopping") : partial.append(bytes);
     }));
@@ -66,7 +67,7 @@ class FolderStore final : public formats::ObjectStore {
     const std::lock_guard lock(mutex_);  // keeps others out of a new folder until it is synced
     if (const auto checked = check_target_path(path, folder_.size()); !checked)
       return core::unavailable(checked.error().message);
-    return create_folders(path);
+    return runtime::create_folders(path, runtime::FileRole::output);
   }
 
   const std::string folder_, prefix_;

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <future>
 #include <span>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "formats/container_formats.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/prefetch.hpp"
 #include "runtime/text/text_file.hpp"
 
@@ -52,8 +52,7 @@ SingleFile::SingleFile(std::string name, formats::EncodeOptions options, const s
     : name_(std::move(name)), path_(real_path(name_)), options_(std::move(options)), staged_(staging_path) {}
 
 Result<void> SingleFile::recover() {
-  if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0 ||
-      (::access(path_.c_str(), W_OK) != 0 && errno != ENOENT))
+  if (!runtime::can_create_output(path_) || (::access(path_.c_str(), W_OK) != 0 && errno != ENOENT))
     return write_failure(name_);
   FLEXI_TRY(const auto versions, FileVersions::read(path_));
   FLEXI_TRY(refuse_foreign(versions));
@@ -162,11 +161,12 @@ Result<void> SingleFile::stage(const core::Delivery& delivery) {
 Result<void> SingleFile::finish() {
   FLEXI_TRY(const auto token, staged_.token());
   if (token.empty()) return core::ok();
+  FLEXI_TRY(runtime::prepare_output_folder(path_));
   FLEXI_TRY(auto versions, FileVersions::lock(path_));
   FLEXI_TRY(writer_ && versions.hash() == base_hash_ ? core::ok() : start_writer(versions, std::nullopt));
   if (new_records_ > 0) {
     if (const auto loss = writer_->loss()) diagnostics().report(*loss);
-    PartialFile output(path_);
+    PartialFile output(path_, runtime::FileRole::output);
     FLEXI_TRY(early_output_->copy_to([&output](std::string_view bytes) { return output.append(bytes); }));
     output_ = &output;
     const auto written = std::exchange(writer_, nullptr)->finish();

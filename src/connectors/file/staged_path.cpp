@@ -15,9 +15,9 @@
 
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/journal.hpp"
-#include "connectors/file/target_folders.hpp"
 #include "connectors/file/whole_file.hpp"
 #include "runtime/folder_sync.hpp"
+#include "runtime/output_files.hpp"
 
 namespace flexi::connectors::file {
 
@@ -66,9 +66,9 @@ StagedPath::~StagedPath() {
 Result<std::unique_ptr<StagedPath>> StagedPath::open(const std::string& path, std::string pattern, IsOwn is_own) {
   std::unique_ptr<StagedPath> opened(new StagedPath(path, std::move(pattern), std::move(is_own)));
   FLEXI_TRY(opened->check_target());
-  FLEXI_TRY(opened->is_folder() ? create_folders(opened->staging_) : core::ok());
+  FLEXI_TRY(opened->is_folder() ? runtime::create_folders(opened->staging_, runtime::FileRole::output) : runtime::prepare_output_folder(opened->staging_));
   FLEXI_TRY(opened->lock());
-  if (opened->is_folder() && ::mkdir(opened->staged().c_str(), 0755) != 0) return write_failure(path);
+  if (opened->is_folder() && !runtime::make_folder(opened->staged(), runtime::FileRole::output)) return write_failure(path);
   return opened;
 }
 
@@ -136,11 +136,23 @@ Result<void> StagedPath::keep_other_files() const {
   FLEXI_TRY(const auto others, other_files());
   for (const auto& relative : others) {
     const auto kept = staged() / relative;
-    FLEXI_TRY(create_folders(kept));
+    FLEXI_TRY(runtime::create_folders(kept, runtime::FileRole::output));
     if (::link((target_ / relative).c_str(), kept.c_str()) != 0 && errno != EEXIST)
       return write_failure(target_ / relative);
     if (!runtime::sync_folder(kept.parent_path())) return write_failure(kept);
   }
+  return core::ok();
+}
+
+Result<void> StagedPath::keep_inner_permissions() const {
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(staged(), error), end; !error && entry != end; entry.increment(error)) {
+    const auto former = target_ / entry->path().lexically_relative(staged());
+    std::error_code missing;
+    const bool is_kept = entry->is_symlink(missing) || fs::equivalent(former, entry->path(), missing);
+    if (!is_kept) copy_permissions(former, entry->path());
+  }
+  if (error) return core::unavailable(staging_.string() + " cannot be read: " + error.message());
   return core::ok();
 }
 
@@ -155,6 +167,7 @@ Result<void> StagedPath::publish_file() const {
 Result<void> StagedPath::exchange_folders() const {
   if (std::rename(staged().c_str(), target_.c_str()) == 0) return core::ok();  // it was missing or empty
   FLEXI_TRY(keep_other_files());
+  FLEXI_TRY(keep_inner_permissions());
   if (::renameat2(AT_FDCWD, staged().c_str(), AT_FDCWD, target_.c_str(), RENAME_EXCHANGE) == 0) return core::ok();
   auto error = write_failure(target_);
   error.message += " (--replace needs a folder on a local file system that is not a mount point)";

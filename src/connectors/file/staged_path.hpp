@@ -43,6 +43,8 @@ class StagedPath {
   /// Those that are not replaced, relative to the folder.
   core::Result<std::vector<std::filesystem::path>> other_files() const;
   core::Result<void> keep_other_files() const;
+  /// Of the files and subfolders whose names stay.
+  core::Result<void> keep_inner_permissions() const;
   core::Result<void> publish_file() const;
   core::Result<void> exchange_folders() const;
 

@@ -12,11 +12,11 @@
 #include <filesystem>
 
 #include "connectors/file/content_hash.hpp"
-#include "connectors/file/target_folders.hpp"
 #include "connectors/file/whole_file.hpp"
 #include "core/bytes.hpp"
 #include "core/random.hpp"
 #include "runtime/folder_sync.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/prefetch.hpp"
 #include "runtime/text/hex.hpp"
 
@@ -100,8 +100,8 @@ Result<std::string> StagedRows::token() {
 Result<void> StagedRows::create() {
   std::array<std::uint8_t, kStagedTokenBytes / 2> random{};
   core::fill_random(random);
-  FLEXI_TRY(create_folders(path_));
-  PartialFile log(path_);
+  FLEXI_TRY(runtime::create_folders(path_, runtime::FileRole::state));
+  PartialFile log(path_, runtime::FileRole::state);
   FLEXI_TRY(log.append(runtime::to_hex(random)));
   FLEXI_TRY(log.publish(PartialFile::Existing::replace));
   FLEXI_TRY(token());

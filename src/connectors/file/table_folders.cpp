@@ -13,6 +13,7 @@
 #include "connectors/file/target_folders.hpp"
 #include "connectors/file/whole_file.hpp"
 #include "runtime/folder_sync.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/text/json_scanner.hpp"
 #include "runtime/text/text_file.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -137,9 +138,11 @@ Result<void> TableFolders::refuse_other_files(const std::string& name) const {
 }
 
 Result<void> TableFolders::write_file(const std::string& name, const Table& table) {
-  FLEXI_TRY(create_folders(file_of(name)));
+  FLEXI_TRY(runtime::create_folders(file_of(name), runtime::FileRole::output));
   FLEXI_TRY(refuse_other_files(name));
-  PartialFile file(hidden_file_of(name));
+  // publish() gives it the permissions of the file that it replaces, which may be private.
+  const auto role = status_of(file_of(name)) ? runtime::FileRole::state : runtime::FileRole::output;
+  PartialFile file(hidden_file_of(name), role);
   FLEXI_TRY(const auto writer, formats::make_file_writer(options_, "", std::bind_front(&PartialFile::append, &file)));
   const auto replay = [&table](const formats::FileWriter::Visit& visit) {
     return table.rows.replay([&visit](std::span<const core::Outgoing> rows) -> Result<void> {
@@ -160,7 +163,7 @@ Result<void> TableFolders::write_file(const std::string& name, const Table& tabl
 }
 
 Result<void> TableFolders::write_files() {
-  FLEXI_TRY(create_folders(folder_));
+  FLEXI_TRY(runtime::create_folders(folder_, runtime::FileRole::output));
   auto folder = open_to_read(folder_);
   if (!folder) return write_failure(folder_);
   if (::flock(folder.fd(), LOCK_EX | LOCK_NB) != 0) return core::conflict("another mirror is writing " + folder_);

@@ -9,7 +9,6 @@
 #include <filesystem>
 
 #include "connectors/file/file_names.hpp"
-#include "runtime/folder_sync.hpp"
 
 namespace flexi::connectors::file {
 
@@ -43,19 +42,6 @@ Result<bool> check_target_path(const std::string& path, std::size_t fixed_bytes)
                                     ": move it, and replay the message");
   }
   return true;
-}
-
-Result<void> create_folders(const std::string& path) {
-  for (auto end = path.find('/', 1); end != path.npos; end = path.find('/', end + 1)) {
-    const std::filesystem::path folder = path.substr(0, end);
-    if (!status_of(folder.string()) && ::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST)
-      return folder_failure(folder);
-    // An empty folder is new, or its creator may have been killed before this sync.
-    if (std::error_code ignored;
-        std::filesystem::is_empty(folder, ignored) && !runtime::sync_folder(folder.parent_path()))
-      return folder_failure(folder);
-  }
-  return core::ok();
 }
 
 }  // namespace flexi::connectors::file

@@ -16,7 +16,5 @@ core::Result<std::string> probe_folder(const std::string& path);
 /// Refuses a symbolic link after the fixed part, which could lead out of it or to another value's file.
 /// @return whether the file exists
 core::Result<bool> check_target_path(const std::string& path, std::size_t fixed_bytes);
-/// Those above a file, durably.
-core::Result<void> create_folders(const std::string& path);
 
 }  // namespace flexi::connectors::file

@@ -17,6 +17,7 @@
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/container_formats.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/output_files.hpp"
 #include "runtime/text/text_file.hpp"
 
 namespace flexi::connectors::file {
@@ -85,7 +86,7 @@ class TemplatedDestination final : public core::Destination {
     const std::lock_guard lock(mutex_);  // also keeps others out of a new folder until it is synced
     const auto path = folder_ + target.substr(prefix_bytes_);
     FLEXI_TRY(const bool exists, check_target_path(path, folder_.size()));
-    FLEXI_TRY(exists ? core::ok() : create_folders(path));
+    FLEXI_TRY(exists ? core::ok() : runtime::create_folders(path, runtime::FileRole::output));
     if (auto node = open_.extract(target)) return std::move(node.mapped().file);
     FLEXI_TRY(auto file, make_target_file(path, options_, rotations_));
     file->report_to(diagnostics());

@@ -55,7 +55,8 @@ std::string lasting_identity_of(const std::string& path) {
   return head.starts_with(kVersionTag) ? head.substr(0, head.find('\n')) : identity_of(path);
 }
 
-PartialFile::PartialFile(std::string path) : path_(std::move(path)), partial_path_(partial_path_of(path_)) {}
+PartialFile::PartialFile(std::string path, runtime::FileRole role)
+    : path_(std::move(path)), partial_path_(partial_path_of(path_)), role_(role) {}
 
 PartialFile::~PartialFile() {
   if (file_) ::unlink(partial_path_.c_str());
@@ -64,9 +65,11 @@ PartialFile::~PartialFile() {
 Result<void> PartialFile::append(std::string_view bytes) {
   if (!file_) {
     ::unlink(partial_path_.c_str());
-    file_ = OpenFile(::open(partial_path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-    if (struct stat former{}; file_ && ::stat(path_.c_str(), &former) == 0)
-      ::fchmod(file_.fd(), former.st_mode & ACCESSPERMS);
+    struct stat former {};
+    const bool replaces = ::stat(path_.c_str(), &former) == 0;
+    const auto first_role = replaces ? runtime::FileRole::state : role_;  // the former file may be private
+    file_ = OpenFile(runtime::open_or_create(partial_path_, O_WRONLY | O_EXCL | O_CLOEXEC, first_role));
+    if (file_ && replaces) ::fchmod(file_.fd(), former.st_mode & ACCESSPERMS);
   }
   if (!file_ || write_all(file_, bytes) != bytes.size()) return write_failure(path_);
   constexpr std::size_t kBulkBytes = 256 << 10;

@@ -17,6 +17,7 @@
 #include "connectors/file/content_hash.hpp"
 #include "connectors/file/open_file.hpp"
 #include "core/result.hpp"
+#include "runtime/output_files.hpp"
 
 namespace flexi::connectors::file {
 
@@ -29,7 +30,8 @@ std::string lasting_identity_of(const std::string& path);
 /// A hidden file beside its final name. The next attempt overwrites what a crash has left.
 class PartialFile {
  public:
-  explicit PartialFile(std::string path);
+  /// If it replaces a file, it gets that one's permissions.
+  PartialFile(std::string path, runtime::FileRole role);
   ~PartialFile();
 
   core::Result<void> append(std::string_view bytes);
@@ -41,6 +43,7 @@ class PartialFile {
 
  private:
   const std::string path_, partial_path_;
+  const runtime::FileRole role_;
   OpenFile file_;
   ContentHash hash_;
 };

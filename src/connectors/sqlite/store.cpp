@@ -3,7 +3,6 @@
 
 #include <unistd.h>
 
-#include <filesystem>
 #include <utility>
 
 #include "connectors/sqlite/created_columns.hpp"
@@ -12,6 +11,7 @@
 #include "connectors/sqlite/structure.hpp"
 #include "connectors/sqlite/target_table.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/output_files.hpp"
 #include "tables/write/destination.hpp"
 #include "tables/write/replacement.hpp"
 
@@ -45,7 +45,7 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
   }
 
   Result<bool> connect_to_probe() override {
-    if (::access(std::filesystem::path(path_).parent_path().c_str(), W_OK) != 0)
+    if (!runtime::can_create_output(path_))
       return core::not_found("its folder is missing or read-only");
     if (options_.create && !file_exists()) return false;
     FLEXI_TRY(open_file());
@@ -166,10 +166,12 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
 
   Result<void> open_file() {
     disconnect();
-    if (!options_.create && !file_exists())
-      return core::not_found("there is no such file: to create it, add ?create=yes");
+    const bool is_new = !file_exists();
+    if (is_new && !options_.create) return core::not_found("there is no such file: to create it, add ?create=yes");
+    FLEXI_TRY(runtime::prepare_output_folder(path_));
     const auto mode = options_.create ? Session::Mode::read_write_create : Session::Mode::read_write;
     FLEXI_TRY(session_, Session::open(path_, mode));
+    if (is_new) runtime::set_output_permissions(path_);
     if (session_->is_read_only()) return core::not_found("the file is read-only");
     // EXTRA is FULL, and also syncs the folder after a rollback journal is deleted.
     return session_->execute("PRAGMA synchronous = EXTRA; PRAGMA foreign_keys = OFF; PRAGMA cache_size = -16384");
