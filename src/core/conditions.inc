@@ -41,6 +41,9 @@ FLEXI_CONDITION("column-widened", note, per_problem,
 FLEXI_CONDITION("columns-left-empty", warning, per_subject,
   "A PostgreSQL table's column `payload` takes the whole message, so the columns that match its fields stay empty.",
   "Add `payload=none` to fill the columns, or `payload=payload` to keep the whole message.")
+FLEXI_CONDITION("columns-unrelated", warning, per_problem,
+  "A file or download shares no column with the content that `--replace` would replace, so it may be an error page or a failed export. Nothing is replaced.",
+  "Check the input. If all its columns have changed on purpose, silence this warning.")
 FLEXI_CONDITION("connections-wait", warning, per_problem,
   "A listening source cannot accept further connections.",
   "Raise `max_connections` or `ulimit -n`.")
@@ -137,6 +140,9 @@ FLEXI_CONDITION("id-reused", warning, per_problem,
 FLEXI_CONDITION("id-types-mixed", warning, per_problem,
   "Documents whose ids differ only in type, such as `1` and `\"1\"`, would share a row.",
   "Use `flexiconnect mirror`, which keeps them apart.")
+FLEXI_CONDITION("ids-reassigned", warning, per_problem,
+  "Another table refers to ids that the rows of `--replace` lack, so the database could give these ids to other rows. Nothing is replaced.",
+  "Add the ids to the source, or use `--upsert` instead of `--replace`.")
 FLEXI_CONDITION("index-truncated", warning, per_problem,
   "A truncate deletes all documents of an OpenSearch index.",
   "If other sources share the index, add `truncate=no`.")
@@ -263,6 +269,12 @@ FLEXI_CONDITION("records-lost", warning, per_event,
 FLEXI_CONDITION("records-repeat", warning, per_problem,
   "A source may read records a second time.",
   "Set `id` to a unique field, so that duplicates are dropped.")
+FLEXI_CONDITION("references-hidden", warning, per_problem,
+  "`--replace` would remove keys to which a table may refer that the MySQL user cannot see. Nothing is replaced.",
+  "Grant the user `SELECT` on the referring table, or on the whole database.")
+FLEXI_CONDITION("references-unchecked", note, per_problem,
+  "`--replace` has checked only the foreign keys of the tables that the MySQL user can see.",
+  "Grant the user `SELECT` on the whole database.")
 FLEXI_CONDITION("replay-overwrites", warning, per_problem,
   "A replayed message overwrites later changes of its key.",
   "Send the current values again, or run `flexiconnect verify`.")
@@ -284,6 +296,9 @@ FLEXI_CONDITION("row-dropped", warning, per_problem,
 FLEXI_CONDITION("rows-mailed", warning, per_problem,
   "A source begins with a table's existing rows, and each causes a mail.",
   "To mail only new rows, read `changes=TABLE&snapshot=no`.")
+FLEXI_CONDITION("rows-orphaned", warning, per_problem,
+  "After `--replace`, a foreign key in SQLite would refer to a missing row. Nothing is replaced.",
+  "Add that row to the source, or first delete the rows that refer to it.")
 FLEXI_CONDITION("rows-read-again", warning, frequent,
   "The rows that share the last cursor value are read again.",
   "Write with `upsert`, so that they are not doubled.")

@@ -51,6 +51,12 @@ bool is_all_there(const TextHead& text) { return text.more == More::none || text
 
 }  // namespace
 
+std::optional<core::FileHeader> ParserChoice::header(Format format, const ReadOptions& options) const {
+  if (is_table(format) && options.header) return columns;
+  if (format == Format::json && !has_json) return core::FileHeader();
+  return std::nullopt;
+}
+
 Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
   const bool is_whole = head.size() < kHeadBytes;
@@ -62,6 +68,7 @@ Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
   if (layout.names.empty() || (!has_row && is_whole && more != More::none)) return core::ok();
   choice.data_begin = layout.data_begin;
   choice.guess = layout.guess;
+  choice.columns = layout.names;
   if (options.cells.decimal.empty() && layout.may_have_decimal_commas())
     choice.cell_format += runtime::cell_format_of({.decimal = "strict"});
   FLEXI_TRY(choice.parser, make_csv_parser(choice.form, std::move(layout), options));
@@ -72,6 +79,7 @@ Result<void> choose_json(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
   const bool has_value =
       head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
+  choice.has_json = has_value;
   if (has_value || is_all_there(text)) choice.parser = make_json_parser(choice.form, head, resumes);
   return core::ok();
 }

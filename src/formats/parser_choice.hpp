@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/diagnostics.hpp"
+#include "core/input_observer.hpp"
 #include "formats/read_options.hpp"
 #include "formats/record_parser.hpp"
 
@@ -17,7 +18,12 @@ struct ParserChoice {
   TextForm form{};
   std::size_t data_begin = 0;  ///< the bytes before it are a byte-order mark, a title or a header
   std::optional<core::Diagnostic> guess{};
-  std::string cell_format{};  ///< core::Origin::cell_format
+  std::string cell_format{};   ///< core::Origin::cell_format
+  core::FileHeader columns{};  ///< of a table
+  bool has_json = false;       ///< it is read as JSON, and is not blank
+
+  /// For core::report_header(). A choice that was never made stands for a text of 0 bytes.
+  std::optional<core::FileHeader> header(Format format, const ReadOptions& options) const;
 };
 
 /// Looks at the start of a text to find its encoding, line ends and layout.

@@ -29,6 +29,15 @@ def test_each_run_replaces_and_a_bad_one_is_a_dead_letter(serve, tmp_path):
     assert copy(tmp_path, "a.db", "-", "--table", "t").stdout == '{"n":2}\n'
 
 
+def test_an_error_page_is_a_dead_letter(serve, tmp_path):
+    (tmp_path / "in.csv").write_text("404: Not Found")
+    (tmp_path / "out.csv").write_text("n\n1\n")
+    server = serve(action("a", ["in.csv"], to=["out.csv"], **JOB))
+    server.send({}, "a")
+    assert "in.csv shares no column" in server.expect_dead_letters(1)[0]["reason"]
+    assert lines(tmp_path / "out.csv") == ["n", "1"]
+
+
 @pytest.mark.slow
 def test_a_long_run_is_no_outage_and_is_repeated_after_a_crash(serve, tmp_path):
     (tmp_path / "a.db").touch()

@@ -6,3 +6,5 @@ flexi_library(flexi_apps_copy
           changed_options.cpp staged_reports.cpp
   LINKS flexi_apps_server)
 target_sources(flexi_apps_copy PRIVATE following_notice.cpp upsert_check.cpp)
+target_sources(flexi_apps_copy PRIVATE input_columns.cpp unrelated_input.cpp)
+flexi_test(unrelated_input_test SOURCES unrelated_input_test.cpp LINKS flexi_apps_copy)

@@ -8,6 +8,7 @@
 
 #include "apps/config/settings.hpp"
 #include "core/destination.hpp"
+#include "core/input_observer.hpp"
 #include "core/source.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 
@@ -33,6 +34,7 @@ struct CopyRequest {
   std::string take_over{};   ///< the id of another copy
   bool strict = false;       ///< a warning ends it
   bool store_input = false;  ///< even if it could be read again after a crash
+  std::shared_ptr<core::InputObserver> input_observer{};
 };
 
 /// The progress of a copy. Except for `read` and `duplicates`, counts are summed over the destinations.

@@ -41,6 +41,11 @@ void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record, const 
     source.on_failure = notices_of_file_failures(observer);
   source.describe_position = nullptr;  // never shown, and each poll of the status would decode the checkpoint
   source.may_retain = false;           // only a server reports that, and asking takes a connection
+  if (request.input_observer)
+    source.before_run = [watcher = request.input_observer, earlier = source.before_run](core::Intake& intake) {
+      dynamic_cast<core::ObservedIntake&>(intake).set_input_observer(watcher.get());
+      if (earlier) earlier(intake);
+    };
   if (!request.peek) return;
   source.resumes = false;
   source.open = [url = addresses.from()](const std::string&) -> core::Result<std::unique_ptr<core::Source>> {

@@ -56,6 +56,10 @@ bool keeps_columns(const CopyRequest& request) {
          std::ranges::all_of(request.steps, [](auto& step) { return step.starts_with("where "); });
 }
 
+bool reads_files_or_downloads(const drivers::Endpoint& from) {
+  return from.scheme == "file" || from.scheme == "s3" || from.scheme.starts_with("http");
+}
+
 class ReplaceRun {
  public:
   ReplaceRun(const Settings& settings, std::span<const CopyRequest> parts, const CopyObserver& observer)
@@ -136,17 +140,21 @@ class ReplaceRun {
     FLEXI_TRY(refuse_sibling_inputs(parts_[index], addresses));
     FLEXI_TRY(auto state, CopyState::open(settings_.data_dir, addresses, {.job = parts_[index].job}));
     states_.push_back({.state = std::move(state)});
-    FLEXI_TRY(const auto request, staging_request(parts_[index], addresses));
+    FLEXI_TRY(auto request, staging_request(parts_[index], addresses));
+    FLEXI_TRY(const auto from, drivers::Endpoint::parse(addresses.from()));
+    const auto input = std::make_shared<InputColumns>();
+    if (reads_files_or_downloads(from)) request.input_observer = input;
     const auto stamps = input_stamps(addresses);
     FLEXI_TRY(auto copied, copy_without_state(request, observer));
     if (!copied.is_whole()) return copied;
     // A volume may not be mounted, or an export may have failed.
     if (addresses.source_path && stamps.empty() && copied.read == 0 && reads_several_files(addresses.from()))
       return core::invalid_argument(*addresses.source_path +
-                                    " has no files: to empty the destination, copy an empty file");
+                                    " has no files: to empty the destination, copy a file with only a header");
     // The source may have read both versions.
     if (stamps != input_stamps(addresses))
       return core::unavailable(*addresses.source_path + " has changed while it was read: run the copy again");
+    FLEXI_TRY(refuse_unrelated_input(input->take_files(), request, from));
     if (request.from == addresses.from() && !request.peek) states_.back().checkpoint = copied.checkpoint;
     const auto sample = [&request] { return keeps_columns(request) ? sample_of(request.from) : tables::SampleRow(); };
     for (std::size_t i = 0; i < outputs_.size(); ++i) {
@@ -156,8 +164,28 @@ class ReplaceRun {
     return copied;
   }
 
+  Result<void> refuse_unrelated_input(const std::vector<InputFile>& files, const CopyRequest& request,
+                                      const drivers::Endpoint& from) const {
+    const auto code = "columns-unrelated"_code;
+    if (std::ranges::count(observer_.diagnostics->silenced(), code->name) > 0) return core::ok();
+    auto expressions = request.steps;
+    expressions.insert(expressions.end(), {request.when, request.shape});
+    for (std::size_t i = 0; i < outputs_.size(); ++i) {
+      const auto& output = outputs_[i];
+      const auto name = output.is_database ? drivers::Endpoint::parse(request.to[i]).value().name : output.name;
+      const auto read_old_rows = [&output](const VisitOldRow& visit) { return output.content->read_old_rows(visit); };
+      FLEXI_TRY(const auto unrelated, find_unrelated_input(files, expressions, name, read_old_rows));
+      if (!unrelated) continue;
+      const bool names_file = !unrelated->file.empty() && !from.scheme.starts_with("http");
+      observer_.diagnostics->accept({code, (names_file ? unrelated->file : from.name) + " " + unrelated->problem,
+                                     "is it an error page, or a failed export?"});
+    }
+    return check_harmless(*observer_.diagnostics);
+  }
+
   Result<void> may_continue() const {
     if (observer_.is_cancelled()) return core::unavailable("the run was interrupted");
+    FLEXI_TRY(check_harmless(*observer_.diagnostics));
     if (!parts_.front().strict || !observer_.diagnostics->has_warned()) return core::ok();
     return core::invalid_argument("--strict fails this run because of what is reported above");
   }

@@ -15,6 +15,7 @@
 #include "connectors/file/table_folders.hpp"
 #include "connectors/file/whole_file.hpp"
 #include "connectors/file/write_options.hpp"
+#include "formats/file_format.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -95,6 +96,21 @@ class ReplacedFiles final : public ReplacedOutput {
                  .shown_paths = {{staged, root_}, {encoded_path(staged), root_}}};
   }
 
+  Result<void> read_old_rows(const VisitOldRow& visit) override {
+    FLEXI_TRY(const auto paths, path_->replaced_files());
+    bool is_done = false;
+    const auto take = [&](const core::Record& record, const core::Origin& origin) -> Result<void> {
+      if (origin.defect.empty() && !is_done) is_done = !visit(record.value_bytes());
+      return core::ok();
+    };
+    for (const auto& path : paths) {
+      // A damaged file has nothing to protect.
+      (void)read_source({.url = address_to_read(path)}, {.visit = take, .stopping = [&is_done] { return is_done; }});
+      if (is_done) break;
+    }
+    return core::ok();
+  }
+
   Result<void> end_part(const Sample& sample) override {
     if (path_->is_folder()) return report_foreign_files();
     if (files::status_of(path_->staged().string())) return core::ok();
@@ -126,6 +142,20 @@ class ReplacedFiles final : public ReplacedOutput {
     return core::ok();
   }
 
+  /// Of a file that this destination has written.
+  std::string address_to_read(const std::string& path) const {
+    auto url = "file:" + encoded_path(path);
+    const auto format = to_.option("format");
+    const auto kind = formats::format_named(format, to_.path);
+    if (files::writes_containers(to_)) return url + "?format=" + (format.empty() ? "auto" : format);
+    if (!formats::is_table(kind)) return url + "?format=" + std::string(formats::name_of(kind));
+    if (!runtime::parse_switch(to_.option("header")).value_or(true)) return url + "?format=lines";
+    url += "?skip=0&format=" + std::string(formats::name_of(kind));
+    if (const auto delimiter = to_.option("delimiter"); !delimiter.empty())
+      runtime::append_parameter(url, "delimiter", delimiter);
+    return url;
+  }
+
   tables::SampleRow former_columns(const std::string& format) const {
     const auto row = sample_of("file:" + encoded_path(to_.path) + "?format=" + format);
     return row ? row.value() : tables::SampleRow();
@@ -143,6 +173,7 @@ class ReplacedTableFolders final : public ReplacedOutput {
     FLEXI_TRY(destination_, check_destination(url));
     return Stage{.url = url, .collector = destination_};
   }
+  Result<void> read_old_rows(const VisitOldRow&) override { return core::ok(); }  // its source is never a file
   Result<void> end_part(const Sample&) override { return folders().write_files(); }
   Result<void> publish(const MayContinue&) override { return folders().publish(); }
 

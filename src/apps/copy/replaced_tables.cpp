@@ -38,6 +38,18 @@ class RowCollector final : public core::Destination {
   std::uint64_t next_offset_ = 0;
 };
 
+Result<void> with_short_retries(const std::function<Result<void>()>& run,
+                                const ReplacedOutput::MayContinue& may_continue) {
+  constexpr int kMaxAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    auto result = run();
+    if (result || attempt == kMaxAttempts) return result;
+    if (!core::is_transient(result.error().kind) || result.error().sent != core::Sent::no || !may_continue())
+      return result;
+    std::this_thread::sleep_for(std::chrono::seconds(attempt));
+  }
+}
+
 /// Collects all rows first, so that a slow source keeps no transaction open.
 class ReplacedTables final : public ReplacedOutput {
  public:
@@ -53,6 +65,17 @@ class ReplacedTables final : public ReplacedOutput {
     return Stage{.url = url, .collector = tables_.back().collector};
   }
 
+  Result<void> read_old_rows(const VisitOldRow& visit) override {
+    auto& table = dynamic_cast<tables::ReplaceableTable&>(*tables_.back().destination);
+    const auto read = [&]() -> Result<void> {
+      FLEXI_TRY(const auto rows, tables::sample_stored_rows(table));
+      for (const auto& row : rows)
+        if (!visit(row)) break;
+      return core::ok();
+    };
+    return with_short_retries(read, []() -> Result<void> { return core::ok(); });
+  }
+
   Result<void> end_part(const Sample& sample) override {
     if (!tables_.back().collector->rows().empty()) return core::ok();
     FLEXI_TRY(tables_.back().sample, sample());
@@ -60,14 +83,7 @@ class ReplacedTables final : public ReplacedOutput {
   }
 
   Result<void> publish(const MayContinue& may_continue) override {
-    constexpr int kMaxAttempts = 3;
-    for (int attempt = 1;; ++attempt) {
-      auto result = replace(may_continue);
-      if (result || attempt == kMaxAttempts) return result;
-      if (!core::is_transient(result.error().kind) || result.error().sent != core::Sent::no || !may_continue())
-        return result;
-      std::this_thread::sleep_for(std::chrono::seconds(attempt));
-    }
+    return with_short_retries([&] { return replace(may_continue); }, may_continue);
   }
 
  private:

@@ -50,6 +50,16 @@ core::Result<void> check_whole_source(const runtime::DiagnosticLog& diagnostics)
   return core::ok();
 }
 
+core::Result<void> check_harmless(const runtime::DiagnosticLog& diagnostics) {
+  const std::array harms{"columns-unrelated"_code, "ids-reassigned"_code, "references-hidden"_code,
+                         "rows-orphaned"_code};
+  for (const auto& found : diagnostics.latest())
+    if (std::ranges::any_of(harms, [&found](core::Code code) { return code->name == found.code; }))
+      return core::invalid_argument(found.problem + " (to replace the content anyway, add --silence " + found.code +
+                                    ")");
+  return core::ok();
+}
+
 core::Result<void> check_empty_result(const runtime::DiagnosticLog& diagnostics) {
   for (const auto& found : diagnostics.latest())
     if (found.code == "field-never-found"_code->name)

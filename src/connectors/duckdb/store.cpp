@@ -45,8 +45,7 @@ class DuckdbStore final : public tables::TableStore, public tables::ReplacingSto
 
   Result<bool> connect_to_probe() override {
     FLEXI_TRY(duck::load());
-    if (!runtime::can_create_output(path_))
-      return core::not_found("its folder is missing or read-only");
+    if (!runtime::can_create_output(path_)) return core::not_found("its folder is missing or read-only");
     if (options_.create && !file_exists()) return false;
     FLEXI_TRY(open_file());
     return true;

@@ -140,7 +140,8 @@ class FileDestination final : public core::Destination {
     if (stream_ || (file_ && identity_of(path_) == identity_)) return core::ok();
     constexpr int kFlags = O_APPEND | O_CLOEXEC | O_NONBLOCK;
     FLEXI_TRY(runtime::prepare_output_folder(path_));
-    OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO) : runtime::open_or_create(path_, O_RDWR | kFlags, runtime::FileRole::output));
+    OpenFile file(path_ == "-" ? ::dup(STDOUT_FILENO)
+                               : runtime::open_or_create(path_, O_RDWR | kFlags, runtime::FileRole::output));
     // A write-only pipe or device.
     if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));
     struct stat status {};

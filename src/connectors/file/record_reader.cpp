@@ -73,6 +73,8 @@ Result<void> RecordReader::parse(More more, LastRecord last) {
     FLEXI_TRY(parse_records(complete ? more : More::coming, last));
   }
   if (!complete) return about(complete.error());
+  if (more == More::none)
+    core::report_header(context_.intake, context_.origin_file, choice_.header(format_, context_.options));
   // Complete lines wait here only if an earlier one has left a bracket open.
   if (more == More::stalled && format_ == formats::Format::json && !refused_ && !context_.partition.empty() &&
       choice_.parser && buffer_.text().find('\n') != std::string_view::npos && has_writer(file_) != true)

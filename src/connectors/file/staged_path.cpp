@@ -66,9 +66,11 @@ StagedPath::~StagedPath() {
 Result<std::unique_ptr<StagedPath>> StagedPath::open(const std::string& path, std::string pattern, IsOwn is_own) {
   std::unique_ptr<StagedPath> opened(new StagedPath(path, std::move(pattern), std::move(is_own)));
   FLEXI_TRY(opened->check_target());
-  FLEXI_TRY(opened->is_folder() ? runtime::create_folders(opened->staging_, runtime::FileRole::output) : runtime::prepare_output_folder(opened->staging_));
+  FLEXI_TRY(opened->is_folder() ? runtime::create_folders(opened->staging_, runtime::FileRole::output)
+                                : runtime::prepare_output_folder(opened->staging_));
   FLEXI_TRY(opened->lock());
-  if (opened->is_folder() && !runtime::make_folder(opened->staged(), runtime::FileRole::output)) return write_failure(path);
+  if (opened->is_folder() && !runtime::make_folder(opened->staged(), runtime::FileRole::output))
+    return write_failure(path);
   return opened;
 }
 
@@ -130,6 +132,20 @@ Result<std::vector<fs::path>> StagedPath::foreign_matches() const {
   std::erase_if(others,
                 [this](const fs::path& file) { return !matches(file) || status_of((staged() / file).string()); });
   return others;
+}
+
+Result<std::vector<fs::path>> StagedPath::replaced_files() const {
+  std::vector<fs::path> files;
+  if (!status_of(target_.string())) return files;
+  if (!is_folder()) return std::vector{target_};
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(target_, error), end; !error && entry != end; entry.increment(error)) {
+    const auto relative = entry->path().lexically_relative(target_);
+    if (std::error_code ignored; !matches(relative) || !entry->is_regular_file(ignored)) continue;
+    if (is_own_(entry->path()) || status_of((staged() / relative).string())) files.push_back(entry->path());
+  }
+  if (error) return core::unavailable(target_.string() + " cannot be read: " + error.message());
+  return files;
 }
 
 Result<void> StagedPath::keep_other_files() const {

@@ -32,6 +32,8 @@ class StagedPath {
   bool is_folder() const { return !pattern_.empty(); }
   /// The files that will stay although they match the pattern, relative to the folder.
   core::Result<std::vector<std::filesystem::path>> foreign_matches() const;
+  /// The existing files that publish() would remove or overwrite.
+  core::Result<std::vector<std::filesystem::path>> replaced_files() const;
   /// Atomic and durable. Requires that the staged files are synced.
   core::Result<void> publish();
 

@@ -206,7 +206,8 @@ Result<Page> Page::parse(const Response& response, std::string_view url, const O
   if (!options.cursor_path && !options.is_numbered()) {
     FLEXI_TRY(page.next, next_link(response.header("link")));
   }
-  FLEXI_TRY(runtime::trimmed(response.body).empty() ? core::ok() : read_body(page, response, url, options));
+  FLEXI_TRY(runtime::trimmed(response.body).empty() ? read_blank_body(page, response, url, options)
+                                                    : read_body(page, response, url, options));
   if (page.is_last) page.next.clear();
   if (lacks_paging(page, options) && page.size > 0u)
     note_single_page(page, find_paging_hint(response, url, *page.size));

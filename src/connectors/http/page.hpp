@@ -9,6 +9,7 @@
 
 #include "connectors/http/options.hpp"
 #include "core/diagnostics.hpp"
+#include "core/input_observer.hpp"
 #include "drivers/http/client.hpp"
 
 namespace flexi::connectors::http {
@@ -36,6 +37,7 @@ struct Page {
   std::vector<core::Diagnostic> findings{};      ///< about this page, wherever it is
   bool is_last = false;                          ///< by the option last_when
   std::uint64_t id_digest = 0;                   ///< of the ids of its items; 0: they have none
+  std::optional<core::FileHeader> header{};      ///< for core::report_header()
 
   /// @return invalid_argument
   static core::Result<Page> parse(const drivers::http::Response& response, std::string_view url,

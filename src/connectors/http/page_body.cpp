@@ -98,6 +98,7 @@ Result<void> read_text(Page& page, std::string_view text, const std::string& nam
             formats::choose_parser(text.substr(0, formats::kHeadBytes), more, format, options, "the response", false));
   page.has_csv_rows = formats::is_table(format);
   page.cell_format = choice.cell_format;
+  page.header = choice.header(format, options);
   if (choice.parser) page.schema = choice.parser->schema();
   if (choice.guess && page.has_csv_rows) page.findings.push_back(*choice.guess);
   for (text.remove_prefix(choice.data_begin); choice.parser && !text.empty();) {
@@ -109,6 +110,16 @@ Result<void> read_text(Page& page, std::string_view text, const std::string& nam
     text.remove_prefix(parsed.bytes);
   }
   page.count_items();
+  return core::ok();
+}
+
+Result<void> read_blank_body(Page& page, const Response& response, std::string_view url, const Options& options) {
+  constexpr int kNoContent = 204;
+  std::string unused;
+  FLEXI_TRY(const auto body, PageBody::of(response, url, options, unused));
+  const bool is_headless_table = formats::is_table(formats::format_named(body.format, {})) && !options.file.header;
+  const bool may_be_blank = body.format == "jsonl" || body.format == "lines" || is_headless_table;
+  if (!may_be_blank && response.status != kNoContent) page.header.emplace();
   return core::ok();
 }
 

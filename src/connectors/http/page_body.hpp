@@ -26,6 +26,8 @@ std::string format_of_name(std::string_view name);
 
 /// @param name of the format
 core::Result<void> read_text(Page& page, std::string_view text, const std::string& name, formats::ReadOptions options);
+core::Result<void> read_blank_body(Page& page, const drivers::http::Response& response, std::string_view url,
+                                   const Options& options);
 core::Result<void> read_container(Page& page, std::string_view bytes, const formats::ContainerFormat& format,
                                   const Options& options);
 

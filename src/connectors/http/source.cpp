@@ -158,6 +158,7 @@ class PagedSource final : public core::Source {
   /// @return whether another page follows
   Result<bool> take_page(Page& page) {
     if (position_.page.empty() && page.diagnostic) intake_->diagnostics().report(*page.diagnostic);
+    if (position_.page.empty()) core::report_header(*intake_, {}, page.header);
     for (const auto& finding : page.findings) intake_->diagnostics().report(finding);
     if (position_.page.empty() && options_.keeps_front() && !position_.is_in_pass) {
       position_.is_in_pass = true;

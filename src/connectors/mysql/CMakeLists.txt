@@ -11,3 +11,4 @@ target_sources(flexi_connector_mysql PRIVATE statements.cpp write/structure.cpp 
 flexi_test(mysql_tables_test SOURCES read/integer_cursor_test.cpp LINKS flexi_connector_mysql)
 flexi_fuzz(exact_values_fuzz SOURCES write/exact_values_fuzz.cpp LINKS flexi_connector_mysql)
 add_subdirectory(changes)
+target_sources(flexi_connector_mysql PRIVATE write/hidden_references.cpp)

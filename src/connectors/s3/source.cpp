@@ -21,6 +21,7 @@
 #include "formats/container_formats.hpp"
 #include "formats/folder_survey.hpp"
 #include "formats/objects/object_reader.hpp"
+#include "formats/parser_choice.hpp"
 #include "formats/temporary_file.hpp"
 
 namespace flexi::connectors::s3 {
@@ -200,6 +201,14 @@ class SourceRun {
     table_formats_.report(std::bind_front(&Lister::contains, &lister_), intake_.diagnostics());
   }
 
+  void report_empty(const std::string& key) {
+    if (key.ends_with('/')) return;  // a folder
+    const auto& reading = options_.reading;
+    auto header = formats::ParserChoice().header(formats::format_named(reading.format, key), reading);
+    if (formats::container_format(reading.format, key)) header.emplace();
+    core::report_header(intake_, name_of(key), header);
+  }
+
   Result<Round> list() {
     Round round{.settled = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now() - options_.late)};
     auto failures = std::exchange(failures_, {});
@@ -208,6 +217,7 @@ class SourceRun {
       survey(page);
       round.has_match |= !page.empty();
       for (auto& object : page) {
+        if (object.bytes == 0) report_empty(object.key);
         if (object.bytes == 0 || !state_.observe(object)) continue;
         if (auto failure = failures.extract(ReadState::fingerprint(object));
             failure && (!options_.reading.follow || Clock::now() < failure.mapped().retry_at)) {

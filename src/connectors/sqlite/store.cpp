@@ -7,6 +7,7 @@
 
 #include "connectors/sqlite/created_columns.hpp"
 #include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/references.hpp"
 #include "connectors/sqlite/row_format.hpp"
 #include "connectors/sqlite/structure.hpp"
 #include "connectors/sqlite/target_table.hpp"
@@ -45,8 +46,7 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
   }
 
   Result<bool> connect_to_probe() override {
-    if (!runtime::can_create_output(path_))
-      return core::not_found("its folder is missing or read-only");
+    if (!runtime::can_create_output(path_)) return core::not_found("its folder is missing or read-only");
     if (options_.create && !file_exists()) return false;
     FLEXI_TRY(open_file());
     return true;
@@ -151,6 +151,10 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
   Result<std::optional<std::string>> run_long(const std::string& sql) override {
     FLEXI_TRY(const auto values, session_->texts(sql, {}));
     return values.empty() ? std::nullopt : std::optional(values.front());
+  }
+
+  Result<std::vector<tables::Reference>> references(std::span<const std::string> names) override {
+    return read_references(*session_, names);
   }
 
   std::string quote(std::string_view name) const override { return quoted_name(name); }

@@ -116,10 +116,14 @@ class ObjectReader {
   }
 
   Result<void> read_text() {
-    if (buffer_.empty()) return core::ok();
     const auto format = format_named(options_.format, input_.name);
+    if (buffer_.empty()) {
+      core::report_header(intake_, input_.name, ParserChoice().header(format, options_));
+      return core::ok();
+    }
     FLEXI_TRY(const auto choice,
               choose_parser(text().substr(0, kHeadBytes), more(), format, options_, input_.name, false));
+    core::report_header(intake_, input_.name, choice.header(format, options_));
     if (!choice.parser) return core::ok();  // it has only blank lines
     if (choice.guess && input_.position == 0)
       intake_.diagnostics().about(std::string(input_.name)).report(*choice.guess);

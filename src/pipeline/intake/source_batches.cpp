@@ -125,6 +125,7 @@ void SourceReader::add_entry(const core::Record& record, const core::Origin& ori
 }
 
 bool SourceReader::add(const core::Record& record, const core::Origin& origin) {
+  if (auto* observer = input_observer()) observer->observe_record(record, origin);
   if (batch_limit_ == 0) {
     const auto used = deferred_.empty() ? flow_.quota().messages : 0;
     // Narrow cells would not fill the larger batches of a long snapshot.

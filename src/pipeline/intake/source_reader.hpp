@@ -7,6 +7,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "core/input_observer.hpp"
 #include "core/rereadable_source.hpp"
 #include "pipeline/cluster/former_group_ids.hpp"
 #include "pipeline/cluster/part_locator.hpp"
@@ -20,7 +21,11 @@ namespace flexi::pipeline {
 /// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the
 /// flow's writer.
 /// Lifetime/threads: any thread; the destructor stops it
-class SourceReader final : public core::Intake, public LagMeter, public core::LocatingIntake {
+class SourceReader final
+    : public core::Intake,
+      public LagMeter,
+      public core::LocatingIntake,
+      public core::ObservedIntake {
  public:
   /// @param write_through FlowSpec::write_through
   /// @param lease         null outside a cluster

@@ -5,7 +5,10 @@
 #include <cstdint>
 #include <utility>
 
+#include "tables/described_rows.hpp"
 #include "tables/write/applier.hpp"
+#include "tables/write/message_row.hpp"
+#include "tables/write/roles.hpp"
 
 namespace flexi::tables {
 
@@ -26,6 +29,39 @@ std::vector<std::size_t> parents_first(std::size_t count, const std::vector<Refe
   };
   for (std::size_t table = 0; table < count; ++table) visit(table);
   return order;
+}
+
+/// Null: fields go into columns.
+const TargetColumn* payload_column_of(const TableDefinition& table, const WriteOptions& options) {
+  if (!options.upsert.empty()) return nullptr;
+  if (options.implied_payload.empty() && !options.payload.empty()) return table.column_of(options.payload, false);
+  return find_implied_payload(table, options);
+}
+
+Result<std::vector<std::string>> select_stored_rows(TableStore& store, const WriteOptions& options) {
+  std::vector<std::string> rows;
+  FLEXI_TRY(const bool exists, store.connect_to_probe());
+  if (!exists) return rows;
+  FLEXI_TRY(const auto table, store.describe(options.table));
+  if (!table.exists()) return rows;
+  const auto* payload = payload_column_of(table, options);
+  const auto from = " FROM " + store.names_of(options.table).sql;
+  const auto sql =
+      "SELECT " + (payload ? store.text_expression(*payload) + from + " LIMIT 100" : "'1'" + from + " LIMIT 1");
+  FLEXI_TRY(const auto stored, store.select_texts(sql, 1));
+  bool has_fields = !payload && !stored.empty();
+  for (const auto& cells : stored) {
+    if (!payload) break;
+    const auto& message = cells.front();
+    const bool is_row = message.starts_with('{') && !message.starts_with(R"({"$message")");
+    rows.push_back(is_row ? message : "");
+    has_fields |= is_row;
+  }
+  // A payload column also takes an export of its own table.
+  Schema columns;
+  for (const auto& column : table.columns) columns.columns.push_back({.name = column.name});
+  if (has_fields) rows.push_back(SampleRow::of(columns).value);
+  return rows;
 }
 
 class TableReplacement {
@@ -125,13 +161,64 @@ class TableReplacement {
     return core::ok();
   }
 
+  /// Those from tables that are not replaced, to a column of this one that the database may number.
+  std::vector<Reference> references_to_numbers(const NewContent& content) const {
+    const auto index = static_cast<std::size_t>(&content - contents_.data());
+    auto found = references_;
+    std::erase_if(found,
+                  [index](auto& each) { return each.parent != index || each.child || each.numbered_column.empty(); });
+    return found;
+  }
+
+  /// Rows that bring their own numbers come first. A reference that they leave unmatched could get a wrong parent.
   Result<void> load(const NewContent& content) {
+    const auto references = references_to_numbers(content);
+    if (references.empty()) return load_rows(content, [](auto&) { return true; });
+    FLEXI_TRY(const auto table, store_.describe(table_of(content)));
+    MessageRow message(store_, content.table->write_options());
+    message.set_table(table, {.payload = payload_column_of(table, content.table->write_options())});
+    bool are_all_numbered = true;
+    const auto is_numbered = [&](const core::Outgoing& outgoing) {
+      if (!message.convert(outgoing)) return true;  // loading it gives the reason
+      const bool has_numbers = std::ranges::all_of(references, [&message](const Reference& reference) {
+        return has_value(message.row(), reference.numbered_column);
+      });
+      are_all_numbered &= has_numbers;
+      return has_numbers;
+    };
+    FLEXI_TRY(load_rows(content, is_numbered));
+    if (are_all_numbered) return core::ok();
+    FLEXI_TRY(report_unmatched(references));
+    return load_rows(content, std::not_fn(is_numbered));
+  }
+
+  static bool has_value(const Row& row, const std::string& column) {
+    return std::ranges::any_of(row.cells, [&column](const Row::Cell& cell) {
+      return cell.column->name == column && cell.value.kind != Value::Kind::null;
+    });
+  }
+
+  Result<void> report_unmatched(std::span<const Reference> references) {
+    for (const auto& reference : references) {
+      FLEXI_TRY(const auto key, dialect_.run_long(reference.select_unmatched));
+      if (!key) continue;
+      of_table_.report("ids-reassigned"_code,
+                       "new rows lack their " + store_.quote(reference.numbered_column) + ", so the foreign key " +
+                           reference.name + " could get another row for (" + *key + "), or none",
+                       "add that column to the source, or use --upsert instead of --replace");
+    }
+    return may_continue_();
+  }
+
+  Result<void> load_rows(const NewContent& content, const std::function<bool(const core::Outgoing&)>& is_selected) {
     const auto applier = make_applier(content);
     row_number_ = 1;
     const auto load_batch = [&](Records records) -> Result<void> {
       FLEXI_TRY(row_number_ == 1 ? open(*applier) : core::ok());
       for (const auto& outgoing : records) {
-        FLEXI_TRY(naming_row(applier->apply(outgoing, /*is_first=*/true)));
+        if (is_selected(outgoing)) {
+          FLEXI_TRY(naming_row(applier->apply(outgoing, /*is_first=*/true)));
+        }
         ++row_number_;
       }
       return may_continue_();
@@ -170,6 +257,9 @@ class TableReplacement {
 
   Result<void> suspend_references() {
     for (const auto& reference : references_) {
+      if (!reference.prepare.empty()) {
+        FLEXI_TRY(dialect_.run_long(reference.prepare));
+      }
       if (!must_suspend(reference)) continue;
       auto suspended = dialect_.run_long(reference.suspend);
       if (suspended) continue;
@@ -184,9 +274,10 @@ class TableReplacement {
       const auto& sql = must_suspend(reference) ? reference.restore : reference.select_orphan;
       if (sql.empty()) continue;
       FLEXI_TRY(const auto orphan, dialect_.run_long(sql));
-      if (orphan)
-        return core::conflict("the foreign key " + reference.name + " would refer to the missing row (" + *orphan +
-                              ")");
+      if (!orphan) continue;
+      const auto problem = "the foreign key " + reference.name + " would refer to the missing row (" + *orphan + ")";
+      if (reference.is_enforced) return core::conflict(problem);
+      diagnostics_.report("rows-orphaned"_code, problem);
     }
     return core::ok();
   }
@@ -218,6 +309,15 @@ Result<void> replace_tables(ReplaceableTable& session, std::span<const NewConten
   result.error().sent = sent;
   session.table_store().disconnect();
   return result;
+}
+
+Result<std::vector<std::string>> sample_stored_rows(ReplaceableTable& table) {
+  auto rows = select_stored_rows(table.table_store(), table.write_options());
+  table.table_store().disconnect();
+  if (rows) return rows;
+  rows.error().message.insert(0, table.address_name() + ": ");
+  rows.error().sent = core::Sent::no;
+  return rows;
 }
 
 Result<std::vector<std::size_t>> loading_order(std::span<ReplaceableTable* const> tables) {

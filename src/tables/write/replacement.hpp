@@ -6,6 +6,7 @@
 // Invariant: one transaction deletes the old rows and inserts the new ones. The tables themselves stay, and with them
 // their indexes, grants and views. TRUNCATE would block readers, or commit.
 // Invariant: no foreign key cascades into another table.
+// Invariant: a row of another table keeps the parent that has its key, or else the replacement fails or warns.
 // Recovery: none is needed, and no cursor row, because repeating the transaction gives the same result.
 
 #include <cstddef>
@@ -31,6 +32,11 @@ struct Reference {
   std::string suspend{}, restore{};
   std::string select_orphan{};  ///< if the database does not check it
   bool slows_deletes = false;   ///< each deleted parent would scan a large table
+  std::string prepare{};        ///< runs before any row changes
+  bool is_enforced = true;      ///< false: the database allows orphans, so the user may accept them
+  /// A parent's column that the database fills if a row lacks it, with numbers that old rows may have had.
+  std::string numbered_column{};
+  std::string select_unmatched{};  ///< with that: like `select_orphan`, but it also works while rows are being loaded
 };
 
 /// The part of a TableStore that replacing needs.
@@ -79,6 +85,10 @@ struct NewContent {
 core::Result<void> replace_tables(ReplaceableTable& session, std::span<const NewContent> contents,
                                   const std::function<core::Result<void>()>& may_continue,
                                   const core::Diagnostics& diagnostics);
+
+/// JSON objects that have the fields of the table's rows, or of the messages in its payload column. Empty: the table
+/// is empty or missing.
+core::Result<std::vector<std::string>> sample_stored_rows(ReplaceableTable& table);
 
 /// The indexes of these tables of one database, with each table after those that it refers to.
 core::Result<std::vector<std::size_t>> loading_order(std::span<ReplaceableTable* const> tables);

@@ -8,6 +8,7 @@
 #include "connectors/mysql/options.hpp"
 #include "connectors/mysql/write/alteration.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
+#include "connectors/mysql/write/hidden_references.hpp"
 #include "connectors/mysql/write/references.hpp"
 #include "connectors/mysql/write/registry.hpp"
 #include "connectors/mysql/write/structure.hpp"
@@ -52,6 +53,7 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   tables::StructureDialect* structure() override { return structure_.get(); }
 
   Result<void> connect(const core::Diagnostics& diagnostics) override {
+    diagnostics_ = diagnostics;
     FLEXI_TRY(start_session(pool_.borrow().connection));
     FLEXI_TRY(session_->configure(!options_.is_mirror()));
     if (is_server_checked_) return core::ok();
@@ -204,7 +206,12 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
     return rows.empty() ? std::nullopt : std::optional(rows[0][0]);
   }
   Result<std::vector<tables::Reference>> references(std::span<const std::string> names) override {
-    return read_references(*session_, names);
+    FLEXI_TRY(auto visible, read_references(*session_, names));
+    std::vector<std::string> referenced;
+    for (const auto& reference : visible)
+      if (reference.parent) referenced.push_back(names[*reference.parent]);
+    hidden_references_ = HiddenReferences(std::move(referenced));
+    return visible;
   }
   Result<void> begin_replacing() override {
     return session_->execute("SET foreign_key_checks = 0, innodb_lock_wait_timeout = 30");
@@ -212,7 +219,13 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   /// Under READ COMMITTED, a delete would not keep out another replacement.
   Result<void> lock_rows(const std::string& table) override {
     // The connection on which bulk failed, which a proxy may have closed, keeps the lock until its DELETE is undone.
-    return mysql::lock_definition(*session_, table, /*waits_long=*/bulk_support_ == BulkSupport::fails);
+    FLEXI_TRY(mysql::lock_definition(*session_, table, /*waits_long=*/bulk_support_ == BulkSupport::fails));
+    FLEXI_TRY(const auto* described, find(table));
+    return hidden_references_.examine(*connection_, *described, diagnostics_);
+  }
+  Result<void> end_replacing() override {
+    FLEXI_TRY(session_->finish_write());
+    return hidden_references_.report_removed_keys(*connection_, diagnostics_);
   }
 
   std::string quote(std::string_view name) const override { return quoted_name(name); }
@@ -325,6 +338,8 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   std::map<std::string, tables::RegistryEntry> entries_;  ///< from prefetch(), until they are loaded
   bool has_writer_lock_ = false;
   std::string lock_holder_;
+  core::Diagnostics diagnostics_;
+  HiddenReferences hidden_references_;
 
   const std::unique_ptr<tables::StructureDialect> structure_ = make_structure_dialect(
       session_, [this](const std::string& name) { return find(name); }, [this] { described_.clear(); });

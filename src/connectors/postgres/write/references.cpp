@@ -24,7 +24,17 @@ SELECT DISTINCT ON (k.oid) format('%I of %s', conname, conrelid::regclass), chil
          conname, regexp_replace(pg_get_constraintdef(k.oid), ' NOT VALID$', ''), obj_description(k.oid, 'pg_constraint')),
   (condeferrable AND confdeltype = 'a')::int::bigint,
   (pg_relation_size(conrelid)::float8 * pg_relation_size(confrelid) > 1e11
-   AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = conrelid AND indkey[0] = ANY (conkey)))::int::bigint
+   AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = conrelid AND indkey[0] = ANY (conkey)))::int::bigint,
+  (SELECT attname::text FROM pg_attribute LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+   WHERE attrelid = confrelid AND attnum = ANY (confkey)
+     AND (attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE '%nextval(%') LIMIT 1),
+  (SELECT format('SELECT concat_ws('', '', %1$s) FROM %2$s c WHERE ROW(%1$s) IS NOT NULL '
+                 'AND NOT EXISTS (SELECT FROM %3$s p WHERE %4$s) LIMIT 1',
+                 string_agg(format('c.%I', c.attname), ', '), conrelid::regclass, confrelid::regclass,
+                 string_agg(format('p.%I = c.%I', p.attname, c.attname), ' AND '))
+   FROM unnest(conkey, confkey) AS pair(child_number, parent_number)
+   JOIN pg_attribute c ON (c.attrelid, c.attnum) = (conrelid, child_number)
+   JOIN pg_attribute p ON (p.attrelid, p.attnum) = (confrelid, parent_number))
 FROM keys JOIN pg_constraint k ON k.oid = keys.oid LEFT JOIN replaced child ON child.oid = conrelid
 WHERE keys.root = 0 ORDER BY k.oid)";
 
@@ -40,6 +50,8 @@ Result<std::vector<tables::Reference>> read_references(WriteSession& session, st
     if (!rows.is_null(i, 1)) reference.child = static_cast<std::size_t>(rows.integer(i, 1));
     reference.parent = static_cast<std::size_t>(rows.integer(i, 2));
     reference.slows_deletes = rows.integer(i, 6) != 0;
+    if (!rows.is_null(i, 7)) reference.numbered_column = rows.text(i, 7);
+    reference.select_unmatched = rows.text(i, 8);
     const bool is_deferred = rows.integer(i, 5) != 0;
     if (is_deferred) continue;
     reference.suspend = rows.text(i, 3);

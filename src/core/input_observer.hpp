@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/source.hpp"
+
+namespace flexi::core {
+
+/// The column names with which a file begins. Empty: it is blank, although its format requires a header or a value.
+using FileHeader = std::vector<std::string>;
+
+/// Sees what a source reads, before any step.
+/// Lifetime/threads: the source's thread
+class InputObserver {
+ public:
+  virtual ~InputObserver() = default;
+  virtual void observe_record(const Record& record, const Origin& origin) = 0;
+  /// Just before or after the file's records, and also if it has none.
+  /// @param file as Origin::file
+  virtual void observe_header(std::string_view file, const FileHeader& header) = 0;
+};
+
+/// A capability of an Intake.
+class ObservedIntake {
+ public:
+  /// @param observer outlives the source's run
+  void set_input_observer(InputObserver* observer) { observer_ = observer; }
+  /// Null: there is none.
+  InputObserver* input_observer() const { return observer_; }
+
+ private:
+  InputObserver* observer_ = nullptr;
+};
+
+/// @param header none: the file needs none
+inline void report_header(Intake& intake, std::string_view file, const std::optional<FileHeader>& header) {
+  const auto* observed = dynamic_cast<ObservedIntake*>(&intake);
+  if (header && observed && observed->input_observer()) observed->input_observer()->observe_header(file, *header);
+}
+
+}  // namespace flexi::core
