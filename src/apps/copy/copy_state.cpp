@@ -172,6 +172,12 @@ Result<void> CopyState::end_replacement(const std::string& checkpoint) {
   return core::ok();
 }
 
+void CopyState::forget_earlier_runs() {
+  record_.checkpoint.clear();
+  record_.earlier_steps_digest = record_.steps_digest;
+  record_.earlier_format_digest = record_.format_digest;
+}
+
 void CopyState::complete(std::string checkpoint) {
   record_.checkpoint = std::move(checkpoint);
   for (const auto& output : outputs_) record_.save_beside(output);

@@ -30,6 +30,8 @@ class CopyState {
   /// Its `checkpoint` is the position up to which the outputs are known to hold the source.
   const CopyRecord& record() const { return record_; }
 
+  /// The source is read from its beginning, with the present options.
+  void forget_earlier_runs();
   /// When nothing is waiting: notes the position beside the outputs, and returns free space to the file system.
   void complete(std::string checkpoint);
   /// Returns the space of the journal's WAL, if it can. The journal may be open.

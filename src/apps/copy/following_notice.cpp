@@ -34,7 +34,7 @@ std::optional<std::string> FollowingNotice::check(const pipeline::Status& status
   const bool is_caught_up = times_caught_up_ >= kConfirmations;
   if (!is_caught_up && now - active_at_ < kQuietTime) return std::nullopt;
   is_shown_ = true;
-  return std::string(is_caught_up ? "caught up" : "nothing new") +
+  return std::string(is_caught_up ? "caught up" : "nothing has arrived for 3 s") +
          "; following the source until Ctrl-C (--drain exits once caught up)";
 }
 
