@@ -50,7 +50,7 @@ def test_the_summary_counts_everything(tmp_path):
 
 @pytest.mark.parametrize(
     ("source", "destination"),
-    [("missing.csv", "out"), ("file:missing/", "out"), ("*.none", "out"), ("in", "missing/out"), ("in", ".")],
+    [("missing.csv", "out"), ("file:missing/", "out"), ("*.none", "out"), ("in", "missing/"), ("in", ".")],
 )
 def test_a_missing_file_or_folder_ends_it(tmp_path, source, destination):
     (tmp_path / "in").write_text("1\n")
