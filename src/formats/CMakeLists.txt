@@ -10,7 +10,7 @@ flexi_library(flexi_formats
           registry.cpp container_log.cpp
   LINKS flexi_runtime flexi_content flexi_tables PRIVATE_LINKS ZLIB::ZLIB PkgConfig::RE2 PkgConfig::ZSTD)
 target_sources(flexi_formats PRIVATE container_formats.cpp encode_options.cpp file_writer.cpp temporary_file.cpp)
-flexi_test(formats_test SOURCES parsers_test.cpp field_parser_test.cpp LINKS flexi_formats)
+flexi_test(formats_test SOURCES parsers_test.cpp field_parser_test.cpp parquet/parquet_test.cpp LINKS flexi_formats)
 flexi_library(flexi_objects SOURCES objects/manifest.cpp objects/object_layout.cpp objects/object_reader.cpp objects/record_spool.cpp objects/store_destination.cpp
   objects/type_drift.cpp objects/partition_fields.cpp LINKS flexi_formats)
 find_package(simdjson CONFIG REQUIRED)

@@ -172,9 +172,8 @@ def test_mistakes_are_refused_before_any_row_is_read(between):
     mirror = between("sqlite")
     mirror.source.sql("CREATE TABLE t (a text CHECK (a IN ('x') OR a > 'y'))")
     mirror.target.sql("CREATE TABLE other ()")
-    malformed = ["enum", "enum('a')", "enum e()", "enum e(a b)", "enum e('a)", "enum e; x", f"enum e({'x' * 64})"]
     for cast, reason in {
-        **dict.fromkeys(malformed, "must name the enum type"),
+        "enum e(a b)": "must name the enum type",  # structure_test.cpp has more
         "enum e": "declares no labels",
         "enum t(x)": "the name of the table t",
         "enum other(x)": "other than an enum",
