@@ -21,7 +21,8 @@ foreach(folder client flows config server backup transfer copy mirror cli)
   add_subdirectory(${folder})
 endforeach()
 
-add_executable(flexiconnect main.cpp)
+add_executable(flexiconnect $<$<BOOL:${FLEXI_QUICK}>:optimised_templates.cpp> main.cpp)
+set_source_files_properties(optimised_templates.cpp PROPERTIES COMPILE_OPTIONS -O2)
 target_link_libraries(flexiconnect PRIVATE flexi_apps_cli flexi_allocator)
 set_target_properties(flexiconnect PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
