@@ -7,6 +7,7 @@ flexi_library(flexi_connector_file
           folder_store.cpp read_container.cpp single_file.cpp staged_rows.cpp target_folders.cpp whole_file.cpp
   LINKS flexi_endpoint flexi_formats PRIVATE_LINKS flexi_objects PkgConfig::LZ4 PkgConfig::XXHASH)
 target_sources(flexi_connector_file PRIVATE collected_records.cpp staged_path.cpp table_folders.cpp page_cache.cpp)
-flexi_test(file_test SOURCES checkpoint_test.cpp file_test.cpp journal_test.cpp read_files_test.cpp LINKS flexi_connector_file)
+flexi_test(file_test SOURCES checkpoint_test.cpp file_test.cpp journal_test.cpp read_files_test.cpp rotation_test.cpp LINKS flexi_connector_file)
 target_sources(flexi_connector_file PRIVATE log_owner.cpp)
 target_sources(flexi_connector_file PRIVATE packed_files.cpp short_mark.cpp tracked_marks.cpp)
+target_sources(flexi_connector_file PRIVATE rotated_files.cpp tracked_rotations.cpp)

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <iterator>
 
 #include "drivers/endpoint/path_pattern.hpp"
 #include "formats/file_format.hpp"
@@ -24,6 +25,24 @@ std::string_view file_name_of(std::string_view path) { return path.substr(path.r
 bool is_rotation_suffix(std::string_view text) {
   return text.size() >= 2 && std::strchr(".-_", text.front()) && text[1] >= '0' && text[1] <= '9' &&
          text.find_first_not_of("0123456789.-_:TZ") == text.npos;
+}
+
+/// ".20261221-070000", "-2026-12-21.log"
+bool has_date(std::string_view text) {
+  std::string digits;
+  std::ranges::copy_if(text, std::back_inserter(digits), [](char c) { return c >= '0' && c <= '9'; });
+  if (digits.size() < 8 || !digits.starts_with("20")) return false;
+  const auto month = digits.substr(4, 2), day = digits.substr(6, 2);
+  // An odd number of digits ends with a counter, unless they are milliseconds.
+  return month >= "01" && month <= "12" && day >= "01" && day <= "31" && (digits.size() % 2 == 0 || digits.size() > 14);
+}
+
+/// The kubelet compresses NAME into NAME.tmp, renames that to NAME.gz, and then removes NAME.
+bool is_second_copy_of_log(const std::string& path) {
+  constexpr std::string_view kTemporary = ".tmp";
+  if (path.ends_with(kTemporary))
+    return !log_of_dated(std::string_view(path).substr(0, path.size() - kTemporary.size())).empty();
+  return !log_of_dated(path).empty() && is_being_compressed(path);
 }
 
 std::string name_pattern_of(std::string_view path) {
@@ -91,6 +110,28 @@ bool names_several(const std::string& path) {
   return status ? status->is_folder : path.find_first_of("*?[") != path.npos || path.ends_with('/');
 }
 
+bool is_kubelet_log(std::string_view path) {
+  const auto name = file_name_of(path);
+  const auto digits = std::min(name.find_first_not_of("0123456789"), name.size());
+  return digits > 0 && name.substr(digits) == ".log";
+}
+
+std::string_view log_of_dated(std::string_view path) {
+  constexpr std::string_view kExtension = ".log";
+  const auto at = path.rfind(kExtension);
+  if (at == path.npos || path.ends_with(kExtension)) return {};
+  const auto log = path.substr(0, at + kExtension.size()), plain = without_compression_extension(path);
+  const auto suffix = plain.substr(std::min(log.size(), plain.size()));
+  return is_rotation_suffix(suffix) && has_date(suffix) ? log : std::string_view();
+}
+
+bool is_read_before(const std::string& path, const std::string& other) {
+  const auto log = log_of_dated(path), other_log = log_of_dated(other);
+  if (log == other_log) return ::strverscmp(path.c_str(), other.c_str()) < 0;
+  const std::string first(log.empty() ? path : log), second(other_log.empty() ? other : other_log);
+  return first == second ? other_log.empty() : ::strverscmp(first.c_str(), second.c_str()) < 0;
+}
+
 core::Result<std::vector<ListedFile>> list_files(const std::string& path) {
   ListingNotes notes;
   auto files = list_readable_files(path, formats::FolderRules::partitioned, notes);
@@ -122,7 +163,8 @@ core::Result<std::vector<ListedFile>> list_readable_files(const std::string& pat
   if (!status) paths = list_pattern(path, problem);
   else if (const auto error = list_folder(path, rules, paths, notes))
     return core::not_found("can't be read: " + error.message());
-  std::ranges::sort(paths, [](auto& a, auto& b) { return ::strverscmp(a.c_str(), b.c_str()) < 0; });
+  std::erase_if(paths, is_second_copy_of_log);
+  std::ranges::sort(paths, is_read_before);
   auto files = regular_files(std::move(paths), &problem);
   if (!status && files.empty() && problem.empty()) return core::not_found("no file matches this pattern");
   return files;
@@ -172,6 +214,19 @@ bool is_rotation_of(std::string_view path, std::string_view other) {
   const auto stem = name.substr(0, name.rfind('.')), extension = name.substr(stem.size());
   return rotated.size() > name.size() && rotated.starts_with(stem) && rotated.ends_with(extension) &&
          is_rotation_suffix(rotated.substr(stem.size(), rotated.size() - name.size()));
+}
+
+bool is_dated_rotation_of(std::string_view path, std::string_view other) {
+  const auto name = file_name_of(path), stem = name.substr(0, name.rfind('.'));
+  return is_rotation_of(path, other) && has_date(file_name_of(other).substr(stem.size()));
+}
+
+bool is_compressed_name_of(std::string_view path, std::string_view other) {
+  return other != path && without_compression_extension(other) == path;
+}
+
+bool is_being_compressed(const std::string& path) {
+  return has_compressed_name(path) && status_of(std::string(without_compression_extension(path)));
 }
 
 bool has_same_pattern(std::string_view path, std::string_view other) {

@@ -30,8 +30,14 @@ struct ListingNotes {
 bool is_stream(const std::string& path);
 /// Whether the path is a folder, or has wildcards and is not itself the name of a file.
 bool names_several(const std::string& path);
-/// The regular files that a path names, in natural order: "part-2" before "part-10". A folder's hidden files and
-/// subfolders are left out, except for partitions.
+/// "0.log": the kubelet names it by the container's number of restarts.
+bool is_kubelet_log(std::string_view path);
+/// "0.log" of "0.log.20261221-070000.gz". Empty: the name has another form.
+std::string_view log_of_dated(std::string_view path);
+/// Natural order: "part-2" before "part-10". But "0.log" follows "0.log.20261221-070000", which was rotated from it.
+bool is_read_before(const std::string& path, const std::string& other);
+/// The regular files that a path names, by is_read_before(). A folder's hidden files and subfolders are left out,
+/// except for partitions.
 /// @return not_found if there are none, unless the path is a folder
 core::Result<std::vector<ListedFile>> list_files(const std::string& path);
 /// The same, but leaves out what it may not examine.
@@ -53,6 +59,12 @@ std::vector<ListedFile> siblings_of(const std::string& path);
 /// Compares the file names. "app.log" may become "app.log.1", "app.log-20261221", "app.2026-12-21.log" or
 /// "app.log.old", each also compressed.
 bool is_rotation_of(std::string_view path, std::string_view other);
+/// Whether `other` is such a rotation, and its name has a date that begins with the year.
+bool is_dated_rotation_of(std::string_view path, std::string_view other);
+/// Whether `other` is `path` with the extension of a compression.
+bool is_compressed_name_of(std::string_view path, std::string_view other);
+/// Whether this is a compressed file whose original still exists.
+bool is_being_compressed(const std::string& path);
 /// Whether two file names differ only in numbers and compression.
 bool has_same_pattern(std::string_view path, std::string_view other);
 /// The uncompressed files that have a number or date appended to `path`, last modified last.

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -45,7 +44,7 @@ const Mark* PackedMarks::append_to(std::string& checkpoint, const Mark* previous
 }
 
 UnreadFiles::UnreadFiles(formats::FolderRules rules, std::vector<ListedFile> files) : marks_(rules) {
-  const auto precedes = [](auto& a, auto& b) { return ::strverscmp(a.path.c_str(), b.path.c_str()) < 0; };
+  const auto precedes = [](auto& a, auto& b) { return is_read_before(a.path, b.path); };
   if (!std::ranges::is_sorted(files, precedes)) std::ranges::sort(files, precedes);
   core::Timestamp since = std::chrono::system_clock::now();
   std::string_view previous;

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <set>
 
 #include "connectors/file/descriptor_budget.hpp"
 #include "connectors/file/file_reading.hpp"
@@ -55,7 +56,7 @@ class FilesReader {
       }
       if (options_.follow) hold_files_open();
       const bool busy = read_round();
-      if (!options_.follow) forget_rotated_files();
+      if (!options_.follow && !busy) forget_rotated_files();
       push();
       if (!options_.follow && busy && !refused_) continue;
       if (!options_.follow) break;
@@ -151,10 +152,13 @@ class FilesReader {
   }
 
   void forget_rotated_files() {
-    for (auto next = files_.all().begin(); next != files_.all().end();)
-      if (auto& file = *next++;
-          file.mark.rotated && file.status && file.mark.stamp == file.status->stamp() && has_writer(file.file) != true)
-        files_.forget(file);
+    if (refused_ || intake_.stopping()) return;  // the anchor's successors may be unread
+    const auto anchors = files_.anchors();
+    for (auto next = files_.all().begin(); next != files_.all().end();) {
+      auto& file = *next++;
+      const bool is_finished = file.mark.rotated && file.status && file.mark.stamp == file.status->stamp();
+      if (is_finished && !anchors.contains(&file) && has_writer(file.file) != true) files_.forget(file);
+    }
   }
 
   static std::string shown_path(const TrackedFile& file) { return file.path.empty() ? file.mark.name : file.path; }
@@ -298,7 +302,8 @@ class FilesReader {
     }
     if (refused_ || intake_.stopping()) return true;
     file.examined_stamp = file.status->stamp();
-    if (!busy) {
+    // The last record of a rotated file precedes the next file.
+    if (!busy || file.mark.rotated) {
       FLEXI_TRY(finish_idle(file));
     }
     if (files_.all().size() > kManyFollowedFiles) release_memory(file, was_at_rest);
@@ -356,13 +361,17 @@ class FilesReader {
   void close_idle_files() {
     auto& files = files_.all();
     auto rotated = static_cast<std::size_t>(std::ranges::count_if(files, [](auto& file) { return file.mark.rotated; }));
+    const auto anchors = rotated > 0 ? files_.anchors() : std::set<const TrackedFile*>();
     for (auto next = files.begin(); next != files.end();) {
       auto& file = *next++;
       if (!file.file || !file.status || !is_read(file) || (!file.path.empty() && !file.mark.rotated)) continue;
       const bool is_surplus = file.mark.rotated && rotated > kMaxRotatedFiles;
       const bool is_idle = idle_time(*file.status) > (file.status->is_deleted ? kKeepDeletedOpen : kKeepOpen);
       if (!is_surplus && (!is_idle || has_writer(file.file) == true)) continue;
-      if (file.mark.rotated) {
+      if (anchors.contains(&file)) {
+        // The next scan looks for its compressed form.
+        if (file.status->is_deleted) release(file);
+      } else if (file.mark.rotated) {
         files_.forget(file);
         --rotated;
       } else if (files_.names_several() || file.status->is_deleted) {
@@ -372,7 +381,10 @@ class FilesReader {
   }
 
   static void close(TrackedFile& file) {
-    if (file.mark.rotated) return;
+    if (!file.mark.rotated) release(file);
+  }
+
+  static void release(TrackedFile& file) {
     // Examined again, but not announced again.
     if (file.reader && file.mark.stamp != file.status->stamp()) file.examined_stamp = 1;
     file.close_reader();

@@ -2,13 +2,13 @@
 #include "connectors/file/tracked_files.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <set>
 #include <unordered_map>
 
 #include "connectors/file/journal.hpp"
+#include "connectors/file/rotated_files.hpp"
 #include "core/diagnostics.hpp"
 #include "formats/container_formats.hpp"
 #include "formats/file_format.hpp"
@@ -25,13 +25,21 @@ constexpr std::chrono::milliseconds kQuietTime{500}, kMaxSettleTime{2000}, kVaca
 /// Each search lists a folder, so a run without `follow` that finds thousands of files replaced limits the product.
 constexpr std::size_t kMaxSearchedEntries = 1'000'000;
 
-/// The output of `copy app.log app.log.gz` has the name and the content of a rotated file.
-bool is_own_output(const std::string& path) { return status_of(journal_path(path)).has_value(); }
-
 bool is_quiet(const FileStatus& status, std::chrono::milliseconds time) {
   return std::chrono::abs(std::chrono::system_clock::now() - status.changed) > time;
 }
 std::string folder_of(const std::string& path) { return std::filesystem::path(path).parent_path().string(); }
+
+/// A link stays where it is, and its target is rotated.
+bool is_rotated_name(const Mark& mark, const std::string& path) {
+  return is_rotation_of(mark.name, path) || (!mark.target.empty() && is_rotation_of(mark.target, path));
+}
+
+/// Empty: the path has no symbolic links.
+std::string target_of(const std::string& path) {
+  auto target = real_path(path);
+  return target == path ? std::string() : target;
+}
 
 }  // namespace
 
@@ -56,6 +64,13 @@ bool displace(TrackedFile& file) {
   return true;
 }
 
+bool TrackedFiles::is_own_output(const std::string& path) { return status_of(journal_path(path)).has_value(); }
+
+bool TrackedFiles::is_export(const std::string& path) const {
+  return !follow_ &&
+         (formats::format_of_path(path) != formats::Format::lines || formats::container_format("auto", path));
+}
+
 void TrackedFiles::survey(const std::vector<ListedFile>& listed) {
   const auto root = root_folder(path_);
   if (rules_ == formats::FolderRules::partitioned) partitions_.enable(root);
@@ -72,6 +87,7 @@ void TrackedFiles::survey(const std::vector<ListedFile>& listed) {
 }
 
 Result<void> TrackedFiles::scan() {
+  scan_began_at_ = std::chrono::system_clock::now();
   several_ = file::names_several(path_);
   notes_ = {};
   auto listed = list_readable_files(path_, rules_, notes_);
@@ -86,18 +102,29 @@ Result<void> TrackedFiles::scan() {
   if (several_) match_rotated_copies(unknown);
   match_successors(unknown);
   add_new(std::move(unknown), std::move(unread));
-  // Lines may have been written to an empty log and rotated away between two scans.
-  for (auto file = files_.begin(); !several_ && file != files_.end(); ++file)
-    if (!file->path.empty() && !file->mark.rotated && file->current_mark().position.offset == 0 &&
-        file->mark.since != core::Timestamp{})
-      add_missed_rotations(file, file->mark, file->mark.since, file->mark.name);
+  note_unread_logs();
+  add_missed_rotations();
+  scanned_at_ = scan_began_at_;
   forget_vanished();
-  if (!follow_)
-    files_.sort([](auto& a, auto& b) {
-      return !b.mark.rotated && (a.mark.rotated || ::strverscmp(a.path.c_str(), b.path.c_str()) < 0);
-    });
+  if (!follow_) sort_by_name();
   if (!listed) return listed.error();
   return core::ok();
+}
+
+bool TrackedFiles::is_ordered_by_name(const TrackedFile& file) const {
+  // The rotated files of a container must not overtake the log of the container before it.
+  if (file.mark.rotated) return is_kubelet_log(file.mark.name);
+  return file.status || rotated_logs_.contains(file.mark.name);
+}
+
+void TrackedFiles::sort_by_name() {
+  rotated_logs_.clear();
+  for (const auto& file : files_)
+    if (file.mark.rotated) rotated_logs_.insert(file.mark.name);
+  // The sort is stable, so the marks of one log keep their order, and so do the vanished ones.
+  files_.sort([this](auto& a, auto& b) {
+    return is_ordered_by_name(b) && (!is_ordered_by_name(a) || is_read_before(a.mark.name, b.mark.name));
+  });
 }
 
 Result<void> TrackedFiles::check_count(std::size_t count) const {
@@ -138,7 +165,9 @@ std::vector<ListedFile> TrackedFiles::match_by_identity(std::vector<ListedFile> 
     const auto found = by_identity.find(each.status.identity);
     if (found == by_identity.end()) return false;
     auto& file = *found->second;
-    if (file.path.empty()) bind(file, each, !file.mark.rotated || !several_);
+    // The kubelet renames a log back if the container does not open a new one.
+    const bool has_its_name = !file.mark.rotated || !several_ || absolute_path(each.path) == file.mark.name;
+    if (file.path.empty()) bind(file, each, has_its_name);
     return true;
   });
   for (auto& file : files_)
@@ -158,7 +187,11 @@ void TrackedFiles::match_rotated_copies(std::vector<ListedFile>& unknown) {
     const auto is_candidate = [&name](const ListedFile& each) { return may_be_copy_of(name, each.path); };
     const auto offset = file.current_mark().position.offset;
     if (!is_listed && file.status && file.status->is_deleted && offset < file.status->size) {
-      std::erase_if(unknown, is_candidate);  // until the open file has been read, which may have more than its copy
+      // They wait until the open file has been read, which may have more than its copy.
+      const bool has_copies = std::erase_if(unknown, is_candidate) > 0;
+      // The new log follows them, but does not wait for a last line that may never end.
+      if (has_copies && !is_read(file) && file.examined_stamp != file.status->stamp())
+        std::erase_if(unknown, [&name](const ListedFile& each) { return absolute_path(each.path) == name; });
       continue;
     }
     if (offset == 0 || std::ranges::none_of(unknown, is_candidate)) continue;
@@ -184,6 +217,8 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
     mark.rotated = true;
   if (!successor && ((file.file && !mark.identity.empty()) || file.searched || (!follow_ && !mark.rotated)))
     return true;
+  // Whatever appeared while its name was vacant is older than its successor.
+  if (file.searched) files_.splice(files_.end(), files_, displaced);
   // A new export that extends the former one continues it, even if that was kept under a dated name.
   if (!follow_ && successor && mark.position.offset > 0 && has_content_of(file, successor->path)) {
     bind(file, *successor, true);
@@ -191,10 +226,11 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
   }
 
   const bool searches = may_search(file);
+  if (searches && !follow_ && mark.target.empty()) mark.target = target_of(mark.name);
   auto rotated = searches ? find_by_identity(file) : std::nullopt;
-  if (rotated && !follow_ && !is_rotation_of(mark.name, rotated->path)) rotated.reset();
+  if (rotated && !follow_ && !is_rotated_name(mark, rotated->path)) rotated.reset();
   const bool is_backup = rotated && folder_of(rotated->path) == folder_of(mark.name) &&
-                         !is_rotation_of(mark.name, rotated->path) && rotated->path != mark.target;
+                         !is_rotated_name(mark, rotated->path) && rotated->path != mark.target;
   if (successor && (!rotated || is_backup) && has_content_of(file, successor->path)) {
     bind(file, *successor, true);
     return false;
@@ -205,20 +241,22 @@ bool TrackedFiles::resolve_displaced(Iterator displaced, const ListedFile* succe
     if (std::chrono::steady_clock::now() - *file.displaced_at < kMaxSettleTime) return false;
   }
 
+  file.displaced_at.reset();
+  if (searches) note_change(mark.name, mark.since);
   if (rotated) {
-    const bool was_current = !std::exchange(mark.rotated, true);
+    mark.rotated = true;
     bind(file, *rotated, false);
-    if (!file.file) file.file = open_to_read(rotated->path);
-    if (was_current && is_rotation_of(mark.name, rotated->path))
-      add_missed_rotations(files_.end(), mark, rotated->status.modified, rotated->path);
+    open_rotated(file);
   } else if (file.file && !mark.identity.empty()) {
     mark.rotated = true;  // deleted or moved far away, but still open
   } else if (successor) {
+    if (searches) note_lost_content(file.current_mark());
     bind(file, *successor, true);
     restart(file);
     return false;
   } else {
-    if (follow_ && (several_ || mark.rotated)) report_if_unfinished(file);
+    // add_missed_rotations() may find an unread file in its compressed form.
+    if (mark.rotated ? mark.position.offset > 0 : follow_ && several_) report_if_unfinished(file);
     file.searched = true;
     file.status.reset();
     file.file = OpenFile();
@@ -235,6 +273,16 @@ void TrackedFiles::report_if_unfinished(TrackedFile& file) {
               "it was moved or deleted before it was read to its end, so anything after line " +
                   std::to_string(file.current_mark().position.lines) + " is not read",
               "keep rotated files in their folder");
+}
+
+bool TrackedFiles::has_rotated_copy(TrackedFile& file) {
+  if (!may_search(file)) return false;
+  auto& mark = file.mark;
+  if (mark.target.empty()) mark.target = target_of(mark.name);
+  if (find_by_content(file)) return true;
+  if (mark.rotated || is_export(mark.name)) return false;
+  RotatedFiles rotated;
+  return !rotated.of(mark.name).empty() || (!mark.target.empty() && !rotated.of(mark.target).empty());
 }
 
 bool TrackedFiles::may_search(const TrackedFile& file) {
@@ -259,32 +307,10 @@ std::optional<ListedFile> TrackedFiles::find_by_content(TrackedFile& file) const
     const auto siblings = near.empty() ? std::vector<ListedFile>() : siblings_of(near);
     for (auto each = siblings.rbegin(); each != siblings.rend(); ++each)
       if (is_rotation_of(near, each->path) && !is_tracked(*each) && !is_own_output(each->path) &&
-          has_content_of(file, each->path))
+          !is_being_compressed(each->path) && has_content_of(file, each->path))
         return *each;
   }
   return std::nullopt;
-}
-
-void TrackedFiles::add_missed_rotations(Iterator before, const Mark& of, core::Timestamp after,
-                                        std::string_view pattern) {
-  for (const auto& sibling : siblings_of(of.name)) {
-    const auto& [path, status] = sibling;
-    if (status.modified < after || status.modified <= forgotten_until_ || !is_rotation_of(of.name, path) ||
-        !has_same_pattern(pattern, path))
-      continue;
-    if (is_tracked(sibling) || is_own_output(path) || (several_ && would_read(path_, path))) continue;
-    if (!follow_ && status.identity == identity_of(of.name)) continue;  // the link's current target
-    const auto uncompressed = std::string(without_compression_extension(path));
-    if (uncompressed != path && status_of(uncompressed)) continue;  // it is being compressed
-    const auto is_its_copy = [&](TrackedFile& file) {
-      return file.mark.rotated && file.current_mark().position.offset > 0 && has_content_of(file, sibling.path);
-    };
-    if (uncompressed != path && std::ranges::any_of(files_, is_its_copy)) continue;
-    auto& file = *files_.insert(before, {new_mark(of.name, status)});
-    file.mark.rotated = true;
-    bind(file, sibling, false);
-    file.file = open_to_read(path);
-  }
 }
 
 bool TrackedFiles::has_content_of(TrackedFile& file, const std::string& path) const {
@@ -298,11 +324,10 @@ bool TrackedFiles::has_content_of(TrackedFile& file, const std::string& path) co
 
 bool TrackedFiles::may_be_rotation_in_progress(const ListedFile& file) const {
   if (!follow_ || !several_) return false;
-  if (const auto uncompressed = std::string(without_compression_extension(file.path));
-      uncompressed != file.path && status_of(uncompressed))
-    return true;
+  if (is_being_compressed(file.path)) return true;
   const auto is_its_original = [&](auto& each) {
-    return each.file && !each.mark.rotated && is_rotation_of(each.mark.name, file.path);
+    return each.file && !each.mark.rotated && is_rotation_of(each.mark.name, file.path) &&
+           (each.mark.identity.empty() || identity_of(each.mark.name) == each.mark.identity);
   };
   if (is_quiet(file.status, kMaxSettleTime)) return false;
   const auto original = std::ranges::find_if(files_, is_its_original);
@@ -322,8 +347,7 @@ void TrackedFiles::bind(TrackedFile& file, const ListedFile& to, bool listed) co
   }
   if (listed && (is_another || !file.status || mark.rotated) && (!several_ || mark.stamp != to.status.stamp())) {
     mark.name = absolute_path(to.path);
-    mark.target = follow_ ? real_path(to.path) : "";
-    if (mark.target == mark.name) mark.target.clear();
+    mark.target = follow_ ? target_of(mark.name) : "";
   }
   if (listed) mark.rotated = false;
   file.path = to.path;
@@ -339,11 +363,7 @@ void TrackedFiles::restart(TrackedFile& file) {
                           ": its content has changed, so it is read from the beginning as a new file; "
                           "unchanged records are read again too" +
                           (follow_ ? "" : " (copy --replace keeps only the new content)"));
-  // A new export takes the place of the former one, whereas a log may have grown before it was rotated.
-  const bool is_export =
-      !follow_ &&
-      (formats::format_of_path(file.path) != formats::Format::lines || formats::container_format("auto", file.path));
-  if (file.mark.position.offset > 0 && !is_export)
+  if (file.mark.position.offset > 0 && !is_export(file.path))
     intake_.diagnostics()
         .about(file.path)
         .report("file-unfinished"_code,

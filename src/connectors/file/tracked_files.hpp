@@ -7,7 +7,8 @@
 //   1. in the file with its identity, under any name;
 //   2. in the file that now has its name, if that starts with the same bytes: an editor or rsync has replaced it;
 //   3. in a file that rotation has made of it, which is then read to its end before its successors.
-// Any other file is new. Whoever reads a file checks its content first, and clears Mark::identity if that has changed.
+// Any other file is new, and so is one that was rotated after that content (tracked_rotations.cpp). Whoever reads a
+// file checks its content first, and clears Mark::identity if that has changed.
 //
 // Of a folder or pattern that is not followed, all() has only the files that are being read, or have changed, vanished
 // or failed. The others are packed (packed_files.hpp). Each mark is in exactly one of these places.
@@ -15,8 +16,10 @@
 #include <chrono>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -28,6 +31,8 @@
 
 namespace flexi::connectors::file {
 
+class RotatedFiles;
+
 struct TrackedFile {
   Mark mark{};
   std::string path{};                  ///< where the last scan found it
@@ -37,6 +42,7 @@ struct TrackedFile {
   std::unique_ptr<RecordReader> reader{};
   std::uint64_t examined_stamp = 0;  ///< of the file when it was last read to its end, or refused
   bool searched = false;             ///< it has vanished, and no rotated file has its content
+  std::uint64_t searched_stamp = 0;  ///< of the unread file when its rotated files were last examined
   std::optional<std::chrono::steady_clock::time_point> displaced_at{};
   std::string failure{};  ///< why a followed file cannot be read on
 
@@ -74,8 +80,10 @@ class TrackedFiles {
   /// Why the last scan may have missed files. Empty: it has not.
   const std::string& listing_problem() const { return notes_.problem; }
   formats::PartitionFolders& partitions() { return partitions_; }
-  /// Whether the content that the file had before it was overwritten is in a rotated file.
-  bool has_rotated_copy(TrackedFile& file) { return may_search(file) && find_by_content(file); }
+  /// Whether the content that the file had before it was overwritten, or any since, may be in a rotated file.
+  bool has_rotated_copy(TrackedFile& file);
+  /// The rotated files that must not be forgotten, because nothing newer of their log has been read.
+  std::set<const TrackedFile*> anchors();
   /// Treats the file's content as new.
   void restart(TrackedFile& file);
   void forget(TrackedFile& file);
@@ -96,6 +104,38 @@ class TrackedFiles {
   Mark new_mark(const std::string& name, const FileStatus& status);
   void forget_vanished();
 
+  // In tracked_rotations.cpp, with anchors().
+  struct LogChange {
+    core::Timestamp since = core::Timestamp::max();  ///< what has not been seen was written after this
+    std::optional<Mark> lost{};                      ///< its former content, if that was begun and is nowhere now
+    bool is_new = false;                             ///< a new file has its name
+  };
+  struct Log;
+  struct Successors;
+  /// Makes this scan look for rotated files of the log.
+  void note_change(const std::string& name, core::Timestamp since);
+  void note_new_file(const std::string& path);
+  void note_lost_content(const Mark& mark);
+  void note_unread_logs();
+  void add_missed_rotations();
+  static void list_rotated(Log& log, RotatedFiles& rotated);
+  static void choose_anchor(Log& log);
+  /// @return the index in Log::marks of the file's content
+  std::optional<std::size_t> mark_of(const Log& log, const ListedFile& file) const;
+  Successors find_successors(const Log& log) const;
+  bool is_missed(const Log& log, const ListedFile& file, const ListedFile* anchor) const;
+  void add_successors(const Log& log, const Successors& successors);
+  static void skip_short_copy(const Log& log, TrackedFile& oldest, std::size_t added);
+  static void open_rotated(TrackedFile& file);
+
+  /// The output of `copy app.log app.log.gz` has the name and the content of a rotated file.
+  static bool is_own_output(const std::string& path);
+  /// A new export takes the place of the former one, whereas a log may have grown before it was rotated.
+  bool is_export(const std::string& path) const;
+  /// The other marks, of rotated and vanished files, come first.
+  bool is_ordered_by_name(const TrackedFile& file) const;
+  /// Into the order of reading, for a source that is not followed.
+  void sort_by_name();
   core::Result<void> check_count(std::size_t count) const;
   /// Leaves the files that are new and can be read now.
   void match_successors(std::vector<ListedFile>& unknown);
@@ -113,8 +153,6 @@ class TrackedFiles {
   bool may_search(const TrackedFile& file);
   std::optional<ListedFile> find_by_identity(const TrackedFile& file) const;
   std::optional<ListedFile> find_by_content(TrackedFile& file) const;
-  /// Adds the files that were rotated after the given one and have never been seen.
-  void add_missed_rotations(Iterator before, const Mark& of, core::Timestamp after, std::string_view pattern);
   bool has_content_of(TrackedFile& file, const std::string& path) const;
   bool may_be_rotation_in_progress(const ListedFile& file) const;
   void bind(TrackedFile& file, const ListedFile& to, bool listed) const;
@@ -137,6 +175,11 @@ class TrackedFiles {
   /// By Mark::file, without the packed marks that are still in that file. Each scan builds it when it needs it.
   std::optional<std::unordered_map<std::string, std::uint64_t>> next_begun_;
   core::Timestamp forgotten_until_{};
+  std::map<std::string, LogChange> changed_logs_;  ///< by Mark::name
+  std::set<std::string> rotated_logs_;             ///< the names of rotated marks; no mark with such a name is packed
+  /// When the previous scan began, or an earlier time. None: this is the source's first.
+  std::optional<core::Timestamp> scanned_at_;
+  core::Timestamp scan_began_at_{};
 };
 
 }  // namespace flexi::connectors::file

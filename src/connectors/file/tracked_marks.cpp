@@ -2,7 +2,6 @@
 // The part of TrackedFiles that loads, creates, packs, saves and forgets marks.
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -21,6 +20,12 @@ bool is_like_new(const Mark& mark) {
   return mark.position.offset == 0 && mark.begun == 0 && mark.file == mark.identity;
 }
 
+/// Whether both are files of one log, and the first was written before the other.
+bool is_older_part(const std::string& path, const std::string& other) {
+  const auto log = log_of_dated(path);
+  return !log.empty() && (other == log || log_of_dated(other) == log) && is_read_before(path, other);
+}
+
 }  // namespace
 
 TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake)
@@ -28,10 +33,14 @@ TrackedFiles::TrackedFiles(std::string path, bool follow, core::Intake& intake)
   const auto bytes = intake.checkpoint();
   const auto intact = Checkpoint::visit_marks(bytes, [this](Mark mark) {
     if (mark.name.empty()) mark.name = absolute_path(path_);
+    scanned_at_ = std::max(scanned_at_.value_or(mark.since), mark.since);
     finished_.push(std::move(mark));
   });
   if (!intact) finished_ = PackedMarks(rules_);
   const auto saved = intact.value_or(Checkpoint());
+  // A pattern that has never matched was saved without marks.
+  if (finished_.size() == 0)
+    scanned_at_ = saved.rules == formats::FolderRules::plain ? std::nullopt : std::optional(core::Timestamp());
   forgotten_until_ = saved.forgotten_until;
   is_first_scan_ = finished_.size() == 0;
   if (!bytes.empty()) rules_ = saved.rules;
@@ -60,7 +69,8 @@ std::vector<ListedFile> TrackedFiles::unpack_changed(std::vector<ListedFile>& li
   if (were_finished.size() == 0 && were_unread.empty()) return unread;
   ListingClaims claims(listed);
   const auto place = [&](const Mark& mark) {
-    const auto* file = packs() && !mark.rotated ? claims.find(mark.identity) : nullptr;
+    if (mark.rotated) rotated_logs_.insert(mark.name);
+    const auto* file = packs() && !rotated_logs_.contains(mark.name) ? claims.find(mark.identity) : nullptr;
     const bool is_finished = file && file->status.stamp() == mark.stamp;
     if (!file || !(is_finished || is_like_new(mark))) {
       files_.push_back({mark});
@@ -68,6 +78,7 @@ std::vector<ListedFile> TrackedFiles::unpack_changed(std::vector<ListedFile>& li
     }
     if (is_finished) finished_.push(mark);
     else unread.push_back(*file);
+    if (!is_finished && !is_export(mark.name)) note_change(mark.name, mark.since);
     claims.claim(mark.identity);
     packed_identities_.push_back(fingerprint(mark.identity));
   };
@@ -81,14 +92,23 @@ std::vector<ListedFile> TrackedFiles::unpack_changed(std::vector<ListedFile>& li
 void TrackedFiles::add_new(std::vector<ListedFile> files, std::vector<ListedFile> unread) {
   next_begun_.reset();
   ListingClaims claims(files);
-  for (const auto& file : files_) claims.claim(file.mark.identity);
+  std::vector<std::pair<std::string, Iterator>> not_begun;  // with their absolute paths
+  for (auto file = files_.begin(); file != files_.end(); ++file) {
+    claims.claim(file->mark.identity);
+    if (follow_ && !files.empty() && !file->mark.rotated && file->current_mark().position.offset == 0)
+      not_begun.emplace_back(file->path.empty() ? file->mark.name : absolute_path(file->path), file);
+  }
   for (const auto& file : files) {
     const auto& identity = file.status.identity;
     if (!claims.find(identity) || may_be_rotation_in_progress(file)) continue;
+    note_new_file(file.path);
     if (packs() && next_begun(identity) == 0) continue;
     claims.claim(identity);
-    files_.push_back({new_mark(absolute_path(file.path), file.status)});
-    bind(files_.back(), file, true);
+    const auto name = absolute_path(file.path);
+    const auto next = std::ranges::find_if(not_begun, [&name](auto& each) { return is_older_part(name, each.first); });
+    const auto added =
+        files_.insert(next == not_begun.end() ? files_.end() : next->second, {new_mark(name, file.status)});
+    bind(*added, file, true);
   }
   if (!packs()) return;
   claims.claim_further_links();
@@ -104,7 +124,8 @@ void TrackedFiles::add_new(std::vector<ListedFile> files, std::vector<ListedFile
 
 TrackedFiles::Iterator TrackedFiles::unpack_before(Iterator next) {
   if (unread_.empty()) return next;
-  if (next != files_.end() && (next->mark.rotated || ::strverscmp(next->path.c_str(), unread_.next_path().c_str()) < 0))
+  if (next != files_.end() &&
+      (!is_ordered_by_name(*next) || !is_read_before(absolute_path(unread_.next_path()), next->mark.name)))
     return next;
   auto [mark, path] = unread_.pop();
   auto status = status_of(path);
@@ -114,7 +135,7 @@ TrackedFiles::Iterator TrackedFiles::unpack_before(Iterator next) {
 }
 
 void TrackedFiles::pack(Iterator file) {
-  if (!packs() || file->mark.rotated || file->mark.identity.empty()) return;
+  if (!packs() || rotated_logs_.contains(file->mark.name) || file->mark.identity.empty()) return;
   finished_.push(file->current_mark());
   files_.erase(file);
 }

@@ -118,6 +118,28 @@ def test_twice_while_it_is_down(tmp_path, rotate, was_empty):
     assert log.read() == log.written
 
 
+def rotate_as_the_kubelet(log):
+    for plain in log.folder.glob("app.log.*[0-9]"):
+        plain.with_name(plain.name + ".gz").write_bytes(gzip.compress(plain.read_bytes()))
+        plain.unlink()
+    log.path.rename(log.next_name("app.log.20261221-07000{}"))
+
+
+@pytest.mark.parametrize("source", ["logs/*.log", "containers/*.log"])
+@pytest.mark.parametrize("follow", ["no", "yes"])
+def test_the_kubelet_rotates_while_it_is_down(tmp_path, source, follow):
+    log = Log(tmp_path)
+    (tmp_path / "containers").mkdir()
+    (tmp_path / "containers/web.log").symlink_to(log.path)
+    for rotations in (0, 2, 3):
+        for _ in range(rotations):
+            log.write()
+            rotate_as_the_kubelet(log)
+        log.write()
+        said = run_copy(tmp_path, f"{source}?follow={follow}", "out", "--drain", "--strict").said
+        assert log.read() == log.written, said
+
+
 def test_a_slow_worker_writes_to_the_renamed_file(tmp_path):
     log = Log(tmp_path)
     log.write()
