@@ -10,10 +10,12 @@ import subprocess
 import uuid
 
 from kafka_server import die_with_the_test
+from program import BINARY
 from system import System
 from waiting import eventually
 
 DAEMON = pathlib.Path("/lib/systemd/systemd-journald")
+SHIFTED_CLOCK = BINARY.parent / "libshifted_clock.so"
 UNSHARE = ["unshare", "--mount", "--net"]
 SCRIPT = f"""set -e
 mount -t tmpfs none /run
@@ -21,9 +23,10 @@ mount --bind log /var/log
 mount --bind etc /etc/systemd
 mount --bind machine-id /etc/machine-id
 [ ! -e /dev/kmsg ] || mount --bind /dev/null /dev/kmsg
+mount --bind boot-id /proc/sys/kernel/random/boot_id
 mkdir -p /run/systemd/journal
 touch /run/systemd/journal/flushed
-exec {DAEMON}
+LD_PRELOAD=$SHIFTED_CLOCK exec {DAEMON}
 """
 SETTINGS = "[Journal]\nStorage=persistent\nReadKMsg=no\nAudit=\nRateLimitBurst=0\nForwardToWall=no\nSystemKeepFree=1M\n"
 
@@ -45,9 +48,30 @@ class Journald(System):
         (self.folder / "etc").mkdir(exist_ok=True)
         (self.folder / "etc/journald.conf").write_text(SETTINGS)
         (self.folder / "machine-id").write_text(uuid.uuid4().hex + "\n")
-        self.process = subprocess.Popen([*UNSHARE, "sh", "-c", SCRIPT], cwd=self.folder, preexec_fn=die_with_the_test)
-        eventually(lambda: list(self.directory.glob("*/system.journal")), "journald has started")
+        self.boot()
+
+    def boot(self, clock_shift_seconds=0):
+        (self.folder / "boot-id").write_text(f"{uuid.uuid4()}\n")
+        shift = {"SHIFTED_CLOCK": str(SHIFTED_CLOCK), "CLOCK_SHIFT_SECONDS": str(clock_shift_seconds)}
+        assert SHIFTED_CLOCK.exists() or not clock_shift_seconds, "build the target shifted_clock"
+        self.process = subprocess.Popen(
+            [*UNSHARE, "sh", "-c", SCRIPT],
+            cwd=self.folder,
+            env=os.environ | (shift if clock_shift_seconds else {}),
+            preexec_fn=die_with_the_test,
+        )
+        process = pathlib.Path(f"/proc/{self.process.pid}")
+        eventually(lambda: "journal" in (process / "comm").read_text(), "its namespaces are set up")
+        eventually((process / "root/run/systemd/journal/io.systemd.journal").exists, "journald has started")
         self.control("--sync")
+
+    def reboot(self, clock_shift_seconds=0, renumbers=False):
+        """journald numbers its entries anew if it cannot continue the last file, for example because that is damaged."""
+        self.process.terminate()
+        self.process.wait()
+        for last in list(self.directory.glob("*/system.journal")) if renumbers else []:
+            last.rename(last.with_name(f"system@{uuid.uuid4().hex[:16]}-{uuid.uuid4().hex[:16]}.journal~"))
+        self.boot(clock_shift_seconds)
 
     def kill(self):
         self.process.kill()

@@ -15,8 +15,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The checkpoint of `begin=latest` in a journal without entries.
-constexpr std::string_view kBeforeFirstEntry = "start";
 constexpr std::size_t kMaxEntriesPerPush = 4096;
 
 struct Options {
@@ -37,11 +35,9 @@ struct Options {
 /// libsystemd skips the files that it may not open, without an error.
 Result<void> check_files(const std::string& directory, const core::Diagnostics& diagnostics) {
   const std::string remedy = "add this user to the group systemd-journal";
-  std::vector<std::string> patterns{"/var/log/journal/*/*.journal", "/run/log/journal/*/*.journal"};
-  if (!directory.empty()) patterns = {directory + "/*.journal", directory + "/*/*.journal"};
   std::string problem;
   bool can_read_any = false;
-  for (const auto& pattern : patterns)
+  for (const auto& pattern : journal_patterns(directory, "*.journal"))
     for (const auto& path : drivers::expand_pattern(pattern, problem)) {
       if (::access(path.c_str(), R_OK) == 0) can_read_any = true;
       else drivers::note_unreadable(path, errno, problem);
@@ -61,15 +57,14 @@ class JournalSource final : public core::Source {
   Result<void> run(core::Intake& intake) override {
     FLEXI_TRY(check_files(options_.directory, intake.diagnostics()));
     const auto checkpoint = intake.checkpoint();
-    Reader reader(options_.directory, {checkpoint == kBeforeFirstEntry ? "" : checkpoint},
-                  [&intake](std::uint64_t count) {
-                    intake.report_lost(count, "the systemd journal no longer has the entries at the saved position: "
-                                              "raise SystemMaxUse, or set Storage=persistent, in journald.conf");
-                  });
+    Reader reader(options_.directory, Positions::decode(checkpoint), [&intake](std::uint64_t count) {
+      intake.report_lost(count, "the systemd journal no longer has the entries at the saved position: "
+                                "raise SystemMaxUse, or set Storage=persistent, in journald.conf");
+    });
     FLEXI_TRY(reader.open());
     if (checkpoint.empty() && options_.begin == "latest") {
       FLEXI_TRY(reader.skip_to_end());
-      intake.push(reader.cursor().text.empty() ? kBeforeFirstEntry : reader.cursor().text);
+      intake.push(reader.checkpoint());
     }
     intake.report_connected();
     return follow(reader, intake);
@@ -86,7 +81,7 @@ class JournalSource final : public core::Source {
   Result<void> follow(Reader& reader, core::Intake& intake) const {
     for (bool was_idle = false; !intake.stopping();) {
       FLEXI_TRY(const auto count, read_batch(reader, intake));
-      if (count > 0 && !intake.push(reader.cursor().text)) break;
+      if (count > 0 && !intake.push(reader.checkpoint())) break;
       // Only a wait notices rotations, so the end counts once it is found again after one.
       const bool is_caught_up = was_idle && count == 0;
       was_idle = count == 0;
@@ -134,8 +129,8 @@ Result<std::unique_ptr<core::Source>> make_source(const drivers::Endpoint& from)
 }
 
 std::string describe_cursor(const std::string& checkpoint) {
-  if (checkpoint == kBeforeFirstEntry) return "before the first entry";
-  return "after the entry of " + core::to_rfc3339(Cursor{checkpoint}.time());
+  const auto latest = Positions::decode(checkpoint).latest();
+  return latest.text.empty() ? "before the first entry" : "after the entry of " + core::to_rfc3339(latest.time());
 }
 
 }  // namespace

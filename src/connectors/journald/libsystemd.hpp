@@ -12,6 +12,7 @@ extern "C" {
 struct sd_journal;
 int sd_journal_open(sd_journal** journal, int flags);
 int sd_journal_open_directory(sd_journal** journal, const char* path, int flags);
+int sd_journal_open_files(sd_journal** journal, const char** paths, int flags);
 void sd_journal_close(sd_journal* journal);
 int sd_journal_get_fd(sd_journal* journal);
 int sd_journal_process(sd_journal* journal);
@@ -26,6 +27,10 @@ int sd_journal_set_data_threshold(sd_journal* journal, std::size_t bytes);
 int sd_journal_get_data(sd_journal* journal, const char* field, const void** data, std::size_t* size);
 int sd_journal_enumerate_data(sd_journal* journal, const void** data, std::size_t* size);
 void sd_journal_restart_data(sd_journal* journal);
+int sd_journal_add_match(sd_journal* journal, const void* data, std::size_t size);
+void sd_journal_flush_matches(sd_journal* journal);
+int sd_journal_query_unique(sd_journal* journal, const char* field);
+int sd_journal_enumerate_unique(sd_journal* journal, const void** data, std::size_t* size);
 }
 
 namespace flexi::connectors::journald {
@@ -49,5 +54,10 @@ FLEXI_LATE(libsystemd, sd_journal_set_data_threshold);
 FLEXI_LATE(libsystemd, sd_journal_get_data);
 FLEXI_LATE(libsystemd, sd_journal_enumerate_data);
 FLEXI_LATE(libsystemd, sd_journal_restart_data);
+FLEXI_LATE(libsystemd, sd_journal_open_files);
+FLEXI_LATE(libsystemd, sd_journal_add_match);
+FLEXI_LATE(libsystemd, sd_journal_flush_matches);
+FLEXI_LATE(libsystemd, sd_journal_query_unique);
+FLEXI_LATE(libsystemd, sd_journal_enumerate_unique);
 
 }  // namespace flexi::connectors::journald

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The systemd journal as a source."""
 
+import contextlib
 import json
+import sqlite3
 
 import pytest
 from running import started  # noqa: I001  first: it extends the import path
@@ -76,6 +78,81 @@ def test_only_the_deletion_of_unread_entries_is_a_loss(journal, unread):
     write(journal, "next")
     done = drain(journal)
     assert (done.stdout, "no longer has" in done.said) == (b"next\n", bool(unread))
+
+
+DAY = 86_400
+
+
+@pytest.mark.parametrize("renumbers", [False, True])
+def test_a_boot_whose_clock_is_behind_is_read(journal, renumbers):
+    write(journal, "a")
+    assert drain(journal).stdout == b"a\n"
+    write(journal, "b")
+    journal.reboot(-DAY, renumbers)
+    write(journal, "c")
+    done = drain(journal)
+    assert (done.stdout, "no longer has" in done.said) == (b"b\nc\n", False)
+    for shift, text in [(-2 * DAY, "d"), (-3 * DAY, "e")]:
+        journal.reboot(shift, renumbers)
+        write(journal, text)
+    assert drain(journal).stdout == b"d\ne\n"
+    assert drain(journal).stdout == b""
+
+
+def test_boots_are_followed_whatever_their_clocks(journal, tmp_path):
+    texts = []
+    with copying(tmp_path, journal.source("shop"), "file:out"):
+        for shift in (DAY, 0, -DAY, 0):
+            journal.reboot(shift, renumbers=True)
+            texts.append(str(len(texts)))
+            write(journal, texts[-1])
+            expect_lines(tmp_path / "out", texts)
+
+
+def test_beginning_at_the_end_skips_all_boots(journal):
+    write(journal, "old")
+    journal.reboot(-DAY, renumbers=True)
+    write(journal, "old too")
+    assert drain(journal, "begin=latest").stdout == b""
+    write(journal, "new")
+    assert drain(journal, "begin=latest").stdout == b"new\n"
+
+
+@pytest.mark.parametrize("unread", [[], ["unread"]])
+def test_a_deleted_boot_is_a_loss_only_if_it_was_unread(journal, unread):
+    write(journal, "read")
+    if not unread:
+        journal.reboot()
+    drain(journal)
+    if unread:
+        write(journal, *unread)
+        journal.reboot()
+    journal.control("--rotate")
+    for file in journal.directory.glob("*/*@*.journal*"):
+        file.unlink()
+    write(journal, "next")
+    done = drain(journal)
+    assert (done.stdout, "no longer has" in done.said) == (b"next\n", bool(unread))
+
+
+def test_a_cursor_of_0_4_0_repeats_no_boot(journal, tmp_path):
+    def copy_new():
+        with copying(tmp_path, journal.source("shop"), "file:out", "--drain") as copy:
+            copy.finish()
+        return (tmp_path / "out").read_text().split()
+
+    write(journal, "a")
+    journal.reboot(renumbers=True)
+    write(journal, "b")
+    copy_new()
+    cursor = json.loads(journal.control("-t", "shop", "-n", "1", "-o", "json"))["__CURSOR"]
+    [state] = tmp_path.glob("data/**/flexiconnect.db")
+    with contextlib.closing(sqlite3.connect(state)) as database, database:
+        assert database.execute("UPDATE journal_sources SET checkpoint = ?", [cursor.encode()]).rowcount == 1
+    write(journal, "c")
+    journal.reboot(-DAY, renumbers=True)
+    write(journal, "d")
+    assert copy_new() == ["a", "b", "c", "d"]
 
 
 def test_the_checkpoint_is_systemds_cursor(journal, tmp_path):
