@@ -45,6 +45,12 @@ std::vector<Alert> AlertBoard::look(const std::vector<Condition>& now, core::Tim
   return told;
 }
 
+std::set<std::string> AlertBoard::causes() const {
+  std::set<std::string> causes;
+  for (const auto& [cause, lasting] : lasting_) causes.insert(cause);
+  return causes;
+}
+
 std::vector<Alert> AlertBoard::happened(const std::vector<Condition>& events, core::Timestamp at) {
   std::vector<Alert> told;
   std::erase_if(told_, [at](auto& entry) { return at - entry.second > kQuiet; });

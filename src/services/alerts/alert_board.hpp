@@ -31,6 +31,8 @@ class AlertBoard {
   /// @return what is to be told
   std::vector<Alert> look(const std::vector<Condition>& now, core::Timestamp at,
                           const std::set<std::string>& unknown = {});
+  /// Of all that was wrong at the last look.
+  std::set<std::string> causes() const;
   /// Something that has happened, and does not last: told once a day for each cause.
   std::vector<Alert> happened(const std::vector<Condition>& events, core::Timestamp at);
   /// Those behind this number, oldest first; the last few hundred are kept.

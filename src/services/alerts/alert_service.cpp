@@ -18,6 +18,10 @@ using core::Result;
 
 namespace {
 
+constexpr std::chrono::milliseconds kLeastQuietTime{5000};
+/// A new process reports these stored losses again, because its predecessor's alert may not have been delivered.
+constexpr std::chrono::hours kLossesRepeatedFor{1};
+
 constexpr std::string_view kList = "system.alerts", kTry = "system.alerts.try";
 constexpr std::chrono::seconds kPatience(10), kFirstPause(5), kLongestPause(600);
 constexpr std::size_t kMostWaiting = 100;
@@ -83,7 +87,8 @@ class AlertService::Postbox {
 AlertService::AlertService(AlertOptions options, std::string host, core::Handler& inner, asio::any_io_executor executor,
                            runtime::LogSink& log)
     : options_(std::move(options)), host_(std::move(host)), inner_(inner), scope_(executor, "alerts", log),
-      tick_(executor), board_(options_.after), seen_(std::chrono::system_clock::now()) {}
+      tick_(executor), board_(options_.after), progress_(std::max(options_.after, kLeastQuietTime)),
+      newest_loss_(std::chrono::system_clock::now() - kLossesRepeatedFor), seen_(std::chrono::system_clock::now()) {}
 
 AlertService::~AlertService() = default;
 
@@ -106,7 +111,13 @@ core::awaitable<void> AlertService::look() {
   auto system = co_await ports_->system.handle(std::move(question), core::CallContext::with_timeout(kPatience));
   const auto now = std::chrono::system_clock::now();
   const std::string state = system ? system.value().data : "{}";
-  tell(board_.look(conditions_of(state, ports_->fill(), options_), now, paused_causes(state)));
+  const auto fill = ports_->fill();
+  const auto conditions = conditions_of(state, fill, options_);
+  // Without a status, nothing is known to be over.
+  auto unknown = system ? progress_.stalled_causes(state, conditions, now) : board_.causes();
+  unknown.merge(paused_causes(state));
+  unknown.merge(explained_causes(state, fill));
+  tell(board_.look(conditions, now, unknown));
   if (system) tell(board_.happened(new_losses(system.value().data, newest_loss_), now));
   auto letters = co_await new_letters();
   tell(board_.happened(letters, now));

@@ -11,6 +11,7 @@
 #include "core/handler.hpp"
 #include "runtime/async/task_scope.hpp"
 #include "services/alerts/alert_board.hpp"
+#include "services/alerts/progress_watch.hpp"
 
 namespace flexi::services::alerts {
 
@@ -58,8 +59,9 @@ class AlertService final : public core::Handler {
   runtime::TaskScope scope_;
   boost::asio::steady_timer tick_;
   AlertBoard board_;
+  ProgressWatch progress_;
   std::vector<std::unique_ptr<Postbox>> postboxes_;
-  core::Timestamp newest_loss_{};
+  core::Timestamp newest_loss_;
   core::Timestamp seen_;  ///< letters that died until then have been looked at
   bool stopping_ = false;
 };

@@ -1,37 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/alerts/conditions.hpp"
 
-#include <simdjson.h>
-
 #include <algorithm>
 #include <cctype>
 
 #include "core/timestamp.hpp"
 #include "runtime/config/units.hpp"
+#include "services/alerts/status_rows.hpp"
 
 namespace flexi::services::alerts {
 
-namespace dom = simdjson::dom;
-
 namespace {
-
-std::string text_of(const dom::object& object, const char* name) {
-  std::string_view text;
-  return object[name].get(text) ? std::string() : std::string(text);
-}
-
-std::int64_t number_of(const dom::object& object, const char* name) {
-  std::int64_t number = 0;
-  return object[name].get(number) ? 0 : number;
-}
-
-std::vector<dom::object> rows_of(const dom::object& system, const char* name) {
-  std::vector<dom::object> rows;
-  if (dom::array array; !system[name].get(array))
-    for (dom::element element : array)
-      if (dom::object row; !element.get(row)) rows.push_back(row);
-  return rows;
-}
 
 bool is_paused_by_receiver(const dom::object& row) { return text_of(row, "paused_by") == "receiver"; }
 
@@ -57,12 +36,6 @@ void add_peers(const dom::object& system, std::vector<Condition>& all) {
     });
     if (const auto name = text_of(peer, "peer"); down) all.push_back({name, name + " can't be reached"});
   }
-}
-
-std::string failure_cause(const dom::object& end, const std::string& kind) {
-  const auto name = text_of(end, kind.c_str()), label = text_of(end, "label");
-  // Unlike an address, a name is unique only within its action.
-  return name.find(':') == name.npos && !label.empty() ? label : name;
 }
 
 /// Systems of others, in a list of `kind`s: those that fail.
@@ -138,7 +111,7 @@ void add_queue(const dom::object& system, const AlertOptions& options, const Fil
     if (late["oldest_seconds"].error() == simdjson::SUCCESS && oldest < limit) continue;
     auto text = std::to_string(number_of(late, "messages")) + " messages of " + action + " wait";
     if (oldest.count() > 0) text += ", the oldest for " + runtime::to_text(oldest);
-    all.push_back({"waiting: " + action, std::move(text)});
+    all.push_back({kWaitingCause + action, std::move(text)});
   }
 }
 
@@ -185,7 +158,7 @@ void add_source_lag(const dom::object& system, std::chrono::milliseconds thresho
     if (text_of(row, "state") != "lagging" || lag < threshold || full_actions.contains(text_of(row, "action")))
       continue;
     const auto label = text_of(row, "label");
-    all.push_back({"lagging: " + label, "the source " + label + " is " + runtime::to_text(lag) + " behind"});
+    all.push_back({kLaggingCause + label, "the source " + label + " is " + runtime::to_text(lag) + " behind"});
   }
 }
 
@@ -261,6 +234,20 @@ std::set<std::string> paused_causes(std::string_view system) {
   for (const std::string kind : {"source", "destination"})
     for (auto& row : rows_of(root, (kind + "s").c_str()))
       if (text_of(row, "state") == "paused") causes.insert(failure_cause(row, kind));
+  return causes;
+}
+
+std::set<std::string> explained_causes(std::string_view system, const Fill& fill) {
+  std::set<std::string> causes;
+  dom::parser parser;
+  dom::object root, queue;
+  if (parser.parse(system.data(), system.size()).get(root) || root["queue"].get(queue)) return causes;
+  std::vector<Condition> failures;
+  add_parts(root, failures);
+  add_peers(root, failures);
+  for (auto& late : rows_of(queue, "overdue"))
+    if (const auto action = text_of(late, "action"); is_explained(root, action, fill, failures))
+      causes.insert(kWaitingCause + action);
   return causes;
 }
 

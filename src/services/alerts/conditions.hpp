@@ -33,6 +33,9 @@ std::vector<Condition> conditions_of(std::string_view system, const Fill& fill, 
 /// The causes that paused sources and destinations would have if they failed. Nothing shows whether they still do.
 std::set<std::string> paused_causes(std::string_view system);
 
+/// The causes of backlogs that conditions_of() leaves out because another condition explains them.
+std::set<std::string> explained_causes(std::string_view system, const Fill& fill);
+
 /// Records that a source's server removed before they were read.
 /// @param seen the time of the newest loss reported so far; it is advanced
 std::vector<Condition> new_losses(std::string_view system, core::Timestamp& seen);
