@@ -2899,6 +2899,7 @@ components:
           per_second: {type: number, minimum: 0, description: Only in `GET /flows`}
           last_loss: {type: string, description: The latest report of messages that were removed before they were read}
           last_loss_at: {type: string, format: date-time}
+          lost: {type: integer, minimum: 1, description: "All such messages, also before restarts; an unknown number counts as one"}
         additionalProperties: false
     Destinations:
       type: array

@@ -79,6 +79,17 @@ groups:
         annotations:
           summary: "messages of {{ $labels.action }} cannot be read from {{ $labels.source }}"
           action: "flexiconnect flows shows the error"
+      - alert: SourceLostMessages
+        # The time is stored in the journal, so a restart does not end the alert. Processes up to 0.4.0 have only the counter.
+        expr: |
+          max by (action, source) (
+            time() - (flexi_source_last_loss_timestamp_seconds != 0) < 86400
+            or increase(flexi_source_lost_total[1h]) > 0
+          )
+        labels: {severity: ticket}
+        annotations:
+          summary: "messages of {{ $labels.action }} were removed from {{ $labels.source }} before they were read"
+          action: "flexiconnect flows shows which, and why; send them again, and raise the source's retention"
       - alert: SourceLags
         expr: max by (action, source) (flexi_source_lag_seconds) > 300
         for: 5m

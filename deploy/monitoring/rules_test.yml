@@ -190,3 +190,15 @@ tests:
           - {labels: '{alertname="JournalFillsDisk"}', value: 1}
           - {labels: '{alertname="MemoryHigh"}', value: 1}
           - {labels: '{alertname="CpuSaturated"}', value: 1}
+
+  - name: a loss is reported for a day, across a restart
+    interval: 1m
+    input_series:
+      # The test's clock begins at 0, so this loss is a day old after 15 minutes.
+      - {series: 'flexi_source_last_loss_timestamp_seconds{instance="p:80", action="a", source="s"}', values: 0x3 -85500x3 stale}
+      - {series: 'flexi_source_last_loss_timestamp_seconds{instance="q:80", action="a", source="s"}', values: _x8 -85500x12}
+      - {series: 'flexi_source_lost_total{instance="old:80", action="b", source="s"}', values: 1x5 5x15}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="SourceLostMessages"}) or vector(0)', eval_time: 3m, exp_samples: [{labels: '{}', value: 0}]}
+      - {expr: 'count(ALERTS{alertname="SourceLostMessages"})', eval_time: 12m, exp_samples: [{labels: '{}', value: 2}]}
+      - {expr: 'count by (action) (ALERTS{alertname="SourceLostMessages"})', eval_time: 17m, exp_samples: [{labels: '{action="b"}', value: 1}]}

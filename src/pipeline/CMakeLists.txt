@@ -10,7 +10,7 @@ flexi_library(flexi_pipeline
   PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH)
 target_sources(flexi_pipeline PRIVATE delivery/range_plan.cpp delivery/range_sender.cpp)
 target_sources(flexi_pipeline PRIVATE cluster/address_book.cpp)
-flexi_test(ids_test SOURCES ids_test.cpp rendered_batch_test.cpp LINKS flexi_pipeline PkgConfig::XXHASH)
+flexi_test(ids_test SOURCES ids_test.cpp rendered_batch_test.cpp intake/intake_test.cpp LINKS flexi_pipeline PkgConfig::XXHASH)
 flexi_test(destination_client_test SOURCES delivery/destination_client_test.cpp thread_scheduler_test.cpp cluster/reports_test.cpp LINKS flexi_pipeline)
 target_sources(flexi_pipeline PRIVATE delivery/server_slots.cpp delivery/cursor_committer.cpp delivery/destination_health.cpp)
 target_sources(flexi_pipeline PRIVATE intake/deferred_batches.cpp intake/retained_meter.cpp intake/snapshot_waits.cpp)
@@ -20,3 +20,4 @@ target_sources(flexi_pipeline PRIVATE intake/lag_meter.cpp delivery/rejection_st
 target_sources(flexi_pipeline PRIVATE cluster/parts.cpp cluster/part_assignment.cpp cluster/part_status.cpp cluster/part_tasks.cpp cluster/supervise_parts.cpp cluster/former_group_ids.cpp)
 target_sources(flexi_pipeline PRIVATE cluster/part_locator.cpp cluster/part_recovery.cpp cluster/part_reading.cpp)
 target_sources(flexi_pipeline PRIVATE rendered_batch.cpp)
+target_sources(flexi_pipeline PRIVATE intake/loss_account.cpp intake/loss_meter.cpp intake/read_ahead.cpp)

@@ -158,6 +158,29 @@ void Flow::set_collecting(core::RowId cursor, bool collecting) {
   if (collecting) collecting_.push_back(cursor);
 }
 
+void Flow::set_failing(core::RowId cursor, bool is_failing) {
+  std::lock_guard lock(mutex_);
+  std::erase(failing_, cursor);
+  if (is_failing) failing_.push_back(cursor);
+}
+
+std::vector<CursorLoad> Flow::loads() const {
+  std::lock_guard lock(mutex_);
+  std::vector<CursorLoad> loads;
+  for (const auto& [id, cursor] : cursors_) {
+    const auto& row = cursor.row;
+    if (row.parked) continue;
+    loads.push_back({.id = id,
+                     .pending = row.counts.pending,
+                     .finished = row.counts.accepted - row.counts.pending,
+                     .is_steps = row.identity.kind == kStepsKind,
+                     .is_paused = !row.paused.empty(),
+                     .is_failing = std::ranges::count(failing_, id) > 0,
+                     .is_collecting = std::ranges::count(collecting_, id) > 0});
+  }
+  return loads;
+}
+
 Result<std::unique_ptr<core::SharedJournal::Lock>> Flow::lock_journal() {
   if (!environment_.shared) return nullptr;
   FLEXI_TRY(auto lock, environment_.shared->lock({&id_, 1}));

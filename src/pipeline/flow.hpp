@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "pipeline/environment.hpp"
+#include "pipeline/intake/read_ahead.hpp"
 #include "pipeline/intake/waiters.hpp"
 #include "pipeline/status.hpp"
 #include "pipeline/steps/step_pool.hpp"
@@ -70,6 +71,11 @@ class Flow {
   std::int64_t least_pending_bytes() const;
   /// Leaves a cursor out of least_pending_bytes(), because it lets its backlog grow on purpose.
   void set_collecting(core::RowId cursor, bool collecting);
+  /// Whether the cursor's last attempt in this process has failed.
+  void set_failing(core::RowId cursor, bool is_failing);
+  /// Of the active cursors.
+  std::vector<CursorLoad> loads() const;
+  std::int64_t reserved_messages() const { return reserved_messages_; }
   /// Counts records that wait for a commit towards the quota; negative numbers release them.
   void reserve(std::int64_t messages, std::int64_t bytes) {
     reserved_messages_ += messages;
@@ -156,9 +162,9 @@ class Flow {
   std::atomic<bool> is_writer_waiting_ = false, is_draining_ = false;
   std::atomic<std::int64_t> part_count_ = 1;
 
-  mutable std::mutex mutex_;  ///< the next eight members
+  mutable std::mutex mutex_;  ///< the next nine members
   std::map<core::RowId, Opener> openers_;
-  Targets collecting_;
+  Targets collecting_, failing_;
   std::shared_ptr<Scheduler::Task> writer_;
   core::FlowRow row_;
   std::map<core::RowId, Cursor> cursors_;

@@ -119,6 +119,7 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   journal_lock.reset();
   specs = std::move(wanted);
   configure_writers(plan, locked);
+  configure_losses(plan);
   start_tasks(plan);
   configure_meter(plan);
   write_locks.clear();
@@ -186,14 +187,24 @@ void Pipeline::Impl::start_tasks(const Reconciliation& plan) {
                                    SourceStatus::State::waiting, waiting});
       else if (!paused.empty()) paused_sources.push_back(paused_status(spec.action, source, row, paused));
       else if (!supervisor && !readers.contains(row.id) && !has_parts(source, row))
-        readers[row.id] =
-            std::make_unique<SourceReader>(running.flow, running.writer, row, source, spec.write_through, nullptr);
+        readers[row.id] = std::make_unique<SourceReader>(running.flow, running.writer, losses, row, source,
+                                                         spec.write_through, nullptr);
     }
   }
   for (const auto& [cursor, sender] : senders)
     if (!active.contains(root_of(cursor))) sender->set_destination({});
   for (const auto& [id, reader] : readers)
     if (reading) reader->start();
+}
+
+void Pipeline::Impl::configure_losses(const Reconciliation& plan) {
+  std::vector<LossMeter::Target> targets;
+  for (std::size_t i = 0; i < specs.size(); ++i)
+    for (std::size_t j = 0; j < specs[i].sources.size(); ++j) {
+      const auto& identity = specs[i].sources[j].identity;
+      targets.push_back({plan.actions[i].sources[j].row.id, specs[i].action, identity.display, identity.label});
+    }
+  losses.configure(targets);
 }
 
 void Pipeline::Impl::configure_meter(const Reconciliation& plan) {
@@ -352,6 +363,7 @@ Status Pipeline::Impl::local_status() const {
   status.sources.insert(status.sources.end(), waiting_sources.begin(), waiting_sources.end());
   status.sources.insert(status.sources.end(), paused_sources.begin(), paused_sources.end());
   retained.describe(status.sources);
+  losses.describe(status.sources);
   std::map<core::RowId, std::size_t> rows;  // by root
   for (const auto& [id, running] : flows) {
     const auto action = running->flow.row().action;
@@ -381,6 +393,7 @@ Result<void> Pipeline::refresh() { return impl_->supervisor ? impl_->supervisor-
 Status Pipeline::status() const {
   auto status = impl_->supervisor ? impl_->supervisor->status() : impl_->local_status();
   impl_->describe_parts(status);
+  impl_->losses.describe(status.sources);
   return status;
 }
 

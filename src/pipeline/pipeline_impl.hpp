@@ -68,6 +68,7 @@ struct Pipeline::Impl {
   /// @param locked the flows whose write locks are held
   void configure_writers(const Reconciliation& plan, const std::vector<RunningFlow*>& locked);
   void start_tasks(const Reconciliation& plan);
+  void configure_losses(const Reconciliation& plan);
   void configure_meter(const Reconciliation& plan);
   void remove_sender(core::RowId cursor);
   void retry_locally(core::RowId endpoint);
@@ -124,6 +125,7 @@ struct Pipeline::Impl {
   const Environment environment;
   FlowMetrics metrics;
   RetainedMeter retained{environment.scheduler};
+  LossMeter losses{environment};
 
   std::mutex administration;  ///< serialises configuration and operators' commands; taken before any write lock
   std::vector<FlowSpec> specs;

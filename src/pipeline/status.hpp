@@ -34,6 +34,7 @@ struct SourceStatus {
   std::optional<std::uint64_t> lag_seconds{};  ///< see LagMeter; none: unknown
   bool is_lag_per_member = false;              ///< the `lag` of a cluster is the sum of its members'
   bool is_lagging = false;                     ///< set by the server, which knows the threshold
+  std::uint64_t lost = 0;                      ///< Losses::count, ever
 };
 
 struct DestinationStatus {

@@ -2,9 +2,12 @@
 """Alerts about destinations."""
 
 import json
+import socket
 
+import pytest
 from flow_support import UNAVAILABLE, action, make_webhook, serve, until  # noqa: F401
 from test_alerts import QUICK
+from waiting import eventually
 
 
 def alerts_of(recipient):
@@ -38,6 +41,39 @@ def test_the_alert_of_a_removed_destination_ends(serve, make_webhook):
     until(
         lambda: all({alert["cause"]: alert["over"] for alert in alerts_of(recipient)}.values()), "every alert is over"
     )
+
+
+def test_a_reload_ends_no_alert_but_a_delivery_does(serve, make_webhook):
+    recipient, erp = make_webhook(), make_webhook(UNAVAILABLE)
+    server = serve(action(to=[{"name": "erp", "url": erp.url}]), **QUICK, FLEXI_ALERTS_TO=recipient.url)
+    server.send({})
+    until(lambda: recipient.requests, "it alerts")
+    blocked = make_webhook("late")
+    server.reload(action(to=[{"name": "erp", "url": blocked.url, "timeout": "1m"}]))
+    until(lambda: blocked.requests, "another attempt has begun")
+    assert server.rows("destinations", "failing")
+    blocked.release.set()
+    until(lambda: alerts_of(recipient)[-1]["over"], "the alert is over")
+    assert [alert["over"] for alert in alerts_of(recipient)] == [False, True]
+
+
+@pytest.mark.slow
+def test_the_alert_of_a_job_lasts_while_it_is_retried(serve, make_webhook):
+    recipient = make_webhook()
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        source = f"postgres://127.0.0.1:{closed.getsockname()[1]}/shop/orders"
+        job = action(sources=[source], to=["out.csv"], replace=True, schedule="0 3 29 2 *?zone=UTC")
+        server = serve(job, **QUICK, FLEXI_ALERTS_TO=recipient.url)
+        server.send({})
+
+        def last_error_at():
+            return server.get("/system")["destinations"][0].get("last_error_at")
+
+        first = eventually(last_error_at, "a run has failed", seconds=60)
+        eventually(lambda: last_error_at() != first, "the next has failed too", seconds=60)
+    assert any("can't be delivered" in alert["text"] for alert in alerts_of(recipient))
+    assert not any(alert["over"] for alert in alerts_of(recipient))
 
 
 def test_a_retried_alert_keeps_its_id(serve, make_webhook):

@@ -20,6 +20,15 @@ export const tones = {
 };
 
 /**
+ * A loss is stored permanently, but counts as trouble only for a day.
+ * @param {Row} source
+ * @returns {boolean}
+ */
+function hasRecentLoss(source) {
+  return Boolean(source.last_loss) && Date.now() - Date.parse(source.last_loss_at) < 24 * 3600 * 1000;
+}
+
+/**
  * @param {Row} flow of GET /flows
  * @returns {Trouble[]} the worst first
  */
@@ -39,7 +48,7 @@ export function troublesOf(flow) {
       ? [{ tone: "bad", state: words.full, why: texts.system.quotaFull(flow.action) }]
       : []),
     ...endpoints("warn"),
-    ...flow.sources.filter((/** @type {Row} */ row) => row.last_loss).map((/** @type {Row} */ row) => ({
+    ...flow.sources.filter(hasRecentLoss).map((/** @type {Row} */ row) => ({
       tone: "warn",
       state: words.lost,
       why: `${row.source}: ${row.last_loss}`,

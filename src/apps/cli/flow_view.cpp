@@ -2,6 +2,7 @@
 #include "apps/cli/flow_view.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
 #include <iostream>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "apps/cli/table.hpp"
 #include "apps/cli/warnings.hpp"
 #include "apps/client/exchange.hpp"
+#include "core/timestamp.hpp"
 
 namespace flexi::apps::cli {
 
@@ -65,7 +67,10 @@ FittedRow source_row(const json::object& source) {
     add_detail(row, std::to_string(figure_of(source, "retained_bytes") >> 20) + " MiB of WAL retained");
   if (source.contains("last_loss")) {
     add_detail(row, "lost messages at " + text(source, "last_loss_at") + ": " + text(source, "last_loss"));
-    row.tone = std::max(row.tone, Tone::warning);
+    // A loss is stored permanently, but counts as trouble only for a day.
+    const auto at = core::parse_rfc3339(text(source, "last_loss_at"));
+    if (at && std::chrono::system_clock::now() - at.value() < std::chrono::hours(24))
+      row.tone = std::max(row.tone, Tone::warning);
   }
   add_detail(row, text(source, "position"));
   return row;

@@ -13,6 +13,7 @@ core::Result<void> SourceReader::load_part() {
   FLEXI_TRY(restore_part_batches(flow_));  // so that the writer knows of all unwritten batches
   FLEXI_TRY(auto seen, environment_.journal.load_seen(root_of(row_.id)));
   former_group_ = FormerGroupIds(std::move(seen));
+  read_ahead_.emplace();
   if (spec_.is_rereadable && environment_.shared && spec_.origin == KeptOrigin()) part_locator_.emplace();
   return core::ok();
 }

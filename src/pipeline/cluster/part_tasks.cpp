@@ -149,7 +149,7 @@ void Pipeline::Impl::start_part_readers(const core::Journal::Snapshot& stored) {
       const std::unique_lock lock(mutex);
       auto& reader = readers[row.id];
       if (!reader)
-        reader = std::make_unique<SourceReader>(own.flow, own.writer, row, source.spec, write_through, nullptr);
+        reader = std::make_unique<SourceReader>(own.flow, own.writer, losses, row, source.spec, write_through, nullptr);
       if (reading) reader->start();
     }
   }

@@ -112,7 +112,8 @@ void Supervisor::start_reader(const ConfiguredSource& source, std::size_t part) 
   auto& running = pipeline_.running(row.flow);
   std::unique_lock lock(pipeline_.mutex);
   auto& reader = pipeline_.readers[id];
-  reader = std::make_unique<SourceReader>(running.flow, running.writer, row, source.spec, false, lease);
+  reader =
+      std::make_unique<SourceReader>(running.flow, running.writer, pipeline_.losses, row, source.spec, false, lease);
   reader->start();
   membership_.report_soon();
 }

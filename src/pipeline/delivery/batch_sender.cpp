@@ -188,7 +188,7 @@ void BatchSender::deliver_batch(std::size_t count) {
   if (finished > 0) cursor_.retries().report_progress();
   if (!delivered) return handle_failure(delivered.error());
   cursor_.flow().waiters().set_outage({});
-  cursor_.report_health(nullptr);
+  if (finished > 0) cursor_.report_health(nullptr);  // a long delivery that has only begun may be blocked again
 }
 
 void BatchSender::detect_reused_ids() {

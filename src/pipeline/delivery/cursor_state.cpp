@@ -47,8 +47,15 @@ bool CursorState::adopt(std::optional<DestinationSpec> destination) {
   retries_.report_progress();
   flow_.waiters().set_outage({});
   if (destination_) end_back_off();
-  health_.set_failure({});
+  // New settings are no progress, so the failure stays with its backlog.
+  if (former && flow_.cursor(cursor_).counts.pending == 0) health_.set_failure({});
   return true;
+}
+
+void CursorState::report_health(const core::Error* error) {
+  health_.report(destination_, error);
+  const bool was_failing = std::exchange(is_failing_, error != nullptr);
+  if (is_failing_ != was_failing) flow_.set_failing(cursor_, is_failing_);
 }
 
 Timestamp CursorState::report_journal_failure(const core::Error& error) {

@@ -76,7 +76,7 @@ class CursorState {
   /// Makes all records due, even after a Retry-After.
   void end_back_off();
   /// @param error null: it works
-  void report_health(const core::Error* error) { health_.report(destination_, error); }
+  void report_health(const core::Error* error);
   /// Fills in what is not in its CursorRow.
   void describe(DestinationStatus& status) const;
 
@@ -97,6 +97,7 @@ class CursorState {
   Window window_;
   CrashGuard guard_;
   CursorCommitter committer_{flow_, metrics_, cursor_, window_, lease_.get()};
+  bool is_failing_ = false;  ///< as the flow knows it
   RetrySchedule retries_{environment_.scheduler};
   DestinationHealth health_{environment_};
 

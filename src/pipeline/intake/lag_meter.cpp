@@ -33,6 +33,11 @@ void LagMeter::observe_connection() {
   is_known_ = true;
 }
 
+void LagMeter::observe_failure() {
+  const std::lock_guard lock(lag_mutex_);
+  unread_.reset();
+}
+
 void LagMeter::observe_unread(std::uint64_t records) {
   const std::lock_guard lock(lag_mutex_);
   is_known_ = true;

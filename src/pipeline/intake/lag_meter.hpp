@@ -27,6 +27,8 @@ class LagMeter : public core::LagObserver {
   void observe_backlog(bool has_more) override;
   void observe_partition_lag(std::optional<std::uint64_t> records) override;
   void observe_connection();
+  /// The number of unread records is unknown until the next run reports it.
+  void observe_failure();
   void observe_unread(std::uint64_t records);
   /// @param event_time of its last record; zero: it has none
   void observe_batch(std::uint64_t records, bool is_full, core::Timestamp event_time);

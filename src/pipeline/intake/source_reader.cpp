@@ -31,14 +31,17 @@ std::string reason_of_disk_pause() {
 
 }  // namespace
 
-SourceReader::SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
-                           std::shared_ptr<Lease> lease)
+SourceReader::SourceReader(Flow& flow, Writer& writer, LossMeter& loss_meter, core::SourceRow row, SourceSpec spec,
+                           bool write_through, std::shared_ptr<Lease> lease)
     : LagMeter(flow.environment().scheduler), flow_(flow), environment_(flow.environment()), writer_(writer),
-      spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through), lease_(std::move(lease)),
-      reader_name_(row.reader),
+      loss_meter_(loss_meter), spec_(std::move(spec)), flow_row_(flow.row()), write_through_(write_through),
+      lease_(std::move(lease)), reader_name_(row.reader),
       counter_(environment_.metrics.counter("flexi_source_messages_total", "Messages taken from sources",
                                             {{"action", flow_row_.action}, {"source", spec_.identity.display}})),
-      row_(std::move(row)), next_unnumbered_(environment_.scheduler.random()),
+      row_(std::move(row)),
+      losses_(root_of(row_.id),
+              lease_ && lease_->row().slot > 0 ? lease_->row().slot : static_cast<std::int64_t>(part_of(row_.id))),
+      next_unnumbered_(environment_.scheduler.random()),
       status_{flow_row_.action, spec_.identity.display, spec_.identity.label}, committed_checkpoint_(row_.checkpoint),
       task_(environment_.scheduler.create_dedicated_task("source", [this] { return step(); })) {
   report_to(core::Diagnostics(environment_.diagnostics, flow_row_.action, spec_.identity.display));
@@ -61,6 +64,10 @@ bool SourceReader::waits_for_disk() const { return !stopping_ && (flow_.quota().
 SourceStatus SourceReader::status() const {
   std::unique_lock lock(mutex_);
   auto status = status_;
+  if (status.state == SourceStatus::State::failing && probation_.is_over(environment_.scheduler.now())) {
+    status.state = SourceStatus::State::reading;
+    status.reason.clear();
+  }
   const bool has_failed = status.state == SourceStatus::State::failing;
   if (!partial_failure_.empty() && status.reason.empty() && status.state != SourceStatus::State::ended) {
     status.state = SourceStatus::State::failing;
@@ -91,7 +98,12 @@ void SourceReader::retry_now() {
 void SourceReader::report_caught_up() {
   if (is_suspended_) return;
   complete_ |= spec_.drain;
-  observe_unread(0);
+  report_lag(0);
+}
+
+void SourceReader::report_lag(std::uint64_t records) {
+  observe_unread(records);
+  if (records == 0) observe_progress();
 }
 
 Timestamp SourceReader::step() {
@@ -114,7 +126,10 @@ Timestamp SourceReader::step() {
   const auto delay = kSourceBackoff.delay(++failures_);
   const auto& error = result.error();
   if (spec_.on_failure) spec_.on_failure(error);
+  observe_failure();
   std::lock_guard lock(mutex_);
+  recover_after_probation();
+  probation_.observe_failure(environment_.scheduler.now());
   environment_.log.write(spec_.on_failure || status_.reason == error.message ? runtime::LogLevel::debug
                                                                              : runtime::LogLevel::warning,
                          "a source can't be read",
@@ -132,6 +147,7 @@ Timestamp SourceReader::step() {
 Result<void> SourceReader::load() {
   FLEXI_TRY(auto source, spec_.open(row_.reader));
   source->report_to(diagnostics());
+  FLEXI_TRY(losses_.load(environment_.journal));
   if (core::PartCheckpoint::decode(row_.checkpoint)) {
     FLEXI_TRY(load_part());
   } else if (source->redelivers()) {
@@ -221,6 +237,8 @@ bool SourceReader::push(std::string_view checkpoint) {
 
 void SourceReader::submit(DeferredBatches::Item item) {
   auto& content = item.content;
+  if (!content.batch->empty()) observe_progress();
+  losses_.take_changes(content.seen);
   if (!item.checkpoint.empty()) row_.checkpoint = std::move(item.checkpoint);
   row_.digest_ids_left = std::max<std::int64_t>(row_.digest_ids_left - std::ssize(*content.batch), 0);
   content.source = row_;
@@ -247,7 +265,13 @@ void SourceReader::on_committed(const SourceBatch& batch, std::uint64_t duplicat
   if (--uncommitted_batches_ == 0) task_->wake();
 }
 
-std::size_t SourceReader::capacity() const { return std::min(room(), records_until_limit()); }
+std::size_t SourceReader::capacity() const {
+  const auto capacity = std::min(room(), records_until_limit());
+  if (!read_ahead_) return capacity;
+  const auto uncommitted = flow_.reserved_messages();  // first, so that a commit cannot hide records
+  const auto wanted = read_ahead_->room(flow_.loads(), uncommitted, environment_.scheduler.now());
+  return std::min(capacity, static_cast<std::size_t>(wanted));
+}
 
 std::size_t SourceReader::room() const {
   const auto full_batches = std::max(kMaxUncommittedFullBatches, writer_.window());
@@ -296,8 +320,20 @@ void SourceReader::report_connected() {
   failures_ = 0;
   observe_connection();
   std::lock_guard lock(mutex_);
-  if (!status_.reason.empty())
-    environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
+  probation_.observe_connection(environment_.scheduler.now());
+  status_.is_input_wrong = false;  // that was the last run
+  recover_after_probation();
+}
+
+void SourceReader::observe_progress() {
+  std::lock_guard lock(mutex_);
+  probation_.observe_progress();
+  recover_after_probation();
+}
+
+void SourceReader::recover_after_probation() {
+  if (status_.state != SourceStatus::State::failing || !probation_.is_over(environment_.scheduler.now())) return;
+  environment_.log.info("a source has recovered", {{"source", status_.source}, {"action", status_.action}});
   status_.state = SourceStatus::State::reading;
   status_.reason.clear();
 }
@@ -340,14 +376,10 @@ void SourceReader::report_lost(std::uint64_t count, std::string_view reason) {
     environment_.log
         .warning("records were removed before they were read",
                  {{"source", source}, {"action", flow_row_.action}, {"records", count}, {"because", reason}});
-  environment_.metrics
-      .counter("flexi_source_lost_total",
-               "Records that a server removed before they were read; an unknown number counts as one",
-               {{"action", flow_row_.action}, {"source", source}})
-      .add(static_cast<double>(std::max<std::uint64_t>(count, 1)));
-  std::lock_guard lock(mutex_);
-  status_.last_loss = reason;
-  status_.last_loss_at = environment_.scheduler.now();
+  losses_.add(count, reason, environment_.scheduler.now());
+  loss_meter_.report(losses_, std::max<std::uint64_t>(count, 1));
+  // An idle source may push nothing for a long time. Behind a full queue, the next batch takes the loss along.
+  if (uncommitted_batches_ < kMaxUncommittedBatches) submit({.content = {.batch = std::make_shared<core::Batch>()}});
 }
 
 }  // namespace flexi::pipeline

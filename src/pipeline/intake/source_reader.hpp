@@ -13,6 +13,9 @@
 #include "pipeline/cluster/part_locator.hpp"
 #include "pipeline/intake/deferred_batches.hpp"
 #include "pipeline/intake/lag_meter.hpp"
+#include "pipeline/intake/loss_meter.hpp"
+#include "pipeline/intake/probation.hpp"
+#include "pipeline/intake/read_ahead.hpp"
 #include "pipeline/intake/redelivery_filter.hpp"
 #include "pipeline/intake/writer.hpp"
 
@@ -29,8 +32,8 @@ class SourceReader final
  public:
   /// @param write_through FlowSpec::write_through
   /// @param lease         null outside a cluster
-  SourceReader(Flow& flow, Writer& writer, core::SourceRow row, SourceSpec spec, bool write_through,
-               std::shared_ptr<Lease> lease);
+  SourceReader(Flow& flow, Writer& writer, LossMeter& loss_meter, core::SourceRow row, SourceSpec spec,
+               bool write_through, std::shared_ptr<Lease> lease);
   ~SourceReader() override { stop(); }
 
   void start() { task_->wake(); }
@@ -61,7 +64,7 @@ class SourceReader final
   void report_connected() override;
   void report_lost(std::uint64_t count, std::string_view reason) override;
   void report_caught_up() override;
-  void report_lag(std::uint64_t records) override { observe_unread(records); }
+  void report_lag(std::uint64_t records) override;
   std::optional<std::uint64_t> remaining() const override {
     return spec_.limit == 0 ? std::nullopt : std::optional(records_until_limit());
   }
@@ -74,6 +77,10 @@ class SourceReader final
   core::Timestamp step();
   core::Result<void> load();
   core::Result<void> run();
+  /// It has read records, or has found that there are none.
+  void observe_progress();
+  /// Requires `mutex_`.
+  void recover_after_probation();
   void begin_batch();
   void measure_open_batch();
   std::size_t records_until_limit() const;
@@ -119,6 +126,7 @@ class SourceReader final
   Flow& flow_;
   const Environment& environment_;
   Writer& writer_;
+  LossMeter& loss_meter_;
   const SourceSpec spec_;
   const core::FlowRow flow_row_;
   const bool write_through_;
@@ -130,6 +138,8 @@ class SourceReader final
   core::SourceRow row_;  ///< as of the last push
   std::unique_ptr<core::Source> source_;
   std::optional<RedeliveryFilter> filter_;
+  LossAccount losses_;
+  mutable std::optional<ReadAhead> read_ahead_;  ///< of a part
   FormerGroupIds former_group_;
   std::optional<PartLocator> part_locator_;    ///< of the open batch, if its records need not be written
   std::shared_ptr<GroupFilter> group_filter_;  ///< used by the writer
@@ -160,8 +170,9 @@ class SourceReader final
   std::atomic<std::size_t> max_batch_bytes_ = kMaxBatchBytes;
   std::atomic<std::size_t> uncommitted_batches_ = 0, uncommitted_bytes_ = 0;
 
-  mutable std::mutex mutex_;  ///< the next two members
+  mutable std::mutex mutex_;  ///< the next four members
   SourceStatus status_;
+  Probation probation_;
   std::string partial_failure_;
   std::string committed_checkpoint_;
 

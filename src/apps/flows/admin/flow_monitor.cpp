@@ -81,6 +81,11 @@ void FlowMonitor::sample_source(const pipeline::SourceStatus& row, Timestamp now
       row.retained_bytes.value_or(0));
   set("flexi_source_lag_bytes", "Bytes of files that a source has not read yet; NaN if that is unknown",
       or_nan(unread_bytes(row)));
+  set("flexi_source_lost_messages",
+      "All messages that a source's server has removed before they were read; an unknown number counts as one",
+      row.lost);
+  set("flexi_source_last_loss_timestamp_seconds", "When the latest of those losses was found; 0 if there is none",
+      std::chrono::floor<std::chrono::seconds>(row.last_loss_at.time_since_epoch()).count());
 }
 
 void FlowMonitor::sample_destination(const pipeline::DestinationStatus& row, Minute& second) {

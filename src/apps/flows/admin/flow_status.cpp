@@ -60,6 +60,7 @@ void write_source_fields(JsonWriter& json, const pipeline::SourceStatus& source)
   if (!source.reason.empty()) json.field("because", core::without_subject(source.reason, source.source));
   if (!source.last_loss.empty())
     json.field("last_loss", source.last_loss).field("last_loss_at", core::to_rfc3339(source.last_loss_at));
+  if (source.lost > 0) json.field("lost", source.lost);
   if (!source.position.empty()) json.field("position", source.position);
   if (!source.owner.empty()) json.field("owner", source.owner);
   if (source.retained_bytes) json.field("retained_bytes", *source.retained_bytes);
