@@ -61,6 +61,10 @@ Result<duck::Owned<duck::Database>> open_instance(const std::string& path, Sessi
   for (const auto& [name, value] : settings)
     if (duck::set_config(config, name, value))
       return core::unavailable(std::string("DuckDB refuses the setting ") + name);
+  // By default, only this version could open a new file. An existing one keeps its format.
+  std::error_code unknown;
+  if (!std::filesystem::exists(path, unknown) && duck::set_config(config, "storage_compatibility_version", "v1.4.0"))
+    return core::unavailable("DuckDB refuses the setting storage_compatibility_version");
   duck::Database* database = nullptr;
   char* message = nullptr;
   // Without the prefix, a path such as a.csv would open a database in memory.

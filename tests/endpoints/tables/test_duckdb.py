@@ -3,12 +3,15 @@
 
 import json
 import random
+import subprocess
+import sys
 from decimal import Decimal
 
+import pypi
 import pytest
 from change_support import drain, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
-from duckdb_system import connect_duckdb
+from duckdb_system import connect_duckdb, load_duckdb
 from mirroring import run, verify
 from sql_databases import open_database
 from waiting import eventually
@@ -164,3 +167,29 @@ def test_stored_formats_stay(db, tmp_path):
     load(tmp_path, "table=T&create=yes", '{"n":1.25}')
     assert types_of(db) == ["DECIMAL(38,2)"]
     assert db.sql("SELECT owner FROM flexiconnect_tables WHERE other_writer <> ''") == [("mirror",)]
+
+
+READ_AND_ADD = """import duckdb, sys
+with duckdb.connect(sys.argv[1]) as database:
+    print(database.execute("SELECT * FROM t ORDER BY id").fetchall())
+    database.execute("INSERT INTO t (id) VALUES (0) ON CONFLICT DO NOTHING")"""
+
+
+@pytest.mark.extended_unless(version="1.4.5")
+@pytest.mark.parametrize("version", ["1.4.5", "1.5.6"])
+def test_older_clients_open_a_created_file(tmp_path, version):
+    load_duckdb()
+    client = pypi.folder_of(f"duckdb=={version}", "--no-deps", "--no-compile")
+    assert client, "DuckDB's client could not be installed"
+    command = [sys.executable, "-c", READ_AND_ADD, tmp_path / "a.duckdb"]
+    for row, expected in (({"id": 1, "n": 1}, [(1, 1)]), ({"id": 1, "n": "x"}, [(0, None), (1, "x")])):
+        load(tmp_path, "table=t&create=yes&upsert=id", row)
+        done = subprocess.run(command, env={"PYTHONPATH": str(client)}, capture_output=True, text=True)
+        assert done.stdout == f"{expected}\n", done.stderr
+
+
+def test_an_existing_file_keeps_its_format(db, tmp_path):
+    db.sql("CREATE TABLE t (n int, v variant)")
+    load(tmp_path, "table=t", {"n": 1})
+    assert db.sql("SELECT n FROM t") == [(1,)]
+    assert db.sql("SELECT tags['storage_version'] FROM duckdb_databases() WHERE NOT internal") == [("v2.0.0+",)]
