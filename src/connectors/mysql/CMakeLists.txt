@@ -7,8 +7,9 @@ flexi_library(flexi_connector_mysql
           provider_options.cpp write/surrogate_key.cpp
   LINKS flexi_table_engine flexi_changes flexi_content flexi_endpoint flexi_mysql flexi_tables PRIVATE_LINKS flexi_formats)
 target_sources(flexi_connector_mysql PRIVATE write/references.cpp)
-target_sources(flexi_connector_mysql PRIVATE statements.cpp write/structure.cpp write/bulk_command.cpp)
+target_sources(flexi_connector_mysql PRIVATE statements.cpp write/structure.cpp write/bulk_command.cpp write/hidden_triggers.cpp)
 flexi_test(mysql_tables_test SOURCES read/integer_cursor_test.cpp LINKS flexi_connector_mysql)
 flexi_fuzz(exact_values_fuzz SOURCES write/exact_values_fuzz.cpp LINKS flexi_connector_mysql)
 add_subdirectory(changes)
 target_sources(flexi_connector_mysql PRIVATE write/hidden_references.cpp)
+flexi_test(mysql_triggers_test SOURCES write/hidden_triggers_test.cpp LINKS flexi_connector_mysql)

@@ -3,6 +3,7 @@
 
 import random
 
+import mysql_server
 import pymysql
 import pytest
 from mysql_mirror_support import MysqlDatabase, binlog_server, feed, mirror  # noqa: F401, I001  first: it extends the import path
@@ -195,3 +196,23 @@ def test_a_file_beside_the_mirror_gets_a_snapshot(feed):
     feed.drain("out.db?apply=changes&create=yes")
     feed.source.sql("DELETE FROM pairs WHERE id = 1")
     assert [event["op"] for event in feed.drain("out.db?apply=changes&create=yes")[:3]] == ["d", "t", "r"]
+
+
+@pytest.fixture(scope="module")
+def server_that_logs_cascades():
+    with mysql_server.Server("--innodb-flush-log-at-trx-commit=2", "--sync-binlog=0", version="9.6") as server:
+        yield server
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("flags", [[], ["--exclude=b"], ["--step=set $.after.p = $.after.p"]])
+@pytest.mark.parametrize("kind", ["int", "varchar(20)"])
+def test_cascades_that_the_server_logs_are_not_repeated(server_that_logs_cascades, tmp_path, kind, flags):
+    source = MysqlDatabase(server_that_logs_cascades)
+    create_family(source.sql, kind)
+    run(tmp_path, "mirror", source.url(), "out.db", "--drain", *flags)
+    for turn in range(2):
+        write_randomly(source, random.Random(f"{kind} {turn}"), kind, 80)
+        said = run(tmp_path, "mirror", source.url(), "out.db", "--drain", "--no-wait", *flags).stderr
+        assert not snapshots(said) and "cascade-not-logged" not in said, said
+        verify(tmp_path, source.url(), "out.db", "--wait=0", *[flag for flag in flags if "exclude" in flag])

@@ -2,7 +2,7 @@
 #pragma once
 
 // InnoDB does not log the rows that ON DELETE and ON UPDATE actions change. This finds the logged changes that can
-// cause such actions.
+// cause such actions. MySQL 9.6 runs the actions outside InnoDB by default, and marks the events for which it did.
 
 #include <map>
 #include <set>

@@ -33,7 +33,8 @@ Result<void> RowChanges::add(const Event& event, const Landmark& transaction, st
     return core::ok();
   }
   if (table.body.empty() && event.table_id != kNoTable) return binlog::damaged("table id");
-  const bool may_cascade = event.kind != Event::Kind::insert && event.checks_foreign_keys;
+  const bool logs_cascades = event.logs_cascades && !capture_.server.is_mariadb();
+  const bool may_cascade = event.kind != Event::Kind::insert && event.checks_foreign_keys && !logs_cascades;
   sends_cascades_ =
       may_cascade && capture_.options.mirror_differences && capture_.followed(table.name, transaction.gtid);
   if (may_cascade && !sends_cascades_)

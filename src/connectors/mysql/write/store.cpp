@@ -9,6 +9,7 @@
 #include "connectors/mysql/write/alteration.hpp"
 #include "connectors/mysql/write/cursor_table.hpp"
 #include "connectors/mysql/write/hidden_references.hpp"
+#include "connectors/mysql/write/hidden_triggers.hpp"
 #include "connectors/mysql/write/references.hpp"
 #include "connectors/mysql/write/registry.hpp"
 #include "connectors/mysql/write/structure.hpp"
@@ -56,9 +57,9 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
     diagnostics_ = diagnostics;
     FLEXI_TRY(start_session(pool_.borrow().connection));
     FLEXI_TRY(session_->configure(!options_.is_mirror()));
+    FLEXI_TRY(forbids_triggers() ? hidden_triggers_.watch(*session_, login().database, diagnostics) : core::ok());
     if (is_server_checked_) return core::ok();
     FLEXI_TRY(check_durability(diagnostics));
-    FLEXI_TRY(check_trigger_privilege(diagnostics));
     is_server_checked_ = true;
     return core::ok();
   }
@@ -107,6 +108,7 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   Result<void> begin() override { return session_->defer("BEGIN"); }
   Result<Counts> finish_writes() override {
     FLEXI_TRY(session_->finish_write());
+    FLEXI_TRY(hidden_triggers_.check(*session_));
     return Counts{.skipped = session_->take_skipped_rows()};
   }
   Result<void> commit() override { return session_->execute("COMMIT"); }
@@ -305,20 +307,6 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
     return core::ok();
   }
 
-  /// Unlike MariaDB, MySQL lists a table's triggers only to a user with the privilege TRIGGER.
-  Result<void> check_trigger_privilege(const core::Diagnostics& diagnostics) {
-    if (!forbids_triggers() || connection_->is_mariadb()) return core::ok();
-    FLEXI_TRY(const auto grants, session_->query("SHOW GRANTS"));
-    const auto shows_triggers = [](auto& row) {
-      return row[0].starts_with("GRANT ALL ") || row[0].find(" TRIGGER") < row[0].find(" ON ");
-    };
-    if (std::ranges::none_of(grants, shows_triggers))
-      diagnostics.report("triggers-hidden"_code,
-                         "the user cannot see triggers, which could repeat effects that arrive as changes",
-                         "Grant it TRIGGER, or add ?triggers=all");
-    return core::ok();
-  }
-
   Result<void> check_triggers(const std::string& table) {
     const auto& trigger = described_.at(table).trigger;
     if (trigger.empty()) return core::ok();
@@ -330,6 +318,7 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   const WriteOptions options_;
   drivers::ConnectionPool<Connection> pool_;
   bool is_server_checked_ = false;
+  HiddenTriggers hidden_triggers_;
   BulkSupport bulk_support_ = BulkSupport::untried;
   // Of the current delivery.
   std::unique_ptr<Connection> connection_;

@@ -211,8 +211,11 @@ Result<void> EventDecoder::decode_statement(WireReader in, std::uint64_t type) {
 }
 
 Result<void> EventDecoder::decode_rows(WireReader in, std::uint64_t type, Event::Kind kind) {
-  constexpr unsigned kNoForeignKeyChecks = 2;
-  Event event{.kind = kind, .table_id = in.little(6), .checks_foreign_keys = (in.little(2) & kNoForeignKeyChecks) == 0};
+  constexpr unsigned kNoForeignKeyChecks = 2, kUseSqlForeignKeys = 16;
+  Event event{.kind = kind, .table_id = in.little(6)};
+  const auto flags = in.little(2);
+  event.checks_foreign_keys = (flags & kNoForeignKeyChecks) == 0;
+  event.logs_cascades = (flags & kUseSqlForeignKeys) != 0;
   if (type >= write_rows && type <= partial_update_rows) in.bytes(in.little(2) - 2);
   event.body = WireReader(in).rest();
   std::string inflated;

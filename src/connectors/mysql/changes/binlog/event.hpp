@@ -23,6 +23,7 @@ struct Event {
   std::string_view body{};     ///< a statement's text, an XA id in SQL, or the input of TableMap::parse() or RowReader
   std::uint64_t table_id = 0;  ///< of a table map or rows
   bool checks_foreign_keys = true;
+  bool logs_cascades = false;  ///< since MySQL 9.6: the rows that foreign keys change have their own events
 
   // Of `begin`.
   Gtid gtid{};
