@@ -11,7 +11,8 @@ from supervised import server_folder
 
 
 class StandaloneServer:
-    def __init__(self, has_login):
+    def __init__(self, has_login, program=None):
+        self.program = program or mongodb.mongod()
         self.folder, self.has_login, self.ports = server_folder("standalone"), has_login, Ports()
         self.port = self.ports.take()
         self.url = f"mongodb://127.0.0.1:{self.port}/"
@@ -30,7 +31,7 @@ class StandaloneServer:
         return mongodb.client(self.url, serverSelectionTimeoutMS=120_000)
 
     def start(self):
-        command = ["setpriv", "--pdeathsig", "KILL", mongodb.mongod(), "--dbpath", self.folder, "--nounixsocket"]
+        command = ["setpriv", "--pdeathsig", "KILL", self.program, "--dbpath", self.folder, "--nounixsocket"]
         command += ["--bind_ip", "127.0.0.1", "--port", str(self.port)]
         command += ["--journalCommitInterval", "500", "--auth" if self.has_login else "--noauth"]
         with (self.folder / "log").open("ab") as log:

@@ -21,6 +21,42 @@ Result<std::optional<Document>> options_of(const tables::Schema& definition) {
   return std::optional(std::move(options));
 }
 
+/// As an older server answers to an operator or an option that it does not know.
+bool refuses_definition(int code) {
+  constexpr int kCodes[] = {
+      2,      // BadValue
+      9,      // FailedToParse
+      67,     // CannotCreateIndex
+      168,    // InvalidPipelineOperator
+      197,    // InvalidIndexSpecificationOption
+      224,    // QueryFeatureNotAllowed
+      31325,  // an unknown expression
+  };
+  return std::ranges::count(kCodes, code) > 0;
+}
+
+void report_refusal(const Mirrors::Context& context, const std::string& collection, const std::string& what,
+                    const core::Error& refusal) {
+  context.diagnostics.report("definition-incomplete"_code, collection + " lacks " + what + " (" + refusal.message + ")",
+                             "add an equivalent before a cut-over");
+}
+
+Result<void> create_with_options(const Mirrors::Context& context, const std::string& collection, View options) {
+  const auto create = [&](std::string_view left_out) {
+    Document command;
+    command.text("create", collection);
+    for (auto option = options.first(); option; option.next())
+      if (option.name() != left_out) command.copy(std::string(option.name()), option);
+    return context.connection.write_all(std::move(command));
+  };
+  const auto created = create({});
+  if (created) return core::ok();
+  if (!refuses_definition(context.connection.code())) return created.error();
+  FLEXI_TRY(create("validator"));
+  report_refusal(context, collection, "its validator", created.error());
+  return core::ok();
+}
+
 Result<void> alter_options(const Mirrors::Context& context, const std::string& collection, View former, View next) {
   FLEXI_TRY(const auto defaults,
             parse_document(R"({"validator":{},"validationLevel":"strict","validationAction":"error",)"
@@ -43,17 +79,30 @@ Result<void> alter_options(const Mirrors::Context& context, const std::string& c
     return core::unavailable(context.address.name_of(collection) +
                              ": the source's options have changed. Grant the role dbAdmin, or run: db.runCommand(" +
                              text + ")");
-  if (!altered) return altered.error();
+  if (altered) return core::ok();
+  if (!refuses_definition(context.connection.code())) return altered.error();
+  report_refusal(context, collection, "its new options", altered.error());
   return core::ok();
 }
 
 Result<void> build_indexes(const Mirrors::Context& context, const std::string& collection, const Document& indexes) {
   auto built =
       context.long_commands.run(std::move(Document().text("createIndexes", collection).array("indexes", indexes)));
-  if (!built && context.long_commands.code() != 0)
+  if (built || context.long_commands.code() == 0) return built;
+  if (!refuses_definition(context.long_commands.code())) {
     built.error().message +=
         ". Changes wait until this index of " + collection + " can be created, or you create another with its name";
-  return built;
+    return built;
+  }
+  const auto each = indexes.view().documents();
+  if (each.size() == 1) {
+    report_refusal(context, collection, "the index " + std::string(each.front()["name"].bytes()), built.error());
+    return core::ok();
+  }
+  for (const auto index : each) {
+    FLEXI_TRY(build_indexes(context, collection, Document().document("0", Document(index))));
+  }
+  return core::ok();
 }
 
 }  // namespace
@@ -69,13 +118,7 @@ Result<void> create_collection(const Mirrors::Context& context, const std::strin
                                const tables::ControlEvent& event) {
   FLEXI_TRY(const auto options, options_of(event.definition));
   FLEXI_TRY(const auto listed, list_collections(context.connection, collection));
-  if (listed.empty()) {
-    Document command;
-    command.text("create", collection);
-    if (options) bson_concat(command.get(), options->get());
-    FLEXI_TRY(context.connection.write_all(std::move(command)));
-    return core::ok();
-  }
+  if (listed.empty()) return create_with_options(context, collection, options ? options->view() : View());
   const auto& info = listed.begin()->second;
   const auto refuse = [&](const std::string& cause) {
     return core::unavailable(context.address.name_of(collection) + cause +

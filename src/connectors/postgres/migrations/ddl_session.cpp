@@ -39,7 +39,9 @@ Result<bool> DdlSession::is_true(const std::string& condition, const std::vector
 }
 
 Result<std::string> DdlSession::attempt(const std::string& sql) {
-  const auto result = connection_.run("SAVEPOINT attempt; " + sql + "; RELEASE attempt", kDdlTimeout);
+  // The server parses all statements of a message first, so a syntax error would prevent the savepoint too.
+  FLEXI_TRY(connection_.run("SAVEPOINT attempt", kDdlTimeout));
+  const auto result = connection_.run(sql + "; RELEASE attempt", kDdlTimeout);
   if (result) return std::string();
   const auto& state = connection_.state();
   if (is_transient_state(state)) return result.error();

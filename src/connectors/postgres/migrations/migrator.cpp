@@ -5,6 +5,7 @@
 
 #include "connectors/postgres/column_types.hpp"
 #include "connectors/postgres/migrations/detach_partition.hpp"
+#include "connectors/postgres/migrations/generated_columns.hpp"
 #include "connectors/postgres/migrations/table_groups.hpp"
 #include "connectors/postgres/write/refusal.hpp"
 #include "core/diagnostics.hpp"
@@ -33,6 +34,13 @@ bool names_type(const std::string& message, const std::string& type) {
 bool is_missing_partition(const Schema& actual, const tables::NativeObject& object) {
   return object.kind == "partition" && find_object(actual, "partition_key") &&
          !find_object(actual, object.kind, object.name);
+}
+
+/// Those that can cause this error where another engine computes a value, as the catalog prints them.
+std::string_view failing_operators(const std::string& sqlstate) {
+  if (sqlstate == "22003") return "+-*";  // MySQL computes with 64 bits
+  if (sqlstate == "22012") return "%/";   // a division by zero is NULL elsewhere
+  return sqlstate == "22025" ? "~" : "";  // a pattern of LIKE ends with a backslash
 }
 
 /// The statements that remove what only the mirror has, and that may have caused this error.
@@ -261,9 +269,10 @@ Result<void> Migrator::define(const ControlEvent& event) {
     FLEXI_TRY(stored, select_stored());
   }
   FLEXI_TRY(auto actual, session_.describe(table.name));
-  FLEXI_TRY(const auto wanted,
+  FLEXI_TRY(auto wanted,
             wanted_definition(event, name, stored.empty() ? nullptr : &stored.front(), actual.has_value()));
   FLEXI_TRY(create_prerequisites(session_, wanted));
+  FLEXI_TRY(omit_refused_columns(session_, quoted_name(name.first), table.name, wanted, actual));
   if (actual && !stored.empty()) table = std::move(stored.front());
   if (!actual) {
     if (event.kind == ControlEvent::Kind::alter && !stored.empty())
@@ -333,10 +342,9 @@ Result<void> Migrator::repair(const Obstacle& obstacle, core::Error refusal) {
   };
   const bool names_one = sqlstate != "23502" && std::ranges::any_of(actual->objects, is_named);
   FLEXI_TRY(const bool has_dropped, migration.drop_objects([&](auto& kind, auto& object) {
-    // MySQL computes with 64 bits.
-    if (sqlstate == "22003" && style_of(table).is_whole)
+    if (const auto operators = failing_operators(sqlstate); !operators.empty() && style_of(table).is_whole)
       return (kind.name == "check" || kind.name.ends_with("index")) &&
-             object.definition.find_first_of("+-*") != std::string::npos;
+             object.definition.find_first_of(operators) != std::string::npos;
     return !sqlstate.empty() && kind.violations.find(sqlstate) != kind.violations.npos &&
            (!(names_one || kind.names_column) || is_named(object));
   }));

@@ -41,10 +41,6 @@ bool has_wanted_type(const Schema& wanted, const tables::Column& actual) {
   return std::ranges::equal(tokens, wanted_tokens, {}, &tables::DdlToken::text, &tables::DdlToken::text);
 }
 
-std::string column_clause(const tables::Column& column) {
-  return quoted_name(column.name) + " " + column.native_type + (column.generated.empty() ? "" : " " + column.generated);
-}
-
 /// It fits into PostgreSQL's 63 bytes.
 std::string former_name(std::string name, int number) {
   constexpr std::size_t kMaxStem = 50;
@@ -89,6 +85,10 @@ AND inhrelid IN (SELECT to_regclass(name) FROM )" +
 Result<void> TableMigration::alter(const std::string& action) {
   FLEXI_TRY(unlink());
   return session_.run("ALTER TABLE " + table_.name + " " + action);
+}
+
+std::string column_clause(const tables::Column& column) {
+  return quoted_name(column.name) + " " + column.native_type + (column.generated.empty() ? "" : " " + column.generated);
 }
 
 std::string create_table_statement(const std::string& name, const Schema& wanted) {

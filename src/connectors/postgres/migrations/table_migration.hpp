@@ -79,6 +79,7 @@ class TableMigration {
   bool is_unlinked_ = false;
 };
 
+std::string column_clause(const tables::Column& column);
 std::string create_table_statement(const std::string& name, const tables::Schema& wanted);
 
 }  // namespace flexi::connectors::postgres

@@ -7,6 +7,7 @@
 #include "connectors/postgres/changes/row_values.hpp"
 #include "connectors/postgres/migrations/enum_types.hpp"
 #include "core/diagnostics.hpp"
+#include "tables/structure/ddl_tokens.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -94,6 +95,20 @@ Result<void> add_labels(DdlSession& session, const NativeObject& type) {
   return core::ok();
 }
 
+/// A domain's default may call a function that the mirror lacks.
+Result<void> create_domain(DdlSession& session, const NativeObject& domain) {
+  const auto tokens = tables::ddl_tokens(domain.definition, "postgresql");
+  const auto clause = std::ranges::find(tokens, "default", &tables::DdlToken::keyword);
+  if (clause == tokens.end()) return session.run(domain.definition);
+  FLEXI_TRY(const auto reason, session.attempt(domain.definition));
+  if (reason.empty()) return core::ok();
+  session.findings.push_back({"definition-incomplete"_code,
+                              "the domain " + domain.name + " lacks its default (" + reason + ")",
+                              "To add it before a cut-over, run: ALTER DOMAIN " + domain.name + " SET " +
+                                  tables::written_text({clause, tokens.end()})});
+  return session.run(tables::written_text({tokens.begin(), clause}));
+}
+
 Result<void> create_prerequisite(DdlSession& session, const NativeObject& object) {
   const auto& [kind, name, definition] = object;
   if (kind == kCastEnumKind) return create_cast_enum(session, object);
@@ -107,7 +122,8 @@ Result<void> create_prerequisite(DdlSession& session, const NativeObject& object
                                                      "($1::text) IS NOT NULL",
                                                  {pg::text(name)}));
     if (kind == "enum") return exists ? add_labels(session, object) : create_enum(session, object);
-    if (!exists) return session.run(definition);
+    if (exists) return core::ok();
+    return definition.starts_with("CREATE DOMAIN ") ? create_domain(session, object) : session.run(definition);
   }
   return core::ok();
 }
