@@ -221,6 +221,9 @@ FLEXI_CONDITION("nats-stream-optional", warning, per_problem,
 FLEXI_CONDITION("not-copied", note, per_problem,
   "The source has views, triggers, grants or other objects that its mirror lacks.",
   "Edit the SQL file that `mirror` names, and run it at the cut-over.")
+FLEXI_CONDITION("not-masked", note, per_problem,
+  "A mirror with masks or filters copies a new table or column, or a table like a masked one, as it is.",
+  "If it holds private data, add a mask for it, and copy it again.")
 FLEXI_CONDITION("object-exists", warning, per_subject,
   "The object that an address names exists, so further messages get other names.",
   "Name a folder instead, or remove the object first.")

@@ -10,6 +10,7 @@
 #include "apps/copy/copy_folder.hpp"
 #include "apps/flows/job_settings.hpp"
 #include "apps/flows/mirrors/mirror_steps.hpp"
+#include "apps/mirror/masked_tables.hpp"
 #include "apps/mirror/mirror_plan.hpp"
 #include "apps/mirror/mirror_schema.hpp"
 #include "core/diagnostics.hpp"
@@ -112,8 +113,15 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   if (const auto fitting = check_schema_options(addresses, core::Diagnostics(diagnostics));
       !fitting && fitting.error().kind == core::ErrorKind::invalid_argument)
     return fitting.error();
+  const auto find_folder = [&] { return find_copy_folder(settings.data_dir, checked.identifying_action(), {}); };
+  const bool resumes = !request.restart && find_folder();
+  const auto check_masks = [&]() -> core::Result<TablesByName> {
+    if (resumes) return TablesByName();
+    return check_masked_tables(checked.action, find_folder(), core::Diagnostics(diagnostics, kCopyAction));
+  };
   if (options.dry_run) {
     FLEXI_TRY(auto plan, MirrorPlan::of(addresses));
+    if (const auto masked = check_masks(); !masked) plan.source.problems.push_back(masked.error().message);
     FLEXI_TRY(add_step_problems(plan, checked, core::Diagnostics(diagnostics)));
     if (!options.json) print_plan(plan);
     diagnosis.start();
@@ -122,7 +130,6 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
     if (request.strict && diagnostics->has_warned()) return exit_refused;
     return plan.source.problems.empty() ? exit_ok : exit_refused;
   }
-  const bool resumes = !request.restart && find_copy_folder(settings.data_dir, checked.identifying_action(), {});
   if (!resumes && !request.snapshot.empty())
     return core::not_found("--snapshot: this mirror has no state in " + settings.data_dir +
                            ". Name its folder with --data-dir, or start it without --snapshot");
@@ -130,9 +137,14 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options) {
   if (const auto paired = check_pairing(addresses);
       !paired && (!resumes || paired.error().kind == core::ErrorKind::invalid_argument))
     return paired.error();
+  FLEXI_TRY(const auto masked, check_masks());
   if (!resumes) diagnosis.start();
   OmissionsReport omissions(addresses, settings.data_dir, core::Diagnostics(diagnostics));
-  return run_reported_copy(settings, request, options.json, diagnostics, mirror_hooks(diagnosis, omissions));
+  auto status = run_reported_copy(settings, request, options.json, diagnostics, mirror_hooks(diagnosis, omissions));
+  if (const auto folder = find_folder(); folder && !masked.empty()) {
+    FLEXI_TRY(remember_masked_tables(masked, *folder));
+  }
+  return status;
 }
 
 }  // namespace

@@ -259,7 +259,8 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   environment.mirror = mirror.steps_policy();
   auto chain = steps::Chain::compile(options.steps, environment);
   if (!chain) return core::invalid_argument("actions." + action + ".steps: " + chain.error().text());
-  auto guard = mirror.steps_policy() ? make_rename_guard(*chain.value()) : nullptr;
+  MaskSurvey survey(MaskCoverage::of(*chain.value()), options, ports_.diagnostics.for_action(action));
+  auto guard = mirror.steps_policy() ? make_rename_guard(std::move(survey)) : nullptr;
 
   // In a cluster, only a process with the newest address runs a cursor, so that old and new steps do not take turns.
   const std::string kind(pipeline::kStepsKind);

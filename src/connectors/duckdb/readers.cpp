@@ -189,6 +189,18 @@ class ComparedFile final : public tables::Database {
     return std::optional(std::move(schema));
   }
 
+  Result<std::vector<tables::Schema>> mirrored_tables() override {
+    std::vector<tables::Schema> definitions;
+    FLEXI_TRY(const auto session, open());
+    FLEXI_TRY(const bool has_registry, has_rows(*session, "duckdb_tables()" + where_table("flexiconnect_tables")));
+    if (!has_registry) return definitions;
+    FLEXI_TRY(const auto rows, session->query("SELECT definition FROM flexiconnect_tables ORDER BY name"));
+    for (const auto& row : rows) {
+      FLEXI_TRY(definitions.emplace_back(), tables::Schema::parse(row[0]));
+    }
+    return definitions;
+  }
+
   Result<void> read(const tables::Schema& schema, std::span<const std::string>, const RowHandler& handle) override {
     FLEXI_TRY(const auto session, open());
     const auto from = quoted_name(schema.table);

@@ -27,12 +27,6 @@ using core::Result;
 
 namespace {
 
-std::string table_folder_name(std::string_view schema, std::string_view table) {
-  auto name = runtime::percent_encode_only(tables::display_name(schema, table), "%/");
-  if (name.starts_with('.')) name.replace(0, 1, runtime::percent_escape('.'));
-  return name;
-}
-
 /// Empty if it is missing or null.
 std::string_view event_member(const runtime::JsonMembers& object, std::string_view name) {
   const auto found = std::ranges::find(object.members(), name, &runtime::JsonMember::name);
@@ -53,6 +47,12 @@ std::string schema_with_json_nulls(tables::Schema schema, std::string_view names
 }
 
 }  // namespace
+
+std::string table_folder_name(std::string_view schema, std::string_view table) {
+  auto name = runtime::percent_encode_only(tables::display_name(schema, table), "%/");
+  if (name.starts_with('.')) name.replace(0, 1, runtime::percent_escape('.'));
+  return name;
+}
 
 Result<std::unique_ptr<core::Destination>> TableFolders::make(drivers::Endpoint to) {
   std::erase_if(to.options, [](auto& option) { return option.first == "apply" || option.first == "create"; });

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "connectors/file/collected_records.hpp"
@@ -16,6 +17,8 @@
 #include "tables/schema.hpp"
 
 namespace flexi::connectors::file {
+
+std::string table_folder_name(std::string_view schema, std::string_view table);
 
 /// Turns the events of one snapshot into a file of plain rows for each table: "lake/orders/snapshot.parquet". Each run
 /// has the same names, so it replaces the files of the last one.

@@ -3,17 +3,15 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
-#include <sstream>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "apps/flows/mirrors/copied_tables.hpp"
 #include "expressions/change_view.hpp"
-#include "tables/control_event.hpp"
 #include "tables/schema.hpp"
 #include "tables/structure/structure.hpp"
 
@@ -23,37 +21,25 @@ namespace {
 
 class RenameGuard {
  public:
-  explicit RenameGuard(const steps::Chain& chain)
-      : masked_(chain.row_effects().written_columns), uses_(chain.table_uses()) {
-    masked_.insert(chain.row_effects().removed_columns.begin(), chain.row_effects().removed_columns.end());
-    masked_.erase("");  // the whole row
-    named_ = masked_;
-    for (const auto& column : chain.read_columns()) named_.insert(column.name);
-    watched_ = named_;
-    for (auto& [table, use] : uses_) {
-      use.named.erase("");
-      watched_.insert(use.named.begin(), use.named.end());
-    }
+  explicit RenameGuard(MaskSurvey survey) : survey_(std::move(survey)), watched_(named_) {
+    for (const auto& [table, use] : uses_) watched_.insert(use.named.begin(), use.named.end());
   }
-
-  bool names_columns() const { return !watched_.empty(); }
 
   core::Result<std::size_t> check(std::span<const core::Entry> inputs, std::string& checkpoint) {
     FLEXI_TRY(load(checkpoint));
+    FLEXI_TRY(begin(checkpoint));
     for (std::size_t i = 0; i < inputs.size(); ++i) {
-      auto table = inputs[i].is_control ? changed_definition(inputs[i]) : changed_row(inputs[i]);
+      const auto definition = definition_in(inputs[i]);
+      const auto table = inputs[i].is_control ? changed_definition(definition) : changed_row(inputs[i]);
+      if (table && i > 0) return i;
+      FLEXI_TRY(table ? check_renames(*table, definition) : core::ok());
+      if (!table && !definition) continue;
+      const auto surveyed = survey_.check_later(outline_of(definition ? *definition : *table), tables_);
+      if (!surveyed && i > 0) return i;
+      if (!surveyed) return surveyed.error();
       if (!table) continue;
-      if (i > 0) return i;
-      FLEXI_TRY(check_columns(*table));
-      FLEXI_TRY(check_ruled_table(*table));
-      if (inputs[i].is_control) {
-        FLEXI_TRY(check_new_table(*table));
-        FLEXI_TRY(check_generated_columns(table->table, inputs[i]));
-      }
       tables_[table->table] = *table;
-      checkpoint.clear();
-      for (const auto& [name, each] : tables_) checkpoint += each.str() + "\n";
-      loaded_ = checkpoint;
+      save(checkpoint);
     }
     return inputs.size();
   }
@@ -63,15 +49,44 @@ class RenameGuard {
 
   core::Result<void> load(const std::string& checkpoint) {
     if (checkpoint == loaded_) return core::ok();
-    std::map<std::string, Schema> stored;
-    std::istringstream lines(checkpoint);
-    for (std::string line; std::getline(lines, line);) {
-      FLEXI_TRY(const auto table, Schema::parse(line));
-      stored[table.table] = table;
-    }
-    tables_ = std::move(stored);
+    FLEXI_TRY(tables_, parse_table_lines(checkpoint));
     loaded_ = checkpoint;
     return core::ok();
+  }
+
+  void save(std::string& checkpoint) {
+    loaded_ = format_table_lines(tables_);
+    checkpoint = loaded_;
+  }
+
+  core::Result<void> begin(std::string& checkpoint) {
+    if (uses_.empty()) return begin_without_table_steps();
+    if (tables_.contains("")) return core::ok();
+    // A flow that has run without that line has already begun to copy its tables.
+    FLEXI_TRY(const auto selected, tables_.empty() ? survey_.check_all({}) : survey_.read_sources());
+    for (const auto& [name, table] : selected)
+      if (uses_.contains(name)) remember(table);
+    for (const auto& [name, table] : selected)
+      if (is_watched(name, table.columns)) remember(table);
+    tables_[""] = Schema();
+    save(checkpoint);
+    return core::ok();
+  }
+
+  core::Result<void> begin_without_table_steps() {
+    if (has_surveyed_ || !tables_.empty()) return core::ok();
+    // The checkpoint may stay empty, and a backlog must not wait for its source after each start.
+    if (const auto surveyed = survey_.check_all({}); !surveyed && survey_.read_sources()) return surveyed.error();
+    has_surveyed_ = true;
+    return core::ok();
+  }
+
+  /// Without an engine, so that its first definition is checked too.
+  void remember(const Schema& outline) {
+    Schema table{.table = outline.table};
+    for (const auto& column : outline.columns)
+      if (column.generated.empty()) table.columns.push_back({.name = column.name});
+    tables_.emplace(outline.table, std::move(table));
   }
 
   const Schema* known_table(const std::string& name) const {
@@ -79,27 +94,32 @@ class RenameGuard {
     return found == tables_.end() ? nullptr : &found->second;
   }
 
-  bool has_settled() const { return tables_.contains(""); }
-
   bool is_watched(const std::string& table, const auto& columns) const {
     if (uses_.contains(table)) return true;
+    // A filter such as `false` names no column.
+    for (const auto& [name, use] : uses_) {
+      const auto* ruled = use.named.empty() ? known_table(name) : nullptr;
+      if (ruled && std::ranges::all_of(columns, [ruled](const auto& column) { return ruled->find(column.name); }))
+        return true;
+    }
     return std::ranges::any_of(columns, [this](const auto& column) { return watched_.contains(column.name); });
   }
 
+  static std::optional<Schema> definition_in(const core::Entry& input) {
+    if (!input.is_control) return std::nullopt;
+    auto parsed = Schema::parse(input.schema);
+    if (!parsed || parsed.value().table.empty()) return std::nullopt;
+    return std::move(parsed).value();
+  }
+
   /// @return none if the checkpoint needs no change
-  std::optional<Schema> changed_definition(const core::Entry& control) const {
-    if (!uses_.empty() && !has_settled()) {
-      const auto event = tables::ControlEvent::of({.record = control.record, .schema = control.schema});
-      if (event && event.value().kind == tables::ControlEvent::Kind::settled) return Schema();
-    }
-    const auto parsed = Schema::parse(control.schema);
-    if (!parsed || !parsed.value().document.empty()) return std::nullopt;
-    const auto& definition = parsed.value();
+  std::optional<Schema> changed_definition(const std::optional<Schema>& sent) const {
+    if (!sent || !sent->document.empty()) return std::nullopt;
+    const auto& definition = *sent;
     Schema table{.engine = definition.engine, .table = tables::display_name(definition.schema, definition.table)};
     for (const auto& column : definition.columns)
       if (column.generated.empty()) table.columns.push_back({.name = column.name, .number = column.number});
     const auto* known = known_table(table.table);
-    if (table.table.empty()) return std::nullopt;
     if (known ? *known == table : !is_watched(table.table, table.columns)) return std::nullopt;
     return table;
   }
@@ -147,6 +167,12 @@ class RenameGuard {
     return added;
   }
 
+  core::Result<void> check_renames(const Schema& table, const std::optional<Schema>& definition) const {
+    FLEXI_TRY(check_columns(table));
+    FLEXI_TRY(check_ruled_table(table));
+    return definition ? check_generated_columns(table.table, *definition) : core::ok();
+  }
+
   core::Result<void> check_columns(const Schema& table) const {
     const auto* former = known_table(table.table);
     if (!former) return core::ok();
@@ -154,7 +180,7 @@ class RenameGuard {
       if (!named_.contains(column.name)) continue;
       const auto& handled = masked_.contains(column.name) ? masked_ : named_;
       for (const auto& name : successors(column, *former, table))
-        if (!handled.contains(name)) return refusal(table.table, column.name, name);
+        if (!handled.contains(name)) return renamed_column_error(table.table, column.name, name);
     }
     return core::ok();
   }
@@ -179,10 +205,9 @@ class RenameGuard {
   }
 
   /// MySQL and SQLite send the values of generated columns, which they compute from the unmasked row.
-  core::Result<void> check_generated_columns(const std::string& name, const core::Entry& control) const {
+  core::Result<void> check_generated_columns(const std::string& name, const Schema& table) const {
     if (!uses_.contains(name)) return core::ok();
     const auto& masked = uses_.at(name).masked;
-    FLEXI_TRY(const auto table, Schema::parse(control.schema));
     for (const auto& rule : tables::Structure::of(table).rules) {
       if (rule.kind != tables::Rule::Kind::computed || rule.columns.empty() || masked.contains(rule.columns.front()))
         continue;
@@ -197,44 +222,22 @@ class RenameGuard {
     return core::ok();
   }
 
-  /// A renamed table arrives as a new one.
-  core::Result<void> check_new_table(const Schema& table) const {
-    if (!has_settled() || known_table(table.table) || uses_.contains(table.table)) return core::ok();
-    for (const auto& [name, use] : uses_) {
-      const auto* ruled = known_table(name);
-      constexpr auto kName = &tables::Column::name;
-      if (ruled && std::ranges::equal(ruled->columns, table.columns, {}, kName, kName))
-        return core::conflict("the new table " + table.table + " has the columns of " + name +
-                              ", but not its masks and filters. Changes wait until it has its own (to copy it as it "
-                              "is, give it the filter " +
-                              table.table + ":true)");
-    }
-    return core::ok();
-  }
-
-  static core::Error refusal(const std::string& table, const std::string& former_name, const std::string& name) {
-    const auto shown = expressions::excerpt(name);
-    return core::conflict("table " + table + ": the column " + expressions::excerpt(former_name) +
-                          " seems to have been renamed to " + shown +
-                          ", which the steps would not mask or filter. Changes wait until the steps use the new name "
-                          "(to copy " +
-                          shown + " as it is, add a step that sets it to itself)");
-  }
-
-  std::set<std::string, std::less<>> masked_, named_;
-  std::set<std::string, std::less<>> watched_;  ///< also those of table steps
-  steps::TableUses uses_;
+  MaskSurvey survey_;
+  const MaskCoverage::Names& masked_ = survey_.coverage().masked;
+  const MaskCoverage::Names& named_ = survey_.coverage().named;
+  const steps::TableUses& uses_ = survey_.coverage().uses;
+  MaskCoverage::Names watched_;  ///< also those of table steps
+  bool has_surveyed_ = false;
   std::string loaded_;  ///< the checkpoint that tables_ holds
-  std::map<std::string, Schema> tables_;
+  TablesByName tables_;
   expressions::Arena arena_{64 << 10};
 };
 
 }  // namespace
 
-pipeline::DestinationSpec::InputCheck make_rename_guard(const steps::Chain& chain) {
-  const auto guard = std::make_shared<RenameGuard>(chain);
-  if (!guard->names_columns()) return nullptr;
-  return std::bind_front(&RenameGuard::check, guard);
+pipeline::DestinationSpec::InputCheck make_rename_guard(MaskSurvey survey) {
+  if (survey.coverage().empty()) return nullptr;
+  return std::bind_front(&RenameGuard::check, std::make_shared<RenameGuard>(std::move(survey)));
 }
 
 }  // namespace flexi::apps

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Applies a MaskCoverage to an action's sources. What was copied before is read from its destinations, because a run
+// may begin without any state of its own.
+
+#include <string>
+#include <vector>
+
+#include "apps/flows/mirrors/mask_coverage.hpp"
+#include "services/broker/custom_action_options.hpp"
+
+namespace flexi::apps {
+
+/// Lifetime/threads: one thread at a time; calls block
+class MaskSurvey {
+ public:
+  MaskSurvey(MaskCoverage coverage, const services::broker::CustomActionOptions& action, core::Diagnostics diagnostics);
+
+  const MaskCoverage& coverage() const { return coverage_; }
+  /// The selected tables, unchecked. Sources that are not databases have none.
+  core::Result<TablesByName> read_sources(const std::string& only = {}) const;
+
+  /// Before a flow's first row. If nothing was copied before, all tables pass.
+  /// @param remembered tables that were copied, whether or not a destination still has them
+  /// @return the selected tables; conflict if values have left the reach of their masks
+  core::Result<TablesByName> check_all(const TablesByName& remembered);
+  /// For a later definition. It needs no server, unless that is of a new collection.
+  /// @param table an outline_of()
+  /// @return conflict if it is a new table with the columns of a masked one
+  core::Result<void> check_later(tables::Schema table, const TablesByName& remembered);
+
+ private:
+  core::Result<void> read_both_sides();
+
+  const MaskCoverage coverage_;
+  const core::Diagnostics diagnostics_;
+  std::vector<std::string> sources_, destinations_;
+  TablesByName current_, copied_;
+  bool has_read_ = false;
+  bool knows_all_ = false;  ///< `copied_` has every table, so one that it lacks is new
+};
+
+}  // namespace flexi::apps
