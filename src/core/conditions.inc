@@ -167,6 +167,9 @@ FLEXI_CONDITION("lease-expired", warning, per_event,
 FLEXI_CONDITION("line-read-again", warning, per_problem,
   "The last line of a file was read while incomplete, and is now read again in full.",
   "Remove the partial message from the destination, and use `follow=yes` for files that grow.")
+FLEXI_CONDITION("lock-awaited", note, per_problem,
+  "A replacement waits for another session's lock.",
+  "End that session's transaction.")
 FLEXI_CONDITION("log-entries-expired", warning, per_problem,
   "`log:` gets entries that are older than its retention, which will remove them.",
   "Raise `logs.retention_age` or `mongo.retention`.")

@@ -35,6 +35,7 @@ struct SourceStatus {
   bool is_lag_per_member = false;              ///< the `lag` of a cluster is the sum of its members'
   bool is_lagging = false;                     ///< set by the server, which knows the threshold
   std::uint64_t lost = 0;                      ///< Losses::count, ever
+  bool only_waits_for_lock = false;            ///< it counts as failing, although no attempt has failed yet
 };
 
 struct DestinationStatus {

@@ -30,14 +30,15 @@ def version():
 class Pooler:
     """`with Pooler(server) as pooler: pooler.dsn_of("users")`. It ends with the process that started it."""
 
-    def __init__(self, server, connections=2, settings=""):
+    def __init__(self, server, connections=2, settings="", users=None):
         self.server, self.connections, self.settings = server, connections, settings
+        self.passwords = {"postgres": postgres.PASSWORD} | (users or {})
 
     def __enter__(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-pgbouncer-"))
         self.ports = Ports()
         self.port = self.ports.take()
-        (self.folder / "users").write_text(f'"postgres" "{postgres.PASSWORD}"\n')
+        (self.folder / "users").write_text("".join(f'"{user}" "{word}"\n' for user, word in self.passwords.items()))
         (self.folder / "ini").write_text(f"""[databases]
 * = host=127.0.0.1 port={self.server.port}
 [pgbouncer]

@@ -206,8 +206,12 @@ class CopyRun {
 
   void report_progress(const pipeline::Status& status) {
     const auto progress = progress_of(status);
+    // A schedule tries again, and shows the reason meanwhile. A command waits for as long as its statement does.
+    const bool is_scheduled = !request_.configured.from.empty();
+    auto counted = progress;
+    if (status.sources.at(0).only_waits_for_lock && !is_scheduled) counted.failure.clear();
     // A peek might start over after a failure.
-    if (request_.job.replace && (request_.peek || lasting_failures_->is_stalled(progress))) outage_ = progress.failure;
+    if (request_.job.replace && (request_.peek || lasting_failures_->is_stalled(counted))) outage_ = counted.failure;
     observer_.progress(progress);
   }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "formats/parquet/vector_reader.hpp"
+#include "runtime/async/slow_call.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -71,6 +72,12 @@ Result<duck::Owned<duck::Database>> open_instance(const std::string& path, Sessi
   if (duck::open_ext(("duckdb:" + path).c_str(), &database, config, &message))
     return error_of(duck::Owned<char>(message).get());
   return duck::Owned<duck::Database>(database);
+}
+
+void interrupt_query(duck::Connection* connection) {
+  using Function = void(duck::Connection*);
+  static auto* const function = reinterpret_cast<Function*>(duck::find_function("duckdb_interrupt"));
+  function(connection);
 }
 
 std::string enclosed(std::string_view text, char quote) {
@@ -177,6 +184,8 @@ Result<Session::Texts> Session::query(const std::string& select) {
 }
 
 Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
+  // A sort or an aggregate can take long before its first row.
+  const runtime::BlockedCall call({}, [this] { interrupt_query(connection()); });
   duck::Statement* statement = nullptr;
   const bool has_failed = duck::prepare(connection(), select.c_str(), &statement);
   const duck::Owned<duck::Statement> owned(statement);

@@ -11,3 +11,4 @@ flexi_fuzz(extended_json_fuzz SOURCES extended_json_fuzz.cpp LINKS flexi_connect
 flexi_test(mongodb_endpoint_test SOURCES mongodb_test.cpp LINKS flexi_connector_mongodb)
 target_sources(flexi_connector_mongodb PRIVATE write/bulk_write.cpp)
 target_sources(flexi_connector_mongodb PRIVATE write/field_merge.cpp write/command_pipeline.cpp write/statement_planner.cpp write/pipeline_writer.cpp write/preflight.cpp write/safe_documents.cpp)
+target_sources(flexi_connector_mongodb PRIVATE side_session.cpp)

@@ -2,9 +2,13 @@
 #include "connectors/mongodb/connection.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "connectors/mongodb/side_session.hpp"
 #include "drivers/mongo/libmongoc.hpp"
+#include "runtime/async/side_requests.hpp"
+#include "runtime/async/slow_call.hpp"
 #include "runtime/url/query.hpp"
 
 namespace flexi::connectors::mongodb {
@@ -15,7 +19,7 @@ using namespace drivers::mongo;
 
 namespace {
 
-constexpr milliseconds kConnectTimeout{3'000};
+constexpr milliseconds kConnectTimeout{3'000}, kMaxServerTimeout{std::numeric_limits<std::int32_t>::max()};
 constexpr std::int32_t kBatchDocuments = 4096;
 
 core::Error driver_error(const std::string& name, const bson_error_t& error) {
@@ -47,6 +51,15 @@ struct Connection::Impl {
   bool has_unconfirmed = false;
   std::int64_t transaction = 0;
   std::string uri{}, host{};
+  std::optional<SessionId> watched{};  ///< none: the server has no sessions, or it is a side connection
+  milliseconds socket_timeout{};       ///< 0: there is none
+
+  runtime::LockCheck lock_check() const {
+    return [session = *watched] { return find_awaited_lock(session); };
+  }
+  bool kill() const {
+    return runtime::start_side_request(runtime::SideRequest::cancel, [id = *watched] { kill_session(id); });
+  }
 };
 
 Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -78,8 +91,21 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, mil
   impl->host = mongoc_server_description_host(server.get())->host_and_port;
   impl->session.reset(mongoc_client_start_session(impl->client.get(), nullptr, nullptr));
   if (impl->session) mongoc_client_session_append(impl->session.get(), impl->options.get(), nullptr);
-  return std::unique_ptr<Connection>(new Connection(std::move(impl)));
+  impl->socket_timeout = milliseconds(mongoc_uri_get_option_as_int32(uri.get(), MONGOC_URI_SOCKETTIMEOUTMS, 0));
+  std::unique_ptr<Connection> connection(new Connection(std::move(impl)));
+  connection->start_watching(address);
+  return connection;
 }
+
+void Connection::start_watching(const Address& address) {
+  if (!impl_->session) return;
+  const void* unaligned = mongoc_client_session_get_lsid(impl_->session.get());  // see Document::get()
+  const auto* lsid = static_cast<const bson_t*>(unaligned);
+  impl_->watched = {.server = address, .lsid = {reinterpret_cast<const char*>(bson_get_data(lsid)), lsid->len}};
+  impl_->watched->server.uri = direct_uri();
+}
+
+void Connection::stop_watching() { impl_->watched.reset(); }
 
 std::string Connection::application() const { return impl_->application; }
 
@@ -110,13 +136,23 @@ Result<Document> Connection::run(const Document& command) { return run_on(impl_-
 Result<Document> Connection::run_on(const char* database, const Document& command) {
   bson_t reply;
   bson_error_t error{};
+  // Killing an index build would undo it, whereas the next attempt finds the index.
+  const bool is_watched = impl_->watched && command.view().first().name() != "createIndexes";
+  bool is_killed = false;
+  const auto kill = [this, &is_killed] { is_killed = is_killed || impl_->kill(); };
+  std::optional<runtime::BlockedCall> call;
+  if (is_watched) call.emplace([this] { return impl_->lock_check(); }, kill);
   const bool done = mongoc_client_command_with_opts(impl_->client.get(), database, command.get(), nullptr,
                                                     impl_->options.get(), &reply, &error);
+  const auto lock = call ? call->end() : std::string();
   Document copy(View{{reinterpret_cast<const char*>(bson_get_data(&reply)), reply.len}});
   bson_destroy(&reply);
   code_ = !done && error.domain == MONGOC_ERROR_SERVER ? static_cast<int>(error.code) : 0;
-  if (!done) return driver_error(impl_->name, error);
-  return copy;
+  if (done) return copy;
+  auto failure = driver_error(impl_->name, error);
+  if (is_watched && error.domain == MONGOC_ERROR_STREAM) kill();
+  if (!lock.empty()) failure.message += ": " + lock;
+  return failure;
 }
 
 Result<Document> Connection::write(Document command, bool durable) {
@@ -128,6 +164,11 @@ Result<Document> Connection::write_on(const char* database, Document command, bo
   // were not rolled back.
   durable = durable || impl_->election.empty();
   const auto concern = durable ? majority_concern(impl_->timeout) : std::move(Document().int32("w", 1));
+  // The server continues a write whose client was killed.
+  const auto name = command.view().first().name();
+  const bool writes_documents = name == "insert" || name == "update" || name == "delete";
+  if (writes_documents && impl_->socket_timeout.count() > 0)
+    command.int64("maxTimeMS", std::min(2 * impl_->socket_timeout, kMaxServerTimeout).count());
   FLEXI_TRY(auto reply, run_on(database, command.document("writeConcern", concern)));
   const auto id = reply.view()["electionId"];
   const auto election = id ? id_bytes(id) : std::string();

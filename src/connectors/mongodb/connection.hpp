@@ -19,7 +19,8 @@ inline constexpr int kNoCollection = 26, kNoIndex = 27, kValidationFailed = 121,
 }  // namespace codes
 
 /// One session with one server, the primary or a router. After an error that is not the server's answer, it must be
-/// opened again.
+/// opened again. A command that times out or is stopped is killed, except for an index build. If it was waiting for a
+/// lock, the Error names that lock, as does the thread's runtime::WaitObserver meanwhile.
 /// Lifetime/threads: one thread, which it blocks
 class Connection {
  public:
@@ -30,6 +31,8 @@ class Connection {
   /// @return the reply; permission_denied or unavailable, beginning with the address
   core::Result<Document> run(const Document& command);
   core::Result<Document> run_on(const char* database, const Document& command);
+  /// For a connection that kills or inspects another: nothing is done about its own waits.
+  void stop_watching();
   /// The appName under which the server knows it.
   std::string application() const;
   /// For another connection to the same server and no other, with the same login and options.
@@ -59,6 +62,7 @@ class Connection {
  private:
   struct Impl;
   explicit Connection(std::unique_ptr<Impl> impl);
+  void start_watching(const Address& address);
 
   const std::unique_ptr<Impl> impl_;
   int code_ = 0;

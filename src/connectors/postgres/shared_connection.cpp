@@ -2,6 +2,7 @@
 #include "connectors/postgres/shared_connection.hpp"
 
 #include "core/bytes.hpp"
+#include "tables/write/stall_timeout.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -50,7 +51,8 @@ core::Result<bool> SharedConnection::borrow(Pointer& connection) {
     return loan.is_continuous;
   }
   FLEXI_TRY(connection, connect(address_, interrupted_));
-  if (auto set = connection->set_statement_timeout(kServerTimeout); !set)
+  connection->protect_commits();
+  if (auto set = connection->set_write_limits(kServerTimeout, tables::kWriteStallTimeout); !set)
     return about(address_, std::move(set).error());
   if (auto checked = check_standby(*connection); !checked) return about(address_, std::move(checked).error());
   return false;

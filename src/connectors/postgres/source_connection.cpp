@@ -7,6 +7,7 @@
 
 #include "connectors/postgres/shared_connection.hpp"
 #include "drivers/endpoint/shared_by_key.hpp"
+#include "drivers/postgres/lock_check.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -69,9 +70,10 @@ Result<void> SourceConnection::borrow(Table& table) {
                                       kSourceSetupTimeout);
   if (!locked && table.connection->is_broken()) return about(address_, std::move(locked).error());
   if (locked || table.connection->state() != "55P03") return core::ok();  // the poll explains other errors
+  const auto lock = pg::find_table_lock(*table.connection, {address_.table});
   give_back(table);
-  return core::unavailable(address_.name +
-                           ": the table is locked (pg_locks shows by whom); reading resumes once it is free");
+  return core::unavailable(address_.name + ": the table is locked, and reading resumes once it is free" +
+                           (lock.empty() ? "" : ": " + lock));
 }
 
 Result<void> SourceConnection::listen(Table& table, const std::string& channel) try {

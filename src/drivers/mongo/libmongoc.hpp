@@ -28,6 +28,7 @@ FLEXI_LATE(libmongoc, mongoc_client_reset);
 FLEXI_LATE(libmongoc, mongoc_client_select_server);
 FLEXI_LATE(libmongoc, mongoc_client_session_append);
 FLEXI_LATE(libmongoc, mongoc_client_session_destroy);
+FLEXI_LATE(libmongoc, mongoc_client_session_get_lsid);
 FLEXI_LATE(libmongoc, mongoc_client_set_error_api);
 FLEXI_LATE(libmongoc, mongoc_client_set_stream_initiator);
 FLEXI_LATE(libmongoc, mongoc_client_start_session);

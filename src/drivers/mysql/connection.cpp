@@ -9,6 +9,9 @@
 #include <utility>
 
 #include "drivers/mysql/libmariadb.hpp"
+#include "drivers/mysql/side_session.hpp"
+#include "runtime/async/side_requests.hpp"
+#include "runtime/async/slow_call.hpp"
 
 namespace flexi::drivers::mysql {
 
@@ -17,10 +20,12 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// A slow destination can hold up the binary log for any time, hence the time-outs.
+/// A slow destination can hold up the binary log for any time, hence the time-outs. Unlike MariaDB, MySQL does not
+/// notice that the client of a statement that waits for a lock was killed, hence lock_wait_timeout.
 constexpr std::string_view kSessionSettings =
     "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, sql_safe_updates = 0, "
     "sql_auto_is_null = 0, sql_notes = 1, sql_select_limit = 18446744073709551615, net_write_timeout = 2147483, "
+    "lock_wait_timeout = CAST(least(@@lock_wait_timeout, 60) AS UNSIGNED), "
     "wait_timeout = 2147483, sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'";
 
 /// Peeks at the server's greeting: a header of 4 bytes, the protocol, the version and a NUL, 13 further bytes, and the
@@ -40,16 +45,23 @@ bool greets_without_tls(int socket) {
 /// Limits the waits of the library calls in its scope. The library's callback has no context argument.
 class WaitLimit {
  public:
-  WaitLimit(milliseconds timeout, const std::function<bool()>& interrupted)
-      : timeout_(timeout), interrupted_(interrupted), outer_(std::exchange(current, this)) {}
+  /// @param make_check as for runtime::SlowCall; empty: the calls await no statement
+  WaitLimit(milliseconds timeout, const std::function<bool()>& interrupted,
+            std::function<runtime::LockCheck()> make_check = {})
+      : timeout_(timeout), interrupted_(interrupted), make_check_(std::move(make_check)),
+        outer_(std::exchange(current, this)) {}
   WaitLimit(const WaitLimit&) = delete;
   ~WaitLimit() { current = outer_; }
 
   /// Extends the wait for the TCP connection until the server has greeted.
   /// @param accepts false ends the attempt
   void inspect_greeting(std::function<bool(int socket)> accepts) { accepts_greeting_ = std::move(accepts); }
-  void renew() { deadline_.reset(); }
+  void renew() {
+    deadline_.reset();
+    if (!has_expired_) call_.reset();
+  }
   bool has_expired() const { return has_expired_; }
+  std::string lock() const { return call_ ? call_->lock() : std::string(); }
 
   /// @return 1: try again; 0: give up
   static int wait(my_socket socket, my_bool is_read, int /*timeout*/) {
@@ -76,13 +88,16 @@ class WaitLimit {
   bool may_wait() {
     const auto now = std::chrono::steady_clock::now();
     if (!deadline_) deadline_ = now + timeout_;
-    has_expired_ = now > *deadline_ || (interrupted_ && interrupted_());
+    if (!call_ && make_check_) call_.emplace(make_check_);
+    has_expired_ = now > *deadline_ || (interrupted_ && interrupted_()) || (call_ && !call_->poll());
     return !has_expired_;
   }
 
   static inline thread_local WaitLimit* current = nullptr;
   milliseconds timeout_;
   const std::function<bool()>& interrupted_;
+  std::function<runtime::LockCheck()> make_check_;
+  std::optional<runtime::SlowCall> call_;
   WaitLimit* outer_;
   std::function<bool(int)> accepts_greeting_;
   std::optional<std::chrono::steady_clock::time_point> deadline_;
@@ -170,6 +185,21 @@ struct Connection::Impl {
   unsigned error_number = 0;
   std::string sql_state, server_message;
   bool is_broken = false, takes_batches = false;
+  Login login;
+  SessionId session_id;
+  /// A statement has been sent, and its answer not read in full. A commit does not count: it may be waiting for a
+  /// replica, and killing it would make its rows visible although no replica has them.
+  bool has_running_statement = false;
+
+  WaitLimit statement_limit(milliseconds timeout) const {
+    if (session_id.id.empty()) return {timeout, interrupted};
+    return {timeout, interrupted, [this] { return std::bind_front(find_awaited_lock, login, session_id); }};
+  }
+
+  void kill_running_statement() {
+    if (!std::exchange(has_running_statement, false) || session_id.id.empty()) return;
+    runtime::start_side_request(runtime::SideRequest::cancel, std::bind_front(kill_session, login, session_id));
+  }
 
   core::Error failure(const WaitLimit& limit) {
     return failure(limit, mysql_errno(handle.get()), mysql_sqlstate(handle.get()), mysql_error(handle.get()));
@@ -186,6 +216,12 @@ struct Connection::Impl {
                                                        : message);
     if (is_broken) error.sent = core::Sent::maybe;
     else error.kind = kind_of(number, sql_state);
+    if (limit.has_expired()) kill_running_statement();
+    has_running_statement = false;
+    auto lock = limit.lock();
+    // InnoDB shows its locks only to privileged users.
+    if (lock.empty() && number == ER_LOCK_WAIT_TIMEOUT) lock = runtime::lock_wait_text("a table or its rows", {});
+    if (!lock.empty() && (limit.has_expired() || number == ER_LOCK_WAIT_TIMEOUT)) error.message += ": " + lock;
     return error;
   }
 
@@ -193,8 +229,11 @@ struct Connection::Impl {
     Statement owner(mysql_stmt_init(handle.get()), mysql_stmt_close);
     auto* statement = owner.get();
     if (!statement) return failure(limit);
-    if (mysql_stmt_prepare(statement, sql.data(), sql.size()) == 0) return owner;
-    return failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement));
+    has_running_statement = true;
+    if (mysql_stmt_prepare(statement, sql.data(), sql.size()) != 0)
+      return failure(limit, mysql_stmt_errno(statement), mysql_stmt_sqlstate(statement), mysql_stmt_error(statement));
+    has_running_statement = false;
+    return owner;
   }
 
   /// Of the statement whose result has begun.
@@ -212,6 +251,7 @@ struct Connection::Impl {
       if (on_row && !on_row(cells)) {
         ::shutdown(mysql_get_socket(session), SHUT_RDWR);  // freeing the result would otherwise read the rest of it
         is_broken = true;
+        kill_running_statement();
         return core::ok();
       }
       limit.renew();
@@ -220,7 +260,13 @@ struct Connection::Impl {
     return core::ok();
   }
 
-  Result<void> connect(const Login& login, bool uses_tls) {
+  Result<void> connect() {
+    auto ready = connect_with(login.sslmode != "disable");
+    if (!ready && login.sslmode == "prefer" && error_number == CR_SSL_CONNECTION_ERROR) return connect_with(false);
+    return ready;
+  }
+
+  Result<void> connect_with(bool uses_tls) {
     handle.reset(mysql_init(nullptr));
     if (!handle) return core::unavailable("libmariadb could not be initialised");
     is_broken = false;
@@ -261,36 +307,55 @@ struct Connection::Impl {
 };
 
 Connection::Connection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Connection::~Connection() = default;
+Connection::~Connection() { impl_->kill_running_statement(); }
 
 Result<std::unique_ptr<Connection>> Connection::open(const Login& login, std::function<bool()> interrupted) {
   auto impl = std::make_unique<Impl>();
   impl->interrupted = std::move(interrupted);
-  auto ready = impl->connect(login, login.sslmode != "disable");
-  if (!ready && login.sslmode == "prefer" && impl->error_number == CR_SSL_CONNECTION_ERROR)
-    ready = impl->connect(login, false);
+  impl->login = login;
+  auto ready = impl->connect();
   std::unique_ptr<Connection> connection(new Connection(std::move(impl)));
   if (ready) ready = connection->execute(kSessionSettings);
   // The binary log has a generated invisible key even if the catalog hides it.
   if (ready && !connection->is_mariadb() && connection->server_version() >= 80030)
     (void)connection->execute("SET show_gipk_in_create_table_and_information_schema = ON");
+  if (ready) ready = connection->identify_session();
   if (ready) return connection;
   ready.error().sent = core::Sent::no;
   return std::move(ready).error();
 }
 
+Result<std::unique_ptr<Connection>> Connection::open_unwatched(const Login& login) {
+  auto impl = std::make_unique<Impl>();
+  impl->login = login;
+  FLEXI_TRY(impl->connect());
+  return std::unique_ptr<Connection>(new Connection(std::move(impl)));
+}
+
+Result<void> Connection::identify_session() {
+  const auto rows = query(kSelectSessionId);
+  if (!rows && is_broken()) return rows.error();
+  // A proxy that shares sessions greets with an id of its own.
+  if (rows && !rows.value().empty() && rows.value()[0].at(0) == std::to_string(impl_->handle->thread_id))
+    impl_->session_id = {.id = rows.value()[0].at(0), .server = rows.value()[0].at(1)};
+  return core::ok();
+}
+
 Result<void> Connection::send(std::string_view sql, milliseconds timeout) {
   if (impl_->is_broken) return core::unavailable("the connection was closed");
-  WaitLimit limit(timeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(timeout);
+  impl_->has_running_statement = sql != "COMMIT";
   if (mysql_send_query(impl_->handle.get(), sql.data(), sql.size()) != 0) return impl_->failure(limit);
   return core::ok();
 }
 
 Result<void> Connection::receive(milliseconds timeout, const RowHandler& handle) {
   auto* session = impl_->handle.get();
-  WaitLimit limit(timeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(timeout);
   if (mysql_read_query_result(session) != 0) return impl_->failure(limit);
-  return impl_->read_rows(limit, handle);
+  FLEXI_TRY(impl_->read_rows(limit, handle));
+  impl_->has_running_statement = false;
+  return core::ok();
 }
 
 Result<void> Connection::allow_batches() {
@@ -306,7 +371,7 @@ bool Connection::takes_batches() const { return impl_->takes_batches; }
 
 Result<void> Connection::receive_all(std::vector<Answer>& answers) {
   auto* session = impl_->handle.get();
-  WaitLimit limit(kTimeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(kTimeout);
   if (mysql_read_query_result(session) != 0) return impl_->failure(limit);
   for (;;) {
     Answer answer;
@@ -314,10 +379,12 @@ Result<void> Connection::receive_all(std::vector<Answer>& answers) {
     answer.affected_rows = affected_rows();
     answer.warning_count = warning_count();
     answers.push_back(std::move(answer));
-    if ((session->server_status & SERVER_MORE_RESULTS_EXIST) == 0) return core::ok();
+    if ((session->server_status & SERVER_MORE_RESULTS_EXIST) == 0) break;
     limit.renew();
     if (mysql_next_result(session) != 0) return impl_->failure(limit);
   }
+  impl_->has_running_statement = false;
+  return core::ok();
 }
 
 Result<void> Connection::query_all(std::span<const std::string> statements, std::vector<Answer>& answers) {
@@ -350,7 +417,7 @@ Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {
 }
 
 Result<std::vector<ResultColumn>> Connection::columns_of(std::string_view sql) {
-  WaitLimit limit(kTimeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(kTimeout);
   FLEXI_TRY(const auto statement, impl_->prepare(limit, sql));
   return result_columns({mariadb_stmt_fetch_fields(statement.get()), mysql_stmt_field_count(statement.get())});
 }
@@ -362,14 +429,15 @@ bool Connection::offers_bulk_execution() const {
 }
 
 Result<std::uint32_t> Connection::prepare(std::string_view sql) {
-  WaitLimit limit(kTimeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(kTimeout);
   FLEXI_TRY(impl_->prepared, impl_->prepare(limit, sql));
   return static_cast<std::uint32_t>(impl_->prepared->stmt_id);
 }
 
 Result<void> Connection::send_command(std::uint8_t command, std::string_view payload) {
   auto* session = impl_->handle.get();
-  WaitLimit limit(kTimeout, impl_->interrupted);
+  auto limit = impl_->statement_limit(kTimeout);
+  impl_->has_running_statement = true;
   if (session->methods->db_command(session, static_cast<enum_server_command>(command), payload.data(), payload.size(),
                                    1, nullptr) != 0)
     return impl_->failure(limit);
@@ -378,6 +446,7 @@ Result<void> Connection::send_command(std::uint8_t command, std::string_view pay
 
 Result<std::string_view> Connection::read_packet(milliseconds timeout) {
   WaitLimit limit(timeout, impl_->interrupted);
+  impl_->has_running_statement = false;  // the binary log's heartbeats tell the server that its reader has gone
   const auto size = mysql_net_read_packet(impl_->handle.get());
   if (static_cast<unsigned>(size) == packet_error) return impl_->failure(limit);
   return std::string_view(reinterpret_cast<const char*>(impl_->handle->net.read_pos), size);

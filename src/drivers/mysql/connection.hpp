@@ -45,10 +45,17 @@ struct Answer {
   unsigned warning_count = 0;
 };
 
+/// By which another connection finds a session.
+struct SessionId {
+  std::string id{};      ///< a number; empty: it is unknown, as behind a proxy that shares sessions
+  std::string server{};  ///< tells it from others at the same address
+};
+
 bool is_installed();
 
 /// Calls block. After a lost connection, a time-out or an interruption, the Error has Sent::maybe and the connection is
-/// broken.
+/// broken. A statement that is abandoned like that, or by the destructor, is killed. If it was waiting for a lock, the
+/// Error names that lock, as does the thread's runtime::WaitObserver meanwhile.
 /// Lifetime/threads: one thread at a time
 class Connection {
  public:
@@ -60,6 +67,8 @@ class Connection {
 
   /// @param interrupted polled ten times a second during every wait of this connection; true ends the wait
   static core::Result<std::unique_ptr<Connection>> open(const Login& login, std::function<bool()> interrupted = {});
+  /// For killing or inspecting another session. It has the server's defaults, and nothing is done about its own waits.
+  static core::Result<std::unique_ptr<Connection>> open_unwatched(const Login& login);
   ~Connection();
 
   /// Each call takes one statement.
@@ -114,6 +123,8 @@ class Connection {
  private:
   struct Impl;
   explicit Connection(std::unique_ptr<Impl> impl);
+  core::Result<void> identify_session();
+
   std::unique_ptr<Impl> impl_;
 };
 

@@ -8,3 +8,4 @@ flexi_test(postgres_test SOURCES options_test.cpp LINKS flexi_postgres PostgreSQ
 # These need PostgreSQL and say so where there is none.
 flexi_test(postgres_pgtest SOURCES database_pgtest.cpp schema_pgtest.cpp LINKS flexi_postgres PostgreSQL::PostgreSQL)
 target_sources(flexi_postgres PRIVATE login_check.cpp)
+target_sources(flexi_postgres PRIVATE cancel.cpp lock_check.cpp)

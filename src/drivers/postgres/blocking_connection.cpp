@@ -8,8 +8,11 @@
 
 #include "drivers/postgres/bulk_reads.hpp"
 #include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/lock_check.hpp"
 #include "drivers/postgres/plain_connection.hpp"
+#include "drivers/postgres/running_statements.hpp"
 #include "drivers/postgres/statement_cache.hpp"
+#include "runtime/async/slow_call.hpp"
 
 namespace flexi::drivers::postgres {
 
@@ -17,8 +20,10 @@ using core::Result;
 using std::chrono::milliseconds;
 
 struct BlockingConnection::Impl {
-  ConnectionPtr connection;
-  bool broken = false;
+  ConnectionPtr connection;  ///< null once it is lost; libpq's functions then fail
+  std::map<std::string, std::string> keywords;
+  RunningStatements running;
+  bool protects_commits = false, checks_locks = true;
   bool is_synchronised = false;  ///< the last pipeline has been read to its end
   std::function<bool()> interrupted;
   std::unique_ptr<char, void (*)(void*)> message{nullptr, PQfreemem};  ///< of read_stream()
@@ -35,13 +40,43 @@ struct BlockingConnection::Impl {
     return !text_preamble.empty() && PQtransactionStatus(connection.get()) == PQTRANS_IDLE;
   }
 
+  /// Before a statement is sent.
+  /// @param preamble precedes it in the same text
+  void note_statement(const std::string& sql, std::string_view preamble = {}) {
+    const auto status = PQtransactionStatus(connection.get());
+    if (status != PQTRANS_ACTIVE && connection)
+      running = {.is_autocommit = status == PQTRANS_IDLE && !sql.starts_with("BEGIN")};
+    running.has_commit |= sql.ends_with("COMMIT");
+    if (is_pooled == false) return;
+    running.add_text(std::string(preamble).append(sql, 0, WaitingSession::kStatementBytes));
+  }
+
+  runtime::LockCheck lock_check() const {
+    const WaitingSession session{.keywords = keywords,
+                                 .pid = is_pooled == true ? 0 : PQbackendPID(connection.get()),
+                                 .statements = running.texts};
+    return [session] { return find_awaited_lock(session); };
+  }
+
+  void name_lock(core::Error& error) const {
+    if (running.lock.empty()) return;
+    error.message += ": " + running.lock;
+    error.detail += ": " + running.lock;
+  }
+
+  void close() {
+    connection.get_deleter().cancels = !protects_commits || !running.may_be_committing();
+    connection.reset();
+  }
+
+  /// @param call null: no statement is awaited
   /// @return false: the time has passed
-  bool wait_until(std::chrono::steady_clock::time_point until, short events) const {
-    constexpr milliseconds kSlice{250};
+  bool wait_until(std::chrono::steady_clock::time_point until, short events, runtime::SlowCall* call = nullptr) const {
+    const milliseconds slice{call ? 100 : 250};
     for (;;) {
       const auto left =
-          std::min(std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()), kSlice).count();
-      if (left <= 0 || (interrupted && interrupted())) return false;
+          std::min(std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now()), slice).count();
+      if (left <= 0 || (interrupted && interrupted()) || (call && !call->poll())) return false;
       pollfd ready{.fd = PQsocket(connection.get()), .events = events, .revents = 0};
       if (::poll(&ready, 1, static_cast<int>(left)) != 0) return true;
     }
@@ -49,7 +84,7 @@ struct BlockingConnection::Impl {
 };
 
 BlockingConnection::BlockingConnection(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-BlockingConnection::~BlockingConnection() = default;
+BlockingConnection::~BlockingConnection() { impl_->close(); }
 
 Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<std::string, std::string> keywords,
                                                                      milliseconds patience, std::string& state,
@@ -57,7 +92,8 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
   auto impl = std::make_unique<Impl>();
   impl->interrupted = std::move(interrupted);
   if (keywords.contains("replication")) impl->is_pooled = false;  // no pooler shares a WAL sender
-  impl->connection = start(std::move(keywords));
+  impl->keywords = keywords;
+  impl->connection = postgres::start(std::move(keywords));
   auto* connection = impl->connection.get();
   if (!connection) return core::internal("internal error", "out of memory");
   const auto until = std::chrono::steady_clock::now() + patience;
@@ -81,17 +117,22 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
 }
 
 core::Error BlockingConnection::lost(const std::string& words) {
-  impl_->broken = true;
+  auto error = to_error("08006", impl_->connection ? words : "the connection is closed");
+  impl_->close();
   state_.clear();
   error_fields_ = {};
-  auto error = to_error("08006", words);
+  if (has_waited_for_lock()) error.message = "the database did not answer in time";
+  impl_->name_lock(error);
   error.sent = core::Sent::maybe;
   return error;
 }
 
-bool BlockingConnection::is_broken() const {
-  return impl_->broken || PQstatus(impl_->connection.get()) != CONNECTION_OK;
-}
+bool BlockingConnection::is_broken() const { return PQstatus(impl_->connection.get()) != CONNECTION_OK; }
+bool BlockingConnection::has_waited_for_lock() const { return !impl_->running.lock.empty(); }
+int BlockingConnection::backend_pid() const { return PQbackendPID(impl_->connection.get()); }
+int BlockingConnection::major_version() const { return PQserverVersion(impl_->connection.get()) / 10'000; }
+void BlockingConnection::protect_commits() { impl_->protects_commits = true; }
+void BlockingConnection::disable_lock_checks() { impl_->checks_locks = false; }
 
 Result<Rows> BlockingConnection::ask(const std::string& sql, const std::vector<Value>& values, milliseconds patience) {
   if (impl_->needs_preamble()) {
@@ -112,6 +153,10 @@ Result<std::vector<Rows>> BlockingConnection::ask_all(std::span<const BoundState
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   const auto preamble = impl_->needs_preamble() ? impl_->pipeline_preamble : std::vector<std::string>();
   if (!PQenterPipelineMode(connection)) return lost(words_of(connection));
+  if (!statements.empty() && statements.front().sql.starts_with("BEGIN")) {  // it may choose the isolation level
+    FLEXI_TRY(send(statements.front().sql, "", {}));
+    statements = statements.subspan(1);
+  }
   for (const auto& sql : preamble) {
     FLEXI_TRY(send(sql, "", {}));
   }
@@ -149,6 +194,7 @@ Result<std::vector<Rows>> BlockingConnection::ask_prepared(std::span<const Bound
   for (const auto& query : queries) {
     if (names.contains(query.sql)) continue;
     const auto& name = names[query.sql] = "q" + std::to_string(++impl_->query_names);
+    impl_->note_statement(query.sql);
     if (!PQsendPrepare(connection, name.c_str(), query.sql.c_str(), static_cast<int>(query.values.size()), nullptr))
       return lost(words_of(connection));
   }
@@ -182,6 +228,7 @@ Result<void> BlockingConnection::send(const std::string& sql, const std::string&
     formats.push_back(value.binary);
   }
   const auto count = static_cast<int>(values.size());
+  impl_->note_statement(sql);
   const bool sent =
       name.empty()
           ? PQsendQueryParams(connection, sql.c_str(), count, nullptr, texts.data(), lengths.data(), formats.data(), 1)
@@ -201,6 +248,7 @@ Result<std::string> BlockingConnection::prepared_name(const std::string& sql, st
   auto& entry = impl_->statements->use(sql);
   if (!entry.name.empty() || !entry.is_frequent()) return entry.name;
   auto name = impl_->statements->new_name();
+  impl_->note_statement(sql);
   if (!PQsendPrepare(connection, name.c_str(), sql.c_str(), static_cast<int>(parameters), nullptr))
     return lost(words_of(connection));
   FLEXI_TRY(read_answer(deadline));
@@ -210,12 +258,29 @@ Result<std::string> BlockingConnection::prepared_name(const std::string& sql, st
 Result<bool> BlockingConnection::is_pooled(milliseconds timeout) {
   if (impl_->is_pooled) return *impl_->is_pooled;
   // A pooler reports a process id of its own.
-  FLEXI_TRY(const auto session, ask("SELECT pg_backend_pid()::bigint", {}, timeout));
-  impl_->is_pooled = session.integer(0, 0) != PQbackendPID(impl_->connection.get());
+  const auto sql = R"(
+SELECT is_direct, can_check, (SELECT count(set_config(name, value, false)) FROM (VALUES
+  ('client_connection_check_interval', '1000'), ('tcp_keepalives_idle', '20'), ('tcp_keepalives_interval', '10'),
+  ('tcp_keepalives_count', '4')) AS wanted(name, value)
+  WHERE is_direct AND version() LIKE '%linux%' AND current_setting(name, true) IS NOT NULL)
+FROM (SELECT pg_backend_pid() = $1::bigint, )" +
+                   kCanCheckClient + ") AS session(is_direct, can_check)";
+  FLEXI_TRY(const auto session, ask(sql, {number(backend_pid())}, timeout));
+  impl_->is_pooled = session.integer(0, 0) == 0;
+  if (*impl_->is_pooled && session.integer(0, 1) != 0) {
+    // A pooler closes the server's connection when its client leaves during a statement.
+    impl_->text_preamble = "SET LOCAL client_connection_check_interval = 1000; ";
+    impl_->pipeline_preamble = {"SELECT set_config('client_connection_check_interval', '1000', true)"};
+  }
   return *impl_->is_pooled;
 }
 
 Result<void> BlockingConnection::configure(const Settings& settings, milliseconds timeout) {
+  return configure_if("true", settings, timeout);
+}
+
+Result<void> BlockingConnection::configure_if(const std::string& condition, const Settings& settings,
+                                              milliseconds timeout) {
   if (settings.empty()) return core::ok();
   FLEXI_TRY(const bool pooled, is_pooled(timeout));
   std::string rows;
@@ -223,7 +288,7 @@ Result<void> BlockingConnection::configure(const Settings& settings, millisecond
     rows += (rows.empty() ? "(" : ", (") + quoted_literal(name) + ", " + quoted_literal(value) + ")";
   const std::string is_local = pooled ? "true" : "false";
   const auto sql = "SELECT name, set_config(name, value, " + is_local + ") FROM (VALUES " + rows +
-                   ") AS wanted(name, value) WHERE current_setting(name, true) IS NOT NULL";
+                   ") AS wanted(name, value) WHERE current_setting(name, true) IS NOT NULL AND " + condition;
   FLEXI_TRY(const auto applied, run(sql, timeout));
   if (!pooled) return core::ok();
   impl_->pipeline_preamble.push_back(sql);
@@ -260,14 +325,32 @@ Result<void> BlockingConnection::cache_statements(milliseconds timeout) {
 
 Result<void> BlockingConnection::send_text(const std::string& sql) {
   auto* connection = impl_->connection.get();
-  const auto text = impl_->needs_preamble() ? impl_->text_preamble + sql : sql;
-  if (!PQsendQuery(connection, text.c_str())) return lost(words_of(connection));
+  const auto preamble = impl_->needs_preamble() ? impl_->text_preamble : std::string();
+  impl_->note_statement(sql, preamble);
+  if (!PQsendQuery(connection, (preamble + sql).c_str())) return lost(words_of(connection));
   return core::ok();
 }
 
 Result<Rows> BlockingConnection::run(const std::string& sql, milliseconds timeout) {
+  if (!is_in_transaction()) {
+    FLEXI_TRY(is_pooled(timeout));
+  }
   FLEXI_TRY(send_text(sql));
   return read_answer(std::chrono::steady_clock::now() + timeout);
+}
+
+Result<void> BlockingConnection::start(const std::string& sql, milliseconds timeout) {
+  impl_->note_statement(sql);
+  if (!PQsendQuery(impl_->connection.get(), sql.c_str())) return lost(words_of(impl_->connection.get()));
+  return flush(std::chrono::steady_clock::now() + timeout);
+}
+
+Result<bool> BlockingConnection::has_ended() {
+  auto* connection = impl_->connection.get();
+  if (!PQconsumeInput(connection)) return lost(words_of(connection));
+  if (PQisBusy(connection)) return false;
+  FLEXI_TRY(read_answer(std::chrono::steady_clock::now() + std::chrono::seconds(1)));
+  return true;
 }
 
 Result<std::size_t> BlockingConnection::end_copy(milliseconds timeout) {
@@ -334,10 +417,12 @@ Result<void> BlockingConnection::write_stream(std::string_view message, millisec
   return flush(std::chrono::steady_clock::now() + timeout);
 }
 
-Result<void> BlockingConnection::set_statement_timeout(milliseconds timeout) {
-  FLEXI_TRY(const bool pooled, is_pooled(timeout));
-  if (pooled) return core::ok();
-  return configure({{"statement_timeout", std::to_string(timeout.count())}}, timeout);
+Result<void> BlockingConnection::set_write_limits(milliseconds statement_timeout, milliseconds stall_timeout) {
+  auto settings = stall_limits(stall_timeout);
+  settings["statement_timeout"] = std::to_string(statement_timeout.count());
+  return configure_if("CASE WHEN name = 'idle_in_transaction_session_timeout' THEN current_setting(name)::interval "
+                      "NOT BETWEEN '1 ms' AND (value || ' ms')::interval ELSE true END",
+                      settings, statement_timeout);
 }
 
 bool BlockingConnection::is_in_transaction() const {
@@ -354,7 +439,12 @@ bool BlockingConnection::is_alive() {
 }
 
 Result<void> BlockingConnection::receive(Deadline deadline, short events) {
-  if (!impl_->wait_until(deadline, events)) return lost("no answer in time");
+  std::function<runtime::LockCheck()> make_check;
+  if (impl_->checks_locks) make_check = [this] { return impl_->lock_check(); };
+  runtime::SlowCall call(std::move(make_check));
+  const bool is_ready = impl_->wait_until(deadline, events, &call);
+  if (!call.lock().empty()) impl_->running.lock = call.lock();
+  if (!is_ready) return lost("no answer in time");
   if (!PQconsumeInput(impl_->connection.get())) return lost(words_of(impl_->connection.get()));
   return core::ok();
 }
@@ -394,6 +484,7 @@ Result<Rows> BlockingConnection::read_answer(Deadline deadline, std::vector<Resu
       const char* constraint = PQresultErrorField(result, PG_DIAG_CONSTRAINT_NAME);
       error_fields_ = {.message = message ? message : "", .constraint = constraint ? constraint : ""};
       answer = error_of(result);
+      if (state_ == "57014" || state_ == "55P03") impl_->name_lock(answer.error());  // the server's time-outs
     }
   }
   if (!answer && is_broken()) return lost(answer.error().detail);

@@ -40,6 +40,9 @@ Settings stall_limits(std::chrono::milliseconds timeout);
 ///
 /// Behind a pooler, other clients share the server's session. Callers therefore leave nothing in it beyond a
 /// transaction: they use configure() and listen(), never SET or LISTEN.
+///
+/// A statement that is abandoned, by a time-out, an interruption or the destructor, is cancelled. If it was waiting for
+/// a lock, the Error names that lock, as does the thread's runtime::WaitObserver meanwhile.
 /// Lifetime/threads: one thread at a time
 class BlockingConnection {
  public:
@@ -69,6 +72,10 @@ class BlockingConnection {
   core::Result<std::vector<ResultColumn>> columns_of(const std::string& sql, std::chrono::milliseconds timeout);
   /// Several statements without parameters, in one round trip; text results.
   core::Result<Rows> run(const std::string& sql, std::chrono::milliseconds timeout);
+  /// Sends one statement, and does not wait for its answer. It gets none of the settings that a pooler needs repeated.
+  core::Result<void> start(const std::string& sql, std::chrono::milliseconds timeout);
+  /// After start(). Does not wait.
+  core::Result<bool> has_ended();
   /// Ends a COPY … FROM STDIN, which run() has begun and write_stream() has filled.
   /// @return how many rows it has inserted
   core::Result<std::size_t> end_copy(std::chrono::milliseconds timeout);
@@ -80,7 +87,8 @@ class BlockingConnection {
   /// @return the next message, valid until the next call; empty: none came in time; an Error if the stream has ended
   core::Result<std::string_view> read_stream(std::chrono::milliseconds timeout);
   core::Result<void> write_stream(std::string_view message, std::chrono::milliseconds timeout);
-  /// Whether it leads to a pooler, such as PgBouncer. Only the first call asks.
+  /// Whether it leads to a pooler, such as PgBouncer. Only the first call asks, and run() makes it. It also has the
+  /// server end later statements if this process is killed, or its machine is lost.
   core::Result<bool> is_pooled(std::chrono::milliseconds timeout);
   /// Applies to all later statements; behind a pooler, by repeating the settings in each transaction. Parameters that
   /// the server lacks are left out. Call it outside a transaction.
@@ -89,8 +97,14 @@ class BlockingConnection {
   core::Result<void> use_read_committed(std::chrono::milliseconds timeout);
   /// Does nothing behind a pooler, which would pass the notifications to other clients.
   core::Result<void> listen(const std::string& channel, std::chrono::milliseconds timeout);
-  /// Does nothing behind a pooler, where the setting would leak to other clients.
-  core::Result<void> set_statement_timeout(std::chrono::milliseconds timeout);
+  /// As configure() with a statement_timeout and stall_limits(). A shorter limit on idle transactions stays.
+  core::Result<void> set_write_limits(std::chrono::milliseconds statement_timeout,
+                                      std::chrono::milliseconds stall_timeout);
+  /// From now on, an abandoned statement that may be committing is left to the server. It may be waiting for a
+  /// synchronous standby, and a cancel would make its rows visible although no standby has them.
+  void protect_commits();
+  /// For the connection that makes such a check.
+  void disable_lock_checks();
   /// From now on, ask() prepares the statements that it is given often. Does nothing behind a pooler, where each may
   /// reach another session.
   core::Result<void> cache_statements(std::chrono::milliseconds timeout);
@@ -101,6 +115,11 @@ class BlockingConnection {
     std::string message{}, constraint{};
   };
   const ErrorFields& error_fields() const { return error_fields_; }
+  /// Whether the last statement was found waiting for a lock.
+  bool has_waited_for_lock() const;
+  /// Behind a pooler, it is not that of a session.
+  int backend_pid() const;
+  int major_version() const;
   bool is_broken() const;
   /// Also notices that the server has closed an idle connection.
   bool is_alive();
@@ -116,6 +135,9 @@ class BlockingConnection {
   struct Impl;
   explicit BlockingConnection(std::unique_ptr<Impl> impl);
   using Deadline = std::chrono::steady_clock::time_point;
+  /// @param condition in SQL, on the `name` and `value` of each setting
+  core::Result<void> configure_if(const std::string& condition, const Settings& settings,
+                                  std::chrono::milliseconds timeout);
   /// Sends statements without parameters.
   core::Result<void> send_text(const std::string& sql);
   /// @return the name under which it is prepared; empty: it is not

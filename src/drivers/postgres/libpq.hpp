@@ -10,6 +10,7 @@ namespace flexi::drivers::postgres {
 
 FLEXI_LATE_LIBRARY(libpq, "libpq.so.5", "users in PostgreSQL");
 FLEXI_LATE(libpq, PQbackendPID);
+FLEXI_LATE(libpq, PQcancel);
 FLEXI_LATE(libpq, PQclear);
 FLEXI_LATE(libpq, PQcmdTuples);
 FLEXI_LATE(libpq, PQconnectPoll);
@@ -24,8 +25,10 @@ FLEXI_LATE(libpq, PQfinish);
 FLEXI_LATE(libpq, PQflush);
 FLEXI_LATE(libpq, PQfmod);
 FLEXI_LATE(libpq, PQfname);
+FLEXI_LATE(libpq, PQfreeCancel);
 FLEXI_LATE(libpq, PQfreemem);
 FLEXI_LATE(libpq, PQftype);
+FLEXI_LATE(libpq, PQgetCancel);
 FLEXI_LATE(libpq, PQgetCopyData);
 FLEXI_LATE(libpq, PQgetResult);
 FLEXI_LATE(libpq, PQgetisnull);

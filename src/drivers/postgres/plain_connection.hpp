@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "core/handler.hpp"
+#include "drivers/postgres/cancel.hpp"
 #include "drivers/postgres/conninfo.hpp"
 #include "drivers/postgres/libpq.hpp"
 #include "drivers/postgres/options.hpp"
@@ -14,10 +15,11 @@
 
 namespace flexi::drivers::postgres {
 
-struct Finish {
-  void operator()(PGconn* connection) const { PQfinish(connection); }
-};
 using ConnectionPtr = std::unique_ptr<PGconn, Finish>;
+
+/// In SQL: whether the server can notice during a statement that its client has gone. Others refuse the setting.
+inline const std::string kCanCheckClient =
+    "(version() LIKE '%linux%' AND current_setting('client_connection_check_interval', true) IS NOT NULL)";
 
 /// Begins a connection with what each of ours has; PQconnectPoll() goes on. Its errors are verbose, for their SQLSTATE. @return null: out of memory
 ConnectionPtr start(Conninfo::Values values);

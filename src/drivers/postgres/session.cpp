@@ -83,6 +83,7 @@ void Session::send(CallPtr call) {
   const bool alone = call->write || call->again > 0;
   if (alone && unsynced_ > 0) sync();
   const bool first = unsynced_ == 0;
+  if (call->write) connection_.get_deleter().cancels = false;  // the server's own checks end it, unless it is committing
   ++in_flight_, ++unsynced_;
   auto& sent = *calls_.emplace_back(std::move(call));
   sent.answers.clear(), sent.failure.reset(), sent.aborted = false;
@@ -97,7 +98,9 @@ bool Session::begin_transaction() {
   if (!pooled_timeout_) return true;
   const char* value = pooled_timeout_->c_str();
   expected_.push_back({Expected::Kind::timeout});
-  return PQsendQueryParams(connection_.get(), "SELECT set_config('statement_timeout', $1, true)", 1, nullptr, &value, nullptr, nullptr, 1) != 0;
+  static const auto sql = "SELECT set_config('statement_timeout', $1, true), CASE WHEN " + kCanCheckClient +
+                          " THEN set_config('client_connection_check_interval', '1000', true) END";
+  return PQsendQueryParams(connection_.get(), sql.c_str(), 1, nullptr, &value, nullptr, nullptr, 1) != 0;
 }
 
 bool Session::send_query(const Query& query, Call& call) {

@@ -33,6 +33,7 @@ Sender::Sender(Flow& flow, FlowMetrics& metrics, core::RowId cursor, std::string
 Sender::~Sender() {
   cursor_.flow().subscribe(cursor_.id(), nullptr);
   if (cursor_.flow().is_for_steps({cursor_.id()})) set_destination({});  // ends a wait for a service
+  interrupt_at_ = std::chrono::steady_clock::now() + core::Destination::kTimeout;
   task_->stop();
   slot_.cancel();
   requests_.collect_answers();
@@ -67,6 +68,7 @@ void Sender::end_input() {
 
 Timestamp Sender::step() {
   const StageTimer timer(cpu_seconds_);
+  const runtime::WaitObserver::Scope scope(&waits_);
   auto next = cursor_.is_forfeited() ? Scheduler::kWhenWoken : work();
   if (!next && next.error().code == core::kUnwrittenBatch) {
     const auto restored = restore_part_batches(cursor_.flow());

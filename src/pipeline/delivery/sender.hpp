@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -12,6 +13,7 @@
 #include "pipeline/delivery/request_sender.hpp"
 #include "pipeline/stage_timer.hpp"
 #include "pipeline/steps/output_sender.hpp"
+#include "runtime/async/wait_observer.hpp"
 
 namespace flexi::pipeline {
 
@@ -49,6 +51,10 @@ class Sender {
   bool has_destination_ = false;
   std::atomic<bool> destination_changed_ = false;
   std::atomic<bool> retry_now_ = false;
+
+  /// A stop lets an ordinary delivery end, and then interrupts what takes longer, such as an index build.
+  std::atomic<std::chrono::steady_clock::time_point> interrupt_at_{std::chrono::steady_clock::time_point::max()};
+  runtime::WaitObserver waits_{[this] { return std::chrono::steady_clock::now() > interrupt_at_.load(); }};
 
   const std::shared_ptr<Scheduler::Task> task_;
   CursorState cursor_;

@@ -74,6 +74,12 @@ SourceStatus SourceReader::status() const {
     status.reason = partial_failure_;
     status.is_input_wrong = false;  // a copy must not end before the rest is read
   }
+  if (const auto awaited = waits_.lock(); !awaited.empty()) {
+    status.only_waits_for_lock = status.reason.empty();
+    status.state = SourceStatus::State::failing;
+    status.reason = spec_.identity.display + ": " + awaited;
+    status.is_input_wrong = false;
+  }
   if (task_->lacks_thread()) {
     status.state = SourceStatus::State::failing;
     status.reason = kThreadLimitMessage;
@@ -177,9 +183,16 @@ Result<void> SourceReader::run() try {
   begin_batch();
   continues_partition_ = false;
   if (spec_.before_run) spec_.before_run(*this);
+  const runtime::WaitObserver::Scope scope(&waits_);
   return source_->run(*this);
 } catch (const std::exception& exception) {
   return core::internal("internal error", exception.what());
+}
+
+void SourceReader::announce_lock(const std::string& lock) const {
+  if (spec_.notice) return spec_.notice(spec_.identity.display + ": " + lock);
+  environment_.log.warning("a source waits for a lock",
+                           {{"source", spec_.identity.display}, {"action", flow_row_.action}, {"because", lock}});
 }
 
 bool SourceReader::wait_for_room(milliseconds timeout) {

@@ -18,6 +18,7 @@
 #include "pipeline/intake/read_ahead.hpp"
 #include "pipeline/intake/redelivery_filter.hpp"
 #include "pipeline/intake/writer.hpp"
+#include "runtime/async/wait_observer.hpp"
 
 namespace flexi::pipeline {
 
@@ -81,6 +82,7 @@ class SourceReader final
   void observe_progress();
   /// Requires `mutex_`.
   void recover_after_probation();
+  void announce_lock(const std::string& lock) const;
   void begin_batch();
   void measure_open_batch();
   std::size_t records_until_limit() const;
@@ -176,6 +178,7 @@ class SourceReader final
   std::string partial_failure_;
   std::string committed_checkpoint_;
 
+  runtime::WaitObserver waits_{[this] { return stopping_.load(); }, [this](auto& lock) { announce_lock(lock); }};
   const std::unique_ptr<Scheduler::Task> task_;
 };
 

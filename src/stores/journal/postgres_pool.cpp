@@ -124,6 +124,7 @@ Result<ConnectionPool::Connection> ConnectionPool::dial(Lane lane) {
     if (opened || pg::is_refused_login(sqlstate)) break;
   }
   if (!opened) return explain(opened.error(), sqlstate);
+  opened.value()->protect_commits();  // AbandonedSessions ends them, and learns why they waited
   // A statement that has waited for a lock must see what its holder wrote.
   if (auto set = opened.value()->use_read_committed(stall_time_); !set)
     return explain(set.error(), opened.value()->state());

@@ -225,6 +225,9 @@ Inserted Session::insert(const std::string& collection, const std::vector<Bson>&
   std::transform(documents.begin(), documents.end(), pointers.begin(), [](const Bson& document) { return raw(document); });
   Bson options;
   options.boolean("ordered", false).boolean("validate", false);
+  // The server would continue an insert that we have given up, and each retry would leave another behind a lock.
+  const auto socket_timeout = mongoc_uri_get_option_as_int32(mongoc_client_get_uri(client_), MONGOC_URI_SOCKETTIMEOUTMS, 0);
+  if (socket_timeout > 0) options.integer("maxTimeMS", std::min<std::int64_t>(std::int64_t{2} * socket_timeout, INT32_MAX));
   Reply answer;
   bson_error_t error{};
   const bool done = mongoc_collection_insert_many(collection_of(client_, *options_, collection).get(), pointers.data(), pointers.size(), raw(options), &answer.bson, &error);

@@ -2,13 +2,16 @@
 #include "tables/write/replacement.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <utility>
 
+#include "runtime/async/wait_observer.hpp"
 #include "tables/described_rows.hpp"
 #include "tables/write/applier.hpp"
 #include "tables/write/message_row.hpp"
 #include "tables/write/roles.hpp"
+#include "tables/write/stall_timeout.hpp"
 
 namespace flexi::tables {
 
@@ -73,20 +76,15 @@ class TableReplacement {
 
   /// Leaves the transaction open.
   Result<void> write() {
-    FLEXI_TRY(store_.connect(diagnostics_));
-    FLEXI_TRY(plan());
-    const bool ddl_commits = store_.traits().ddl_commits;
-    FLEXI_TRY(ddl_commits ? for_each_table(order_, &TableReplacement::fit) : core::ok());
-    FLEXI_TRY(store_.begin());
-    FLEXI_TRY(dialect_.begin_replacing());
-    FLEXI_TRY(for_each_table(order_, &TableReplacement::lock));
-    FLEXI_TRY(ddl_commits ? core::ok() : for_each_table(order_, &TableReplacement::fit));
-    FLEXI_TRY(suspend_references());
-    FLEXI_TRY(for_each_table({order_.rbegin(), order_.rend()}, &TableReplacement::clear));
-    FLEXI_TRY(for_each_table(order_, &TableReplacement::load));
-    FLEXI_TRY(dialect_.end_replacing());
-    FLEXI_TRY(restore_references());
-    return may_continue_();
+    runtime::WaitObserver waits([this] { return !may_continue_(); },
+                                [this](const std::string& lock) { of_table_.report("lock-awaited"_code, lock); });
+    const runtime::WaitObserver::Scope scope(&waits);
+    of_table_ = diagnostics_.about(contents_.front().table->address_name());
+    auto written = write_tables();
+    if (written) return may_continue_();
+    // A stop that has ended a statement looks like a time-out.
+    FLEXI_TRY(core::is_transient(written.error().kind) ? may_continue_() : core::ok());
+    return written;
   }
 
   Result<void> commit() {
@@ -100,6 +98,22 @@ class TableReplacement {
   using Phase = Result<void> (TableReplacement::*)(const NewContent&);
 
   static const std::string& table_of(const NewContent& content) { return content.table->write_options().table; }
+
+  Result<void> write_tables() {
+    FLEXI_TRY(store_.connect(diagnostics_));
+    FLEXI_TRY(plan());
+    const bool ddl_commits = store_.traits().ddl_commits;
+    FLEXI_TRY(ddl_commits ? for_each_table(order_, &TableReplacement::fit) : core::ok());
+    FLEXI_TRY(store_.begin());
+    FLEXI_TRY(dialect_.begin_replacing());
+    FLEXI_TRY(for_each_table(order_, &TableReplacement::lock));
+    FLEXI_TRY(ddl_commits ? core::ok() : for_each_table(order_, &TableReplacement::fit));
+    FLEXI_TRY(suspend_references());
+    FLEXI_TRY(for_each_table({order_.rbegin(), order_.rend()}, &TableReplacement::clear));
+    FLEXI_TRY(for_each_table(order_, &TableReplacement::load));
+    FLEXI_TRY(dialect_.end_replacing());
+    return restore_references();
+  }
 
   Result<void> plan() {
     std::vector<std::string> names;
@@ -145,10 +159,20 @@ class TableReplacement {
         records = records.subspan(fitted.count);
         row_number_ += fitted.count;
       }
+      FLEXI_TRY(keep_session_alive());
       return may_continue_();
     };
     FLEXI_TRY(fit_batch(content.sample));
     return content.replay(fit_batch);
+  }
+
+  /// Fitting sends nothing while the rows fit, and the server would take that for a frozen process.
+  Result<void> keep_session_alive() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < kept_alive_at_ + kWriteKeepAliveInterval) return core::ok();
+    kept_alive_at_ = now;
+    FLEXI_TRY(dialect_.run_long("SELECT 1"));
+    return core::ok();
   }
 
   Result<void> clear(const NewContent& content) {
@@ -288,6 +312,7 @@ class TableReplacement {
   const std::function<Result<void>()>& may_continue_;
   const core::Diagnostics& diagnostics_;
   core::Diagnostics of_table_;
+  std::chrono::steady_clock::time_point kept_alive_at_ = std::chrono::steady_clock::now();
   std::vector<Reference> references_;
   std::vector<std::size_t> order_;
   std::uint64_t row_number_ = 1, dropped_rows_ = 0;

@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "connectors/mongodb/side_session.hpp"
 #include "connectors/mongodb/write/write_options.hpp"
 #include "runtime/text/murmur.hpp"
 
@@ -37,8 +38,10 @@ Document application_filter(const std::string& application) {
   return std::move(Document().array("$or", names));
 }
 
-core::Error earlier_write_is_running(const Address& address) {
-  return core::unavailable(address.name + ": an earlier write is still running on the server");
+core::Error earlier_write_is_running(Connection& connection, const Address& address) {
+  const auto lock = find_awaited_lock(connection, application_filter(connection.application())).value_or("");
+  return core::unavailable(address.name + ": an earlier write is still running on the server" +
+                           (lock.empty() ? "" : ": " + lock));
 }
 
 /// The server shows a write command's current entry, or else the command itself.
@@ -77,7 +80,7 @@ Result<std::unique_ptr<Connection>> open_after_earlier_writes(const Address& add
   FLEXI_TRY(auto connection, Connection::open(address, kWriteTimeout));
   FLEXI_TRY(auto earlier, running_writes(*connection, address));
   while (!earlier.empty()) {
-    if (std::chrono::steady_clock::now() > deadline) return earlier_write_is_running(address);
+    if (std::chrono::steady_clock::now() > deadline) return earlier_write_is_running(*connection, address);
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     FLEXI_TRY(const auto running, running_writes(*connection, address));
     std::erase_if(earlier, [&running](auto& id) { return !running.contains(id); });
@@ -104,7 +107,7 @@ Result<bool> wait_for_earlier_pipelines(Connection& connection, const Address& a
     const auto found = reply.value().view()["cursor"]["firstBatch"].view().documents();
     if (found.empty()) break;
     const bool is_active = std::ranges::any_of(found, [](View each) { return each["active"].integer() != 0; });
-    if (is_active && std::chrono::steady_clock::now() > deadline) return earlier_write_is_running(address);
+    if (is_active && std::chrono::steady_clock::now() > deadline) return earlier_write_is_running(connection, address);
     idle_samples = is_active ? 0 : idle_samples + 1;
     std::this_thread::sleep_for(kSampleInterval);
   }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "connectors/mysql/changes/capture.hpp"
+#include "runtime/async/wait_observer.hpp"
 
 namespace flexi::connectors::mysql::changes {
 
@@ -25,11 +26,13 @@ class ReadView {
     const Server& server;  ///< its connection is not used, so views can be on other threads
     std::function<bool()> interrupted;
     std::chrono::milliseconds stall_timeout;
-    binlog::GtidSet required;  ///< the server has executed them
+    binlog::GtidSet required;                                            ///< the server has executed them
+    runtime::WaitObserver* observer = runtime::WaitObserver::current();  ///< the source's
   };
   /// @param context outlives it
   explicit ReadView(const Context& context) : context_(context) {}
 
+  runtime::WaitObserver* observer() const { return context_.observer; }
   /// Connects before the first table, so that a refusal is known early.
   core::Result<void> prepare();
   /// Keeps the current view if it holds for this table too. Call release() between tables.

@@ -81,6 +81,7 @@ class SnapshotReader final : public tables::RangeReader {
 
   Result<bool> lock(std::size_t index) override {
     if (!view_) return true;
+    const runtime::WaitObserver::Scope scope(view_->observer());
     const auto& planned = plan_[index];
     const bool is_further_range = planned.included && planned.table.storage_engine == "InnoDB";
     FLEXI_TRY(is_further_range ? view_->open_after(*planned.included) : view_->open(planned.table));

@@ -9,6 +9,7 @@
 #include "connectors/mysql/write/bulk_command.hpp"
 #include "core/error_codes.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
+#include "tables/write/stall_timeout.hpp"
 #include "tables/write/table_store.hpp"
 
 namespace flexi::connectors::mysql {
@@ -94,15 +95,27 @@ std::string bulk_obstacle_query(const std::string& table, unsigned long version)
          literal(table);
 }
 
+/// For a client that stops between statements, while it sends one, and while it reads a result.
+std::string stall_settings(std::chrono::seconds timeout) {
+  const auto seconds = std::to_string(timeout.count());
+  return "wait_timeout = " + seconds + ", net_read_timeout = " + seconds + ", net_write_timeout = " + seconds;
+}
+
 }  // namespace
 
 Result<void> WriteSession::configure(bool checks_foreign_keys) {
   const std::string statements[] = {
       "SET innodb_lock_wait_timeout = 3, lock_wait_timeout = 3, unique_checks = 1, foreign_key_checks = " +
-          std::string(checks_foreign_keys ? "1" : "0"),
+          std::string(checks_foreign_keys ? "1" : "0") + ", " + stall_settings(tables::kWriteStallTimeout),
       "SELECT @@max_allowed_packet - 16"};
   FLEXI_TRY(const auto answers, query_all(statements));
   max_statement_bytes_ = std::strtoull(answers.at(1).rows.at(0)[0].c_str(), nullptr, 10);
+  return core::ok();
+}
+
+Result<void> WriteSession::release() {
+  const std::string statements[] = {"DO release_all_locks()", "SET " + stall_settings(Connection::kNoStallTimeout)};
+  FLEXI_TRY(query_all(statements));
   return core::ok();
 }
 

@@ -22,8 +22,10 @@ class WriteSession {
   WriteSession(Connection& connection, BulkSupport& bulk_support)
       : connection_(connection), bulk_support_(bulk_support) {}
 
-  /// Sets all that differs between the users of a pooled connection.
+  /// Sets all that differs between the users of a pooled connection, and has the server end it if this process freezes.
   core::Result<void> configure(bool checks_foreign_keys);
+  /// Frees its named locks, and lets the connection be idle again.
+  core::Result<void> release();
   /// @param expected_rows if not 0, the rows that it does not affect count as skipped
   core::Result<void> write(const std::string& table, const std::string& sql, std::uint64_t expected_rows = 0);
   /// As write(), but without the strict mode, which refuses LiteralRow::invalid_enums. Each causes one warning, and any

@@ -70,7 +70,7 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   }
 
   Result<void> release() override {
-    FLEXI_TRY(session_->execute("DO release_all_locks()"));
+    FLEXI_TRY(session_->release());
     session_.reset();
     pool_.give_back(std::move(connection_));
     return core::ok();

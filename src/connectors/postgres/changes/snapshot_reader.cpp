@@ -6,6 +6,7 @@
 #include "connectors/postgres/changes/migration_watch.hpp"
 #include "drivers/changes/postgres/binary_cells.hpp"
 #include "drivers/changes/postgres/padding.hpp"
+#include "drivers/postgres/lock_check.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -88,6 +89,7 @@ class SnapshotReader final : public tables::RangeReader {
   SnapshotReader(SharedSnapshot& shared, Catalog&& own) : shared_(shared), own_(std::move(own)), catalog_(own_) {}
 
   Result<bool> lock(std::size_t index) override {
+    const runtime::WaitObserver::Scope scope(shared_.observer);
     if (!shared_.current) return true;
     const auto& table = shared_.tables[index].table;
     // Unlike LOCK TABLE, this needs only a column privilege.
@@ -183,6 +185,15 @@ class SnapshotReader final : public tables::RangeReader {
   std::string buffer_;
 };
 
+/// Ends the failed transaction.
+core::Error explain_locked_snapshot(Catalog& catalog, std::span<const CapturedTable> tables) {
+  std::vector<std::string> names;
+  for (const auto& table : tables) names.push_back(table.quoted());
+  const auto lock = catalog.run("ROLLBACK") ? pg::find_table_lock(catalog.connection(), names) : "";
+  return core::unavailable("the snapshot waits for a migration, which has locked a table" +
+                           (lock.empty() ? "" : ": " + lock));
+}
+
 }  // namespace
 
 std::string key_column_list(const CapturedTable& table) { return joined(table.key, pg::quoted_name); }
@@ -200,7 +211,7 @@ Result<void> lock_tables(Catalog& catalog, std::span<const CapturedTable> tables
                             " IN ACCESS SHARE MODE; SET LOCAL lock_timeout = 0");
   if (locked) return locked;
   const auto& state = catalog.connection().state();
-  if (state == "55P03") return core::unavailable("the snapshot waits for a migration, which has locked a table");
+  if (state == "55P03") return explain_locked_snapshot(catalog, tables);
   if (state == "42501")
     return core::invalid_argument("the role needs SELECT on whole tables: " + locked.error().message);
   if (state == "53200")

@@ -8,6 +8,7 @@
 
 #include "connectors/postgres/changes/capture.hpp"
 #include "drivers/changes/postgres/cell_rows.hpp"
+#include "runtime/async/wait_observer.hpp"
 #include "tables/read/snapshot_ports.hpp"
 
 namespace flexi::connectors::postgres {
@@ -29,6 +30,7 @@ struct SharedSnapshot {
   std::vector<SnapshotTable> tables{};
   std::mutex current_mutex{};
   std::optional<Catalog> current{};  ///< sees the catalog outside the snapshot; none: the tables are locked already
+  runtime::WaitObserver* const observer = runtime::WaitObserver::current();  ///< the source's
 };
 
 /// Its rows have one cell, which is a row of COPY.

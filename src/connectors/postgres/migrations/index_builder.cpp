@@ -11,6 +11,8 @@
 #include <future>
 #include <utility>
 
+#include "tables/write/stall_timeout.hpp"
+
 namespace flexi::connectors::postgres {
 
 namespace {
@@ -54,20 +56,32 @@ void add_index_tasks(std::vector<IndexTask>& tasks, const std::string& table, co
   if (!missing.keys.empty()) tasks.push_back(std::move(keys));
 }
 
+/// Shows the server meanwhile that the connection's transaction has not been abandoned.
+void await_in_transaction(pg::BlockingConnection& connection, const auto& future) {
+  while (future.wait_for(tables::kWriteKeepAliveInterval) == std::future_status::timeout)
+    (void)connection.run("SELECT", tables::kWriteStallTimeout);  // the next statement reports a failure
+}
+
+/// The server's own limit may be shorter than the time between two such statements.
+std::string idle_limit_statement() {
+  return "SET LOCAL idle_in_transaction_session_timeout = '" + std::to_string(tables::kWriteStallTimeout.count()) +
+         "s'";
+}
+
 void run_index_task(pg::BlockingConnection& connection, const IndexTask& task) {
   const auto run = [&connection](const std::string& sql) {
     constexpr std::chrono::hours kBuildTimeout{24};
     return !connection.is_broken() && connection.run(sql, kBuildTimeout).has_value();
   };
-  const auto settings = std::string(DdlSession::kSettings) + "; SET LOCAL idle_in_transaction_session_timeout = 0; ";
+  const auto settings = std::string(DdlSession::kSettings) + "; " + idle_limit_statement() + "; ";
   const bool is_built = run("BEGIN; " + settings + task.build);
-  for (const auto& other : task.awaited) other.wait();
+  for (const auto& other : task.awaited) await_in_transaction(connection, other);
   const bool is_committed = is_built && run(task.attach + "COMMIT");
   if (!is_committed) run("ROLLBACK");
   for (const auto& sql : task.exclusive) run(settings + sql);
 }
 
-void run_index_tasks(const IndexJobs& jobs, std::vector<IndexTask> tasks) {
+void run_index_tasks(pg::BlockingConnection& migration, const IndexJobs& jobs, std::vector<IndexTask> tasks) {
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
     const auto connection = jobs.connect();
@@ -82,7 +96,10 @@ void run_index_tasks(const IndexJobs& jobs, std::vector<IndexTask> tasks) {
   std::vector<std::future<void>> workers;
   while (std::ssize(workers) < jobs.count && workers.size() < tasks.size())
     workers.push_back(std::async(std::launch::async, work));
-  for (auto& worker : workers) worker.get();
+  for (auto& worker : workers) {
+    await_in_transaction(migration, worker);
+    worker.get();
+  }
 }
 
 }  // namespace
@@ -105,8 +122,8 @@ core::Result<std::set<std::string>> build_indexes(DdlSession& session, const Ind
     add_index_tasks(tasks, table, by_table.at(table), large.integer(row, 1) != 0);
   }
   if (tasks.size() < 2) return std::set<std::string>();
-  FLEXI_TRY(session.run("SET LOCAL idle_in_transaction_session_timeout = 0"));
-  run_index_tasks(jobs, std::move(tasks));
+  FLEXI_TRY(session.run(idle_limit_statement()));
+  run_index_tasks(session.connection(), jobs, std::move(tasks));
   return built;
 }
 

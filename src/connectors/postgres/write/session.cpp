@@ -6,6 +6,7 @@
 
 #include "connectors/postgres/write/statements.hpp"
 #include "drivers/changes/postgres/binary_cells.hpp"
+#include "drivers/endpoint/shared_by_key.hpp"
 #include "runtime/text/byte_search.hpp"
 #include "tables/write/table_store.hpp"
 
@@ -34,8 +35,25 @@ void append_copy_field(runtime::ByteBuffer& out, std::string_view text) {
 
 }  // namespace
 
+WriteSession::WriteSession(const TableAddress& address, std::function<bool()> interrupted)
+    : address_(address), guard_(drivers::shared_by_key<StallGuard>(login_key(address))),
+      shared_(address, std::move(interrupted)) {}
+
+Result<bool> WriteSession::connect() {
+  auto borrowed = shared_.borrow(connection_);
+  if (!borrowed) guard_->close();
+  return borrowed;
+}
+
+void WriteSession::release() {
+  pooled_guard_.close();
+  guard_->close_if_ended();
+  shared_.give_back(std::move(connection_));
+}
+
 void WriteSession::disconnect() {
   clear();
+  pooled_guard_.close();
   shared_.discard(std::move(connection_));
 }
 
@@ -49,8 +67,30 @@ void WriteSession::clear() {
 
 void WriteSession::begin(std::string_view settings) {
   failure_ = {};
+  transaction_bytes_ = 0;
   queue("BEGIN ISOLATION LEVEL READ COMMITTED");
   queue(std::string("SELECT ").append(kDurableCommit).append(settings));
+}
+
+Result<void> WriteSession::guard_transaction() {
+  FLEXI_TRY(const bool is_pooled, connection_->is_pooled(kStatementTimeout));
+  if (!is_pooled) {
+    guard_->watch_session(address_, connection_->backend_pid());
+    return core::ok();
+  }
+  FLEXI_TRY(const auto session, ask({.sql = "SELECT pg_backend_pid()"}));
+  pooled_guard_.watch_pooled_transaction(address_, session.integer(0, 0));
+  return core::ok();
+}
+
+void WriteSession::count_bytes(std::size_t bytes) {
+  constexpr std::size_t kGuardedBytes = 256 << 10;  // less is sent in an instant
+  const bool was_small = transaction_bytes_ < kGuardedBytes;
+  transaction_bytes_ += bytes;
+  if (!was_small || transaction_bytes_ < kGuardedBytes) return;
+  // The guard would keep one of a pooler's few sessions from the next delivery.
+  const auto is_pooled = connection_->is_pooled(kStatementTimeout);
+  if (is_pooled && !is_pooled.value()) guard_->watch_session(address_, connection_->backend_pid());
 }
 
 Result<void> WriteSession::commit() {
@@ -110,6 +150,8 @@ Result<std::vector<pg::Rows>> WriteSession::exchange(std::chrono::milliseconds t
   const auto handlers = std::exchange(handlers_, {});
   FLEXI_TRY(end_copy());
   if (statements.empty()) return std::vector<pg::Rows>();
+  for (const auto& statement : statements)
+    for (const auto& value : statement.values) count_bytes(value.bytes.size());
   const auto start = Clock::now();
   auto answers = connection_->ask_all(statements, timeout);
   adapt_limit(std::exchange(load_, 0), Clock::now() - start);
@@ -163,6 +205,7 @@ Result<void> WriteSession::end_row() {
 }
 
 Result<void> WriteSession::send_chunk() {
+  count_bytes(chunk_.size());
   auto sent = connection_->write_stream(chunk_.view(), kStatementTimeout);
   chunk_.clear();
   if (sent) return sent;

@@ -3,11 +3,13 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "connectors/postgres/shared_connection.hpp"
 #include "connectors/postgres/write/row.hpp"
+#include "connectors/postgres/write/stall_guard.hpp"
 #include "runtime/text/byte_buffer.hpp"
 
 namespace flexi::connectors::postgres {
@@ -27,18 +29,19 @@ class WriteSession {
     std::function<core::Result<void>(std::size_t count, const pg::BoundStatement&)> on_done{};
   };
 
-  WriteSession(const TableAddress& address, std::function<bool()> interrupted)
-      : shared_(address, std::move(interrupted)) {}
+  WriteSession(const TableAddress& address, std::function<bool()> interrupted);
 
   /// @return whether what was read from the database before still holds
-  core::Result<bool> connect() { return shared_.borrow(connection_); }
-  void release() { shared_.give_back(std::move(connection_)); }
+  core::Result<bool> connect();
+  void release();
   void disconnect();
   /// Only after send().
   pg::BlockingConnection& connection() const { return *connection_; }
 
   /// @param settings further expressions that the transaction begins with, each after a comma
   void begin(std::string_view settings);
+  /// For a transaction that keeps others out. One that sends many rows is guarded anyway, except behind a pooler.
+  core::Result<void> guard_transaction();
   core::Result<void> commit();
   core::Result<void> roll_back();
 
@@ -95,7 +98,13 @@ class WriteSession {
   core::Error fail(core::Error error, const OnError& on_error);
   void adapt_limit(std::size_t load, Clock::duration time);
   void clear();
+  /// Before they are sent.
+  void count_bytes(std::size_t bytes);
 
+  const TableAddress& address_;
+  const std::shared_ptr<StallGuard> guard_;  ///< of all destinations with this login
+  StallGuard pooled_guard_;
+  std::size_t transaction_bytes_ = 0;
   SharedConnection shared_;
   SharedConnection::Pointer connection_;
   std::vector<pg::BoundStatement> statements_;

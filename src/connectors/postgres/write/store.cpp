@@ -275,7 +275,7 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
     row_writes_.is_replacing = true;
     FLEXI_TRY(run_long("SET LOCAL statement_timeout = '59min'; SET LOCAL lock_timeout = '10s'; "
                        "SET LOCAL row_security = off; SET CONSTRAINTS ALL DEFERRED"));
-    return core::ok();
+    return session_.guard_transaction();
   }
 
   Result<void> use_table_of(const tables::TableStore& other) override {
