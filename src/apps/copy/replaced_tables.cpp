@@ -8,6 +8,7 @@
 #include "apps/copy/replaced_output.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "connectors/file/collected_records.hpp"
+#include "runtime/async/wait_observer.hpp"
 #include "tables/write/replacement.hpp"
 
 namespace flexi::apps {
@@ -67,6 +68,11 @@ class ReplacedTables final : public ReplacedOutput {
 
   Result<void> read_old_rows(const VisitOldRow& visit) override {
     auto& table = dynamic_cast<tables::ReplaceableTable&>(*tables_.back().destination);
+    const auto report_lock = [of_table = diagnostics_.about(table.address_name())](const std::string& lock) {
+      of_table.report("lock-awaited"_code, lock);
+    };
+    runtime::WaitObserver waits([] { return false; }, report_lock);
+    const runtime::WaitObserver::Scope scope(&waits);
     const auto read = [&]() -> Result<void> {
       FLEXI_TRY(const auto rows, tables::sample_stored_rows(table));
       for (const auto& row : rows)
