@@ -33,7 +33,7 @@ TEST_P(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
   EXPECT_GT(count, 1000);
 }
 
-INSTANTIATE_TEST_SUITE_P(Versions, ReleasedAddresses, ::testing::Values("eb534be1", "df10e19e"));
+INSTANTIATE_TEST_SUITE_P(Versions, ReleasedAddresses, ::testing::Values("eb534be1", "df10e19e", "acdd3a7e"));
 
 }  // namespace
 }  // namespace flexi::tests
