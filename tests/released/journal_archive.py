@@ -19,7 +19,7 @@ from relocation import identity_of
 
 def pack(folder, archive):
     with tarfile.open(archive, "w:xz") as packed:
-        for pattern in ("*.in", "*.out", "*.sql", ".*.flexiconnect*", "data"):
+        for pattern in ("*.in", "*.out", "*.out?wal", "*.sql", ".*.flexiconnect*", "data"):
             for path in sorted(folder.glob(pattern)):
                 packed.add(path, path.name)
 
@@ -28,6 +28,22 @@ def fingerprint(text):
     xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
     xxh3.restype, xxh3.argtypes = ctypes.c_uint64, (ctypes.c_char_p, ctypes.c_size_t)
     return xxh3(text.encode(), len(text))
+
+
+def murmur64(data):
+    """MurmurHash64A with the seed 0."""
+    multiplier, mask = 0xC6A4A7935BD1E995, (1 << 64) - 1
+
+    def scrambled(value):
+        product = value * multiplier & mask
+        return product ^ product >> 47
+
+    state = len(data) * multiplier & mask
+    for start in range(0, len(data), 8):
+        word = int.from_bytes(data[start : start + 8], "little")
+        is_whole = start + 8 <= len(data)
+        state = (state ^ (scrambled(word) * multiplier if is_whole else word)) * multiplier & mask
+    return scrambled(state ^ state >> 47)
 
 
 def varint(number):

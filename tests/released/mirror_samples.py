@@ -8,16 +8,19 @@ import collections
 import decimal
 import pathlib
 import shutil
+import sqlite3
 import subprocess
 
 from journal_samples import UNCOMMITTED, allow_writes, fail_writes, flow  # isort: skip  (it extends the import path)
 
+import psycopg2
+import pymysql
 from copying import execute_sql
 from flow_support import FAST_RETRIES, FlowServer
 from waiting import eventually
 
 ENGINES = ("postgres", "mysql", "sqlite", "mongodb")
-# Each state, and the table whose snapshot it interrupts. Snapshots run in the order of TABLES.
+# Each state, and the table whose snapshot it interrupts. The tables before it in TABLES are complete.
 STATES = {"keyed_snapshot": "items", "keyless_snapshot": "notes", "changes": None}
 TABLES = {
     "customers": "PRIMARY KEY (id)",
@@ -28,6 +31,7 @@ TABLES = {
 }
 COLUMNS = ("id", "total", "name")
 FEW_ROWS, MANY_ROWS = 20, 1000
+MASK_RULES = 'masks = ["items.name=sha256($.name)"]\nwhere = ["items:$.id % 7 != 0"]\n'
 
 
 class Mirror:
@@ -35,10 +39,10 @@ class Mirror:
         self.folder, self.state, self.source, self.target = folder, state, source, target
         self.server = None
 
-    def start(self, has_flow=True, **settings):
+    def start(self, has_flow=True, rules="", **settings):
         source, target = self.source.url("?changes=*"), self.target.url("?apply=changes&create=yes")
         self.server = FlowServer(self.folder, settings=FAST_RETRIES | settings)
-        self.server.configure(flow(self.folder.name, source, replica=target) if has_flow else "")
+        self.server.configure(flow(self.folder.name, source, replica=target) + rules if has_flow else "")
         return self.server.start()
 
     def count(self, name):
@@ -69,7 +73,7 @@ class Mirror:
     def create_tables(self):
         """Tables without a key have each row twice."""
         for table, key in TABLES.items():
-            count, repeats = (MANY_ROWS, 1000) if table == STATES[self.state] else (FEW_ROWS, 1)
+            count, repeats = (MANY_ROWS, 1000) if table == STATES.get(self.state) else (FEW_ROWS, 1)
             self.source.sql(
                 f"CREATE TABLE {table} (id int, total numeric(10, 2), name text);"
                 f"ALTER TABLE {table} {f'ADD {key}' if key else 'REPLICA IDENTITY FULL'};"
@@ -77,6 +81,12 @@ class Mirror:
                 f"FROM (SELECT i / {1 if key else 2} AS n FROM generate_series(0, {count - 1}) i) numbers"
             )
         self.source.sql("CREATE INDEX by_total ON customers (total)")
+
+    def count_applied_rows(self, table):
+        try:
+            return len(self.target.rows(table, COLUMNS))
+        except (psycopg2.Error, pymysql.Error, sqlite3.Error):  # its snapshot has not begun
+            return 0
 
     def hold_snapshot(self):
         self.start(has_flow=False).terminate()
@@ -86,7 +96,7 @@ class Mirror:
         eventually(lambda: self.count("pending") >= 400 and server.get("/flows")[0]["full"], "the quota is full")
         server.kill()
         earlier = FEW_ROWS * list(TABLES).index(STATES[self.state])
-        applied = earlier + len(self.target.rows(STATES[self.state], COLUMNS))
+        applied = sum(map(self.count_applied_rows, TABLES))
         counts = [earlier, self.count("delivered"), applied, self.count("accepted"), MANY_ROWS]
         assert counts == sorted(set(counts)), f"{counts} depend on timing: record again"
 
@@ -113,6 +123,20 @@ class Mirror:
         allow_writes(self.folder)
         self.change(4)
         self.target.save()
+
+    def record_masked(self):
+        """The snapshot is applied. Of the changes, a part has passed the masks and waits in the journal, and a part is
+        unread."""
+        self.create_tables()
+        server = self.start(rules=MASK_RULES)
+        eventually(lambda: sum(map(self.count_applied_rows, TABLES)) == 5 * FEW_ROWS - 3, "the snapshot is applied")
+        server.expect_ledger(in_flight=0)
+        with self.target.connect() as blocker:
+            blocker.cursor().execute("LOCK events")
+            waiting = self.change(1) - 1  # the filter drops one insert
+            eventually(lambda: self.count("pending") >= waiting, "the changes wait")
+            server.kill()
+        self.change(2)
 
 
 def data_of(cluster):

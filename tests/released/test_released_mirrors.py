@@ -3,6 +3,7 @@
 
 The tests also pass with the recorded version itself, which shows that the samples are restored faithfully."""
 
+import itertools
 import os
 import pathlib
 
@@ -20,7 +21,9 @@ RECORDED = os.environ.get("FLEXI_RECORD_RELEASED")
 VERSIONS = [RECORDED] if RECORDED else sorted(path.parent.name for path in HERE.glob("*/mirrors.tar.xz"))
 POSTGRESQL_VERSION = "15"
 
-pytestmark = [pytest.mark.parametrize("state", STATES), pytest.mark.parametrize("engine", ENGINES)]
+each_sample = pytest.mark.parametrize(("engine", "state"), list(itertools.product(ENGINES, STATES)))
+masked_sample = pytest.mark.parametrize(("engine", "state"), [("postgres", "masked")])
+HAS_NO_MASKS = "df10e19e"
 
 
 @pytest.fixture(scope="module", params=VERSIONS)
@@ -76,16 +79,25 @@ def most_records(mirror):
 class TestRecord:
     __test__ = RECORDED not in (None, "27efd14", "be9ed59", "eb534be1")
 
+    @each_sample
     def test_mirror(self, mirror, engine):
         mirror.source.create()
         if engine == "postgres":
             mirror.target.create()
         mirror.record()
 
+    @masked_sample
+    @pytest.mark.skipif(RECORDED == HAS_NO_MASKS, reason="that version has no masks")
+    def test_masked_mirror(self, mirror):
+        mirror.source.create()
+        mirror.target.create()
+        mirror.record_masked()
+
 
 class TestResume:
     __test__ = not RECORDED
 
+    @each_sample
     def test_it_ends_equal_and_still_owns_its_tables(self, mirror, engine):
         mirror.target.restore()
         assert mirror.differing_tables(["customers", "events"]) == ["customers", "events"]
@@ -104,3 +116,17 @@ class TestResume:
         assert mirror.differing_tables(columns=[*COLUMNS, "added"]) == []
         if engine == "postgres":
             eventually(lambda: mirror.target.sql("SELECT to_regclass('by_total')")[0][0], "the index is built")
+
+    @masked_sample
+    def test_a_mask_still_applies_and_still_guards_its_table(self, mirror):
+        if mirror.folder.name.endswith(HAS_NO_MASKS):
+            pytest.skip("that version has no masks")
+        server = mirror.start(rules=samples.MASK_RULES)
+        catch_up(mirror, -1)
+        masked = "SELECT id, encode(sha256(convert_to(name, 'UTF8')), 'hex') FROM items WHERE id % 7 != 0 ORDER BY id"
+        assert mirror.target.sql("SELECT id, name FROM items ORDER BY id") == mirror.source.sql(masked)
+        assert mirror.differing_tables() == ["items"]
+
+        mirror.source.sql("ALTER TABLE items RENAME name TO title; INSERT INTO items VALUES (-9, 1, 'secret')")
+        eventually(lambda: "was renamed or dropped" in server.log(), "the mirror stops at the new name")
+        assert mirror.target.sql("SELECT * FROM items WHERE id = -9") == []

@@ -56,8 +56,10 @@ class TestRecord:
             until(lambda: execute_sql(tmp_path, query) == [(count,) for count in counts], f"{counts} are waiting")
 
         wait_for_backlogs(90, 180)
+        server.terminate()  # only the first batch of a process is committed before its steps have run
         fail_writes(tmp_path, "deliveries", "INSERT ON journal_deliveries")
         append(source, map(str, range(100, 200)))
+        server.start()
         until(lambda: UNCOMMITTED in server.log(), "the steps are held")
         wait_for_backlogs(90, 100, 180)
         server.kill()
