@@ -258,8 +258,11 @@ Result<Value> require_date(const Call& call) {
   const auto input = std::exchange(call.date_input, {});
   if (!call.arguments[0].is_null() || input.is_null() || (input.cell != Value::Cell::no && input.text.empty()))
     return call.arguments[0];
-  const auto* other_cause =
-      call.text(1).starts_with("strftime") ? ", or does not know this format (use format_time())" : "";
+  const bool has_format = call.text(1).starts_with("strftime");
+  const bool is_readable = input.text == "now" || (input.kind == Kind::string && time_of(input, call.document));
+  if (is_readable && !has_format && call.text(1).find(',') != std::string_view::npos)
+    return operand_error(call, " has a modifier that it cannot apply (write it like '-1 hour' or 'start of day')");
+  const auto* other_cause = has_format ? ", or does not know this format (use format_time())" : "";
   return operand_error(call, " cannot read " + describe(input) +
                                  " (convert it with timestamp(), parse_time() or from_epoch())" + other_cause);
 }

@@ -128,6 +128,7 @@ constexpr Mistake kMistakes[] = {
     {"plain", "remove $.a", "is not JSON"},
     {R"([{"password":1}])", "remove $.password", "split $"},
     {R"({"a":"9"})", "where $.a > 10", R"(step 1, column 7: $.a is the text "9", not a number)"},
+    {"{}", "text datetime('now', '-1h')", "has a modifier that it cannot apply"},
     {R"({"a":1})", "text $.a || $.b", "$.b is missing or null"},
 
     {kNoAddress, "parse grok '%{NUMBR:a}'", "did you mean NUMBER"},
