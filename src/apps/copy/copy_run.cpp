@@ -30,6 +30,7 @@
 #include "core/object_destination.hpp"
 #include "drivers/endpoint/first_run.hpp"
 #include "pipeline/intake/batch_recovery.hpp"
+#include "runtime/async/wait_observer.hpp"
 #include "stores/journal/sqlite_journal.hpp"
 
 namespace flexi::apps {
@@ -85,6 +86,9 @@ class CopyRun {
     auto& source = specs.front().sources.front();
     adapt_source(source, record, request_, addresses_, observer_);
     signals.async_wait([interrupted = interrupted_](boost::system::error_code, int) { *interrupted = true; });
+    // Probes and the trial of a mirror's steps query the databases on this thread, before the flow starts.
+    runtime::WaitObserver waits([this] { return *interrupted_ || observer_.is_cancelled(); }, observer_.notice);
+    const runtime::WaitObserver::Scope scope(&waits);
     if ((earlier_.delivered == 0 && record.checkpoint.empty()) || !request_.take_over.empty()) {
       auto opened = source.open(source.reader(kCopyAction));
       if (!opened) return CopyOutcome{.copied = {}, .has_started = false, .mistake = opened.error()};

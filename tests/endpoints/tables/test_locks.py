@@ -187,7 +187,9 @@ def test_mysql_names_the_holder_of_a_table_to_a_privileged_user(table, tmp_path)
 
 
 @pytest.mark.parametrize("engine", ["postgres"])
-@pytest.mark.parametrize("flags", [["--drain"], ["--once"]], ids=["drain", "once"])
+@pytest.mark.parametrize(
+    "flags", [["--drain"], ["--once"], ["--once", "--mask=t.note=1"]], ids=["drain", "once", "masked"]
+)
 @pytest.mark.extended
 def test_a_mirror_names_the_lock(table, flags, tmp_path):
     table.login = table.database.url().split("//")[1].split("@")[0]  # a publication needs a superuser
