@@ -104,6 +104,19 @@ def test_a_repeated_snapshot_stops_at_a_leak(request, source, destination, leak)
     assert staging.content() != before
 
 
+@pytest.mark.extended_unless(destination="sqlite")
+@pytest.mark.parametrize("destination", LIST_TABLES)
+def test_a_command_that_takes_over_the_tables_stops_at_a_backup(request, destination):
+    staging = Staging(request, destination=destination)
+    staging.mirror("--once", "--mask", MASK)
+    staging.target.sql("DELETE FROM flexiconnect_tables")
+    staging.migrate(BACKUP)
+    staging.url = staging.target.address(options="own=yes")
+    assert STOPPED in staging.mirror("--once", "--mask", MASK, "--data-dir=new", status=1)
+    staging.mirror("--once", "--mask", MASK, "--mask", "users_bak.email='-'", "--data-dir=third")
+    assert "users_bak" in staging.content()
+
+
 @pytest.mark.parametrize(("source", "destination"), routes(("sqlite", "sqlite")))
 def test_other_tables_and_columns_are_named(request, source, destination):
     staging = Staging(request, source, destination)

@@ -216,7 +216,10 @@ Result<TablesByName> read_copied_tables(const std::string& destination_url, cons
   if (!runtime::parse_switch(to.option("create")).value_or(false))
     return read_foreign_tables(database, selected, needs_proof);
   if (to.scheme.starts_with("mongodb")) return read_collections(database, selected);
-  return read_registry(database, selected, needs_proof);
+  FLEXI_TRY(auto registered, read_registry(database, selected, needs_proof));
+  // A changed command takes over the tables after their entries were deleted.
+  if (registered.empty() && to.option("own") == "yes") return read_foreign_tables(database, selected, needs_proof);
+  return registered;
 }
 
 }  // namespace flexi::apps
