@@ -165,7 +165,7 @@ void add_source_lag(const dom::object& system, std::chrono::milliseconds thresho
 void add_retained_wal(const dom::object& system, std::int64_t threshold_bytes, std::vector<Condition>& all) {
   for (auto& row : rows_of(system, "sources"))
     if (const auto bytes = number_of(row, "retained_bytes"); bytes >= threshold_bytes)
-      all.push_back({"retained: " + text_of(row, "label"),
+      all.push_back({kRetainedCause + text_of(row, "label"),
                      "the replication slot of " + text_of(row, "label") + " retains " + std::to_string(bytes >> 20) +
                          " MiB of WAL on the database's disk"});
 }

@@ -25,6 +25,9 @@ std::map<std::string, ProgressWatch::Endpoint> ProgressWatch::endpoints_of(std::
         sum.done += number_of(row, is_source ? "taken" : "delivered");
         sum.pending += number_of(row, "pending");
       }
+      // Only a measurement shows that less WAL is retained.
+      const Endpoint slot{.is_source = true, .has_work = !row["retained_bytes"].is_number(), .seems_well = true};
+      if (is_source) endpoints[kRetainedCause + text_of(row, "label")] = slot;
     }
   return endpoints;
 }

@@ -65,6 +65,14 @@ TEST_F(WatchedAlerts, ASourceMustReadOrCatchUp) {
   }
 }
 
+TEST_F(WatchedAlerts, RetainedWalMustBeMeasuredAgain) {
+  const Causes retained{"retained: a@s"};
+  EXPECT_EQ(source(R"("state":"read","retained_bytes":1000000000000)"), retained);
+  EXPECT_EQ(check("{}"), retained) << "it is being paused";
+  EXPECT_EQ(source(R"("state":"paused")"), retained);
+  EXPECT_EQ(source(R"("state":"paused","retained_bytes":0)"), Causes());
+}
+
 TEST_F(WatchedAlerts, AnIdleOrRemovedSourceNeedsAQuietMinute) {
   for (const auto* system : {R"({"sources":[{"source":"x://s","state":"read","lag_seconds":0}]})", "{}"}) {
     source(R"("state":"failing")");

@@ -15,7 +15,7 @@ namespace flexi::services::alerts {
 namespace dom = simdjson::dom;
 
 /// A label follows these in the causes of a backlog.
-inline constexpr const char *kWaitingCause = "waiting: ", *kLaggingCause = "lagging: ";
+inline constexpr const char *kWaitingCause = "waiting: ", *kLaggingCause = "lagging: ", *kRetainedCause = "retained: ";
 
 inline std::string text_of(const dom::object& object, const char* name) {
   std::string_view text;
