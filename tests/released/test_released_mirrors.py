@@ -68,9 +68,11 @@ def catch_up(mirror, mark):
 def most_records(mirror):
     """Only the interrupted snapshot of a table without a key starts again."""
     changes, marks_and_control_events = 3 * len(TABLES), 11
+    unread_tables = sum(not mirror.count_applied_rows(table) for table in TABLES if table != "notes")
+    further_tables = (unread_tables - 1) * (FEW_ROWS + 2)  # jobs read in any order; each has two control events
     rows_and_changes = {
         "keyed_snapshot": MANY_ROWS + 4 * FEW_ROWS + changes,
-        "keyless_snapshot": mirror.count("accepted") + MANY_ROWS + FEW_ROWS + changes,
+        "keyless_snapshot": mirror.count("accepted") + MANY_ROWS + FEW_ROWS + further_tables + changes,
         "changes": 5 * FEW_ROWS + 4 * changes,
     }
     return rows_and_changes[mirror.state] + marks_and_control_events
