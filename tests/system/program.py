@@ -20,6 +20,8 @@ START_SECONDS = 20
 STOP_SECONDS = 10
 # A login else takes a quarter of a second of work; tests of the hash itself say what they want.
 CHEAP_HASHES = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}
+# Each MySQL connection with TLS would spend 0.1 s on reading all of the host's authorities. OpenSSL still finds them in their folder.
+ONE_AUTHORITY = {"SSL_CERT_FILE": str(file) for file in sorted(pathlib.Path("/etc/ssl/certs").glob("*.pem"))[:1]}
 EXAMPLE_USER = {"email": "admin@example.com", "password": "verysecret"}
 
 
@@ -30,7 +32,7 @@ def clean_environment(settings):
         for name in ("PATH", "HOME", "LANG", "TMPDIR", "ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS")
         if name in os.environ
     }
-    return keep | containers.for_commands() | {name: str(value) for name, value in settings.items()}
+    return keep | ONE_AUTHORITY | containers.for_commands() | {name: str(value) for name, value in settings.items()}
 
 
 def hashing(settings):
