@@ -20,8 +20,10 @@ START_SECONDS = 20
 STOP_SECONDS = 10
 # A login else takes a quarter of a second of work; tests of the hash itself say what they want.
 CHEAP_HASHES = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}
-# Each MySQL connection with TLS would spend 0.1 s on reading all of the host's authorities. OpenSSL still finds them in their folder.
-ONE_AUTHORITY = {"SSL_CERT_FILE": str(file) for file in sorted(pathlib.Path("/etc/ssl/certs").glob("*.pem"))[:1]}
+# Each MySQL connection with TLS would spend 0.1 s on reading the host's bundle of authorities. OpenSSL still finds
+# them in their folder.
+AUTHORITY_FILE = min(pathlib.Path("/etc/ssl/certs").glob("*.pem"), default=None)
+ONE_AUTHORITY = {"SSL_CERT_FILE": str(AUTHORITY_FILE)} if AUTHORITY_FILE else {}
 EXAMPLE_USER = {"email": "admin@example.com", "password": "verysecret"}
 
 
