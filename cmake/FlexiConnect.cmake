@@ -79,7 +79,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT FLEXI_SANITIZE AND NOT FLEXI_Q
   # Functions of one file are known by its name, not by where it lies.
   set(profile_options "SHELL:-mllvm -static-func-full-module-prefix=false")
   if(FLEXI_PROFILE STREQUAL "make")
-    list(APPEND profile_options -fprofile-generate -fprofile-update=atomic -fprofile-list=${CMAKE_SOURCE_DIR}/cmake/unprofiled.txt)
+    list(APPEND profile_options -g0 -fprofile-generate -fprofile-update=atomic -fprofile-list=${CMAKE_SOURCE_DIR}/cmake/unprofiled.txt)
     target_link_options(flexi_flags INTERFACE -fprofile-generate)
   else()
     set(profile_archive ${CMAKE_SOURCE_DIR}/cmake/release.profdata.tar.xz)
