@@ -30,6 +30,9 @@ if(CCACHE)
   # For the first build: a cache miss runs no separate preprocessor, and the compiler's heap uses huge pages.
   list(APPEND compiler_environment CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${compiler_environment} ${CCACHE})
+  if(FLEXI_QUICK)  # for tools/with-build-cache
+    execute_process(COMMAND sh -c [[echo "$1" >"$("$0" --get-config cache_dir)/flexiconnect-checkout"]] ${CCACHE} ${CMAKE_SOURCE_DIR} ERROR_QUIET)
+  endif()
 endif()
 string(REGEX MATCH "^[0-9]+" compiler_version ${CMAKE_CXX_COMPILER_VERSION})
 find_program(LLD NAMES ld.lld-${compiler_version} ld.lld)

@@ -3,6 +3,8 @@
 
 import json
 import re
+import shutil
+import subprocess
 
 import pytest
 from tool_tree import ROOT, tree  # noqa: F401
@@ -98,6 +100,20 @@ def test_ci_runs_each_test_once_and_counts_both_runs(project, failing, first, bo
     output = project.run("bash", ".ci/run", status=both, FAIL=failing, OMP_NUM_THREADS="1")
     assert f"{3 - first} passed, {first} failed" in output.splitlines()
     assert output.splitlines()[-1] == f"{7 - both} passed, {both} failed"
+
+
+@pytest.mark.parametrize("other", ["checkout", "removed"])
+def test_a_new_checkout_is_built_at_the_path_that_the_cache_knows(tree, tmp_path_factory, other):
+    if subprocess.run(["unshare", "--mount", "true"], check=False).returncode:
+        pytest.skip("mount namespaces require root")
+    machine = tmp_path_factory.mktemp("machine")
+    shutil.copytree(ROOT / "tools", machine / "checkout/tools")
+    (machine / "flexiconnect-checkout").write_text(f"{machine / other}\n")
+    tree.fake("ccache", f"echo {machine}")
+    tree.commit()
+    tree.run("tools/with-build-cache", "sh", "-c", "pwd -P >place; exit 3", status=3)
+    assert (tree.root / "place").read_text() == f"{machine / other if other == 'checkout' else tree.root}\n"
+    assert not (machine / "checkout/place").exists()
 
 
 def test_no_test_runs_after_a_failed_build(project):
