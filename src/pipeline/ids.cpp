@@ -54,9 +54,13 @@ std::uint64_t output_position(std::string_view input_id) {
   return id ? id->position : hash_bytes(input_id, 0);
 }
 
+std::uint64_t output_seed(std::string_view producer, std::string_view input_id, std::uint64_t index) {
+  return hash_bytes(input_id, hash_bytes(producer, index));
+}
+
 std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index,
                               const core::Record& output) {
-  return position_id(hash_bytes(input_id, hash_bytes(producer, index)), 0, output).checksum;
+  return position_id(output_seed(producer, input_id, index), 0, output).checksum;
 }
 
 std::string origin_digest_id(std::string_view action, std::string_view source, const core::Origin& origin,

@@ -26,6 +26,8 @@ core::PositionId position_id(std::uint64_t base, std::uint64_t sequence, const c
 std::uint64_t output_position(std::string_view input_id);
 std::uint64_t output_checksum(std::string_view producer, std::string_view input_id, std::uint64_t index,
                               const core::Record& output);
+/// What an output in cells stores instead of that checksum (core::Entry::has_cells).
+std::uint64_t output_seed(std::string_view producer, std::string_view input_id, std::uint64_t index);
 
 using drivers::wire::digest_id;
 

@@ -1,31 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "pipeline/rendered_batch.hpp"
 
-#include "drivers/changes/postgres/cell_rows.hpp"
 #include "pipeline/ids.hpp"
 
 namespace flexi::pipeline {
 
-namespace {
-
-void add_rendered(core::Batch& batch, core::Entry entry, drivers::changes::CellRenderer& renderer) {
+core::Entry rendered(core::Entry entry, drivers::changes::CellRenderer& renderer) {
+  if (!entry.has_cells) return entry;
   const auto event = renderer.render(entry.schema, entry.record.value_bytes());
   if (event) entry.record = event.value();
-  else entry.defect = event.error().message;
+  else entry.defect = drivers::changes::kDamagedCells;
   entry.has_cells = false;
   entry.schema = {};
   entry.position_id.checksum = position_id(entry.position_id.checksum, 0, entry.record).checksum;
-  batch.add(entry);
+  return entry;
 }
+
+namespace {
 
 core::Batch render_cells(const core::Batch& stored) {
   drivers::changes::CellRenderer renderer;
   core::Batch batch;
-  for (std::size_t i = 0; i < stored.size(); ++i) {
-    const auto entry = stored[i];
-    if (entry.has_cells) add_rendered(batch, entry, renderer);
-    else batch.add(entry);
-  }
+  for (std::size_t i = 0; i < stored.size(); ++i) batch.add(rendered(stored[i], renderer));
   return batch;
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "core/batch.hpp"
+#include "core/cell_steps.hpp"
+#include "drivers/changes/postgres/cell_rows.hpp"
 #include "pipeline/spec.hpp"
 
 namespace flexi::pipeline {
@@ -10,9 +12,13 @@ namespace flexi::pipeline {
 /// count the stored sizes.
 /// Lifetime/threads: any thread; the result lives as long as `stored`
 const core::Batch& rendered(const core::Batch& stored);
+/// The same for one entry.
+/// @return valid until the renderer is used again
+core::Entry rendered(core::Entry entry, drivers::changes::CellRenderer& renderer);
 
-/// Whether its destination gets cells as they are stored.
+/// Whether its destination or its steps get cells as they are stored.
 inline bool passes_cells(const DestinationSpec& spec) {
+  if (const auto* steps = dynamic_cast<const core::CellSteps*>(spec.steps.get())) return steps->takes_cells();
   return spec.ordered && spec.ordered->takes_cells() && !spec.shape && !spec.target;
 }
 

@@ -234,6 +234,26 @@ core::Result<void> Chain::run(std::span<const core::Entry> inputs, Sink& sink) {
   return result;
 }
 
+/// A row of a snapshot is whole and has no former values, so it needs no RowChange.
+core::CellSteps::Outcome Chain::run_on_cells(const core::Entry& event, Cells& cells, const Sink& sink) {
+  arena_.clear();
+  work_.resize(1);
+  auto& work = work_.front();
+  auto& documents = work.documents;
+  documents.clear();
+  documents.emplace_back(event, environment_.action, arena_);
+  cell_masks_.begin_row(cells.layout, documents.front(), table_uses_);
+  if (cell_masks_.needs_events()) return Outcome::needs_event;
+  work.table = cell_masks_.table();
+  for (std::size_t step = 0; step < links_.size(); ++step) {
+    if (skips(work, step)) continue;
+    const bool is_parsed = documents.front().root().has_value();  // once, instead of in each copy that a step makes
+    if (!is_parsed || !apply(documents, {.sink = sink, .step = step})) return Outcome::needs_event;
+    if (documents.empty()) return Outcome::filtered;
+  }
+  return cell_masks_.apply(documents.front(), cells) ? Outcome::kept : Outcome::needs_event;
+}
+
 void Chain::finish_changes(const Sink& sink) {
   std::size_t step = 0, i = 0;
   const expressions::RowChange::Run run_again = [&](Documents& documents) -> core::Result<void> {

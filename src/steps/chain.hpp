@@ -2,6 +2,7 @@
 #pragma once
 
 #include "expressions/projection.hpp"
+#include "steps/cell_masks.hpp"
 #include "steps/kept_types.hpp"
 #include "steps/step.hpp"
 #include "steps/table_step.hpp"
@@ -17,7 +18,7 @@ struct StepError {
 };
 
 /// Runs steps one after the other.
-class Chain final : public core::Steps {
+class Chain final : public core::Steps, public core::CellSteps {
  public:
   template <class T>
   using Checked = BOOST_OUTCOME_V2_NAMESPACE::basic_result<T, StepError, BOOST_OUTCOME_V2_NAMESPACE::policy::terminate>;
@@ -47,6 +48,11 @@ class Chain final : public core::Steps {
     return std::ranges::all_of(links_, [](auto& link) { return link.step->is_parallel(); });
   }
   std::unique_ptr<core::Steps> copy() const override;
+  /// Only a mirror's masks and row filters do.
+  bool takes_cells() const override {
+    return std::ranges::none_of(links_, [](auto& link) { return link.table.empty(); });
+  }
+  Outcome run_on_cells(const core::Entry& event, Cells& cells, const Sink& sink) override;
   /// Whether a step reads or writes `$.after`.
   bool names_row() const { return names_row_; }
   /// These two leave out the columns of single tables' steps.
@@ -99,6 +105,7 @@ class Chain final : public core::Steps {
   std::size_t max_inputs_ = 1;
   Observer observer_;
   KeptTypes kept_types_;
+  CellMasks cell_masks_;
   expressions::Projection projection_;                      ///< the fields that steps read from the input itself
   Verb::Access input_access_ = Verb::Access::reads_fields;  ///< of the last such step
   expressions::RowEffects row_effects_;

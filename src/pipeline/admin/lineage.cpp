@@ -5,6 +5,7 @@
 
 #include "pipeline/admin/message_filter.hpp"
 #include "pipeline/ids.hpp"
+#include "pipeline/rendered_batch.hpp"
 
 namespace flexi::pipeline {
 
@@ -29,8 +30,8 @@ core::Result<Outputs> find_outputs(const Flow& flow, const std::set<core::Offset
   for (const auto first : batches) {
     FLEXI_TRY(const auto row, flow.read(first));
     for (std::size_t i = 0; row && i < row->batch->size(); ++i) {
-      const auto entry = (*row->batch)[i];
-      if (entry.input_id != input_id) continue;
+      if ((*row->batch)[i].input_id != input_id) continue;
+      const auto entry = rendered(*row->batch)[i];
       const auto id = entry.id();
       if (outputs.listed.size() < kMaxListedOutputs && std::ranges::count(outputs.listed, id) == 0)
         outputs.listed.push_back(id);

@@ -41,7 +41,25 @@ void Forwarder::add(const core::Entry& input, std::size_t index, const core::Ste
     entry.text_id = {digits.data(), digits.size()};
   }
 
-  const auto hops = by_id ? "" : input.hops;
+  add_entry(entry, by_id ? "" : input.hops);
+}
+
+void Forwarder::add_cells(const core::Entry& input, core::CellSteps::Cells cells) {
+  std::array<char, core::PositionId::kDigits> digits{};
+  input.position_id.write(digits.data());
+  const std::string_view input_id(digits.data(), digits.size());
+  add_entry({.record = {.value = cells.row},
+             .position_id = {input.position_id.position, output_seed(producer_, input_id, 0)},
+             .origin = input.origin,
+             .input_id = input_id,
+             .schema = cells.layout,
+             .has_cells = true,
+             .accepted_at = input.accepted_at},
+            input.hops);
+}
+
+void Forwarder::add_entry(const core::Entry& entry, std::string_view hops) {
+  const bool by_id = !entry.text_id.empty();
   const auto fits = [&](const Part& part) {
     return part.has_text_ids == by_id && part.hops == hops && part.batch->size() < kMaxBatchRecords &&
            part.batch->bytes().size() < kMaxBatchBytes;

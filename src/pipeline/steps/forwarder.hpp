@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "core/cell_steps.hpp"
 #include "pipeline/intake/appender.hpp"
 #include "pipeline/intake/spans.hpp"
 
@@ -19,6 +20,9 @@ class Forwarder {
   /// @param input with its context
   /// @param index of the output among those of its input
   void add(const core::Entry& input, std::size_t index, const core::Steps::Output& output);
+  /// The only output of an input that had cells.
+  /// @param input rendered, and with its context
+  void add_cells(const core::Entry& input, core::CellSteps::Cells cells);
   /// Moves the outputs of later inputs here.
   void take(Forwarder& later);
   std::size_t size() const { return size_; }
@@ -39,6 +43,8 @@ class Forwarder {
     bool has_text_ids = false;
     Spans spans{};
   };
+
+  void add_entry(const core::Entry& entry, std::string_view hops);
 
   Flow* const into_;
   const bool is_steps_;

@@ -2,6 +2,7 @@
 #include "pipeline/steps/output_sender.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "pipeline/admin/disk_reserve.hpp"
@@ -27,13 +28,21 @@ core::Result<std::span<Window::Item>> check_inputs(CursorState& cursor, std::spa
   const auto& check = cursor.destination()->check_inputs;
   if (!check) return items;
   std::vector<core::Entry> entries;
+  std::vector<std::size_t> indexes;  // of their items
+  std::deque<drivers::changes::CellRenderer> renderers;
+  std::string_view layout;
   Texts texts;
-  for (auto& item : items) {
-    entries.push_back(item.entry());
-    (void)unwrap(entries.back(), texts);  // the run of the steps reports a failure
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    auto entry = items[i].stored_entry();
+    if (entry.has_cells && entry.schema.data() == layout.data()) continue;  // it has the same table and columns
+    layout = entry.has_cells ? entry.schema : std::string_view();
+    if (entry.has_cells) entry = rendered(entry, renderers.emplace_back());
+    (void)unwrap(entry, texts);  // the run of the steps reports a failure
+    entries.push_back(entry);
+    indexes.push_back(i);
   }
   FLEXI_TRY(const auto count, check(entries, cursor.window().progress().checkpoint));
-  return items.first(count);
+  return count == entries.size() ? items : items.first(indexes[count]);
 }
 
 }  // namespace
@@ -68,7 +77,7 @@ core::Result<void> OutputSender::run_steps(std::span<Item> items, Forwarder& for
   FLEXI_TRY(items, check_inputs(cursor_, items));
   std::vector<Item*> inputs;
   for (auto& item : items) {
-    const bool is_withheld = cursor_.withhold(item, item.entry());
+    const bool is_withheld = cursor_.withhold(item, item.stored_entry());
     if (!is_withheld) inputs.push_back(&item);
   }
   const auto max_bytes = cursor_.environment().journal.space().fit_bytes(kMaxDeliveryBytes);
@@ -95,12 +104,13 @@ OutputSender::Runs OutputSender::run_in_parallel(std::span<Item* const> items, s
   const auto cores = may_divide ? environment.scheduler.parallelism() : 1;
   const auto share =
       may_divide ? std::clamp((items.size() + cores - 1) / cores, kMinRunInputs, kMaxRunInputs) : items.size();
+  const auto entry_of_item = passes_cells(spec) ? &Item::stored_entry : &Item::entry;
   Runs runs;
   while (!items.empty() && runs.size() < cores) {
     const auto part = items.first(std::min(share, items.size()));
     items = items.subspan(part.size());
     StepRun::Inputs inputs{.count = part.size(),
-                           .at = [part](std::size_t index) { return part[index]->entry(); },
+                           .at = [=](std::size_t index) { return std::invoke(entry_of_item, part[index]); },
                            .max_outputs = max_outputs,
                            .max_bytes = max_bytes,
                            .stopping = [this] { return interrupted_ || !cursor_.may_send(); }};

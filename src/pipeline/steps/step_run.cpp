@@ -10,6 +10,7 @@ namespace flexi::pipeline {
 
 void StepRun::execute(core::Steps& steps) {
   outcomes_.resize(inputs_.count, Outcome::pending);
+  cell_steps_ = dynamic_cast<core::CellSteps*>(&steps);
   const auto max_inputs = std::min(steps.max_inputs(), inputs_.max_outputs);
   while (!is_complete() && finished_ == loaded_ && has_room() && !is_cancelled_) {
     load_group(max_inputs);
@@ -30,6 +31,10 @@ void StepRun::load_group(std::size_t max_inputs) {
   for (; loaded_ < inputs_.count && group_.size() < max_inputs; ++loaded_) {
     auto entry = input(loaded_);
     if (const auto& value = entry.record.value) core::expect_reads_after(value->data(), value->size());
+    if (entry.has_cells && run_on_cells(entry)) {
+      ++loaded_;
+      return;  // the outputs may be full
+    }
     if (entry.is_control) {
       if (!group_.empty()) return;  // it must follow their outputs
       outputs_.add(entry, 0, {.record = entry.record, .schema = entry.schema});
@@ -41,6 +46,17 @@ void StepRun::load_group(std::size_t max_inputs) {
       group_indices_.push_back(loaded_);
     }
   }
+}
+
+bool StepRun::run_on_cells(core::Entry& entry) {
+  using Result = core::CellSteps::Outcome;
+  core::CellSteps::Cells cells{.layout = entry.schema, .row = entry.record.value_bytes()};
+  entry = rendered(entry, renderer_);
+  const auto result = entry.defect.empty() ? cell_steps_->run_on_cells(entry, cells, *this) : Result::needs_event;
+  if (result == Result::needs_event) return false;
+  if (result == Result::kept) outputs_.add_cells(entry, cells);
+  set_outcome(loaded_, result == Result::kept ? Outcome::delivered : Outcome::filtered);
+  return true;
 }
 
 bool StepRun::finish(const core::Entry& input, std::span<const core::Steps::Output> outputs) {

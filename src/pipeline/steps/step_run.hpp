@@ -11,6 +11,7 @@
 
 #include "pipeline/delivery/outgoing_batch.hpp"
 #include "pipeline/progress.hpp"
+#include "pipeline/rendered_batch.hpp"
 #include "pipeline/steps/forwarder.hpp"
 
 namespace flexi::pipeline {
@@ -22,7 +23,7 @@ class StepRun final : private core::Steps::Sink {
  public:
   struct Inputs {
     std::size_t count = 0;
-    std::function<core::Entry(std::size_t)> at{};  ///< with its context
+    std::function<core::Entry(std::size_t)> at{};  ///< with its context, and with cells only if the steps take them
     /// The run ends after the input whose outputs reach either limit.
     std::size_t max_outputs = 0, max_bytes = 0;
     std::function<bool()> stopping{};  ///< ends a step's wait for a service
@@ -61,6 +62,9 @@ class StepRun final : private core::Steps::Sink {
 
   /// Takes the inputs of the next Steps::run(), and finishes those that the steps must not see.
   void load_group(std::size_t max_inputs);
+  /// @param entry the next input, which has cells. It becomes their event
+  /// @return whether it is finished
+  bool run_on_cells(core::Entry& entry);
   void set_outcome(std::size_t index, Outcome outcome);
   void set_rejected(std::size_t index, core::Error error);
   bool has_room() const { return outputs_.size() < inputs_.max_outputs && outputs_.bytes() < inputs_.max_bytes; }
@@ -77,6 +81,8 @@ class StepRun final : private core::Steps::Sink {
   std::vector<std::size_t> group_indices_;
   std::size_t group_finished_ = 0;
   Texts texts_;
+  core::CellSteps* cell_steps_ = nullptr;
+  drivers::changes::CellRenderer renderer_;
 };
 
 }  // namespace flexi::pipeline

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Between PostgreSQL databases, a snapshot's rows stay cells. Nothing but the speed may show that."""
 
+import json
+
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from flow_support import action, lines, serve  # noqa: F401
@@ -166,3 +168,61 @@ def test_many_narrow_rows_are_stored_and_counted_once(mirror):
     mirror.source.sql("CREATE TABLE t AS SELECT n FROM generate_series(1, 400000) n")
     assert "400000 written, 0 waiting" in mirror.drain("--once")
     assert mirror.target.sql("SELECT count(*), count(DISTINCT n) FROM t") == [(400_000, 400_000)]
+
+
+def rows_of(database, columns, condition="true"):
+    texts = ", ".join(f"({column})::text" for column in columns)
+    return database.sql(f"SELECT {texts} FROM t WHERE {condition} ORDER BY t.n")
+
+
+def drain_with_masks(mirror, masks, *flags):
+    mirror.drain("--once", *flags, *(f"--mask=t.{column}={mask}" for column, mask in masks.items()))
+
+
+@ENCODINGS
+@pytest.mark.parametrize("key", ["PRIMARY KEY", ""])
+def test_masks_and_filters_change_only_their_own_cells(mirror, types, key):
+    fill(mirror.source, types, key)
+    mirror.source.sql("ALTER TABLE t ADD code varchar(9), ADD padded char(9), ADD last text DEFAULT 'secret'")
+    mirror.source.sql('UPDATE t SET code = "varchar(9)", padded = "char(9)"')
+    mirror.load_schema()
+    mirror.target.sql(f"ALTER TABLE t ALTER code TYPE varchar, ALTER padded TYPE varchar; {NOTE_STATEMENT}")
+    masks = {"text": "$.code || $.text", "code": "$.code || 'longer than nine'", "padded": "$.padded || '|'"}
+    drain_with_masks(mirror, masks | {"date": "NULL", "last": "''"}, "--where=t:$.n <> 20")
+
+    wanted = {"text": "code || text", "code": "code || 'longer than nine'", "padded": "concat(padded) || '|'"}
+    wanted |= {"padded": f"CASE WHEN padded IS NOT NULL THEN {wanted['padded']} END", "date": "NULL", "last": "''"}
+    columns = {name: f'"{name}"' for name in ["n", *types, *wanted]}
+    assert rows_of(mirror.target, columns.values()) == rows_of(mirror.source, (columns | wanted).values(), "n <> 20")
+    ((statement,),) = mirror.target.sql("SELECT DISTINCT statement FROM t")
+    assert statement.endswith("(FORMAT binary)" if types is BINARY else "FROM STDIN")
+
+
+@pytest.mark.parametrize(
+    ("column", "mask", "wanted"),
+    [
+        ("n", "$.n + 1000", "n + 1000"),
+        ("int4", "iif($.n < 200, NULL, 7)", "CASE WHEN n >= 200 THEN 7 END"),
+        ("text", "iif($.n < 200, 'early', $.n)", "CASE WHEN n < 200 THEN 'early' ELSE n::text END"),
+        ("uuid", f"'{'0' * 32}'", f"'{'0' * 32}'::uuid"),
+        ("jsonb", "'hidden'", """'"hidden"'"""),
+    ],
+)
+def test_masks_of_keys_and_other_types_get_converted_values(mirror, column, mask, wanted):
+    fill(mirror.source, BINARY)
+    drain_with_masks(mirror, {column: mask})
+    columns = {name: f'"{name}"' for name in ["n", *BINARY]}
+    assert rows_of(mirror.target, columns.values()) == rows_of(mirror.source, (columns | {column: wanted}).values())
+
+
+@ENCODINGS
+def test_masked_cells_are_found_as_events(mirror, serve, types):
+    fill(mirror.source, types)
+    server = serve(flow(mirror, masks=["t.text='masked' || $.n"]))
+    eventually(lambda: server.rows("sources", "ended"), "the source has ended")
+    server.expect_ledger(in_flight=0)
+    found = server.get("/flows/messages", q='"n":17,', limit=ROWS)["messages"]
+    masked, original = (json.loads(message["payload"]) for message in found)
+    assert masked == original | {"after": original["after"] | {"text": "masked17"}}
+    server.expect_receipt(found[0]["id"], "stored")
+    assert found[0]["id"] in server.cli("messages", "show", found[1]["id"])

@@ -14,7 +14,7 @@ namespace {
 
 constexpr unsigned kArrayColumn = 1, kKeyColumn = 2;
 
-core::Error damaged_cells() { return core::internal("a stored row is damaged, or was written by a newer release"); }
+core::Error damaged_cells() { return core::internal(kDamagedCells); }
 
 }  // namespace
 

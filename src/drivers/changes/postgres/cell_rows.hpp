@@ -19,6 +19,8 @@
 
 namespace flexi::drivers::changes {
 
+inline constexpr const char* kDamagedCells = "a stored row is damaged, or was written by a newer release";
+
 /// COPY's formats. The numbers are stored.
 enum class CellEncoding { text = 0, binary = 1 };
 
