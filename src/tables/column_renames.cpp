@@ -17,6 +17,11 @@ bool has_column_named(const Schema& schema, std::string_view name) {
 
 }  // namespace
 
+bool may_be_renumbered(const Column& former, const Schema& now, const std::function<bool(std::string_view)>& exists) {
+  const auto same = std::ranges::find(now.columns, former.number, &Column::number);
+  return has_column_named(now, former.name) || (same != now.columns.end() && exists(same->name));
+}
+
 std::vector<std::pair<std::string, std::string>> plan_renames(Schema& before, const Schema& now, bool is_cleared,
                                                               const std::function<bool(std::string_view)>& exists) {
   std::vector<std::pair<std::string, std::string>> renames;
@@ -25,7 +30,7 @@ std::vector<std::pair<std::string, std::string>> plan_renames(Schema& before, co
     const auto same = std::ranges::find(now.columns, column.number, &Column::number);
     const bool is_dropped = same == now.columns.end(), is_name_used = has_column_named(now, column.name);
     if (is_dropped ? !is_name_used : same->name == column.name) continue;
-    if (is_cleared && (is_name_used || exists(same->name))) continue;
+    if (is_cleared && may_be_renumbered(column, now, exists)) continue;
     auto name = is_dropped ? column.name + "_dropped" : same->name;
     for (int number = 2; is_dropped && (exists(name) || has_column_named(now, name)); ++number)
       name = column.name + "_dropped" + std::to_string(number);

@@ -13,6 +13,11 @@
 
 namespace flexi::tables {
 
+/// A source that keeps its columns' numbers in its checkpoint starts them again with a new one. So at a snapshot, an
+/// equal number means a rename only if the former name is gone, and the mirror lacks the new one.
+/// @param exists whether the mirror has this column
+bool may_be_renumbered(const Column& former, const Schema& now, const std::function<bool(std::string_view)>& exists);
+
 /// Renames the columns of `before` as the source has.
 /// @param is_cleared the source table may be another one, with its own numbers
 /// @param exists whether the mirror has this column

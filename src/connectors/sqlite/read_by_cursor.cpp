@@ -141,11 +141,32 @@ class CursorReader {
     return found == position_.ties;
   }
 
+  /// Whether the last row read has only gained values at its end, as after ADD COLUMN. The position then takes them.
+  Result<bool> adopt_extended_row(Session& session) {
+    if (!is_key() || position_.storage != Value::Class::integer) return false;
+    FLEXI_TRY(auto rows, select(session, " = "));
+    FLEXI_TRY(const bool has_row, rows.step());
+    if (!has_row) return false;
+    const std::span<const Value> row = rows.row();
+    for (auto width = cursor_index_ + 1; width < row.size(); ++width) {
+      Prefix former;
+      former.add(row_hash(row.first(width)));
+      if (former != position_.ties) continue;
+      position_.ties = {};
+      position_.hashes.clear();
+      advance(row[cursor_index_], row_hash(row));
+      return true;
+    }
+    return false;
+  }
+
   Result<void> check_position(Session& session) {
     const auto file = file_identity(address_.path);
     const bool is_same_file = std::exchange(position_.file, file) == file;
     FLEXI_TRY(const bool is_unchanged, has_same_ties(session));
     if (is_unchanged) return core::ok();
+    FLEXI_TRY(const bool is_extended, adopt_extended_row(session));
+    if (is_extended) return core::ok();
     if (!is_same_file) {
       intake_.diagnostics().report("table-read-again"_code,
                                    address_.path +

@@ -192,8 +192,10 @@ class IntegerCursorReader {
   Result<void> check_for_restart() {
     const auto& table = scanner_.table();
     std::uint64_t hash = 0;
+    bool has_new_columns = false;
     FLEXI_TRY(scanner_.scan(column_ + " = " + std::to_string(position_.numbers.last()), {column_}, 1, [&] {
       hash = scanner_.row_hash();
+      has_new_columns = scanner_.is_extended_row(position_.last_hash);
     }));
     const bool has_changed = std::exchange(position_.last_hash, hash) != hash;
     FLEXI_TRY(const auto status,
@@ -211,7 +213,7 @@ class IntegerCursorReader {
                storage = runtime::murmur64(status.at(0)[1] + " " + id);
     const bool is_altered = std::exchange(position_.columns, columns) != columns,
                is_rebuilt = std::exchange(position_.storage, storage) != storage;
-    if (!position_.numbers.has_rows()) return core::ok();
+    if (!position_.numbers.has_rows() || has_new_columns) return core::ok();
     FLEXI_TRY(const bool is_emptied, hash == 0 && is_rebuilt ? has_no_earlier_row() : false);
     if (is_behind || is_emptied || (has_changed && hash != 0 && is_rebuilt && !is_altered)) {
       position_ = {.restarts = position_.restarts + 1, .columns = columns, .storage = storage};

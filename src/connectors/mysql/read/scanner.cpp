@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "connectors/mysql/lossy_text.hpp"
+#include "core/bytes.hpp"
 #include "drivers/wire/content.hpp"
 #include "rows/parsed_schemas.hpp"
 #include "runtime/text/murmur.hpp"
@@ -160,6 +161,18 @@ std::uint64_t Scanner::row_hash() const {
     if (cell) hashed_ += *cell;
   }
   return runtime::murmur64(hashed_.view());
+}
+
+bool Scanner::is_extended_row(std::uint64_t former_hash) const {
+  if (row_hash() == former_hash) return false;
+  std::size_t bytes = 0;
+  for (const auto& cell : row_.first(table_.columns.size())) {
+    std::string size;
+    core::append_varint(size, cell ? cell->size() + 1 : 0);
+    bytes += size.size() + cell.value_or("").size();
+    if (runtime::murmur64(hashed_.view().substr(0, bytes)) == former_hash) return true;
+  }
+  return false;
 }
 
 void Scanner::add_row(core::Intake& intake, tables::ScanPosition& position) {

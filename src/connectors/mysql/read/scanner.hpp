@@ -38,6 +38,8 @@ class Scanner final : public tables::RowScan {
   core::Result<void> resume(tables::ScanPosition& position, std::string condition, const Order& order,
                             const std::function<void()>& on_row) override;
   std::uint64_t row_hash() const override;
+  /// Whether the row had this row_hash() before columns were added at its end.
+  bool is_extended_row(std::uint64_t former_hash) const;
   void add_row(core::Intake& intake, tables::ScanPosition& position) override;
   /// During `on_row`: the columns, and then the order's values.
   std::span<const Cell> row() const { return row_; }

@@ -9,6 +9,7 @@
 #include "connectors/postgres/migrations/translation.hpp"
 #include "core/diagnostics.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
+#include "tables/column_renames.hpp"
 #include "tables/structure/ddl_tokens.hpp"
 
 namespace flexi::connectors::postgres {
@@ -153,7 +154,7 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
     return create(wanted);
   }
   FLEXI_TRY(check_composites(wanted));
-  FLEXI_TRY(is_replaced ? core::ok() : rename_columns(wanted));
+  FLEXI_TRY(is_replaced ? core::ok() : rename_columns(wanted, id || rows == Rows::current));
   // The first comparison covers an object that the two servers print differently, the second one whose column was
   // renamed.
   FLEXI_TRY(drop_objects([&](auto&, auto& object) {
@@ -236,7 +237,7 @@ Result<void> TableMigration::rename_column_aside(const std::string& name) {
 }
 
 /// Also renames them in the earlier definition, which can then be compared by names.
-Result<void> TableMigration::rename_columns(const Schema& wanted) {
+Result<void> TableMigration::rename_columns(const Schema& wanted, bool has_lasting_numbers) {
   auto& earlier = table_.definition;
   const auto rename = [&](rows::Column& column, const std::string& name) -> Result<void> {
     FLEXI_TRY(alter("RENAME " + quoted_name(column.name) + " TO " + quoted_name(name)));
@@ -247,6 +248,7 @@ Result<void> TableMigration::rename_columns(const Schema& wanted) {
     column.name = name;
     return refresh();
   };
+  const auto exists = [this](std::string_view name) { return actual_.find(name) != nullptr; };
   std::vector<std::pair<rows::Column*, std::string>> renamed;
   for (auto& column : earlier.columns) {
     const auto now = std::ranges::find(wanted.columns, column.number, &rows::Column::number);
@@ -255,6 +257,7 @@ Result<void> TableMigration::rename_columns(const Schema& wanted) {
       column.name = now->name;
       continue;
     }
+    if (!has_lasting_numbers && tables::may_be_renumbered(column, wanted, exists)) continue;
     // Two columns may have swapped their names.
     FLEXI_TRY(rename(column, "flexiconnect_" + std::to_string(column.number)));
     renamed.emplace_back(&column, now->name);
@@ -263,6 +266,7 @@ Result<void> TableMigration::rename_columns(const Schema& wanted) {
     FLEXI_TRY(actual_.find(name) ? rename_column_aside(name) : core::ok());
     FLEXI_TRY(rename(*column, name));
   }
+  if (!has_lasting_numbers) return core::ok();
   std::erase_if(earlier.columns, [&wanted](auto& column) {
     return wanted.find(column.name) && wanted.find(column.name)->number != column.number;
   });

@@ -56,7 +56,7 @@ class TableMigration {
   core::Result<void> alter(const std::string& action);
   core::Result<void> rename_table_aside(const std::string& name);
   core::Result<void> rename_column_aside(const std::string& name);
-  core::Result<void> rename_columns(const rows::Schema& wanted);
+  core::Result<void> rename_columns(const rows::Schema& wanted, bool has_lasting_numbers);
   core::Result<void> migrate_column(const rows::Column& column, const rows::Schema& wanted, Rows rows);
   /// A table that somebody else has created follows another engine only where the source's declaration changes.
   core::Result<bool> keeps_type(const rows::Column& actual, const rows::Schema& wanted) const;
