@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A long run of rows continues in PostgreSQL's binary COPY or MariaDB's bulk protocol, with the same results."""
 
+import contextlib
 import datetime
 import json
 import random
+import sqlite3
 import uuid
 
 import mysql_server
@@ -11,6 +13,7 @@ import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
 from gate import Gate
+from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import ENGINES, open_database
 from test_mysql import ROW, change, create_values, load
@@ -70,6 +73,17 @@ def test_binary_values_are_those_that_postgresql_reads_from_text(postgres, tmp_p
     load(tmp_path, postgres.address("t"), rows)
     wanted = postgres.sql(f"SELECT {texts} FROM json_populate_recordset(NULL::t, %s)", json.dumps(rows))
     assert postgres.sql(f"SELECT {texts} FROM t ORDER BY n") == wanted
+    assert postgres.sql("SELECT count(*) FROM t WHERE is_binary")[0][0] > COUNT / 3
+
+
+def test_a_first_copy_from_another_engine_is_binary_too(postgres, tmp_path):
+    rows = [(n, f"{n / 8:.3f}", f"2026-04-03 17:30:{n % 60:02}", TEXTS[n % len(TEXTS)]) for n in range(COUNT)]
+    with contextlib.closing(sqlite3.connect(tmp_path / "a.db")) as source, source:
+        source.execute("CREATE TABLE t (n integer PRIMARY KEY, total decimal(9,3), at datetime, note text)")
+        source.executemany("INSERT INTO t VALUES (?, ?, ?, ?)", rows)
+    postgres.sql(f"CREATE TABLE t (n int PRIMARY KEY, total numeric(9,3), at timestamp, note text, {IS_BINARY})")
+    run(tmp_path, "mirror", "a.db", postgres.address(), "--once")
+    assert postgres.sql("SELECT n, total::text, at::text, note FROM t ORDER BY n") == rows
     assert postgres.sql("SELECT count(*) FROM t WHERE is_binary")[0][0] > COUNT / 3
 
 

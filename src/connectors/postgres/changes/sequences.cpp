@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kSequencesPerQuery = 100;
 
-/// The last column stands in for a sequence that the role may not read. It continues after the numeric columns that own
+/// The last column is used for a sequence that the role may not read. It continues after the numeric columns that own
 /// the sequence or call it in their defaults.
 const std::string kSelectSequences = R"(
 SELECT nspname::text, relname::text, c.oid::regclass::text, 'AS ' || seqtypid::regtype || ' ' || )" +

@@ -317,8 +317,7 @@ Result<void> Migrator::define(const ControlEvent& event) {
                           " is not cleared for its new snapshot, so it may keep rows that the source has deleted"});
   }
   FLEXI_TRY(actual ? migration.migrate(wanted, rows, context_.action) : core::ok());
-  // An index is built faster after the rows are there. Only PostgreSQL's snapshots have each key once.
-  FLEXI_TRY(rows == Rows::cleared && source.engine == "postgresql" ? core::ok() : migration.create_key());
+  FLEXI_TRY(rows == Rows::cleared && gets_key_after_rows(wanted) ? core::ok() : migration.create_key());
   table.is_settled = false;
   return registry_.store(table);
 }

@@ -8,6 +8,14 @@ namespace flexi::connectors::postgres {
 
 using core::Result;
 
+bool gets_key_after_rows(const rows::Schema& definition) {
+  if (definition.engine != "mysql") return definition.engine == "postgresql";
+  return std::ranges::all_of(definition.key, [&definition](const std::string& name) {
+    const auto* column = definition.find(name);
+    return column && column->type == rows::Type::integer;
+  });
+}
+
 namespace {
 
 constexpr std::chrono::hours kGroupTimeout{24};
@@ -34,12 +42,11 @@ Result<bool> has_predecessor(DdlSession& session, const TableRegistry& registry,
                          {names_of_group(group), pg::text_array(flows), pg::text_array(ids)});
 }
 
-/// As in Migrator::define(), only a table from PostgreSQL gets its key after its rows.
 std::string statements_of_new_table(const MirroredTable& table) {
   auto sql = create_table_statement(table.name, table.definition);
   const auto& key = *std::ranges::find(object_kinds(), std::string_view("primary_key"), &ObjectKind::name);
   for (const auto& object : table.definition.objects)
-    if (object.kind == key.name && table.definition.engine != "postgresql")
+    if (object.kind == key.name && !gets_key_after_rows(table.definition))
       sql += "; " + object_statement(key.create, table.name, object);
   return sql;
 }

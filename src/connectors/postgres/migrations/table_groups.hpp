@@ -13,6 +13,10 @@
 
 namespace flexi::connectors::postgres {
 
+/// An index is built faster after the rows are there. That needs a snapshot that has each key once, and keys that stay
+/// distinct when they are converted.
+bool gets_key_after_rows(const rows::Schema& definition);
+
 /// Creates and registers the tables.
 /// @return false: it has created none, because one has a predecessor or partitions, or was refused
 core::Result<bool> create_table_group(DdlSession& session, TableRegistry& registry,

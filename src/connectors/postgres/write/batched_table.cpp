@@ -6,6 +6,22 @@ namespace flexi::connectors::postgres {
 using core::Result;
 
 Result<void> BatchedTable::add(const RowChange& change, PendingChanges::Operation operation) {
+  const bool is_new = operation == PendingChanges::Operation::copy;
+  if (binary_ && is_new && !session_.is_copying_other(&*binary_)) {
+    FLEXI_TRY(const bool is_written, binary_->write(change.row));
+    if (is_written) return core::ok();
+  }
+  if (binary_) binary_->stop();
+  FLEXI_TRY(add_as_text(change, operation));
+  if (!is_new || !session_.is_copying(this)) return core::ok();
+  if (!binary_) binary_.emplace(session_, address_, copy_handlers());
+  const bool is_long = binary_->count_text_row();
+  if (!is_long) return core::ok();
+  FLEXI_TRY(flush());
+  return binary_->start(change.row.columns);
+}
+
+Result<void> BatchedTable::add_as_text(const RowChange& change, PendingChanges::Operation operation) {
   constexpr std::size_t kMinCopyRows = 128;  // a COPY costs two more round trips
   const bool is_new = operation == PendingChanges::Operation::copy;
   if (is_new && pending_.size() == 0 && session_.is_copying(this) && change.row.columns == copied_columns_)
@@ -22,6 +38,7 @@ Result<void> BatchedTable::add(const RowChange& change, PendingChanges::Operatio
 }
 
 Result<void> BatchedTable::flush() {
+  if (binary_) binary_->stop();  // single rows between other statements are not worth a COPY
   if (pending_.size() == 0) return core::ok();
   return send(pending_.take());
 }

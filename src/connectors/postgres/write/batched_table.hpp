@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <optional>
 #include <vector>
 
+#include "connectors/postgres/write/binary_copy.hpp"
 #include "connectors/postgres/write/pending_changes.hpp"
 #include "connectors/postgres/write/session.hpp"
 
 namespace flexi::connectors::postgres {
 
-/// Collects the writes of one table into few statements. A long run of new rows becomes a COPY.
+/// Collects the writes of one table into few statements. A long run of new rows becomes a COPY, first of text,
+/// and then in the binary format.
 /// Lifetime/threads: one transaction; the arguments of the constructor outlive it
 class BatchedTable : public tables::TargetTable {
  public:
@@ -32,10 +35,12 @@ class BatchedTable : public tables::TargetTable {
   const TableLayout& layout_;
 
  private:
+  core::Result<void> add_as_text(const RowChange& change, PendingChanges::Operation operation);
   core::Result<void> begin_copy();
 
   PendingChanges pending_;
   std::vector<const Column*> copied_columns_;
+  std::optional<BinaryCopy> binary_;  ///< since the first COPY
 };
 
 }  // namespace flexi::connectors::postgres

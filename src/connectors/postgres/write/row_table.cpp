@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "connectors/postgres/write/batched_table.hpp"
-#include "connectors/postgres/write/binary_copy.hpp"
 #include "connectors/postgres/write/refusal.hpp"
 #include "core/error_codes.hpp"
 
@@ -53,9 +52,7 @@ class RowTable final : public BatchedTable {
     row.has_own_id = target().id && given.cells.back().value.kind != tables::Value::Kind::identifier;
     if (!has_rows_) begin_writes();
     writes_.losses.note(row);
-    if (takes_copy) return copy_row();
-    binary_.stop();
-    return add(change_, PendingChanges::Operation::upsert);
+    return add(change_, takes_copy ? PendingChanges::Operation::copy : PendingChanges::Operation::upsert);
   }
 
   Result<void> check_deferred() override {
@@ -94,18 +91,6 @@ class RowTable final : public BatchedTable {
     writes_.expects_duplicates = false;
     writes_.has_before_trigger.reset();
     return core::ok();
-  }
-
-  Result<void> copy_row() {
-    FLEXI_TRY(const bool is_written, binary_.write(change_.row));
-    if (is_written) return core::ok();
-    binary_.stop();
-    FLEXI_TRY(add(change_, PendingChanges::Operation::copy));
-    if (!session_.is_copying(this)) return core::ok();
-    const bool is_long = binary_.count_text_row();
-    if (!is_long) return core::ok();
-    FLEXI_TRY(flush());
-    return binary_.start(change_.row.columns);
   }
 
   void begin_writes() {
@@ -205,7 +190,6 @@ class RowTable final : public BatchedTable {
   const bool needs_guard_;
   bool may_copy_ = false, has_rows_ = false;
   RowChange change_;
-  BinaryCopy binary_{session_, address_, copy_handlers()};
 };
 
 }  // namespace
