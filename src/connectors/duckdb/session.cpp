@@ -197,6 +197,7 @@ Result<void> Session::connect(duck::Database* database) {
 
 Session::~Session() {
   if (path_.empty()) return;
+  (void)finish_background();  // its transaction ends with the connection
   connection_.reset();
   const std::lock_guard lock(open_files().mutex);
   auto& file = open_files().by_path[path_];
@@ -242,7 +243,16 @@ Result<void> Session::trim_cache() {
   return side.execute("RESET memory_limit");
 }
 
+Result<void> Session::run_in_background(std::function<Result<void>(duck::Connection*)> work) {
+  FLEXI_TRY(finish_background());
+  background_ = std::async(std::launch::async, std::move(work), connection());
+  return core::ok();
+}
+
+Result<void> Session::finish_background() { return background_.valid() ? background_.get() : core::ok(); }
+
 Result<duck::Owned<duck::Rows>> Session::run(const std::string& sql) {
+  FLEXI_TRY(finish_background());
   duck::Owned<duck::Rows> rows(new duck::Rows{});
   if (duck::query(connection(), sql.c_str(), rows.get())) return error_of(duck::result_error(rows.get()));
   return rows;
@@ -283,6 +293,7 @@ Result<Session::Texts> Session::query(const std::string& select) {
 }
 
 Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
+  FLEXI_TRY(finish_background());
   // A sort or an aggregate can take long before its first row.
   const runtime::BlockedCall call({}, [this] { interrupt_query(connection()); });
   duck::Statement* statement = nullptr;

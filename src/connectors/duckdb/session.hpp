@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -64,10 +65,17 @@ class Session {
   core::Result<void> execute(const std::string& sql);
   /// @return how many rows the statement has changed
   core::Result<std::uint64_t> change(const std::string& sql);
+  /// Requires finish_background().
   bool can_prepare(const std::string& sql);
   core::Result<Texts> query(const std::string& select);
   core::Result<void> stream(const std::string& select, const ChunkHandler& handle);
+  /// Requires finish_background().
   duck::Connection* connection() const { return connection_.get(); }
+
+  /// Lets the caller prepare further rows meanwhile. The next statement waits for the work, and fails with its error.
+  core::Result<void> run_in_background(std::function<core::Result<void>(duck::Connection*)> work);
+  /// @return that error, once
+  core::Result<void> finish_background();
 
   std::unique_ptr<FileHold> hold() const { return std::make_unique<FileHold>(path_); }
   /// Counts the writers since the file was opened.
@@ -88,6 +96,7 @@ class Session {
   Mode mode_ = Mode::read;
   std::uint64_t turn_ = 0;
   duck::Owned<duck::Connection> connection_;
+  std::future<core::Result<void>> background_;
 };
 
 }  // namespace flexi::connectors::duckdb

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "formats/parquet/vector_writer.hpp"
+#include "tables/write/table_store.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -90,6 +91,11 @@ bool StagedRows::is_full() const {
   return size() % kChunkRows == 0 && (size() >= kMaxRows || size() * used_.size() >= kMaxCells);
 }
 
+bool StagedRows::is_worth_sending() const {
+  constexpr std::size_t kMinCells = 1 << 16;
+  return size() % kChunkRows == 0 && size() * used_.size() >= kMinCells;
+}
+
 void StagedRows::add(std::span<const Cell> cells) {
   const auto row = size();
   for (const auto& cell : cells) {
@@ -158,7 +164,30 @@ StagedRows::Layout StagedRows::layout_of(std::span<const std::size_t> marked) co
 }
 
 Result<void> StagedRows::send(Session& session, const std::string& statement, std::span<const std::size_t> marked) {
-  return append(session, statement, layout_of(marked));
+  FLEXI_TRY(session.finish_background());
+  end_columns();
+  return append(session.connection(), statement, layout_of(marked));
+}
+
+Result<void> StagedRows::send_in_background(Session& session, const std::string& statement,
+                                            std::span<const std::size_t> marked) {
+  end_columns();
+  const auto layout = layout_of(marked);
+  const auto rows = std::make_shared<StagedRows>(table_, parser_);
+  rows->values_.swap(values_);
+  rows->used_.swap(used_);
+  rows->positions_.swap(positions_);
+  rows->has_gaps_ = has_gaps_;
+  clear();
+  return session.run_in_background([rows, statement, layout](duck::Connection* connection) {
+    auto sent = rows->append(connection, statement, layout);
+    if (!sent) sent.error().code = tables::kUnknownRow;
+    return sent;
+  });
+}
+
+void StagedRows::end_columns() {
+  for (const auto column : used_) values_[column]->end(size());
 }
 
 Result<void> StagedRows::load(Session& session, std::span<const std::size_t> marked) {
@@ -167,10 +196,11 @@ Result<void> StagedRows::load(Session& session, std::span<const std::size_t> mar
   for (std::size_t i = 0; i < layout.names.size(); ++i)
     definitions += (i == 0 ? "" : ", ") + layout.names[i] + " " + sql_type(layout.types[i]);
   FLEXI_TRY(session.execute(std::string("CREATE OR REPLACE TEMP TABLE ") + kTable + " (" + definitions + ")"));
-  return append(session, std::string("INSERT INTO ") + kTable + " SELECT * FROM", layout);
+  end_columns();
+  return append(session.connection(), std::string("INSERT INTO ") + kTable + " SELECT * FROM", layout);
 }
 
-Result<void> StagedRows::append(Session& session, const std::string& statement, const Layout& layout) {
+Result<void> StagedRows::append(duck::Connection* connection, const std::string& statement, const Layout& layout) {
   constexpr const char* kAppended = "flexiconnect_appended";
   std::vector<duck::Owned<duck::Type>> owned_types;
   std::vector<duck::Type*> types;
@@ -180,11 +210,10 @@ Result<void> StagedRows::append(Session& session, const std::string& statement, 
   const auto sql = statement + " " + kAppended + (has_gaps_ ? " s WHERE s.place >= 0 ORDER BY s.place" : " s");
 
   duck::Appender* appender = nullptr;
-  const bool has_failed = duck::appender_create_query(session.connection(), sql.c_str(), types.size(), types.data(),
-                                                      kAppended, names.data(), &appender);
+  const bool has_failed = duck::appender_create_query(connection, sql.c_str(), types.size(), types.data(), kAppended,
+                                                      names.data(), &appender);
   const duck::Owned<duck::Appender> owned(appender);
   if (has_failed) return take_error(appender);
-  for (const auto column : used_) values_[column]->end(size());
   const duck::Owned<duck::Chunk> chunk(duck::create_data_chunk(types.data(), types.size()));
   for (std::size_t row = 0; row < size(); row += kChunkRows) {
     fill_chunk(chunk.get(), row, layout);

@@ -26,6 +26,8 @@ class StagedRows {
   /// Including those that have been dropped or replaced.
   std::size_t size() const { return positions_.size(); }
   bool is_full() const;
+  /// Whether a statement for them takes much longer than its start.
+  bool is_worth_sending() const;
   /// @param cells of different columns
   void add(std::span<const Cell> cells);
   /// Adds a row, which takes the place of an earlier one.
@@ -46,6 +48,9 @@ class StagedRows {
   /// Runs a statement that ends with its FROM clause.
   /// @param marked the columns for which an absent value differs from NULL
   core::Result<void> send(Session& session, const std::string& statement, std::span<const std::size_t> marked);
+  /// Likewise, with Session::run_in_background(). It leaves no rows here, and its error is tables::kUnknownRow.
+  core::Result<void> send_in_background(Session& session, const std::string& statement,
+                                        std::span<const std::size_t> marked);
   /// Replaces the temporary table, whose row ids follow the order of the rows.
   core::Result<void> load(Session& session, std::span<const std::size_t> marked);
 
@@ -61,7 +66,10 @@ class StagedRows {
 
   bool is_sometimes_absent(std::size_t column) const;
   Layout layout_of(std::span<const std::size_t> marked) const;
-  core::Result<void> append(Session& session, const std::string& statement, const Layout& layout);
+  /// No row may follow.
+  void end_columns();
+  /// Uses neither the table nor the parser.
+  core::Result<void> append(duck::Connection* connection, const std::string& statement, const Layout& layout);
   void fill_chunk(duck::Chunk* chunk, std::size_t first_row, const Layout& layout);
 
   const Table& table_;

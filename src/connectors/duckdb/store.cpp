@@ -114,11 +114,13 @@ class DuckdbStore final
 
   Result<void> commit() override {
     FLEXI_TRY(outcome_.check());
+    FLEXI_TRY(session_->finish_background());
     return end_transaction("COMMIT");
   }
 
   Result<void> roll_back() override {
     known_ = {};
+    if (session_) (void)session_->finish_background();  // its rows are undone too
     FLEXI_TRY(end_transaction("ROLLBACK"));
     return widen_decimals();  // after a failure, the next connect() reports the reason
   }

@@ -36,6 +36,7 @@ class DuckdbTable final : public tables::TargetTable {
   Result<void> check_key(const tables::Key& key) override {
     if (std::ranges::is_permutation(key, table_.key, {}, &tables::TargetColumn::name) || key.empty()) return core::ok();
     const auto list = names_of(indexes_of(key));
+    FLEXI_TRY(session_.finish_background());
     // Unlike a failed statement, a failed preparation leaves the transaction usable.
     const auto trial = "INSERT INTO " + name_ + " (" + list + ") SELECT " + list + " FROM " + name_ + " ON CONFLICT (" +
                        list + ") DO NOTHING";
@@ -47,6 +48,9 @@ class DuckdbTable final : public tables::TargetTable {
   Result<void> write(const tables::Row& row, Operation operation) override {
     FLEXI_TRY(encode(row));
     if (will_be_repeated()) return core::ok();
+    if (has_only_inserts() && writes_.is_worth_sending()) {
+      FLEXI_TRY(writes_.send_in_background(session_, insert_sql(), columns_with_defaults()));
+    }
     if (deletes_.is_full() || writes_.is_full()) {
       FLEXI_TRY(flush());
     }
@@ -104,6 +108,7 @@ class DuckdbTable final : public tables::TargetTable {
   }
 
   bool will_be_repeated() const { return !outcome_.widenings.empty(); }
+  bool has_only_inserts() const { return operation_ == Operation::insert && key_.empty() && deletes_.size() == 0; }
   std::string name_of(std::size_t column) const { return quoted_name(table_.columns[column].name); }
   std::string names_of(const Indexes& columns) const {
     return joined(columns, [this](std::size_t column) { return name_of(column); });
@@ -207,6 +212,7 @@ class DuckdbTable final : public tables::TargetTable {
   }
 
   Result<void> send_all() {
+    FLEXI_TRY(session_.finish_background());
     if (deletes_.size() > 0) {
       FLEXI_TRY(deletes_.load(session_, {}));
       FLEXI_TRY(session_.execute("DELETE FROM " + name_ + " t USING " + staged_ + " WHERE " + has_same(key_)));

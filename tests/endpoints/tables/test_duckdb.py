@@ -82,6 +82,19 @@ def test_nothing_is_rounded_and_refused_rows_are_found(db, tmp_path):
     assert db.sql("SELECT n, k FROM t") == [(n, 5) for n in range(3000) if n != 77]
 
 
+@pytest.mark.parametrize("refused", [7, 2100])
+def test_a_refused_row_is_found_after_later_rows_were_sent(db, tmp_path, refused):
+    count, names = 4200, [f"c{number}" for number in range(32)]
+    db.sql(f"CREATE TABLE t (n int CHECK (n <> {refused}), {', '.join(f'{name} int' for name in names)})")
+    assert " 1 failed" in load(
+        tmp_path, "table=t", *({"n": n} | dict.fromkeys(names, 1) for n in range(count)), status=1
+    )
+    assert db.sql("SELECT n FROM t") == [(n,) for n in range(count) if n != refused]
+    db.sql("DELETE FROM t")
+    assert f"in.jsonl:{refused + 1}: " in run(tmp_path, "sync", "in.jsonl", "a.duckdb", "--table=t", status=1).stderr
+    assert db.sql("SELECT count(*) FROM t") == [(0,)]
+
+
 def test_a_locked_file_makes_the_copy_wait(db, tmp_path):
     append_lines(tmp_path / "in.jsonl", [b'{"n":1}'])
     with connect_duckdb(db.path) as other, copying(tmp_path, "in.jsonl", db.address("t", "create=yes")) as copy:
