@@ -70,6 +70,17 @@ std::optional<std::string> unix_time_text(std::string_view count) {
   return text;
 }
 
+std::optional<std::string> stored_time_as(Type type, std::string_view text, bool is_number) {
+  auto time = DateTime::parse(is_number ? unix_time_text(text).value_or("") : text);
+  if (!time) time = DateTime::parse(with_iso_zone(text).value_or(""));
+  if (!time || time->form == DateTime::Form::time) return std::nullopt;
+  if (type == Type::date && time->form != DateTime::Form::date) return std::nullopt;
+  if (type != Type::date) time->form = type == Type::timestamptz ? DateTime::Form::utc : DateTime::Form::local;
+  std::string iso;
+  time->append_to(iso);
+  return iso;
+}
+
 void TimeSurvey::add_text(std::string_view text) {
   if (has_other_values_) return;
   auto time = DateTime::parse(text);

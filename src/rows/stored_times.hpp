@@ -37,6 +37,11 @@ std::int64_t unix_time_unit(std::int64_t count);
 /// In ISO 8601. None unless the text is an integer that has a unix_time_unit().
 std::optional<std::string> unix_time_text(std::string_view count);
 
+/// One of those times in ISO 8601, as a column of this type holds it. A time without a zone is in UTC.
+/// @param type satisfies holds_dates()
+/// @return none if it is no time, or the column holds only dates and it is none
+std::optional<std::string> stored_time_as(Type type, std::string_view text, bool is_number);
+
 /// Finds the type of a column's times.
 class TimeSurvey {
  public:

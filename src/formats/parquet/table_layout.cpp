@@ -8,6 +8,7 @@
 #include "rows/engine.hpp"
 #include "rows/inference.hpp"
 #include "rows/short_text.hpp"
+#include "rows/stored_times.hpp"
 #include "runtime/config/typed_values.hpp"
 
 namespace flexi::formats::parquet {
@@ -231,6 +232,7 @@ void TableLayout::apply_schema(Column& column) {
   };
   column.is_json_null = source && std::ranges::any_of(schema_->objects, marks_it);
   column.refuses_non_finite = false;
+  column.stored_times.reset();
   auto cast = casts_.type_for(schema_, column.name);
   if (column.is_fixed) return;
   if (cast && !column.profile.has_values()) {
@@ -248,10 +250,29 @@ void TableLayout::apply_schema(Column& column) {
     if (column.declared && column.inherited && contradicts(*column.declared, *column.inherited))
       column.fits_inherited = false;
   }
+  declare_stored_times(column);
   if (source->type != rows::Type::decimal) return;
   column.profile.expect_decimals();
   const auto holds_nan = [](const std::optional<DataType>& type) { return type && type->kind == Kind::json; };
   column.refuses_non_finite = !holds_nan(column.declared) && !holds_nan(column.inherited);
+}
+
+void TableLayout::declare_stored_times(Column& column) {
+  const auto kind = rows::stored_times_of(*schema_, column.name);
+  if (!kind) return;
+  column.stored_times = kind;
+  converts_ = true;
+  if (column.profile.has_values() || *kind == Kind::text) return;
+  if (column.inherited && !rows::holds_dates(column.inherited->family())) return;
+  column.declared = DataType{.kind = *kind};
+  column.fits_inherited = column.inherited.has_value();
+}
+
+[[gnu::noinline]] void TableLayout::convert_stored_time(const Column& column, Token& value) {
+  const auto& type = column.fits_inherited ? column.inherited : column.declared;
+  if (!type || !rows::holds_dates(type->family())) return;
+  if (auto time = rows::stored_time_as(type->family(), value.text, value.is == Token::Is::number))
+    value = {.is = Token::Is::string, .text = converter_.keep(std::move(*time))};
 }
 
 [[gnu::noinline]] void TableLayout::replace_declared_type(Column& column, const Field& field,
@@ -267,7 +288,10 @@ void TableLayout::apply_schema(Column& column) {
     return;
   }
   column.misfit = runtime::cell_problem(column.name, member.text, "does not fit " + column.declared->str());
+  const bool has_become_text =
+      current && current->kind == Kind::text && member.is == Token::Is::string && column.declared->children.empty();
   column.declared.reset();
+  if (has_become_text) column.declared.emplace().kind = Kind::text;
   column.length = SIZE_MAX;
 }
 
@@ -276,6 +300,7 @@ void TableLayout::apply_schema(Column& column) {
   if (column.is_json_null && member.is == Token::Is::null && column.declared && column.declared->kind == Kind::json)
     field.value.is = Token::Is::opaque;
   if (column.is_fixed || field.value.is == Token::Is::null) return;
+  if (column.stored_times) convert_stored_time(column, field.value);
   if (column.declared && !field_fits(*column.declared, field, member, Conversion::exact))
     replace_declared_type(column, field, member);
   if (member.text.size() > column.length && !fits_length(*column.declared, member.text)) column.length = SIZE_MAX;
@@ -316,6 +341,13 @@ std::vector<DataType> TableLayout::types() const {
   return types;
 }
 
+std::vector<std::string> TableLayout::field_names() const {
+  std::vector<std::string> names;
+  for (const auto& column : columns_)
+    if (column.last_record != 0) names.push_back(column.name);
+  return names;
+}
+
 std::vector<DataType> TableLayout::limited_types() const {
   std::vector<DataType> types;
   for (const auto& column : columns_) {
@@ -349,11 +381,21 @@ std::optional<core::Diagnostic> TableLayout::loss() const {
   for (const auto& column : columns_)
     if (!column.declared && type_of(column).kind == Kind::text) column.cells.extend_file_note(note, column.name);
   if (note) return note;
-  const auto widened =
-      std::ranges::find_if(columns_, [](auto& column) { return !column.misfit.empty() && !column.fits_inherited; });
-  if (widened == columns_.end()) return std::nullopt;
-  return core::Diagnostic{"column-widened"_code, widened->misfit + ", so the column is " + type_of(*widened).str(),
-                          "to refuse such rows instead, choose the type with the option cast"};
+  std::string widened;
+  for (const auto& column : columns_)
+    if (!column.misfit.empty() && !column.fits_inherited)
+      widened += (widened.empty() ? "" : "; ") + column.misfit + ", so the column is " + type_of(column).str();
+  if (!widened.empty())
+    return core::Diagnostic{"column-widened"_code, widened,
+                            "to refuse such rows instead, choose the type with the option cast"};
+  const auto kept = std::ranges::find_if(columns_, [](const Column& column) {
+    return column.stored_times == Kind::text && !rows::holds_dates(type_of(column).family());
+  });
+  if (kept == columns_.end()) return std::nullopt;
+  return core::Diagnostic{"times-kept-as-stored"_code,
+                          "the column " + kept->name + " is copied as text or numbers, because some of its values " +
+                              "are no times, or their unit is uncertain",
+                          "correct those values"};
 }
 
 }  // namespace flexi::formats::parquet

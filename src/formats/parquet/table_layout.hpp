@@ -43,6 +43,8 @@ class TableLayout {
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   /// They have no lengths.
   std::vector<DataType> types() const;
+  /// The columns that a record has had.
+  std::vector<std::string> field_names() const;
   /// The columns whose values are all within a length that was declared or chosen.
   std::vector<DataType> limited_types() const;
   /// These are as in FileTable.
@@ -61,10 +63,11 @@ class TableLayout {
     tables::ColumnRules rules{};             ///< if it is fixed
     std::size_t length = SIZE_MAX;           ///< of the declared type, while all values are within it
     bool refuses_non_finite = false;
-    bool has_own_type = false;  ///< the source declares one that only its engine has
-    std::string misfit{};       ///< why it has lost its declared type
-    bool is_all_text = true;    ///< strings and cells
-    bool is_json_null = false;  ///< see rows::kJsonNullKind
+    bool has_own_type = false;           ///< the source declares one that only its engine has
+    std::string misfit{};                ///< why it has lost its declared type
+    bool is_all_text = true;             ///< strings and cells
+    bool is_json_null = false;           ///< see rows::kJsonNullKind
+    std::optional<Kind> stored_times{};  ///< rows::stored_times_of() the last schema
     std::uint64_t last_record = 0, last_schema = 0;
     std::size_t most_objects = 0;  ///< in one value, with its nulls
     ValueProfile profile{};
@@ -81,6 +84,9 @@ class TableLayout {
   static void settle(Column& column);
   void infer_cell(Field& field);
   void apply_schema(Column& column);
+  void declare_stored_times(Column& column);
+  /// Unless the column has a type that holds no times.
+  void convert_stored_time(const Column& column, Token& value);
   void observe(Field& field, const Token& member);
   static core::Result<void> refuse_non_finite(const Column& column, const Token& member);
   void replace_declared_type(Column& column, const Field& field, const Token& member) const;
@@ -90,7 +96,7 @@ class TableLayout {
   std::map<std::string, std::size_t, std::less<>> by_lower_name_;
   ColumnCasts casts_;
   std::size_t max_columns_;       ///< earlier files take no room from this one
-  bool converts_ = false;         ///< the user has chosen types
+  bool converts_ = false;         ///< the user has chosen types, or there are stored times
   bool has_open_schema_ = false;  ///< of a record: others from its source may have further columns, or other types
   std::size_t spare_nodes_ = kMaxNestedNodes;
   std::uint64_t record_number_ = 0, schema_number_ = 1;

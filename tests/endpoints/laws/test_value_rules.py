@@ -7,6 +7,7 @@ import uuid
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from copying import run_copy
+from duckdb_system import connect_duckdb
 from mirroring import run, verify
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import ENGINES, open_database
@@ -101,6 +102,25 @@ def test_times_that_stay_as_they_are_stored_have_a_note(request, tmp_path, comma
     destination = open_database(request, "postgres")
     load("round=yes")
     assert rows(destination, "SELECT fine FROM t WHERE id = 1") == [(NOON,)]
+
+
+@pytest.mark.parametrize(
+    ("command", "target"), [("copy", "t.parquet"), ("copy", "t/?format=parquet"), ("sync", "t.parquet")]
+)
+def test_parquet_gets_stored_times_in_every_run(request, tmp_path, command, target):
+    source = open_database(request, "sqlite", "in")
+    source.sql("CREATE TABLE t (id integer PRIMARY KEY, seen datetime, counted datetime, odd datetime)")
+    arguments = (
+        [source.address("t", "cursor=id"), target, "--drain"] if command == "copy" else [source.address("t"), target]
+    )
+    source.sql("INSERT INTO t VALUES (1, '2026-01-01 13:00:00.000 +01:00', 1767268800000, 'soon')")
+    assert "the column odd is copied as text" in run(tmp_path, command, *arguments).stderr
+    source.sql("INSERT INTO t VALUES (2, '2026-01-01 12:00:00', 1767268800000, 'later')")
+    run(tmp_path, command, *arguments)
+    files = tmp_path / target.replace("?format=parquet", "*.parquet")
+    with connect_duckdb(tmp_path / "judge.duckdb") as judge:
+        found = judge.execute(f"SELECT epoch(seen), epoch(counted), odd FROM '{files}' ORDER BY id").fetchall()
+    assert found == [(NOON.timestamp(), NOON.timestamp(), odd) for odd in ("soon", "later")]
 
 
 @pytest.mark.parametrize("command", ["copy", "mirror"])

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A job that is repeated after its source's columns have changed keeps each value under its own name."""
+
+import pytest
+from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from duckdb_system import connect_duckdb
+from mirroring import run
+from mysql_mirror_support import binlog_server  # noqa: F401
+from sql_databases import ENGINES, open_database
+
+
+@pytest.mark.parametrize("command", [["mirror", "--once"], ["sync"]], ids=["mirror", "sync"])
+@pytest.mark.parametrize("origin", ["mysql", "sqlite"])
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.extended_unless(engine=["postgres"], origin=["mysql"])
+def test_a_dropped_column_renames_no_other(request, tmp_path, command, origin, engine):
+    source, destination = open_database(request, origin, "in"), open_database(request, engine, "out")
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, spare int, qty int, price int)")
+    source.sql("INSERT INTO t VALUES (1, 2, 3, 4)")
+    run(tmp_path, *command, source.address(), destination.address())
+    destination.sql("CREATE VIEW report AS SELECT qty, price FROM t")
+    source.sql("ALTER TABLE t DROP COLUMN spare")
+    run(tmp_path, *command, source.address(), destination.address())
+    for relation in ("t", "report"):
+        assert list(destination.sql(f"SELECT qty, price FROM {relation}")) == [(3, 4)]
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql", "sqlite"])
+def test_an_added_column_is_no_changed_row(request, tmp_path, engine):
+    source = open_database(request, engine)
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, qty int)")
+    source.sql("INSERT INTO t VALUES (1, 2)")
+    arguments = ["copy", source.address("t", "cursor=id"), "-", "--drain", "--strict", "--data-dir=data"]
+    run(tmp_path, *arguments)
+    source.sql("ALTER TABLE t ADD COLUMN note varchar(9) DEFAULT 'none'")
+    source.sql("INSERT INTO t VALUES (2, 3, 'new')")
+    assert run(tmp_path, *arguments).stdout == '{"id":2,"qty":3,"note":"new"}\n'
+
+
+def test_parquet_columns_follow_their_source_to_text(request, tmp_path):
+    source = open_database(request, "postgres")
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, zip int, code int); INSERT INTO t VALUES (1, 2, 3)")
+    arguments = ["copy", source.address("t", "cursor=id"), "t.parquet", "--drain"]
+    run(tmp_path, *arguments)
+    source.sql("ALTER TABLE t ALTER zip TYPE text, ALTER code TYPE text; INSERT INTO t VALUES (2, 'SW1A', 'x')")
+    said = run(tmp_path, *arguments).stderr
+    assert said.count("so the column is text") == 2
+    with connect_duckdb(tmp_path / "judge.duckdb") as judge:
+        found = judge.execute(f"SELECT zip, code, typeof(zip) FROM '{tmp_path}/t.parquet' ORDER BY id").fetchall()
+    assert found == [("2", "3", "VARCHAR"), ("SW1A", "x", "VARCHAR")]
