@@ -57,17 +57,25 @@ Result<void> EncodedFiles::find_columns() {
 }
 
 Result<void> EncodedFiles::encode(const tables::Names& former_columns) {
-  FLEXI_TRY(find_columns());
+  // A binary format needs no header before its rows, so one file is encoded while the source is read.
+  const bool is_streamed = !encoding_.file_of_row && formats::container_format(options_.format, encoding_.file);
+  FLEXI_TRY(is_streamed ? encode_rows() : core::ok());
+  FLEXI_TRY(columns().empty() ? find_columns() : core::ok());
   FLEXI_TRY(row_count_, rows_.wait());
   if (row_count_ == 0 && columns().empty()) options_.known_columns = former_columns;
   if (encoding_.file_of_row) return encode_partitions();
   if (row_count_ == 0) return encode_empty();
+  return is_streamed ? core::ok() : encode_rows();
+}
+
+Result<void> EncodedFiles::encode_rows() {
   const formats::FileWriter::Replay replay = [this](const formats::FileWriter::Visit& visit) {
     return for_each_row([&visit](const core::Outgoing& row) { return visit(file_record_of(row)); });
   };
-  return encode_file(encoding_.file, [&replay](formats::FileWriter& writer) -> Result<void> {
+  return encode_file(encoding_.file, [&](formats::FileWriter& writer) -> Result<void> {
     writer.offer_replay(replay);
     FLEXI_TRY(replay(std::bind_front(&formats::FileWriter::add, &writer)));
+    if (auto names = writer.field_names()) options_.known_columns = std::move(*names);
     return writer.finish();
   });
 }

@@ -45,6 +45,7 @@ class EncodedFiles {
 
   core::Result<void> for_each_row(const VisitRow& visit);
   core::Result<void> find_columns();
+  core::Result<void> encode_rows();
   core::Result<void> encode_empty();
   core::Result<void> encode_partitions();
   core::Result<void> encode_file(const std::string& name, const Fill& fill);

@@ -60,6 +60,8 @@ class FileWriter {
   /// Instead of add() and finish(), writes a valid file without records.
   /// @param sample gives its columns; only a text format can do without a value
   virtual core::Result<void> write_empty(const FileRecord& sample) = 0;
+  /// The names of the accepted records' fields, each once. None: it does not keep them.
+  virtual std::optional<std::vector<std::string>> field_names() const { return {}; }
   /// What the format could not preserve of the records so far.
   virtual std::optional<core::Diagnostic> loss() const { return {}; }
   /// core::Destination::escaped_cells()

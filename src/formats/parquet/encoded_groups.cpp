@@ -18,7 +18,7 @@ namespace flexi::formats::parquet {
 
 namespace {
 
-constexpr std::size_t kMaxEncoders = 3;
+constexpr std::size_t kMaxEncoders = 2;
 
 /// The right to encode a group. All files of the process share the limit, because it bounds their memory.
 class EncoderSlot {

@@ -71,6 +71,8 @@ class ParquetWriter final : public FileWriter {
 
   std::optional<core::Diagnostic> loss() const override { return layout_.loss(); }
 
+  std::optional<std::vector<std::string>> field_names() const override { return layout_.field_names(); }
+
   core::Result<void> add(const FileRecord& record) override {
     FLEXI_TRY(layout_.add(record, row_));
     FLEXI_TRY(open_rows_.append(row_));
