@@ -549,8 +549,8 @@ FLEXI_CONDITION("xlsx-header-doubtful", warning, per_problem,
   "The row that was taken for the header of a sheet may be data or captions, or no header was found.",
   "Set `header=no` or `skip`.")
 FLEXI_CONDITION("xlsx-header-guessed", note, per_problem,
-  "Rows above the header of a sheet were skipped, or two rows were combined into the header.",
-  "If the guess is wrong, set `skip`.")
+  "Rows above the header of a sheet were skipped, two rows were combined into the header, or a column has no name.",
+  "If the guess is wrong, set `skip` or `columns`.")
 FLEXI_CONDITION("xlsx-not-calculated", warning, per_problem,
   "A formula has no stored value, so its cell is read as NULL.",
   "Open the workbook in a spreadsheet program, and save it.")

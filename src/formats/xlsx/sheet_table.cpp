@@ -60,8 +60,24 @@ Result<void> SheetTable::name_columns(std::vector<std::string> header) {
     columns_.push_back(make_column(number, given.empty() ? own : given[names.size()]));
     names.push_back(columns_.back().name);
   }
+  if (given.empty()) report_unnamed_column(header);
   request_.on_header(names);
   return apply_types(names);
+}
+
+/// A sheet lists its merged cells only after its last row.
+void SheetTable::report_unnamed_column(const std::vector<std::string>& header) const {
+  const auto has_name = [&header](const Column& column) {
+    return column.number < header.size() && !is_blank_cell(header[column.number]);
+  };
+  const auto named = std::ranges::adjacent_find(columns_, [&](const Column& left, const Column& right) {
+    return has_name(left) && !has_name(right) && right.number == left.number + 1;
+  });
+  if (named == columns_.end()) return;
+  request_.report({"xlsx-header-guessed"_code,
+                   "the column after \"" + named->name + "\" has no name of its own, and is called \"" +
+                       std::next(named)->name + "\"",
+                   "if one heading is merged over both, name all columns with ?columns="});
 }
 
 Result<void> SheetTable::apply_types(const std::vector<std::string>& names) {

@@ -37,6 +37,7 @@ class SheetTable {
   core::Result<bool> read_data_row();
   core::Result<void> skip_footer();
   core::Result<void> name_columns(std::vector<std::string> header);
+  void report_unnamed_column(const std::vector<std::string>& header) const;
   core::Result<void> apply_types(const std::vector<std::string>& names);
   Column make_column(std::uint32_t number, std::string name);
   void report_total();

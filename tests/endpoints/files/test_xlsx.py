@@ -142,6 +142,14 @@ def test_options_decide_the_header_and_the_types(tmp_path):
     assert 'in.xlsx:2: column "name": "Ada"' in refusal(tmp_path, "in.xlsx?types=name:number", "x.db")
 
 
+def test_a_column_below_a_merged_heading_is_named(tmp_path):
+    data = workbook({"S": [["pollster", None, "polls"], [1, "Ada", 3], [2, "Alan", 4]]})
+    rows, said = read(tmp_path, data)
+    assert rows[0] == {"pollster": 1, "column 2": "Ada", "polls": 3}
+    assert 'the column after "pollster" has no name of its own' in said
+    assert "no name" not in read(tmp_path, data, "?columns=rank,pollster,polls")[1]
+
+
 def test_formulas_give_their_stored_values(tmp_path):
     cells = {
         "<c><f>A9*2</f><v>19.899999999999999</v></c>": "19.9",
