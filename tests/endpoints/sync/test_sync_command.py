@@ -294,3 +294,11 @@ def test_a_masked_job_names_what_is_new(tmp_path, shop, out):
     shop.sql("CREATE TABLE calls (phone text)")
     notes = str(sync(*command)["diagnostics"])
     assert "users.phone is copied without a mask" in notes and "calls is copied without masks" in notes
+
+
+def test_a_folder_of_tables_is_read_back(tmp_path, shop, out):
+    shop.sql("INSERT INTO orders VALUES (7, 12)")
+    run(tmp_path, "sync", shop.address(), "lake/?format=parquet")
+    run(tmp_path, "sync", "lake/*/snapshot.parquet", out.address())
+    for table in ("users", "orders"):
+        assert out.sql(f"SELECT * FROM {table}") == shop.sql(f"SELECT * FROM {table}")

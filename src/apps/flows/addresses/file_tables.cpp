@@ -51,9 +51,10 @@ Result<SourceTables> tables_in_bucket(const std::string& url, const Endpoint& fr
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
   const auto at = expanded.rfind(pattern, expanded.find('?'));
   if (at == expanded.npos || is_in_partition(folder) || std::ranges::any_of(names, is_in_partition)) return objects;
+  const auto tables = table_of_each_file(names);
   for (const auto& name : names)
     objects.push_back({std::string(expanded).replace(at, pattern.size(), runtime::percent_encode_only(name, "%?{$@")),
-                       table_of_file(name)});
+                       tables[objects.size()]});
   return objects;
 }
 

@@ -40,11 +40,14 @@ Result<std::vector<SourceTable>> tables_of_files(const Endpoint& from, const std
     return from.wrong("followed files need one table: add --table NAME");
   const auto files = connectors::file::list_files(pattern);
   if (!files) return from.wrong(files.error().message);
-  if (files.value().empty()) return from.wrong("the folder has no files");
+  if (files.value().empty()) return from.wrong("the folder has no files (to read those of its subfolders, add /*/*)");
+  std::vector<std::string> paths;
+  for (const auto& file : files.value()) paths.push_back(file.path);
+  const auto tables = table_of_each_file(paths);
   std::vector<SourceTable> parts;
   std::map<std::string, std::string> path_of_table;
   for (const auto& file : files.value()) {
-    const auto table = table_of_file(file.path);
+    const auto& table = tables[parts.size()];
     const auto [earlier, is_new] = path_of_table.emplace(runtime::in_lower_case(table), file.path);
     if (!is_new)
       return core::invalid_argument(earlier->second + " and " + file.path + " would both be the table " + table +
@@ -82,6 +85,18 @@ std::string table_of_file(const std::string& path) {
   auto name = std::filesystem::path(formats::without_compression_extension(path)).stem().string();
   std::ranges::replace(name, '.', '_');
   return name;
+}
+
+std::vector<std::string> table_of_each_file(const std::vector<std::string>& paths) {
+  std::vector<std::string> names;
+  for (const auto& path : paths) names.push_back(table_of_file(path));
+  if (names.size() < 2 || std::ranges::count(names, "snapshot") < std::ssize(names)) return names;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto folder = std::filesystem::path(paths[i]).parent_path().filename().string();
+    if (!folder.empty()) names[i] = folder;
+    std::ranges::replace(names[i], '.', '_');
+  }
+  return names;
 }
 
 bool is_database(const std::string& url) {

@@ -15,6 +15,8 @@ namespace flexi::apps {
 std::string table_in_address(const drivers::Endpoint& database);
 /// The table that is named after a file.
 std::string table_of_file(const std::string& path);
+/// Likewise, but the files that `sync` has written all have one name, so their folders name the tables.
+std::vector<std::string> table_of_each_file(const std::vector<std::string>& paths);
 
 bool is_database(const std::string& url);
 /// Whether it is a database, and names neither a table nor a query, and carries no changes.
