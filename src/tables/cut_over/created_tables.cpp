@@ -7,6 +7,7 @@
 
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json_members.hpp"
+#include "tables/structure/dialect.hpp"
 #include "tables/structure/structure.hpp"
 
 namespace flexi::tables {
@@ -60,8 +61,8 @@ core::Result<void> add_flag_columns(Database& database, const Schema& source, co
 core::Result<Findings> find_doubts_about_created_tables(const MovedTables& moved) {
   Findings doubts;
   if (moved.size() == 0) return doubts;
-  if (moved.mirror.tables.front().engine != "postgresql" || moved.source.tables.front().engine == "postgresql")
-    return doubts;
+  if (!dialect_of(moved.mirror.tables.front().engine).is_strict) return doubts;
+  if (dialect_of(moved.source.tables.front().engine).is_strict) return doubts;
   FLEXI_TRY(const auto adopted, moved.adopted_names());
   std::vector<std::string> quoted, flags;
   for (std::size_t i = 0; i < moved.size(); ++i) {

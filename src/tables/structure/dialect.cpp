@@ -27,6 +27,7 @@ constexpr IntendedType kSqliteIntentions[] = {
 
 constexpr Dialect kDialects[] = {
     {.name = "postgresql",
+     .is_strict = true,
      .has_native_objects = true,
      .varying_text = "character varying",
      .like_ignoring_case = "ILIKE",

@@ -32,6 +32,7 @@ struct Dialect {
   bool has_bracketed_names = false;
   bool has_executable_comments = false;  ///< /*!80016 … */; its catalog prints none that start with --
   bool takes_names_for_strings = false;  ///< unknown ones in double quotes
+  bool is_strict = false;                ///< a name with capitals needs quotes, and an integer column takes no boolean
 
   // Its catalog.
   bool has_native_objects = false;     ///< instead of statements
