@@ -232,7 +232,8 @@ void TableLayout::apply_schema(Column& column) {
   };
   column.is_json_null = source && std::ranges::any_of(schema_->objects, marks_it);
   column.refuses_non_finite = false;
-  column.stored_times.reset();
+  // A later run may have seen only plain times, which still join the earlier ones.
+  if (!source || !rows::holds_dates(source->type)) column.stored_times.reset();
   auto cast = casts_.type_for(schema_, column.name);
   if (column.is_fixed) return;
   if (cast && !column.profile.has_values()) {
