@@ -232,8 +232,7 @@ void TableLayout::apply_schema(Column& column) {
   };
   column.is_json_null = source && std::ranges::any_of(schema_->objects, marks_it);
   column.refuses_non_finite = false;
-  // A later run may have seen only plain times, which still join the earlier ones.
-  if (!source || !rows::holds_dates(source->type)) column.stored_times.reset();
+  column.stored_times.reset();
   auto cast = casts_.type_for(schema_, column.name);
   if (column.is_fixed) return;
   if (cast && !column.profile.has_values()) {
@@ -259,14 +258,17 @@ void TableLayout::apply_schema(Column& column) {
 }
 
 void TableLayout::declare_stored_times(Column& column) {
-  const auto kind = rows::stored_times_of(*schema_, column.name);
+  auto kind = rows::stored_times_of(*schema_, column.name);
+  // SQLite's times without a zone are in UTC, so they can join an earlier run's that had one.
+  const bool has_zones = column.profile.has_values() && column.declared && column.declared->kind == Kind::timestamptz;
+  if (!kind && has_zones && rows::engine_named(schema_->engine).has_dynamic_types) kind = Kind::timestamptz;
   if (!kind) return;
   column.stored_times = kind;
   converts_ = true;
   if (column.profile.has_values() || *kind == Kind::text) return;
   if (column.inherited && !rows::holds_dates(column.inherited->family())) return;
   column.declared = DataType{.kind = *kind};
-  column.fits_inherited = column.inherited.has_value();
+  column.fits_inherited = column.inherited && (column.inherited->kind != Kind::date || *kind == Kind::date);
 }
 
 [[gnu::noinline]] void TableLayout::convert_stored_time(const Column& column, Token& value) {

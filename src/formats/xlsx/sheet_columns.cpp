@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "formats/xlsx/cell_text.hpp"
+#include "rows/stored_times.hpp"
 #include "runtime/text/cell_format.hpp"
 
 namespace flexi::formats::xlsx {
@@ -64,6 +65,8 @@ Result<void> SheetColumns::observe(const FileRecord& record) {
     }
     auto& column = columns_[*index];
     if (const auto* declared = schema ? schema->find(field.name, next) : nullptr) column.declared = declared->type;
+    if (const auto kind = schema ? rows::stored_times_of(*schema, field.name) : std::nullopt)
+      if (*kind != rows::Kind::text) column.declared = rows::DataType{.kind = *kind}.family();
     const auto value = rows::infer_value(field, record.is_csv_row, options);
     column.inferred = rows::widened(column.inferred, value.type);
     column.longest = std::max(column.longest, field.text.size());

@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A job that is repeated after its source's columns have changed keeps each value under its own name."""
 
+from datetime import datetime
+
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from duckdb_system import connect_duckdb
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import ENGINES, open_database
+from syncing import csv_file
+from workbooks import sheets_of
 
 
 @pytest.mark.parametrize("command", [["mirror", "--once"], ["sync"]], ids=["mirror", "sync"])
@@ -48,3 +52,14 @@ def test_parquet_columns_follow_their_source_to_text(request, tmp_path):
     with connect_duckdb(tmp_path / "judge.duckdb") as judge:
         found = judge.execute(f"SELECT zip, code, typeof(zip) FROM '{tmp_path}/t.parquet' ORDER BY id").fetchall()
     assert found == [("2", "3", "VARCHAR"), ("SW1A", "x", "VARCHAR")]
+
+
+def test_dates_become_timestamps_beyond_sqlite(request, tmp_path):
+    warehouse = open_database(request, "adbc_duckdb")
+    for lines in (["1,2019-03-15"], ["1,2019-03-15", "2,2019-03-17T13:30:00"]):
+        run(tmp_path, "sync", csv_file(tmp_path, "id,day", *lines), "t.db", "--key=id")
+        run(tmp_path, "sync", "t.db", warehouse.address())
+    times = [(datetime(2019, 3, 15),), (datetime(2019, 3, 17, 13, 30),)]
+    assert list(warehouse.sql("SELECT day FROM t ORDER BY id")) == times
+    run(tmp_path, "sync", "t.db", "t.xlsx", "--table=t")
+    assert [(day,) for _, day in sheets_of((tmp_path / "t.xlsx").read_bytes())["t"][1:]] == times
