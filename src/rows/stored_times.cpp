@@ -70,9 +70,13 @@ std::optional<std::string> unix_time_text(std::string_view count) {
   return text;
 }
 
+std::optional<DateTime> parse_stored_time(std::string_view text) {
+  if (const auto time = DateTime::parse(text)) return time;
+  return DateTime::parse(with_iso_zone(text).value_or(""));
+}
+
 std::optional<std::string> stored_time_as(Type type, std::string_view text, bool is_number) {
-  auto time = DateTime::parse(is_number ? unix_time_text(text).value_or("") : text);
-  if (!time) time = DateTime::parse(with_iso_zone(text).value_or(""));
+  auto time = is_number ? DateTime::parse(unix_time_text(text).value_or("")) : parse_stored_time(text);
   if (!time || time->form == DateTime::Form::time) return std::nullopt;
   if (type == Type::date && time->form != DateTime::Form::date) return std::nullopt;
   if (type != Type::date) time->form = type == Type::timestamptz ? DateTime::Form::utc : DateTime::Form::local;
@@ -83,8 +87,7 @@ std::optional<std::string> stored_time_as(Type type, std::string_view text, bool
 
 void TimeSurvey::add_text(std::string_view text) {
   if (has_other_values_) return;
-  auto time = DateTime::parse(text);
-  if (!time) time = DateTime::parse(with_iso_zone(text).value_or(""));
+  const auto time = parse_stored_time(text);
   if (!time || time->form == DateTime::Form::time) return add_other();
   add(*time);
 }

@@ -28,6 +28,9 @@ inline bool holds_dates(Type type) {
 /// @return none for any other form
 std::optional<std::string> with_iso_zone(std::string_view time);
 
+/// Takes ISO 8601, and the forms that with_iso_zone() takes.
+std::optional<runtime::DateTime> parse_stored_time(std::string_view text);
+
 /// Of a time that ends with a zone such as +01, +0100 or " +0100 CET", the form with +01:00.
 std::optional<std::string> with_zone_colon(std::string_view time);
 

@@ -26,8 +26,7 @@ std::optional<std::int64_t> cursor_number(std::string_view text) {
 }
 
 std::optional<CursorTime> cursor_time(std::string_view text) {
-  auto time = runtime::DateTime::parse(text);
-  if (!time) time = runtime::DateTime::parse(rows::with_iso_zone(text).value_or(""));
+  const auto time = rows::parse_stored_time(text);
   if (!time || time->form == runtime::DateTime::Form::time) return std::nullopt;
   return CursorTime(std::chrono::seconds(time->seconds) + std::chrono::microseconds(time->nanos / 1'000));
 }

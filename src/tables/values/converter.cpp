@@ -73,8 +73,7 @@ std::optional<std::string> stored_time_in_utc(const Schema& source, const JsonMe
   if (!rows::stored_times_of(source, field.name)) return std::nullopt;
   const auto* column = source.find(field.name);
   if (!column || runtime::in_lower_case(column->native_type) == "date") return std::nullopt;  // it would change its day
-  auto time = runtime::DateTime::parse(field.text);
-  if (!time) time = runtime::DateTime::parse(rows::with_iso_zone(field.text).value_or(""));
+  auto time = rows::parse_stored_time(field.text);
   if (!time || time->form != runtime::DateTime::Form::utc) return std::nullopt;
   std::string text;
   time->append_to(text);
