@@ -5,7 +5,6 @@
 #include <lz4.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -19,6 +18,7 @@
 #include "runtime/output_files.hpp"
 #include "runtime/prefetch.hpp"
 #include "runtime/text/hex.hpp"
+#include "runtime/text/lz4_fields.hpp"
 
 namespace flexi::connectors::file {
 
@@ -37,21 +37,10 @@ std::uint64_t checksum_of_frame(std::string_view frame) {
   return fingerprint(frame.substr(sizeof(StagedFrame::checksum)));
 }
 
-/// What makes the bytes after it an LZ4 block without matches. Source: lz4_Block_format.md, "Compressed block format"
-std::string lz4_literal_prefix(std::size_t size) {
-  constexpr std::size_t kMaxInToken = 15, kMaxInByte = 255;
-  std::string prefix(1, static_cast<char>(std::min(size, kMaxInToken) << 4));
-  if (size < kMaxInToken) return prefix;
-  prefix.append((size - kMaxInToken) / kMaxInByte, static_cast<char>(kMaxInByte));
-  prefix.push_back(static_cast<char>((size - kMaxInToken) % kMaxInByte));
-  return prefix;
-}
-
-/// All of a frame before `body`. Its LZ4 block is the prefix and the body.
-std::string frame_head(StagedFrame header, std::string_view prefix, std::string_view body) {
-  header.stored_bytes = prefix.size() + body.size();
+/// All of a frame before its LZ4 block.
+std::string frame_head(StagedFrame header, std::string_view body) {
+  header.stored_bytes = body.size();
   std::string head(reinterpret_cast<const char*>(&header), sizeof header);
-  head += prefix;
   ContentHash hash;
   hash.add(std::string_view(head).substr(sizeof header.checksum));
   header.checksum = hash.digest(body);
@@ -134,30 +123,13 @@ Result<void> StagedRows::replay(std::optional<std::uint64_t> resumed_at,
   return core::ok();
 }
 
-/// Compressing costs more than writing unless it saves a third. After such a block, the next ones are not compressed.
-std::size_t StagedRows::compress_block() {
-  constexpr int kAcceleration = 64, kBlocksBetweenTrials = 15, kMinTrialBytes = 64 << 10;
-  const int size = static_cast<int>(block_.size()), bound = LZ4_compressBound(size);
-  frame_.resize(std::max(frame_.size(), static_cast<std::size_t>(bound)));
-  const int stored = LZ4_compress_fast(block_.data(), frame_.data(), size, bound, kAcceleration);
-  if (size >= kMinTrialBytes && stored > size - size / 3) blocks_to_copy_ = kBlocksBetweenTrials;
-  return static_cast<std::size_t>(stored);
-}
-
 Result<void> StagedRows::append(std::span<const formats::FileRecord> records, std::uint64_t last_offset) {
   FLEXI_TRY(file_ ? core::ok() : create());
   encode_staged_block(records, block_);
   if (block_.size() > LZ4_MAX_INPUT_SIZE) return core::unavailable(path_ + " can't take a batch of 2 GB");
-  std::string prefix;
-  std::string_view body = block_;
-  if (blocks_to_copy_ > 0) {
-    --blocks_to_copy_;
-    prefix = lz4_literal_prefix(body.size());
-  } else {
-    const auto size = compress_block();
-    body = {frame_.data(), size};
-  }
-  const auto head = frame_head({.last_offset = last_offset, .block_bytes = block_.size()}, prefix, body);
+  char* const compressed = compressed_.room(runtime::lz4_fields_bound(block_.size()));
+  const std::string_view body(compressed, runtime::compress_lz4_fields(block_, compressed));
+  const auto head = frame_head({.last_offset = last_offset, .block_bytes = block_.size()}, body);
   last_frame_ = size_of(file_);
   if (write_all(file_, head) != head.size() || write_all(file_, body) != body.size() || ::fdatasync(file_.fd()) != 0)
     return write_failure(path_);

@@ -20,6 +20,7 @@
 #include "connectors/file/open_file.hpp"
 #include "core/result.hpp"
 #include "formats/file_writer.hpp"
+#include "runtime/text/byte_buffer.hpp"
 
 namespace flexi::connectors::file {
 
@@ -43,15 +44,12 @@ class StagedRows {
  private:
   core::Result<void> create();
   core::Result<void> truncate(std::int64_t size) const;
-  /// From `block_` into `frame_`.
-  /// @return the stored size
-  std::size_t compress_block();
 
   const std::string path_;
   OpenFile file_;
   std::int64_t last_frame_ = 0;
-  int blocks_to_copy_ = 0;
   std::string block_, frame_;
+  runtime::ByteBuffer compressed_;
 };
 
 }  // namespace flexi::connectors::file

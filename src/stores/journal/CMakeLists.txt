@@ -6,4 +6,4 @@ flexi_library(flexi_journal
           journal_move.cpp journal_options.cpp postgres_journal.cpp postgres_pool.cpp postgres_queries.cpp postgres_schema.cpp postgres_sql.cpp postgres_write.cpp
           postgres_format.cpp postgres_generation.cpp postgres_session.cpp
   LINKS flexi_sqlite flexi_postgres
-  PRIVATE_LINKS PkgConfig::LZ4 PkgConfig::XXHASH)
+  PRIVATE_LINKS flexi_lz4_fields PkgConfig::LZ4 PkgConfig::XXHASH)

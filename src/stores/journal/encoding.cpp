@@ -7,6 +7,8 @@
 #include <cstring>
 #include <memory>
 
+#include "runtime/text/lz4_fields.hpp"
+
 namespace flexi::stores::journal {
 
 using core::EndpointIdentity;
@@ -18,6 +20,30 @@ constexpr std::string EndpointIdentity::*kIdentityFields[] = {
     &EndpointIdentity::name,          &EndpointIdentity::kind,       &EndpointIdentity::address,
     &EndpointIdentity::base,          &EndpointIdentity::display,    &EndpointIdentity::label,
     &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};
+
+std::size_t compress_any_bytes(std::string_view bytes, int acceleration, char* block) {
+  const int size = static_cast<int>(bytes.size());
+  return static_cast<std::size_t>(LZ4_compress_fast(bytes.data(), block, size, LZ4_compressBound(size), acceleration));
+}
+
+/// Large batches mean high throughput, where speed matters more than size.
+/// @return the size of the block
+std::size_t compress_batch(std::string_view bytes, Prefer prefer, char* block) {
+  constexpr std::size_t kSampleBytes = 16 << 10, kMinBulkBytes = 256 << 10;
+  constexpr int kMediumAcceleration = 6, kBulkAcceleration = 8, kCopyingAcceleration = 65'537;
+  if (bytes.size() <= 4 * kSampleBytes) return compress_any_bytes(bytes, 1, block);
+  const bool is_bulk = bytes.size() >= kMinBulkBytes;  // unlike the outputs of a filter
+  const int acceleration = is_bulk ? kBulkAcceleration : kMediumAcceleration;
+  const auto sample = bytes.substr(0, kSampleBytes);
+  const auto usual_size = compress_any_bytes(sample, acceleration, block);
+  const bool barely_shrinks = usual_size > kSampleBytes * 3 / 4;
+  if (is_bulk && prefer == Prefer::speed) {
+    const auto size_by_fields = runtime::compress_lz4_fields(sample, block);
+    if (size_by_fields <= std::min(usual_size * 3 / 2, kSampleBytes * 3 / 4))
+      return runtime::compress_lz4_fields(bytes, block);
+  }
+  return compress_any_bytes(bytes, barely_shrinks ? kCopyingAcceleration : acceleration, block);
+}
 
 }  // namespace
 
@@ -49,27 +75,14 @@ EndpointIdentity decode_identity(std::string_view bytes) {
   return identity;
 }
 
-std::vector<std::string> compress_batches(const core::Transaction& transaction) {
+std::vector<std::string> compress_batches(const core::Transaction& transaction, Prefer prefer) {
   std::vector<std::string> all;
   for (const auto& row : transaction.batches) {
-    if (!row.locator.empty()) {
-      all.emplace_back();
-      continue;
-    }
+    auto& stored = all.emplace_back();
+    if (!row.locator.empty()) continue;
     const auto bytes = row.batch->bytes();
-    const int size = static_cast<int>(bytes.size()), bound = LZ4_compressBound(size);
-    const auto compressed = std::make_unique_for_overwrite<char[]>(static_cast<std::size_t>(bound));
-    // Large batches mean high throughput, where speed matters more than size. If a sample barely shrinks, the highest
-    // acceleration reduces LZ4 to a copy.
-    constexpr int kSampleBytes = 16 << 10, kMinBulkBytes = 256 << 10, kBulkAcceleration = 8,
-                  kHighestAcceleration = 65'537;
-    int acceleration = size > 4 * kSampleBytes ? kBulkAcceleration : 1;
-    if (size < kMinBulkBytes) acceleration = std::min(acceleration, 6);  // such as the outputs of a filter
-    if (acceleration > 1 &&
-        LZ4_compress_fast(bytes.data(), compressed.get(), kSampleBytes, bound, acceleration) > kSampleBytes * 3 / 4)
-      acceleration = kHighestAcceleration;
-    const int stored = LZ4_compress_fast(bytes.data(), compressed.get(), size, bound, acceleration);
-    all.emplace_back(compressed.get(), static_cast<std::size_t>(stored));
+    const auto block = std::make_unique_for_overwrite<char[]>(runtime::lz4_fields_bound(bytes.size()));
+    stored.assign(block.get(), compress_batch(bytes, prefer, block.get()));
   }
   return all;
 }

@@ -7,6 +7,9 @@
 
 namespace flexi::stores::journal {
 
+/// For `speed`, large batches of JSON rows may take half as much room again. That pays only on a local disk.
+enum class Prefer { size, speed };
+
 /// As varints.
 std::string encode_targets(const std::vector<core::RowId>& targets);
 std::vector<core::RowId> decode_targets(std::string_view bytes);
@@ -16,7 +19,7 @@ core::EndpointIdentity decode_identity(std::string_view bytes);
 
 /// The compressed batches of a transaction. Separate from write(), so that it does not occupy the database's only
 /// writer.
-std::vector<std::string> compress_batches(const core::Transaction& transaction);
+std::vector<std::string> compress_batches(const core::Transaction& transaction, Prefer prefer = Prefer::size);
 /// Sets `row.batch`.
 core::Result<void> decompress_batch(core::BatchRow& row, std::string_view compressed);
 

@@ -24,7 +24,7 @@ class SqliteJournal : public core::Journal {
   }
 
   Result<void> commit(const core::Transaction& transaction) override {
-    const auto compressed = compress_batches(transaction);
+    const auto compressed = compress_batches(transaction, Prefer::speed);
     FLEXI_TRY(transact([&](Connection& c) { return write(c, transaction, compressed); }));
     if (key_index_.add(transaction.keys)) (void)store_recent_keys();  // after a failure they stay in memory
     return core::ok();
