@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scans one snapshot twice: for the types, and for the rows.
+// Reads one snapshot.
 // Recovery: a read continues only if the result still starts with the rows that were read.
 
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
+#include "connectors/sqlite/surveyed_rows.hpp"
 #include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -20,34 +21,27 @@ Result<void> read_once(const Address& address, const ReadOptions& options, core:
   }
   FLEXI_TRY(auto snapshot, Session::open_snapshot(address.path, stop_of(intake)));
   FLEXI_TRY(auto relation, Relation::open(*snapshot, address, options));
-  const auto sql = "SELECT * FROM " + relation.from();
-  std::uint64_t total = 0;
-  const auto survey = [&](std::span<const Value> row) -> Result<void> {
-    relation.observe(row);
-    ++total;
-    return core::ok();
-  };
-  FLEXI_TRY(for_each_row(*snapshot, sql, survey));
-  relation.end_survey();
+  SurveyedRows rows(*snapshot, relation, tables::row_condition_of(intake));
+  FLEXI_TRY(const auto total, rows.survey());
 
   const auto changed =
       core::invalid_argument("the read was interrupted after row " + std::to_string(position.read.rows) +
                              ", and those rows have changed since. Remove them from the destination unless it has "
                              "?upsert=, and use `copy --restart` or `flexiconnect sources reset`");
   const auto earlier = std::exchange(position.read, {});
-  const auto send = [&](std::span<const Value> row) -> Result<void> {
+  const auto send = [&](std::span<const Value> row, std::uint64_t hash) -> Result<void> {
     if (position.read.rows == earlier.rows) {
       if (position.read != earlier) return changed;
       intake.report_connected();
     }
-    position.read.add(row_hash(row));
+    position.read.add(hash);
     if (position.read.rows <= earlier.rows) return core::ok();
     FLEXI_TRY(const bool has_room, relation.add(intake, row, "once", position.read.rows));
     if (has_room) return core::ok();
     intake.report_progress(position.read.rows, total);
     return push_snapshot_batch(intake, position.str());
   };
-  FLEXI_TRY(for_each_row(*snapshot, sql + " WHERE " + tables::row_condition_of(intake), send));
+  FLEXI_TRY(rows.for_each(send));
   if (position.read.rows <= earlier.rows && position.read != earlier) return changed;
   snapshot.reset();
   position.is_complete = true;

@@ -36,7 +36,8 @@ core::Error last_error(sqlite3* db, core::ErrorKind statement_fault = core::Erro
   return error;
 }
 
-int bind_value(sqlite3_stmt* statement, int index, const Value& value, sqlite3_destructor_type lifetime) {
+[[gnu::always_inline]] inline int bind_value(sqlite3_stmt* statement, int index, const Value& value,
+                                             sqlite3_destructor_type lifetime) {
   const char* bytes = value.bytes.empty() ? "" : value.bytes.data();  // a null pointer would be NULL
   switch (value.storage) {
     case Value::Class::integer: return sqlite3_bind_int64(statement, index, value.integer);
@@ -50,7 +51,7 @@ int bind_value(sqlite3_stmt* statement, int index, const Value& value, sqlite3_d
 
 /// Each call of sqlite3_column_*() would look the column up again. Its value is unprotected, which matters only to a
 /// connection that threads share.
-Value column_value(sqlite3_stmt* statement, int index) {
+[[gnu::always_inline]] inline Value column_value(sqlite3_stmt* statement, int index) {
   auto* value = sqlite3_column_value(statement, index);
   const int type = sqlite3_value_type(value);
   if (type == SQLITE_NULL) return {};
@@ -95,6 +96,8 @@ Result<void> Statement::restart(std::span<const Value> parameters) {
 Result<std::int64_t> Statement::run(std::span<const Value> parameters) {
   auto* statement = statement_.get();
   int code = SQLITE_OK;
+  // Those of the last run may no longer exist.
+  if (std::ssize(parameters) < sqlite3_bind_parameter_count(statement)) sqlite3_clear_bindings(statement);
   for (int index = 0; const auto& value : parameters)
     if (code == SQLITE_OK) code = bind_value(statement, ++index, value, SQLITE_STATIC);
   if (code == SQLITE_OK) code = sqlite3_step(statement);
@@ -102,7 +105,6 @@ Result<std::int64_t> Statement::run(std::span<const Value> parameters) {
   if (code == SQLITE_ROW) first = column_value(statement, 0).integer;
   else if (code != SQLITE_DONE) first = last_error(sqlite3_db_handle(statement), core::ErrorKind::invalid_argument);
   sqlite3_reset(statement);
-  sqlite3_clear_bindings(statement);
   return first;
 }
 
@@ -190,28 +192,53 @@ bool Session::wait_for_lock(int attempt) {
   return true;
 }
 
-Result<Statement> Session::prepare(const std::string& sql, std::initializer_list<Value> parameters) {
+Result<Statement> Session::compile(const std::string& sql) {
   sqlite3_stmt* prepared = nullptr;
   if (sqlite3_prepare_v2(connection_->handle(), sql.c_str(), -1, &prepared, nullptr) != SQLITE_OK)
     return last_error(connection_->handle());
-  Statement statement(prepared);
+  return Statement(prepared);
+}
+
+Result<Statement> Session::prepare(const std::string& sql, std::initializer_list<Value> parameters) {
+  FLEXI_TRY(finish_background());
+  FLEXI_TRY(auto statement, compile(sql));
   FLEXI_TRY(statement.restart(parameters));
   return statement;
 }
 
 Result<void> Session::execute(const std::string& sql) {
+  FLEXI_TRY(finish_background());
   if (sqlite3_exec(connection_->handle(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK)
     return last_error(connection_->handle());
   return core::ok();
 }
 
 Result<std::int64_t> Session::run(const std::string& sql, std::span<const Value> parameters) {
+  FLEXI_TRY(finish_background());
+  return run_cached(sql, parameters);
+}
+
+Result<void> Session::run_in_background(std::function<Result<void>(const Run&)> work) {
+  FLEXI_TRY(finish_background());
+  return background_.start([this, work = std::move(work)] {
+    return work(std::bind_front(&Session::run_cached, this));
+  });
+}
+
+Result<void> Session::finish_background() {
+  if (!background_result_) return background_result_;
+  auto finished = background_.finish();
+  if (!finished) background_result_ = finished;
+  return finished;
+}
+
+Result<std::int64_t> Session::run_cached(const std::string& sql, std::span<const Value> parameters) {
   if (!last_run_ || last_run_->first != sql) {
     last_run_ = nullptr;
     auto found = statements_.find(sql);
     if (found == statements_.end()) {
       if (statements_.size() >= kMaxPreparedStatements) statements_.clear();
-      FLEXI_TRY(auto prepared, prepare(sql));
+      FLEXI_TRY(auto prepared, compile(sql));
       found = statements_.emplace(sql, std::move(prepared)).first;
     }
     last_run_ = &*found;
@@ -220,7 +247,7 @@ Result<std::int64_t> Session::run(const std::string& sql, std::span<const Value>
   if (first) return first;
   last_run_ = nullptr;
   statements_.erase(sql);
-  FLEXI_TRY(prepare(sql));  // after a migration, the statement may be at fault rather than the row
+  FLEXI_TRY(compile(sql));  // after a migration, the statement may be at fault rather than the row
   return first;
 }
 
@@ -233,7 +260,11 @@ Result<std::vector<std::string>> Session::texts(const std::string& sql, std::ini
   }
 }
 
-Result<void> Session::roll_back() { return connection_->in_transaction() ? execute("ROLLBACK") : core::ok(); }
+Result<void> Session::roll_back() {
+  (void)background_.finish();  // its rows are undone too
+  background_result_ = core::ok();
+  return connection_->in_transaction() ? execute("ROLLBACK") : core::ok();
+}
 
 Result<bool> Session::is_wal() {
   FLEXI_TRY(const auto mode, texts("PRAGMA journal_mode"));

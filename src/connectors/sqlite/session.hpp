@@ -19,6 +19,7 @@
 
 #include "core/result.hpp"
 #include "drivers/sqlite/connection.hpp"
+#include "runtime/async/background_job.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -47,7 +48,7 @@ class Statement {
 
   /// Starts again with copies of these parameters, and releases any lock.
   core::Result<void> restart(std::span<const Value> parameters = {});
-  /// Runs it to its first row, and keeps neither the parameters nor a lock.
+  /// Runs it to its first row, and keeps no lock. A further step() requires restart().
   /// @return the integer in that row; 0 if there is none
   core::Result<std::int64_t> run(std::span<const Value> parameters);
   /// @return whether there is a row
@@ -86,6 +87,10 @@ class Session {
   core::Result<std::int64_t> run(const std::string& sql, std::initializer_list<Value> parameters = {}) {
     return run(sql, std::span(parameters));
   }
+  using Run = std::function<core::Result<std::int64_t>(const std::string& sql, std::span<const Value> parameters)>;
+  /// The next statement waits for the work, and no Statement may be in use until then. If the work fails, so does
+  /// every statement until roll_back().
+  core::Result<void> run_in_background(std::function<core::Result<void>(const Run&)> work);
   /// The first column of all rows.
   core::Result<std::vector<std::string>> texts(const std::string& sql, std::initializer_list<Value> parameters = {});
   int changed_rows() const { return connection_->changes(); }
@@ -104,12 +109,18 @@ class Session {
   bool is_stopping() const { return stopping_ && stopping_(); }
   bool wait_for_lock(int attempt);
   core::Result<void> copy_to(Session& copy);
+  core::Result<void> finish_background();
+  // These do not wait for the background.
+  core::Result<Statement> compile(const std::string& sql);
+  core::Result<std::int64_t> run_cached(const std::string& sql, std::span<const Value> parameters);
 
   Stopping stopping_;
   std::chrono::steady_clock::time_point locked_since_{};
   std::unique_ptr<drivers::sqlite::Connection> connection_;
   std::unordered_map<std::string, Statement> statements_;
   std::pair<const std::string, Statement>* last_run_ = nullptr;  ///< saves hashing the same text for each row
+  core::Result<void> background_result_ = core::ok();
+  runtime::BackgroundJob background_;  ///< last, because it uses the others
 };
 
 }  // namespace flexi::connectors::sqlite

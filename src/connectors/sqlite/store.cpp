@@ -36,7 +36,8 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
   SqliteStore(std::string path, WriteOptions options) : path_(std::move(path)), options_(std::move(options)) {}
 
   Traits traits() const override {
-    return {.storage = {.keeps_spelling = true, .keeps_number_texts = options_.numbers == "text"}};
+    return {.storage = {.keeps_spelling = true, .keeps_number_texts = options_.numbers == "text"},
+            .max_batch_records = 32'768};
   }
 
   tables::StructureDialect* structure() override { return structure_.get(); }

@@ -85,6 +85,11 @@ Result<void> TableWriter::insert() {
   return core::ok();
 }
 
+Result<void> TableWriter::insert(QueuedInserts& queue) {
+  FLEXI_TRY(prepare({}));
+  return queue.add(insert_, values_);
+}
+
 /// Unlike ON CONFLICT, this updates a row although the message lacks a NOT NULL column.
 Result<void> TableWriter::upsert(const Columns& key) {
   FLEXI_TRY(prepare(key));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/sqlite/queued_inserts.hpp"
 #include "connectors/sqlite/table.hpp"
 
 namespace flexi::connectors::sqlite {
@@ -25,6 +26,7 @@ class TableWriter {
   void set(const Column& column, const Value& value);
   bool has(const Column& column) const;
   core::Result<void> insert();
+  core::Result<void> insert(QueuedInserts& queue);
   /// Columns that were not set keep their values.
   core::Result<void> upsert(const Columns& key);
   core::Result<bool> contains(const Columns& key);

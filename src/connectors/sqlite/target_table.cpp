@@ -31,7 +31,13 @@ class SqliteTable final : public tables::TargetTable {
   }
 
   const tables::TableDefinition& definition() const override { return definition_; }
-  Result<void> flush() override { return core::ok(); }
+  Result<void> flush() override { return queue_.flush(); }
+
+  Result<void> set_roles(const tables::Roles&) override {
+    if (writer_->table().name != definition_.name) return core::ok();  // a staging table has rules of its own
+    FLEXI_TRY(may_queue_, takes_any_row(session_, writer_->table()));
+    return core::ok();
+  }
 
   Result<void> check_key(const tables::Key& key) override {
     set_key(key);
@@ -55,7 +61,8 @@ class SqliteTable final : public tables::TargetTable {
         ++counts_.skipped;
         return core::ok();
       }
-      case Operation::insert: break;
+      case Operation::insert:
+        if (may_queue_) return writer_->insert(queue_);
     }
     return counted(writer_->insert());
   }
@@ -127,6 +134,7 @@ class SqliteTable final : public tables::TargetTable {
   /// @return whether the column is now text
   Result<bool> make_room(const tables::Row::Cell& cell) {
     if (!options_.create || !own(cell.column).auto_scale()) return false;
+    FLEXI_TRY(flush());
     auto wanted = writer_->table();
     wanted.name = definition_.name;
     wanted.columns[cell.column->index] = Column::decimal_text(cell.column->name);
@@ -144,6 +152,8 @@ class SqliteTable final : public tables::TargetTable {
   tables::TableStore::Counts& counts_;
   const tables::TableDefinition definition_;
   std::optional<TableWriter> writer_;
+  QueuedInserts queue_{session_};
+  bool may_queue_ = false;  ///< such a table has no key, so all of its writes are inserts
   TableWriter::Columns key_;
   std::deque<std::string> times_;  ///< that the current row has bound
 };
