@@ -22,7 +22,7 @@ std::string_view without_zero_fill(std::string_view number) {
   return number;
 }
 
-void append_shortest_real(auto& out, std::string_view text, Family family) {
+void append_shortest_real(runtime::ByteBuffer& out, std::string_view text, Family family) {
   double number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   char buffer[32];
@@ -35,7 +35,7 @@ void append_shortest_real(auto& out, std::string_view text, Family family) {
   out += std::string_view(buffer, (family == Family::float32 ? write(static_cast<float>(number)) : write(number)).ptr);
 }
 
-void append_iso_time(auto& out, std::string_view text, Family family) {
+[[gnu::always_inline]] inline void append_iso_time(runtime::ByteBuffer& out, std::string_view text, Family family) {
   constexpr std::size_t kDateBytes = 10;
   if (text.ends_with('0') && runtime::has_byte(text, [](auto bytes) { return bytes == '.'; }))
     text = text.substr(0, text.find_last_not_of('0') + 1);
@@ -50,38 +50,46 @@ void append_iso_time(auto& out, std::string_view text, Family family) {
   out += '"';
 }
 
-/// MariaDB keeps line breaks, and accepts some text that is not JSON.
-void append_json_column(auto& out, std::string_view text) {
-  if (!runtime::is_json(text)) return void(runtime::append_json_string(out, text));
-  for (const char c : runtime::trimmed(text)) out += c == '\n' || c == '\r' ? ' ' : c;
+/// The servers accept surrogates, and CONVERT TO CHARACTER SET keeps the bytes of labels. With U+FFFD, different keys
+/// would become equal.
+/// @return whether it is UTF-8
+[[gnu::always_inline]] inline bool append_text_column(runtime::ByteBuffer& out, std::string_view text) {
+  const auto start = out.size();
+  const bool is_valid = runtime::append_json_string(out, text);
+  if (is_valid) [[likely]]
+    return true;
+  out.truncate(start);
+  std::string buffer;
+  runtime::append_json_string(out, formats::logs::as_log_text(text, buffer));
+  return false;
 }
 
-[[gnu::always_inline]] inline bool append_cell_json(auto& out, const Column& column, const Cell& cell) {
+/// MariaDB keeps line breaks, and accepts some text that is not JSON.
+[[gnu::noinline]] bool append_json_column(runtime::ByteBuffer& out, std::string_view text) {
+  if (!runtime::is_json(text)) return append_text_column(out, text);
+  for (const char c : runtime::trimmed(text)) out += c == '\n' || c == '\r' ? ' ' : c;
+  return true;
+}
+
+[[gnu::always_inline]] inline bool append_cell_json(runtime::ByteBuffer& out, const Column& column, const Cell& cell) {
   if (is_null(column, cell)) {
     out += "null";
     return true;
   }
   const auto text = cell.value_or("");
-  // The servers accept surrogates, and CONVERT TO CHARACTER SET keeps the bytes of labels. With U+FFFD, different keys
-  // would become equal.
-  if ((column.family == Family::text || column.family == Family::json) && !runtime::is_utf8(text)) {
-    std::string buffer;
-    runtime::append_json_string(out, formats::logs::as_log_text(text, buffer));
-    return false;
-  }
   switch (column.family) {
     case Family::integer:
     case Family::decimal: out += without_zero_fill(text); break;
     case Family::float32:
     case Family::float64: append_shortest_real(out, text, column.family); break;
     case Family::bit: out += column.length > 1 ? text : text == "0" ? "false" : "true"; break;
-    case Family::text: runtime::append_json_string(out, text); break;
+    case Family::text: return append_text_column(out, text);
     case Family::bytes: out.append(R"("\\x)").append(runtime::to_hex(text)).push_back('"'); break;
     case Family::date:
     case Family::time:
     case Family::datetime:
     case Family::timestamp: append_iso_time(out, text, column.family); break;
-    case Family::json: append_json_column(out, text);
+    case Family::json: return append_json_column(out, text);
   }
   return true;
 }
@@ -103,7 +111,7 @@ bool is_null(const Column& column, const Cell& cell) {
   return !cell || (column.zero_is_null && (cell->starts_with("0000") || cell->find("-00") != cell->npos));
 }
 
-bool append_json_value(std::string& out, const Column& column, const Cell& cell) {
+[[gnu::flatten]] bool append_json_value(runtime::ByteBuffer& out, const Column& column, const Cell& cell) {
   return append_cell_json(out, column, cell);
 }
 
@@ -124,7 +132,7 @@ RowJson::RowJson(std::vector<Column> columns, Nulls nulls) : columns_(std::move(
   for (const auto& column : columns_) labels_.push_back(runtime::JsonWriter().value(column.name).take() + ":");
 }
 
-std::vector<const Column*> RowJson::append(runtime::ByteBuffer& out, std::span<const Cell> row) const {
+[[gnu::flatten]] std::vector<const Column*> RowJson::append(runtime::ByteBuffer& out, std::span<const Cell> row) const {
   std::vector<const Column*> invalid;
   out += '{';
   for (std::size_t i = 0; i < columns_.size(); ++i) {

@@ -23,7 +23,7 @@ std::string select_list(std::span<const Column> columns);
 bool is_null(const Column& column, const Cell& cell);
 /// @param cell as select_expression() gives it
 /// @return false: it is text with bytes that are not UTF-8, which are written as \xNN
-bool append_json_value(std::string& out, const Column& column, const Cell& cell);
+bool append_json_value(runtime::ByteBuffer& out, const Column& column, const Cell& cell);
 core::Diagnostic invalid_text(const std::string& table, const Column& column);
 /// A literal that equals the stored value. ENUM and SET sort by number but compare with it as text, so they cannot
 /// bound a range.

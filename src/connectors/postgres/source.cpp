@@ -29,7 +29,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr std::size_t kFirstPageRows = 256, kMaxPageRows = 16'384, kPageBytes = 1 << 20;
+constexpr std::size_t kFirstPageRows = 256, kMaxPageRows = 16'384, kPageBytes = 4 << 20;
 constexpr std::size_t kMaxOpenGaps = 256;
 constexpr milliseconds kGapPoll{100}, kHighestNumberPoll{5'000};
 
@@ -287,36 +287,35 @@ class TableReader {
                         .sequence = static_cast<std::uint64_t>(number),
                         .schema = outbox_.schema()};
     if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
-    if (outbox_.is_binary()) add_bytes(message, origin);
-    else add_text(message.value_or(""), origin);
+    const bool has_room = outbox_.is_binary() ? add_bytes(message, origin) : add_text(message.value_or(""), origin);
     changed_ = true;
     ++page_rows_;
     page_bytes_ += message.value_or("").size();
     unpushed_bytes_ += message.value_or("").size();
-    // Pushing can block, and the open query holds a snapshot and a lock. So it happens here only if the page is much
-    // larger than expected.
-    if (unpushed_bytes_ <= 4 * kPageBytes) return;
+    // Pushing can block, and the open query holds a snapshot and a lock. So it happens here only if the journal is
+    // ready for a full batch, or if the page is much larger than expected.
+    if ((has_room || intake_.capacity() == 0) && unpushed_bytes_ <= 2 * kPageBytes) return;
     intake_.push_in_snapshot(progress_.str(), core::Resumable::yes);
     begin_batch();
   }
 
-  void add_text(std::string_view text, const core::Origin& origin) {
+  /// @return as Intake::add()
+  bool add_text(std::string_view text, const core::Origin& origin) {
     if (text.find("$message") != text.npos) {
       if (const auto content = drivers::wire::content_of(core::Json{std::string(text)})) {
         std::string headers;
-        intake_.add(drivers::wire::view_of(content.value(), headers), origin);
-        return;
+        return intake_.add(drivers::wire::view_of(content.value(), headers), origin);
       }
     }
-    intake_.add({.value = text}, origin);
+    return intake_.add({.value = text}, origin);
   }
 
-  void add_bytes(std::optional<std::string_view> bytes, core::Origin origin) {
+  bool add_bytes(std::optional<std::string_view> bytes, core::Origin origin) {
     // Digest ids cover the text form of a bytea.
     const std::string text = !needs_dedup_keys_ ? "" : bytes ? "\\x" + runtime::to_hex(*bytes) : "null";
     const core::Record text_form{.value = text};
     if (needs_dedup_keys_) origin.stable_form = &text_form;
-    intake_.add({.value = bytes}, origin);
+    return intake_.add({.value = bytes}, origin);
   }
 
   void push() {

@@ -131,12 +131,13 @@ std::optional<TableEvents::Row> row_of(const RowLayout& layout, std::span<const 
   if (cells.empty()) return std::nullopt;
   TableEvents::Row row(layout.columns.size());
   texts.resize(row.size());
+  runtime::ByteBuffer json;
   for (std::size_t i = 0; i < row.size(); ++i) {
     const auto& column = layout.columns[i];
     if (is_null(column, cells[i])) continue;
-    std::string json;
+    json.clear();
     if (!append_json_value(json, column, cells[i])) diagnostics.report(invalid_text(layout.table_name, column));
-    texts[i] = text_of(column, *cells[i], std::move(json));
+    texts[i] = text_of(column, *cells[i], std::string(json.view()));
     row[i].text = texts[i];
   }
   return row;

@@ -11,7 +11,7 @@
 
 namespace flexi::connectors::mysql::changes {
 
-void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row,
+void EventWriter::append_cells(runtime::ByteBuffer& out, const RowLayout& layout, std::span<const Cell> row,
                                const std::vector<std::size_t>& indexes) {
   char separator = '{';
   if (!row.empty())
@@ -21,7 +21,8 @@ void EventWriter::append_cells(std::string& out, const RowLayout& layout, std::s
       if (append_json_value(out, layout.columns[i], row[i])) continue;
       intake_.diagnostics().report(invalid_text(layout.table_name, layout.columns[i]));
     }
-  out += separator == '{' ? "null" : "}";
+  if (separator == '{') out += "null";
+  else out += '}';
 }
 
 RowLayout::RowLayout(const std::string& database, const Table& table)
@@ -70,13 +71,15 @@ bool EventWriter::add(const RowLayout& layout, const RowEvent& event) {
   if (debezium_.is_enabled()) return add_debezium(layout, event);
   key_.clear();
   append_cells(key_, layout, event.after.empty() ? event.before : event.after, layout.key);
-  value_.assign(R"({"op":")").append(1, event.op).append(R"(","key":)").append(key_);
+  const auto key = key_.view();
+  value_.clear();
+  value_.append(R"({"op":")").append({&event.op, 1}).append(R"(","key":)").append(key);
   append_cells(value_.append(R"(,"before":)"), layout, event.before, layout.all);
   append_cells(value_.append(R"(,"after":)"), layout, event.after, layout.all);
   if (layout.key.empty()) append_json_nulls(R"(,"before_json_nulls":[)", layout, event.before);
   append_json_nulls(R"(,"json_nulls":[)", layout, event.after);
   value_.append(R"(,"source":)").append(layout.source).append(stamp_);
-  return add_record({.value = value_, .key = key_.starts_with('{') ? Cell(key_) : std::nullopt});
+  return add_record({.value = value_.view(), .key = key.starts_with('{') ? Cell(key) : std::nullopt});
 }
 
 bool EventWriter::add_debezium(const RowLayout& layout, const RowEvent& event) {

@@ -10,6 +10,7 @@
 #include "connectors/mysql/changes/debezium_events.hpp"
 #include "connectors/mysql/changes/position.hpp"
 #include "core/source.hpp"
+#include "runtime/text/byte_buffer.hpp"
 #include "tables/cascade_event.hpp"
 #include "tables/control_event.hpp"
 #include "tables/structure/structure_feed.hpp"
@@ -60,7 +61,7 @@ class EventWriter {
  private:
   bool add_record(const core::Record& record, std::string_view definition = {}, std::string_view topic = {});
   bool add_debezium(const RowLayout& layout, const RowEvent& event);
-  void append_cells(std::string& out, const RowLayout& layout, std::span<const Cell> row,
+  void append_cells(runtime::ByteBuffer& out, const RowLayout& layout, std::span<const Cell> row,
                     const std::vector<std::size_t>& indexes);
   void append_json_nulls(std::string_view member, const RowLayout& layout, std::span<const Cell> row);
 
@@ -68,7 +69,8 @@ class EventWriter {
   Position& position_;
   tables::StructureFeed structures_;
   DebeziumEvents debezium_;
-  std::string partition_, stamp_, value_, key_, dedup_key_;
+  std::string partition_, stamp_, dedup_key_;
+  runtime::ByteBuffer value_, key_;
 };
 
 }  // namespace flexi::connectors::mysql::changes

@@ -66,7 +66,8 @@ class IntegerCursorReader {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kPageRows = 8'192, kMaxUnpushedBytes = 16 << 20, kMaxEmptyGaps = 1'000;
+  static constexpr std::size_t kPageRows = 32'768, kMaxUnpushedBytes = 16 << 20, kMaxEmptyGaps = 1'000;
+  static constexpr std::size_t kHashedRows = 1'024;
   static constexpr std::size_t kGapsPerQuery = 100;  ///< MySQL is very slow with thousands of ranges
   static constexpr std::chrono::seconds kGapLifetime{600}, kStorageCheckInterval{5};
 
@@ -141,21 +142,35 @@ class IntegerCursorReader {
           number == NumberPosition::Numbers::kBeforeAll)
         problem = text;
       else if (std::exchange(previous, number) == number) problem = std::string(text) + " in several rows";
-      else if (position_.numbers.take(number)) add_row(partition, number);
+      else if (position_.numbers.take(number)) add_row(partition, number, count);
     }));
+    FLEXI_TRY(lacks_last_hash_ ? read_last_hash() : core::ok());
     if (problem.empty()) return has_more_gaps || count == kPageRows;
     push_in_transaction();
     return core::invalid_argument(scanner_.name() + ": the cursor " + column_ + " is " + problem +
                                   ": name a unique column of signed 64-bit numbers, or add ?cursor=none");
   }
 
-  void add_row(const std::string& partition, std::int64_t number) {
-    if (number == position_.numbers.last()) position_.last_hash = scanner_.row_hash();
+  /// @param place in its page, from 1
+  void add_row(const std::string& partition, std::int64_t number, std::size_t place) {
     for (const auto& cell : scanner_.row()) unpushed_bytes_ += cell.value_or("").size();
     const bool has_room = scanner_.add_row(intake_, partition, static_cast<std::uint64_t>(number));
     // Pushing can block, and the transaction would hold up ALTER TABLE meanwhile.
-    if (!has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes))
-      push_in_transaction();
+    const bool pushes =
+        !has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes);
+    if (number == position_.numbers.last()) {
+      // In a long page, reading the last row again costs less than hashing each.
+      lacks_last_hash_ = !pushes && place > kHashedRows && place < kPageRows;
+      if (!lacks_last_hash_) position_.last_hash = scanner_.row_hash();
+    }
+    if (pushes) push_in_transaction();
+  }
+
+  Result<void> read_last_hash() {
+    lacks_last_hash_ = false;
+    return scanner_.scan(column_ + " = " + std::to_string(position_.numbers.last()), {column_}, 1, [this] {
+      position_.last_hash = scanner_.row_hash();
+    });
   }
 
   Result<void> close_gaps() {
@@ -255,6 +270,7 @@ class IntegerCursorReader {
   NumberPosition position_;
   std::optional<Clock::time_point> checked_at_;
   std::size_t unpushed_bytes_ = 0;
+  bool lacks_last_hash_ = false;
   tables::RefillDetector refills_{intake_.diagnostics()};
 };
 
