@@ -218,7 +218,9 @@ Result<void> Session::checkpoint_above(std::uintmax_t log_bytes) {
   auto done = execute("SET max_vacuum_tasks = 0; SET threads = " + std::to_string(threads));
   if (done) done = run_checkpoint(connection());
   FLEXI_TRY(execute("SET threads = 1"));
-  return done;
+  FLEXI_TRY(done);
+  constexpr std::int64_t kMaxWrittenBytes = 8 << 20;
+  return halve_cache_above(kMaxWrittenBytes);
 }
 
 Result<Session::Memory> Session::memory() {
@@ -227,8 +229,16 @@ Result<Session::Memory> Session::memory() {
   return Memory{.total_bytes = std::atoll(sums.at(0).at(0).c_str()), .cached_bytes = std::atoll(sums[0].at(1).c_str())};
 }
 
-/// DuckDB keeps the blocks that it has read until its memory limit is reached. A permanent limit would fail wide tables
+/// DuckDB keeps the blocks that it has used until its memory limit is reached. A permanent limit would fail wide tables
 /// and large values, so it is lowered only for a moment, while no query is running.
+Result<void> Session::halve_cache_above(std::int64_t bytes) {
+  FLEXI_TRY(const auto used, memory());
+  if (used.cached_bytes < bytes) return core::ok();
+  // It fails if a scan needs more, after it has dropped the rest.
+  (void)execute("SET memory_limit = '" + std::to_string(used.total_bytes - used.cached_bytes / 2) + "B'");
+  return execute("RESET memory_limit");
+}
+
 Result<void> Session::trim_cache() {
   constexpr std::int64_t kMaxCachedBytes = 32 << 20;
   const std::lock_guard lock(open_files().mutex);
@@ -236,20 +246,14 @@ Result<void> Session::trim_cache() {
   if (file.sessions > 1 || file.mode != Mode::read) return core::ok();
   Session side;  // a further statement would end this session's result
   FLEXI_TRY(side.connect(file.database.get()));
-  FLEXI_TRY(const auto used, side.memory());
-  if (used.cached_bytes < kMaxCachedBytes) return core::ok();
-  // It fails if the scan needs more, after it has dropped the rest.
-  (void)side.execute("SET memory_limit = '" + std::to_string(used.total_bytes - used.cached_bytes / 2) + "B'");
-  return side.execute("RESET memory_limit");
+  return side.halve_cache_above(kMaxCachedBytes);
 }
 
 Result<void> Session::run_in_background(std::function<Result<void>(duck::Connection*)> work) {
-  FLEXI_TRY(finish_background());
-  background_ = std::async(std::launch::async, std::move(work), connection());
-  return core::ok();
+  return background_.start(std::bind_front(std::move(work), connection()));
 }
 
-Result<void> Session::finish_background() { return background_.valid() ? background_.get() : core::ok(); }
+Result<void> Session::finish_background() { return background_.finish(); }
 
 Result<duck::Owned<duck::Rows>> Session::run(const std::string& sql) {
   FLEXI_TRY(finish_background());
@@ -293,7 +297,8 @@ Result<Session::Texts> Session::query(const std::string& select) {
 }
 
 Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
-  FLEXI_TRY(finish_background());
+  // By default, DuckDB prepares more rows than the processor's cache holds.
+  FLEXI_TRY(execute("SET streaming_buffer_size = '256KiB'"));
   // A sort or an aggregate can take long before its first row.
   const runtime::BlockedCall call({}, [this] { interrupt_query(connection()); });
   duck::Statement* statement = nullptr;
@@ -302,7 +307,7 @@ Result<void> Session::stream(const std::string& select, const ChunkHandler& hand
   if (has_failed) return error_of(duck::prepare_error(statement));
   const duck::Owned<duck::Rows> rows(new duck::Rows{});
   if (duck::execute_prepared_streaming(statement, rows.get())) return error_of(duck::result_error(rows.get()));
-  constexpr std::chrono::milliseconds kTrimInterval{50};
+  constexpr std::chrono::milliseconds kTrimInterval{100};
   auto trimmed_at = std::chrono::steady_clock::now();
   while (const duck::Owned<duck::Chunk> chunk{duck::fetch_chunk(*rows)}) {
     if (!handle(chunk.get())) return core::ok();

@@ -8,13 +8,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <future>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "formats/parquet/duckdb_api.hpp"
+#include "runtime/async/background_job.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -91,12 +91,14 @@ class Session {
   core::Result<void> attach(const std::string& path, Mode mode);
   core::Result<void> connect(duck::Database* database);
   core::Result<void> trim_cache();
+  /// Requires that no other session runs a query.
+  core::Result<void> halve_cache_above(std::int64_t bytes);
 
   std::string path_;  ///< empty: it is not attached
   Mode mode_ = Mode::read;
   std::uint64_t turn_ = 0;
   duck::Owned<duck::Connection> connection_;
-  std::future<core::Result<void>> background_;
+  runtime::BackgroundJob background_;
 };
 
 }  // namespace flexi::connectors::duckdb

@@ -149,10 +149,11 @@ void ChunkEncoder::add(const Token& value, std::uint32_t repetition) {
   return value;
 }
 
-std::optional<ChunkEncoder::Dictionary> ChunkEncoder::build_dictionary() const {
-  constexpr std::size_t kMinUsesOfEntry = 4, kMaxEntries = 32'768, kMaxProbes = 64;
+[[gnu::flatten]] std::optional<ChunkEncoder::Dictionary> ChunkEncoder::build_dictionary() const {
+  constexpr std::size_t kMinUsesOfEntry = 4, kMaxEntries = 32'768, kMaxProbes = 64, kMinTrialEntries = 2'048;
   const auto max_entries = std::min(values_ / kMinUsesOfEntry, kMaxEntries);
   if (max_entries == 0 || physical_ == Physical::boolean) return std::nullopt;
+  const auto trial_entries = std::max(max_entries / 4, kMinTrialEntries);
   std::vector<std::string_view> entries;
   std::vector<std::uint16_t> slots(std::bit_ceil(4 * max_entries) + kMaxProbes), numbers;  // of entries, from 1
   const auto mask = slots.size() - kMaxProbes - 1;
@@ -165,6 +166,8 @@ std::optional<ChunkEncoder::Dictionary> ChunkEncoder::build_dictionary() const {
     if (slot == first + kMaxProbes) return std::nullopt;
     if (*slot == 0) {
       if (entries.size() == max_entries) return std::nullopt;
+      // If so few entries were enough, a tenth of the values so far would have been repetitions.
+      if (entries.size() == trial_entries && numbers.size() < trial_entries + trial_entries / 20) return std::nullopt;
       entries.push_back(value);
       *slot = static_cast<std::uint16_t>(entries.size());
     }

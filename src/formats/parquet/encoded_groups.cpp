@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/parquet/encoded_groups.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <condition_variable>
 #include <exception>
 #include <mutex>
 #include <string>
-#include <tuple>
+#include <thread>
 #include <utility>
 
 #include "formats/parquet/group_encoder.hpp"
@@ -18,14 +16,18 @@ namespace flexi::formats::parquet {
 
 namespace {
 
-constexpr std::size_t kMaxEncoders = 2;
+/// A second one takes the memory of a group, and helps only if it has a core.
+std::size_t max_encoders() {
+  static const std::size_t kCount = std::thread::hardware_concurrency() > 2 ? 2 : 1;
+  return kCount;
+}
 
 /// The right to encode a group. All files of the process share the limit, because it bounds their memory.
 class EncoderSlot {
  public:
   EncoderSlot() {
     std::unique_lock lock(mutex_);
-    freed_.wait(lock, [] { return used_ < kMaxEncoders; });
+    freed_.wait(lock, [] { return used_ < max_encoders(); });
     ++used_;
   }
   EncoderSlot(const EncoderSlot&) = delete;
@@ -41,27 +43,19 @@ class EncoderSlot {
   static inline std::size_t used_ = 0;
 };
 
-/// Rows are parsed on one thread, which also waits for each sync. With few cores, encoders should fill those pauses
-/// instead of delaying that thread. On Linux, nice() affects only the calling thread.
-void prepare_encoder_thread() {
-  constexpr int kNiceIncrement = 5;
-  std::ignore = ::nice(kNiceIncrement);
-  runtime::use_shared_arena();
-}
-
 }  // namespace
 
 core::Result<void> EncodedGroups::encode(std::size_t number, RowSpool rows, Types types) {
   const bool replaces = number < extents_.size();
   // An earlier version must not arrive after its extent is cleared.
-  FLEXI_TRY(collect(replaces && extents_[number].size == 0 ? 0 : kMaxEncoders - 1));
+  FLEXI_TRY(collect(replaces && extents_[number].size == 0 ? 0 : max_encoders() - 1));
   metadata_.resize(std::max(metadata_.size(), number + 1));
   extents_.resize(metadata_.size());
   extents_[number] = {};
   auto work = [this, number, rows = std::move(rows), types = std::move(types),
                slot = std::make_unique<EncoderSlot>()]() mutable {
     const auto held = std::move(slot);  // the future keeps the captures
-    prepare_encoder_thread();
+    runtime::use_shared_arena();
     return encode_now(number, std::move(rows), types);
   };
   pending_.push_back(std::async(std::launch::async, std::move(work)));

@@ -43,6 +43,8 @@ class TableLayout {
   core::Result<void> add(const FileRecord& record, std::vector<Field>& row);
   /// They have no lengths.
   std::vector<DataType> types() const;
+  /// Whether the user has chosen the type of that column.
+  bool is_fixed(std::size_t column) const { return columns_[column].is_fixed; }
   /// The columns that a record has had.
   std::vector<std::string> field_names() const;
   /// The columns whose values are all within a length that was declared or chosen.
