@@ -2,6 +2,7 @@
 #include "formats/csv_writer.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <span>
 
 #include "rows/row_parser.hpp"
@@ -62,17 +63,61 @@ void note_empty_cell(std::size_t column, bool is_null, CsvWriter& writer) {
                    "to keep them apart, write .jsonl"};
 }
 
-/// Whether append_cell() would write it as it is, in a table of several columns.
-[[gnu::always_inline]] inline bool is_plain_cell(const runtime::JsonMember& cell, unsigned char delimiter) {
+/// Copies a cell that append_cell() would write as it is, in a table of several columns.
+/// @param cell of a RowParser, because whole vectors are read
+/// @return false: it is no such cell
+[[gnu::always_inline]] inline bool append_plain_cell(runtime::ByteBuffer& out, const runtime::JsonMember& cell,
+                                                     unsigned char delimiter) {
+  using runtime::ByteVector;
   const auto text = cell.text;
-  if (cell.kind == runtime::JsonMember::Kind::scalar && (delimiter == ',' || delimiter == ';' || delimiter == '\t'))
-    return true;
-  if (cell.kind != runtime::JsonMember::Kind::string || text.empty()) return false;
-  const auto first = static_cast<unsigned char>(text.front());
-  if (first < '0' || first == '=' || first == '@' || text.back() == ' ') return false;
-  return !runtime::has_byte(text, [delimiter](auto bytes) {
-    return (bytes < ' ') | (bytes == '"') | (bytes == delimiter);
-  });
+  if (cell.kind != runtime::JsonMember::Kind::scalar) {
+    if (cell.kind != runtime::JsonMember::Kind::string || text.empty()) return false;
+    const auto first = static_cast<unsigned char>(text.front());
+    if (first < '0' || first == '=' || first == '@' || text.back() == ' ') return false;
+  }
+  char* const to = out.room(text.size() + sizeof(ByteVector));
+  for (std::size_t at = 0; at < text.size(); at += sizeof(ByteVector)) {
+    const auto bytes = runtime::load_bits<ByteVector>(text.data() + at);
+    const auto specials = runtime::match_mask((bytes < ' ') | (bytes == '"') | (bytes == delimiter));
+    const auto own_bytes = (1U << std::min(text.size() - at, sizeof bytes)) - 1;
+    if ((specials & own_bytes) != 0) return false;
+    std::memcpy(to + at, &bytes, sizeof bytes);
+  }
+  out.end_at(to + text.size());
+  return true;
+}
+
+/// @param cell_of gives a column's member, or null
+[[gnu::always_inline]] inline void append_csv_row(runtime::ByteBuffer& line, CsvWriter& writer, auto cell_of) {
+  const auto count = writer.names.size();
+  const char delimiter = writer.delimiter;
+  for (std::size_t column = 0; column < count; ++column) {
+    if (column > 0) line.push_back(delimiter);
+    const runtime::JsonMember* cell = cell_of(column);
+    if (cell && count > 1 && append_plain_cell(line, *cell, static_cast<unsigned char>(delimiter))) continue;
+    const bool is_null = !cell || cell->kind == runtime::JsonMember::Kind::null;
+    if (cell && (is_null || cell->text.empty())) note_empty_cell(column, is_null, writer);
+    if (!is_null) append_cell(line, cell->text, cell->kind == runtime::JsonMember::Kind::string, writer);
+    else if (count == 1) append_cell(line, "", false, writer);
+  }
+}
+
+/// @param cells is set to the member of each column, or null
+Result<void> arrange_cells(std::span<const runtime::JsonMember> members, const CsvWriter& writer,
+                           std::vector<const runtime::JsonMember*>& cells) {
+  const auto& names = writer.names;
+  cells.assign(names.size(), nullptr);
+  for (std::size_t next = 0; const auto& member : members) {
+    const auto column = find_column(names, member.name, next);
+    if (column == names.size()) {
+      const auto row = CsvWriter{names, writer.delimiter, false}.header();
+      return core::invalid_argument("the file has no column \"" + std::string(member.name) + "\": its header is " +
+                                    row.substr(0, row.size() - 2) + " (list all columns of a new file with ?columns=)");
+    }
+    cells[column] = &member;
+    next = column + 1;
+  }
+  return core::ok();
 }
 
 }  // namespace
@@ -104,34 +149,16 @@ Result<void> CsvWriter::append(std::string& out, std::string_view json) {
       if (std::ranges::find(names, member.name) == names.end()) names.emplace_back(member.name);
   if (names.empty()) return core::invalid_argument("a message for a table must have at least one field");
 
-  thread_local std::vector<const runtime::JsonMember*> kept_cells;
-  kept_cells.assign(names.size(), nullptr);
-  const std::span cells(kept_cells);
-  for (std::size_t next = 0; const auto& member : members) {
-    const auto name = member.name;
-    const bool is_next = next < names.size() && rows::is_same_text(names[next], name);
-    const auto column = is_next ? next : find_column(names, name, next);
-    if (column == names.size()) {
-      const auto row = CsvWriter{names, delimiter, false}.header();
-      return core::invalid_argument("the file has no column \"" + std::string(name) + "\": its header is " +
-                                    row.substr(0, row.size() - 2) + " (list all columns of a new file with ?columns=)");
-    }
-    cells[column] = &member;
-    next = column + 1;
-  }
   thread_local runtime::ByteBuffer kept_line;
   auto& line = kept_line;
   line.clear();
-  for (const auto& cell : cells) {
-    if (&cell != &cells.front()) line.push_back(delimiter);
-    if (cell && cells.size() > 1 && is_plain_cell(*cell, static_cast<unsigned char>(delimiter))) {
-      line.append(cell->text);
-      continue;
-    }
-    const bool is_empty = !cell || cell->kind == runtime::JsonMember::Kind::null;
-    if (cell && (is_empty || cell->text.empty()))
-      note_empty_cell(static_cast<std::size_t>(&cell - cells.data()), is_empty, *this);
-    append_cell(line, is_empty ? "" : cell->text, !is_empty && cell->kind == runtime::JsonMember::Kind::string, *this);
+  const auto is_named = [](auto& member, auto& name) { return rows::is_same_text(member.name, name); };
+  if (std::ranges::equal(members, names, is_named)) {
+    append_csv_row(line, *this, [members](std::size_t column) { return &members[column]; });
+  } else {
+    thread_local std::vector<const runtime::JsonMember*> cells;
+    FLEXI_TRY(arrange_cells(members, *this, cells));
+    append_csv_row(line, *this, [](std::size_t column) { return cells[column]; });
   }
   out += line.append("\r\n").view();
   constexpr std::size_t kMaxKeptBytes = 64 << 10;

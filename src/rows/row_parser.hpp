@@ -19,7 +19,7 @@ class RowParser {
 
   /// @return false unless the text is a valid JSON object
   bool parse(std::string_view json);
-  /// Valid until the next call.
+  /// Valid until the next call. At least 16 readable bytes follow the text of each.
   std::span<const runtime::JsonMember> members() const { return members_; }
   /// FieldNames::version(). What a caller has decided by position holds while it stays the same.
   std::uint64_t names_version() const { return names_version_; }
