@@ -63,7 +63,7 @@ class Clickhouse:
     def __init__(self, folder):
         self.folder, self.package = folder, installed("chdb-core==26.11.1")
         # This build of the driver needs Python's symbols, so an empty library links the two.
-        driver = folder.with_name("_chdb.so")
+        self.driver = driver = folder.with_name("_chdb.so")
         libraries = [self.package / "chdb/_chdb.abi3.so", f"-l:{sysconfig.get_config_var('INSTSONAME')}"]
         subprocess.run(["ld", "-shared", "-o", driver, f"-rpath={self.package}/chdb", *libraries], check=True)
         self.address = functools.partial(adbc_address, driver, f"chdb://{folder}")

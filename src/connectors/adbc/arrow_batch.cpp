@@ -12,6 +12,7 @@
 #include "rows/decimal_text.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/values/binary_text.hpp"
+#include "runtime/values/plain_number.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -61,12 +62,18 @@ bool is_usual_time(runtime::Wide ticks, std::int64_t per_second) {
   return ticks >= kFirstDay * per_day && ticks < kEndDay * per_day;
 }
 
+/// The type holds every number of so many digits. 0: there is no such count.
+int exact_digits_of(const DataType& type) {
+  if (type.kind == Kind::decimal) return type.precision;
+  return type.kind >= Kind::int8 && type.kind <= Kind::int64 ? rows::as_decimal(type).precision - 1 : 0;
+}
+
 }  // namespace
 
 ColumnBuilder::ColumnBuilder(const DataType& type, const Vendor& vendor)
     : kind_(type.kind), stored_(StoredType::of(type, vendor)), name_(vendor.stored_name(type.name)),
       format_text_(format_text_of(stored_)), format_(arrow_format_of(format_text_)),
-      has_machine_numbers_(vendor.has_machine_numbers) {}
+      exact_digits_(exact_digits_of(stored_.type)), has_machine_numbers_(vendor.has_machine_numbers) {}
 
 bool ColumnBuilder::set(std::size_t row, const parquet::Field& field) {
   const auto value = parquet::stored_value(field, kind_);
@@ -79,14 +86,20 @@ bool ColumnBuilder::set(std::size_t row, const parquet::Field& field) {
 }
 
 /// A value, or the offset at which its bytes begin.
-void ColumnBuilder::append_fixed(runtime::Wide bits) {
+[[gnu::always_inline]] inline void ColumnBuilder::append_fixed(runtime::Wide bits) {
   if (format_.layout == Layout::bits) return append_bit(buffers_.values, buffers_.rows, bits != 0);
   char* const slot = buffers_.values.room(sizeof bits);
   std::memcpy(slot, &bits, sizeof bits);
   buffers_.values.end_at(slot + format_.width);
 }
 
-bool ColumnBuilder::append_bits(const parquet::Token& value) {
+[[gnu::always_inline]] inline bool ColumnBuilder::append_bits(const parquet::Token& value) {
+  const bool is_exact = exact_digits_ > 0 && value.is == parquet::Token::Is::number;
+  const auto plain = is_exact ? runtime::PlainNumber::of(value.text) : std::nullopt;
+  if (plain && plain->fits(exact_digits_, stored_.type.scale)) {
+    append_fixed(plain->scaled(stored_.type.scale));
+    return true;
+  }
   auto bits = parquet::bits_of(stored_.type, value);
   if (!bits && kind_ == Kind::timestamp) {
     bits = parquet::string_bits(Kind::date, value.text);
@@ -97,7 +110,7 @@ bool ColumnBuilder::append_bits(const parquet::Token& value) {
   return format_.layout != Layout::ticks || is_usual_time(*bits, format_.ticks_per_second);
 }
 
-bool ColumnBuilder::append_bytes(const parquet::Token& value) {
+[[gnu::always_inline]] inline bool ColumnBuilder::append_bytes(const parquet::Token& value) {
   constexpr std::size_t kDigitsOfDouble = 15;
   append_fixed(buffers_.bytes.size());
   if (kind_ == Kind::json || kind_ == Kind::bytes) buffers_.bytes += parquet::stored_bytes(kind_, value, scratch_);

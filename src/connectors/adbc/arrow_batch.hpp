@@ -46,6 +46,7 @@ class ColumnBuilder {
   StoredType stored_;
   std::string name_, format_text_;
   ArrowFormat format_;
+  int exact_digits_;
   bool has_machine_numbers_, has_values_ = false;
   Buffers buffers_;
   std::string scratch_;

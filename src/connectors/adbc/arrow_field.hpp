@@ -17,6 +17,8 @@ struct ArrowField {
   std::string native_type{};           ///< "opaque": the driver passes on bytes that it does not understand
   std::vector<int> parameters{};       ///< the numbers in the format
   std::vector<ArrowField> children{};  ///< of a dictionary, its values
+  /// Each text is a JSON number, `null`, or a double quote followed by a string without escapes.
+  bool is_tagged = false;
 
   static ArrowField of(const ArrowSchema& schema);
   bool is_readable() const;

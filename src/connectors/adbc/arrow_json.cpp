@@ -125,7 +125,9 @@ void ArrowJson::append(const ArrowField& field, const ArrowArray& array, std::in
       return append_real_json(out, value_at<double>(array.buffers[1], at));
     case Layout::bytes: {
       const auto begin = integer_at(array, width, at);
-      return append_string(field, bytes_in(array.buffers[2], begin, integer_at(array, width, at + 1) - begin));
+      const auto bytes = bytes_in(array.buffers[2], begin, integer_at(array, width, at + 1) - begin);
+      if (field.is_tagged) return bytes.starts_with('"') ? append_text(bytes.substr(1)) : out += bytes;
+      return field.type.kind == Kind::text ? append_text(bytes) : append_string(field, bytes);
     }
     case Layout::decimal: {
       const int scale = field.parameters[1];
@@ -200,7 +202,7 @@ void ArrowJson::append_entries(const ArrowField& field, const ArrowArray& entrie
   out += is_map ? '}' : ']';
 }
 
-void ArrowJson::append_ticks(const ArrowField& field, std::int64_t ticks) {
+[[gnu::always_inline]] inline void ArrowJson::append_ticks(const ArrowField& field, std::int64_t ticks) {
   // Arrow has no infinity. One driver passes the largest count for it, and another a count that has overflowed.
   constexpr std::int64_t kMaxSeconds = runtime::kSecondsPerDay * 365 * 200'000;
   const std::int64_t infinity = field.format.width == 4 ? INT32_MAX : INT64_MAX;
@@ -225,7 +227,11 @@ void ArrowJson::append_string(const ArrowField& field, std::string_view bytes) {
   if (kind == Kind::decimal) return append_number_text(bytes);
   if (kind == Kind::bytes) return out += R"("\\x)" + runtime::to_hex(bytes) + '"';
   if (kind == Kind::uuid && bytes.size() == runtime::kUuidBytes) return out += '"' + runtime::uuid_text(bytes) + '"';
-  if (!runtime::append_json_string(out, bytes)) problem = "has text that is not UTF-8";
+  append_text(bytes);
+}
+
+[[gnu::always_inline]] inline void ArrowJson::append_text(std::string_view text) {
+  if (!runtime::append_json_string(out, text)) problem = "has text that is not UTF-8";
 }
 
 void ArrowJson::append_document(std::string_view text) {

@@ -24,6 +24,7 @@ class ArrowJson {
   void append_entries(const ArrowField& field, const ArrowArray& entries, std::int64_t begin, std::int64_t end);
   void append_ticks(const ArrowField& field, std::int64_t ticks);
   void append_string(const ArrowField& field, std::string_view bytes);
+  void append_text(std::string_view text);
   void append_document(std::string_view text);
   void append_number_text(std::string_view text);
 };

@@ -44,7 +44,7 @@ class BatchQueue {
   }
 
  private:
-  static constexpr std::size_t kMaxBatches = 4;
+  static constexpr std::size_t kMaxBatches = 12;  ///< a driver may pause to compress a row group
 
   static int get_schema(ArrowStream* stream, ArrowSchema* schema) {
     *schema = export_schema(static_cast<BatchQueue*>(stream->owner)->columns_);

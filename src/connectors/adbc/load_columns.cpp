@@ -14,9 +14,7 @@ using core::Result;
 
 namespace {
 
-DataType next_type(const LoadColumn& column, DataType wanted, bool keeps_rows) {
-  wanted.name = column.type.name;
-  if (!wanted.children.empty()) wanted = {.kind = Kind::json, .name = column.type.name};
+DataType widened_type(const LoadColumn& column, const DataType& wanted, bool keeps_rows) {
   if (column.was_empty) return wanted;
   if (keeps_rows && column.type.kind == Kind::text) return column.type;
   const auto covering = rows::covering_type(column.type, wanted);
@@ -31,7 +29,8 @@ bool LoadColumn::keeps_values() const {
   return type.kind == Kind::text && (rows::is_integer(old) || old == Kind::date || old == Kind::uuid);
 }
 
-LoadColumns plan_columns(LoadColumns old, std::vector<DataType> fields, bool keeps_rows) {
+LoadColumns plan_columns(LoadColumns old, const formats::parquet::TableLayout& layout, bool keeps_rows) {
+  const auto fields = layout.types();
   auto columns = std::move(old);
   std::map<std::string, std::size_t> by_lower_name;
   for (std::size_t i = 0; i < columns.size(); ++i) by_lower_name[runtime::in_lower_case(columns[i].type.name)] = i;
@@ -39,7 +38,9 @@ LoadColumns plan_columns(LoadColumns old, std::vector<DataType> fields, bool kee
     const auto [entry, is_new] = by_lower_name.emplace(runtime::in_lower_case(fields[i].name), columns.size());
     if (is_new) columns.push_back({.type = fields[i]});
     auto& column = columns[entry->second];
-    column.type = next_type(column, std::move(fields[i]), keeps_rows);
+    auto wanted = fields[i].children.empty() ? fields[i] : DataType{.kind = Kind::json};
+    wanted.name = column.type.name;
+    column.type = layout.is_fixed(i) ? wanted : widened_type(column, wanted, keeps_rows);
     column.field = i;
   }
   return columns;

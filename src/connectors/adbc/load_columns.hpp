@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "connectors/adbc/session.hpp"
+#include "formats/parquet/table_layout.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -27,9 +28,9 @@ struct LoadColumn {
 using LoadColumns = std::vector<LoadColumn>;
 
 /// The old columns, followed by the new ones.
-/// @param fields the types that hold the rows
+/// @param layout has seen the rows
 /// @param keeps_rows some of the old rows may stay
-LoadColumns plan_columns(LoadColumns old, std::vector<DataType> fields, bool keeps_rows);
+LoadColumns plan_columns(LoadColumns old, const formats::parquet::TableLayout& layout, bool keeps_rows);
 
 core::Result<void> create_table(Session& session, const TableName& table, const LoadColumns& columns,
                                 const std::vector<std::string>& key);

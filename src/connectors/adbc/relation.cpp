@@ -127,7 +127,7 @@ Result<void> Relation::describe(const CatalogTable& table) {
     const auto kind = kinds_.at(schema_.columns.size());
     field.type.kind = kind.value_or(field.type.kind);
     auto& column = schema_.columns.emplace_back(field.type.to_column());
-    if (vendor.as_json.empty()) continue;
+    if (vendor.as_tagged.empty()) continue;
     column.native_type = native_types[column.name];
     if (!kind) column.type = rows::Type::other;
   }
@@ -143,7 +143,7 @@ void Relation::choose_readings(const std::vector<ArrowField>& fields) {
       return ::fnmatch(each.native_type, field.native_type.c_str(), FNM_CASEFOLD | FNM_EXTMATCH) == 0;
     });
     const auto reading = found == vendor.readings.end() ? Reading() : *found;
-    const auto expression = reading.expression.empty() ? vendor.as_json : reading.expression;
+    const auto expression = reading.expression.empty() ? vendor.as_tagged : reading.expression;
     const auto name = vendor.quote(field.type.name);
     selected.push_back(fill(expression.empty() ? "{value}" : expression, {{"value", "q." + name}}) + " AS " + name);
     kinds_.push_back(reading.kind);
@@ -182,7 +182,6 @@ std::string Relation::statement(const Selection& selection) const {
 }
 
 Result<void> Relation::read(const Selection& selection, const VisitRow& visit) const {
-  const bool has_json_values = !session_->vendor().as_json.empty();
   const auto has_same_name = [](auto& field, auto& column) { return field.type.name == column.name; };
   RowPrinter printer(schema_, selection.omits_nulls);
   return session_->read(statement(selection), [&](const ArrowField& result, const ArrowArray& batch) -> Result<bool> {
@@ -191,8 +190,9 @@ Result<void> Relation::read(const Selection& selection, const VisitRow& visit) c
       return core::unavailable("its columns have changed meanwhile");
     printer.fields = result.children;
     for (std::size_t i = 0; i < kinds_.size(); ++i) {
-      auto& kind = printer.fields[i].type.kind;
-      kind = has_json_values ? Kind::json : kinds_[i].value_or(kind);
+      auto& field = printer.fields[i];
+      field.type.kind = kinds_[i].value_or(field.type.kind);
+      field.is_tagged = !session_->vendor().as_tagged.empty();
     }
     return true;
   });

@@ -7,9 +7,11 @@
 #include <condition_variable>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "connectors/adbc/arrow_json.hpp"
 #include "connectors/adbc/driver.hpp"
+#include "runtime/async/background_job.hpp"
 #include "runtime/async/wait_observer.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json_members.hpp"
@@ -168,18 +170,31 @@ Result<void> Session::with_statement(const std::function<Result<void>(Handle&)>&
 }
 
 Result<void> Session::drain(ArrowStream& stream, const VisitBatch& visit, std::int64_t announced_rows) {
+  constexpr std::int64_t kLongResultRows = 4'096;
   if (!stream.release) return core::invalid_argument("the statement has no result");
   Owned<ArrowSchema> schema;
   if (const int failure = stream.get_schema(&stream, &schema)) return error_of(stream, failure);
   const auto result = ArrowField::of(schema);
   FLEXI_TRY(bool continues, visit(result, {}));
   std::int64_t rows = 0;
-  while (continues) {
-    Owned<ArrowArray> batch;
-    if (const int failure = stream.get_next(&stream, &batch)) return error_of(stream, failure);
-    if (!batch.release) break;
-    rows += batch.length;
-    FLEXI_TRY(continues, visit(result, batch));
+  std::unique_ptr<Owned<ArrowArray>> next;
+  int failure = 0;
+  const auto fetch = [&]() -> Result<void> {
+    next = std::make_unique<Owned<ArrowArray>>();
+    failure = stream.get_next(&stream, next.get());
+    return core::ok();
+  };
+  runtime::BackgroundJob read_ahead;
+  for (bool is_ahead = false; continues;) {
+    FLEXI_TRY(is_ahead ? read_ahead.finish() : fetch());
+    if (failure != 0) return error_of(stream, failure);
+    const auto batch = std::exchange(next, nullptr);
+    if (!batch->release) break;
+    rows += batch->length;
+    // A server prepares its next rows anyway.
+    is_ahead = vendor_ && !vendor_->has_server && rows >= kLongResultRows;
+    FLEXI_TRY(is_ahead ? read_ahead.start(fetch) : core::ok());
+    FLEXI_TRY(continues, visit(result, *batch));
   }
   if (continues && rows < announced_rows)
     return core::unavailable("the driver has returned only " + std::to_string(rows) + " of " +

@@ -32,7 +32,7 @@ std::string StagedTable::old_value(const LoadColumn& column, const StoredType& s
   if (!column.old_type || (column.was_empty && column.is_retyped())) return "CAST(NULL AS " + stored.sql + ")";
   const auto value = "t." + vendor_.column(column.type.name);
   // Where a column takes any value, a cast would cut a date down to its year.
-  const bool needs_cast = needs_other_type(column) && (vendor_.as_json.empty() || stored.type.kind == Kind::text);
+  const bool needs_cast = needs_other_type(column) && (vendor_.as_tagged.empty() || stored.type.kind == Kind::text);
   return needs_cast ? "CAST(" + value + " AS " + stored.sql + ")" : value;
 }
 

@@ -46,7 +46,7 @@ class Stager {
   using Records = std::span<const core::Outgoing>;
   static constexpr std::size_t kBatchBytes = 4 << 20, kBatchValues = 1 << 19;
 
-  LoadColumns planned() const { return plan_columns(task_.old_columns, layout_.types(), task_.keeps_rows); }
+  LoadColumns planned() const { return plan_columns(task_.old_columns, layout_, task_.keeps_rows); }
 
   Result<void> plan() {
     staged_ = {.columns = planned()};

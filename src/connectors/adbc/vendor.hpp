@@ -54,8 +54,8 @@ struct Vendor {
   std::vector<std::pair<const char*, const char*>> read_options{};  ///< hints for a statement
   std::string_view describe{};  ///< gives the name and the native type of each column of {query}
   std::span<const Reading> readings{};
-  /// Selects any value as JSON. It is set if a column can hold values of several types.
-  std::string_view as_json{};
+  /// Selects any value as the text of ArrowField::is_tagged. It is set if a column can hold values of several types.
+  std::string_view as_tagged{};
   std::string_view utc_time = "'{value}+00:00'";
   std::string_view first_rows = "SELECT {rest} LIMIT {count}";
   bool nests_any_query = true;

@@ -58,10 +58,10 @@ constexpr Reading kSqliteReadings[] = {
     {"bool*", {}, Kind::boolean},       {"date", {}, Kind::date},        {"timestamptz", {}, Kind::timestamptz},
     {"timestamp", {}, Kind::timestamp}, {"time", {}, Kind::time}};
 /// The driver guesses a column's type from its first rows, and rounds the values of other types.
-constexpr std::string_view kSqliteAsJson =
-    R"(CASE typeof({value}) WHEN 'text' THEN json_quote({value} || '') WHEN 'integer' THEN {value} || '' )"
-    R"(WHEN 'null' THEN 'null' WHEN 'blob' THEN '"\\x' || lower(hex({value})) || '"' ELSE CASE {value} )"
-    R"(WHEN 9e999 THEN '"Infinity"' WHEN -9e999 THEN '"-Infinity"' ELSE quote({value}) END END)";
+constexpr std::string_view kSqliteAsTagged =
+    R"(CASE typeof({value}) WHEN 'text' THEN '"' || {value} WHEN 'integer' THEN {value} || '' )"
+    R"(WHEN 'null' THEN 'null' WHEN 'blob' THEN '"\x' || lower(hex({value})) ELSE CASE {value} )"
+    R"(WHEN 9e999 THEN '"Infinity' WHEN -9e999 THEN '"-Infinity' ELSE quote({value}) END END)";
 
 constexpr ColumnType kDuckdbTypes[] = {
     {Kind::boolean, "BOOLEAN"},
@@ -188,7 +188,7 @@ const Vendor kVendors[] = {
      .has_server = false,
      .system_prefix = "sqlite_",
      .readings = kSqliteReadings,
-     .as_json = kSqliteAsJson,
+     .as_tagged = kSqliteAsTagged,
      .types = kSqliteTypes,
      .has_machine_numbers = true,
      .has_transactions = true,
@@ -198,7 +198,9 @@ const Vendor kVendors[] = {
      .delete_absent = "DELETE FROM {table} WHERE _rowid_ NOT IN (SELECT t._rowid_ FROM {table} AS t JOIN {stage} AS s "
                       "ON {matches})"},
     {.name = "duckdb",
-     .setup = {"SET autoinstall_known_extensions = false"},
+     // With further threads, one spins while another waits for our rows.
+     .setup = {"SET autoinstall_known_extensions = false", "SET threads = 1", "SET streaming_buffer_size = '256KiB'",
+               "SET write_buffer_row_group_count = 1"},
      .has_server = false,
      .describe = "DESCRIBE {query}",
      .readings = kDuckdbReadings,

@@ -180,10 +180,11 @@ Result<bool> read_wrapped_items(Page& page, std::string_view text, const Options
   const bool is_paged = !page.next.empty() || options.cursor_path || options.is_numbered();
   if (is_paged || wrapper.is_record || wrapper.lists.size() > 1) {
     const auto path = formats::json::path_text(wrapper.lists.front());
-    page.findings.push_back({is_paged ? "pages-missed"_code : "json-wrapped"_code,
-                             "the list " + path + " is not divided into rows",
-                             "for a row for each of its items, add #items=" + path +
-                                 "; for a row for each response, add #detect=no"});
+    page.findings
+        .push_back({is_paged ? "pages-missed"_code : "json-wrapped"_code,
+                    "the list " + path + " is not divided into rows",
+                    "for a row for each of its items, add #items=" + path +
+                        "; for a row for each response, add #detect=no (after another #option, write & for #)"});
     return false;
   }
   FLEXI_TRY(read_text(page, text, "json", {.detect = true}));

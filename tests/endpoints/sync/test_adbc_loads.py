@@ -39,6 +39,16 @@ def test_changes_are_counted_exactly(tmp_path, warehouse):
     assert sorted(rows(warehouse)) == [("A", 1, "x"), ("a", 1, "X"), ("b", 1, ""), ("c", 1, None), ("d", 2, "x")]
 
 
+def test_a_cast_changes_a_column_of_text_whose_rows_stay(tmp_path, warehouse):
+    command = ["t.csv", warehouse.address(), "--key=id"]
+    csv_file(tmp_path, "id,n", "1,7")
+    sync(tmp_path, *command, "--cast=n=text")
+    csv_file(tmp_path, "id,n", "2,8")
+    assert "would change from text to int32" in refusal(tmp_path, *command, "--keep", "--cast=n=int32")
+    sync(tmp_path, *command, "--keep", "--cast=n=int32", "--force")
+    assert rows(warehouse) == [(1, 7), (2, 8)]
+
+
 def test_the_last_row_decides_types_too(tmp_path, warehouse):
     lines = [json.dumps({"id": n, "price": n, "late": None}) for n in range(10_000)]
     csv_file(tmp_path, *lines, '{"id":5000000000,"price":0.25,"late":7,"new":"x"}', name="t.jsonl")
