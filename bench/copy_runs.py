@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import resource
+import select
 import shutil
 import statistics
 import subprocess
@@ -17,6 +18,7 @@ from typing import Any
 
 TIMEOUT_SECONDS = 600
 POLL_SECONDS = 0.003
+MEMORY_POLL_SECONDS = 0.02  # each poll takes time from a process that uses all cores
 MIB = 1 << 20
 PEER_PACKAGE = "mq-bridge==1.2.0"
 PEER_SCRIPT = """
@@ -99,6 +101,7 @@ def watch(
     """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that
     does not end by itself is then stopped."""
     cpu_before, peak = children_cpu_seconds(), 0.0
+    ended = os.pidfd_open(process.pid)
     try:
         while True:
             running = process.poll() is None
@@ -108,13 +111,17 @@ def watch(
                 break
             if process.returncode or time.monotonic() - start > TIMEOUT_SECONDS:
                 sys.exit(f"the copy did not complete: {log.read_text()}")
-            time.sleep(POLL_SECONDS)
+            if complete:
+                time.sleep(POLL_SECONDS)
+            else:
+                select.select([ended], [], [], MEMORY_POLL_SECONDS)
         seconds = time.monotonic() - start
         if not ends:
             process.terminate()
         if process.wait(TIMEOUT_SECONDS) and ends:
             sys.exit(f"the copy failed: {log.read_text()}")
     finally:
+        os.close(ended)
         process.kill()
         process.wait()
     return Run(seconds, children_cpu_seconds() - cpu_before, peak)

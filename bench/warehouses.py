@@ -4,7 +4,9 @@
 driver. docs/reference/benchmarks.md describes the method."""
 
 import argparse
+import concurrent.futures
 import dataclasses
+import multiprocessing
 import os
 import pathlib
 import statistics
@@ -20,7 +22,9 @@ from copy_runs import Run, environment, watch
 from matrix_tables import TABLES, select_rows
 from processes import table
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
+sys.path += [
+    str(pathlib.Path(__file__).resolve().parents[1] / "tests" / name) for name in ("support", "endpoints", "system")
+]
 COLUMNS = TABLES["orders"]
 
 
@@ -31,6 +35,7 @@ class Warehouse:
     uri: str
     entrypoint: str | None = None
     has_decimals: bool = True
+    python_driver: str = ""  # if a Python process needs another file
 
     @property
     def address(self) -> str:
@@ -38,7 +43,10 @@ class Warehouse:
 
     def connect(self) -> Any:
         return ends.library("adbc_driver_manager.dbapi").connect(
-            driver=self.driver, entrypoint=self.entrypoint, db_kwargs={"uri": self.uri}, autocommit=True
+            driver=self.python_driver or self.driver,
+            entrypoint=self.entrypoint,
+            db_kwargs={"uri": self.uri},
+            autocommit=True,
         )
 
     def drop(self, name: str) -> None:
@@ -78,6 +86,19 @@ def checksum(file: pathlib.Path) -> Any:
     return ends.duckdb_run(f"SELECT count(*), sum(hash({values})) FROM '{file}'").to_pylist()
 
 
+def time_pyarrow(warehouse: Warehouse, source: pathlib.Path, target: pathlib.Path) -> list[float]:
+    if warehouse.python_driver:  # without its package, it does not survive a disconnect
+        package = pathlib.Path(warehouse.python_driver).parent
+        sys.path.append(str(package.parent))
+        ends.library(package.name)
+    for name in ("pyarrow.parquet", "pyarrow.dataset"):
+        ends.library(name)  # imports are not timed, and neither is loading the driver
+    warehouse.drop("ours")
+    seconds = [warehouse.load_with_pyarrow(source), warehouse.export_with_pyarrow(target)]
+    warehouse.drop("theirs")
+    return seconds
+
+
 def run_round(binary: pathlib.Path, source: pathlib.Path, warehouse: Warehouse) -> list[tuple[Run, float]]:
     """Our run and the peer's seconds, of the load and of the export."""
     ours, theirs = source.with_stem("ours"), source.with_stem("theirs")
@@ -87,12 +108,12 @@ def run_round(binary: pathlib.Path, source: pathlib.Path, warehouse: Warehouse) 
     )
     if checksum(ours) != checksum(source):
         sys.exit(f"the rows from {warehouse.title} differ from their source")
-    warehouse.drop("ours")
-    results = [(load, warehouse.load_with_pyarrow(source)), (export, warehouse.export_with_pyarrow(theirs))]
-    warehouse.drop("theirs")
+    # ClickHouse locks its folder until the process ends.
+    with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
+        seconds = process.submit(time_pyarrow, warehouse, source, theirs).result()
     ours.unlink()
     theirs.unlink()
-    return results
+    return list(zip([load, export], seconds, strict=True))
 
 
 def warehouses(binary: pathlib.Path, folder: pathlib.Path, server: Any) -> list[Warehouse]:
@@ -100,17 +121,23 @@ def warehouses(binary: pathlib.Path, folder: pathlib.Path, server: Any) -> list[
         return str(pathlib.Path(ends.library(f"adbc_driver_{name}").__file__).with_name(f"libadbc_driver_{name}.so"))
 
     duckdb = str(ends.library("parquet_support").install_duckdb(binary))
+    clickhouse = ends.library("adbc_system").Clickhouse(folder / "clickhouse")
     return [
         Warehouse("PostgreSQL", apache("postgresql"), f"{ends.Postgres(folder, COLUMNS, server).uri}?sslmode=disable"),
         Warehouse("DuckDB", duckdb, str(folder / "warehouse.duckdb"), "duckdb_adbc_init"),
         Warehouse("SQLite", apache("sqlite"), str(folder / "warehouse.sqlite"), has_decimals=False),
+        Warehouse(
+            "ClickHouse",
+            str(clickhouse.driver),
+            f"chdb://{clickhouse.folder}",
+            "chdb_adbc_init",
+            python_driver=str(clickhouse.package / "chdb/_chdb.abi3.so"),
+        ),
     ]
 
 
 def race(folder: pathlib.Path, options: argparse.Namespace) -> None:
     binary, source, rows = options.binary.resolve(), folder / "orders.parquet", []
-    for name in ("pyarrow.parquet", "pyarrow.dataset", "adbc_driver_manager.dbapi"):
-        ends.library(name)  # imports are not timed
     ends.duckdb_run(f"COPY ({select_rows(COLUMNS, options.count)}) TO '{source}'")
     with ends.library("postgresql").Server(durable=True) as server:
         for warehouse in warehouses(binary, folder, server):
