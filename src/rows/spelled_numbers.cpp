@@ -14,9 +14,6 @@ namespace flexi::rows {
 
 namespace {
 
-/// As R, Excel and SQL clients write a missing value. NaN is the value of a float, and a person's N/A may mean more.
-bool is_gap_word(std::string_view text) { return text == "NA" || text == "#N/A" || text == "NULL"; }
-
 /// Stata and SAS write 0.5 as .5.
 bool lacks_leading_zero(std::string_view number) { return number.starts_with('.') || number.starts_with("-."); }
 
@@ -24,6 +21,16 @@ std::string with_leading_zero(std::string_view number) {
   std::string text(number);
   if (lacks_leading_zero(text)) text.insert(text.find('.'), "0");
   return text;
+}
+
+/// R's readr writes 1000 as 1e3.
+/// @return none for any other text
+std::optional<std::string> without_bare_exponent(std::string_view text) {
+  if (text.size() < 3 || text[text.size() - 2] != 'e' || text.back() < '1' || text.back() > '9') return std::nullopt;
+  const auto digits = text.substr(0, text.size() - 2);
+  const auto number = runtime::PlainNumber::of(digits);
+  if (!number || number->scale > 0 || number->magnitude == 0) return std::nullopt;
+  return std::string(digits).append(static_cast<std::size_t>(text.back() - '0'), '0');
 }
 
 /// Whether printf gives this text for a double, with %.17g or less, or with NumPy's %.18e.
@@ -60,6 +67,10 @@ bool SpelledNumbers::add(const runtime::JsonMember& field, bool is_cell, const r
     return true;
   }
   if (options.decimal.empty() && text.find(',') != text.npos) return add_grouped(text);
+  if (is_string && has_points && without_bare_exponent(text)) {
+    if (exponent_.empty()) exponent_ = text;
+    return true;
+  }
   const auto value = infer_value(field, is_cell, options);
   if (value.type.type != Type::integer && value.type.type != Type::decimal) return false;
   if (options.decimal != "," && runtime::is_json_number(text)) {
@@ -104,6 +115,7 @@ void SpelledNumbers::add_digits(std::string_view number) {
   known_.has_numbers = true;
   const auto scale = scale_of(number);
   has_fractions_ |= scale > 0 || number.find_first_of("eE") != number.npos;
+  takes_exponents_ |= scale > 0;
   shows_point_ |= scale > 0 && scale != 3;
   if (number.size() <= kAlwaysExactBytes || known_.has_exact_digits) return;
   has_long_fractions_ |= scale >= kMinBinaryScale;
@@ -114,7 +126,7 @@ void SpelledNumbers::add_digits(std::string_view number) {
 
 bool SpelledNumbers::is_clear() const {
   const bool has_clear_groups = known_.has_groups || (shows_point_ && shows_short_group_);
-  return known_.has_numbers && (grouped_.empty() || has_clear_groups);
+  return known_.has_numbers && (grouped_.empty() || has_clear_groups) && (exponent_.empty() || takes_exponents_);
 }
 
 std::vector<SpelledNumbers::Example> SpelledNumbers::examples() const {
@@ -123,6 +135,7 @@ std::vector<SpelledNumbers::Example> SpelledNumbers::examples() const {
   if (!grouped_.empty()) found.push_back({"groups", grouped_});
   if (!without_zero_.empty()) found.push_back({"zero", without_zero_});
   if (!padded_.empty()) found.push_back({"spaces", padded_});
+  if (!exponent_.empty()) found.push_back({"exponent", exponent_});
   if (is_doubles()) found.push_back({"digits", surplus_});
   return found;
 }
@@ -130,6 +143,7 @@ std::vector<SpelledNumbers::Example> SpelledNumbers::examples() const {
 std::optional<std::string> SpelledNumbers::respelled(std::string_view text) const {
   text = runtime::trimmed(text);
   if (text == gap_) return std::nullopt;
+  if (auto whole = without_bare_exponent(text)) return whole;
   auto number = with_leading_zero(text);
   if (!grouped_.empty()) std::erase(number, ',');
   return is_doubles() ? with_fewest_digits(number) : number;

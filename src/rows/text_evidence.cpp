@@ -5,6 +5,7 @@
 
 #include "rows/column_spellings.hpp"
 #include "rows/inference.hpp"
+#include "rows/spelled_numbers.hpp"
 
 namespace flexi::rows {
 
@@ -28,7 +29,8 @@ constexpr std::string_view kAmountRemedy =
 void TextEvidence::examine(std::string_view text, bool is_cell) {
   constexpr std::size_t kKeptBytes = 200;  // more than a message shows
   const bool spoils_booleans = !boolean_word(first_text_).empty() && boolean_word(text).empty();
-  if (texts_ == 1 || spoils_booleans) first_text_ = text.substr(0, kKeptBytes);
+  const bool spoils_gaps = is_gap_word(first_text_) && !is_gap_word(text);
+  if (texts_ == 1 || spoils_booleans || spoils_gaps) first_text_ = text.substr(0, kKeptBytes);
   const runtime::JsonMember field{.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text};
   const auto is_typed_with = [&](const runtime::CellOptions& options) {
     const auto type = infer_value(field, is_cell, options).type.type;

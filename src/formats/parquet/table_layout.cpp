@@ -231,6 +231,8 @@ void TableLayout::apply_schema(Column& column) {
     return object.kind == rows::kJsonNullKind && object.name == column.name;
   };
   column.is_json_null = source && std::ranges::any_of(schema_->objects, marks_it);
+  const bool holds_json = source && source->type == rows::Type::json;
+  column.is_dynamic = schema_ && rows::engine_named(schema_->engine).has_dynamic_types && !holds_json;
   column.refuses_non_finite = false;
   column.stored_times.reset();
   auto cast = casts_.type_for(schema_, column.name);
@@ -309,6 +311,7 @@ void TableLayout::declare_stored_times(Column& column) {
   if (member.text.size() > column.length && !fits_length(*column.declared, member.text)) column.length = SIZE_MAX;
   if (column.fits_inherited) column.fits_inherited = field_fits(*column.inherited, field, member, Conversion::exact);
   column.is_all_text &= member.is == Token::Is::string;
+  column.has_containers |= member.is >= Token::Is::array;
   if (column.declared && column.declared->kind == Kind::json)
     return column.profile.add({.is = Token::Is::opaque}, spare_nodes_);
   column.profile.add(member.size > 1 ? member : field.value, spare_nodes_);
@@ -327,7 +330,8 @@ DataType TableLayout::type_of(const Column& column) {
   if (column.declared && (column.is_fixed || !column.fits_inherited)) return *column.declared;
   const auto* inherited = column.inherited ? &*column.inherited : nullptr;
   auto type = column.fits_inherited ? *inherited : column.profile.type(inherited);
-  if (!column.fits_inherited && type.kind == Kind::json && column.is_all_text) return {.kind = Kind::text};
+  const bool is_plain = column.is_all_text || (column.is_dynamic && !column.has_containers);
+  if (!column.fits_inherited && type.kind == Kind::json && is_plain) return {.kind = Kind::text};
   // Each object takes room for all fields of its type, however few it has.
   constexpr std::size_t kMaxSlotsOfValue = 4'000'000;
   if (column.most_objects * node_count(type) > kMaxSlotsOfValue) return {.kind = Kind::json};

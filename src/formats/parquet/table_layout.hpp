@@ -65,9 +65,11 @@ class TableLayout {
     tables::ColumnRules rules{};             ///< if it is fixed
     std::size_t length = SIZE_MAX;           ///< of the declared type, while all values are within it
     bool refuses_non_finite = false;
-    bool has_own_type = false;           ///< the source declares one that only its engine has
-    std::string misfit{};                ///< why it has lost its declared type
-    bool is_all_text = true;             ///< strings and cells
+    bool has_own_type = false;  ///< the source declares one that only its engine has
+    std::string misfit{};       ///< why it has lost its declared type
+    bool is_all_text = true;    ///< strings and cells
+    bool is_dynamic = false;    ///< its source lets a column mix numbers and text
+    bool has_containers = false;
     bool is_json_null = false;           ///< see rows::kJsonNullKind
     std::optional<Kind> stored_times{};  ///< rows::stored_times_of() the last schema
     std::uint64_t last_record = 0, last_schema = 0;

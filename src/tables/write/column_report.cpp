@@ -41,7 +41,8 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const co
   }
   rows::ColumnNotes notes;
   for (const auto& column : columns) {
-    const auto& values = evidence[column.name];
+    auto& values = evidence[column.name];
+    if (!values.has_text() && !column.first_word.empty()) values.add(rows::Type::text, column.first_word, true);
     const auto add = [&](const std::string& value, const std::string& remedy) {
       notes.add(remedy, column.name,
                 {"column-is-text"_code, runtime::cell_problem(column.name, value, "has made it a text column"),

@@ -19,6 +19,7 @@ struct ColumnReport {
     bool had_other_type = false;
     std::string oversized_number{};  ///< it is text, because this exceeds the database's decimals
     std::string mixed_value{};       ///< it is text, because this has another type than the values before it
+    std::string first_word{};        ///< it is text, because this follows values that have a type
     std::string former_type{};       ///< empty: it had none, or only NULLs
     bool is_added = false;
   };
@@ -26,7 +27,7 @@ struct ColumnReport {
   bool is_new_table = false;
   std::vector<Entry> columns{};  ///< those that were added or changed
 
-  /// @param records from which the types were inferred
+  /// @param records the first of those from which the types were inferred
   /// @param cells the destination's
   void send(const core::Diagnostics& diagnostics, std::span<const core::Outgoing> records,
             const runtime::CellOptions& cells) const;

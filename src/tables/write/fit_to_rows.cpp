@@ -55,6 +55,12 @@ bool has_decided_type(const TargetColumn& column) {
   return !column.inferred || column.inferred->type.type != Type::other;
 }
 
+/// Of a source whose types come from its values. Times have rules of their own, and an untyped column may be all NULL.
+bool has_certain_type(const Schema& source, const Column& column) {
+  if (rows::holds_dates(column.type) || rows::stored_times_of(source, column.name)) return false;
+  return column.type != Type::other || !column.native_type.empty();
+}
+
 bool is_same_view(std::string_view first, std::string_view second) {
   return first.data() == second.data() && first.size() == second.size();
 }
@@ -154,6 +160,7 @@ class RowsPlan final : public RowsCheck {
                                     is_text && change.existing && change.existing->inferred->type.type != Type::other,
                                 .oversized_number = column.oversized_number,
                                 .mixed_value = column.mixed_value,
+                                .first_word = is_text ? column.first_word : "",
                                 .former_type = had_type ? change.existing->declared_type : "",
                                 .is_added = !change.existing});
     }
@@ -168,7 +175,7 @@ class RowsPlan final : public RowsCheck {
     bool is_key = false;
     bool is_copied = false;  ///< from a schema, by this plan
     bool has_met_schema = false;
-    std::string oversized_number{}, mixed_value{};
+    std::string oversized_number{}, mixed_value{}, first_word{};
     std::size_t version = 0;       ///< counts the changes of its type
     std::size_t last_row = 0;      ///< that had a field for it
     Type time_type = Type::other;  ///< that this plan has given it for a source's stored times
@@ -348,7 +355,8 @@ class RowsPlan final : public RowsCheck {
       declared = &retyped.emplace(with_time_type(column, *source, *declared));
     if (retyped && may_lose_times(column, *source, field.name)) return fit_odd_times(known, *retyped, field);
     const bool is_native = source && copied_types_ && source->engine == traits_.engine;
-    if (declared && !retyped && options_.replaces_values && !column.has_met_schema) {
+    if (declared && options_.replaces_values && (!retyped || has_certain_type(*source, *retyped)) &&
+        !column.has_met_schema) {
       FLEXI_TRY(replace_conflicting_type(change, *source, *declared));
     }
     column.has_met_schema = true;
@@ -510,6 +518,7 @@ class RowsPlan final : public RowsCheck {
     const auto type = value.type.type;
     if (type == Type::other) return core::ok();
     const bool is_other_type = type != Type::text && inferred->type.type != Type::other;
+    if (type == Type::text && inferred->type.type != Type::other) column.first_word = field.text;
     // As numbers, the cells 1.1 and 1.10 would be the same key, and JSON has no index.
     if (column.is_key && type != inferred->type.type && (type == Type::json || (is_cell && type == Type::decimal)))
       value.type = {.type = Type::text};
