@@ -68,6 +68,12 @@ def adbc_read(driver: str, uri: str, table: str) -> Any:
         return cursor.fetch_arrow_table()
 
 
+def without_extensions(rows: Any) -> Any:
+    """PostgreSQL's driver wraps the text of a numeric in a type that Polars cannot write."""
+    fields = [(field.name, getattr(field.type, "storage_type", field.type)) for field in rows.schema]
+    return rows.cast(library("pyarrow").schema(fields))
+
+
 def adbc_write(driver: str, uri: str, rows: Any) -> None:
     with library(f"adbc_driver_{driver}.dbapi").connect(uri) as connection, connection.cursor() as cursor:
         cursor.adbc_ingest("target", rows)
@@ -306,7 +312,7 @@ class Postgres(Loaded):
     def readers(self, table: str = "source") -> Readers:
         uri = f"{self.uri}?sslmode=disable"
         return {
-            "ADBC": lambda: adbc_read("postgresql", uri, table),
+            "ADBC": lambda: without_extensions(adbc_read("postgresql", uri, table)),
             "ConnectorX": lambda: connectorx_read(uri, table),
             "ConnectorX in parts": lambda: connectorx_read(uri, table, partition_on="id", partition_num=os.cpu_count()),
         }
