@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of 0.2.0 or 0.3.0, whose program FLEXI_RELEASED_BINARY names, is upgraded one process at a time."""
+"""A cluster of an earlier release, whose program FLEXI_RELEASED_BINARY names, is upgraded one process at a time."""
 
 import os
 import subprocess
@@ -17,7 +17,7 @@ RELEASED = os.environ.get("FLEXI_RELEASED_BINARY")
 
 def released_format():
     version = subprocess.check_output([RELEASED, "--version"], text=True).split()[-1]
-    return {"0.2.0": 1, "0.3.0": 2}[version]
+    return {"0.2.0": 1, "0.3.0": 2, "0.4.0": 2}[version]
 
 
 @pytest.mark.skipif(

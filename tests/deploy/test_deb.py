@@ -9,6 +9,7 @@ import subprocess
 
 from deb_package import BINARY, ENVIRONMENT, ROOT, package  # noqa: F401  a fixture
 from installed_manual import check_links
+from readme_examples import check_readme
 
 UNITS = "/usr/lib/systemd/system/"
 
@@ -32,6 +33,10 @@ def test_it_writes_parquet_and_has_duckdbs_licence(package, tmp_path):
     assert (tmp_path / "out.parquet").read_bytes().endswith(b"PAR1")
     for name in ("copyright", "LICENSE.duckdb"):
         assert "Stichting DuckDB Foundation" in package.path(f"/usr/share/doc/flexiconnect/{name}").read_text()
+
+
+def test_it_runs_the_readme(package):
+    check_readme(package.path("/usr/bin/flexiconnect"))
 
 
 def test_its_manual_has_no_dead_link(package):

@@ -11,6 +11,7 @@ import httpx
 import pytest
 from deb_package import BINARY, ENVIRONMENT, ROOT
 from installed_manual import check_links
+from readme_examples import check_readme
 
 FREE_PORTS = [f"--{transport}-listen=127.0.0.1:0" for transport in ("http", "grpc", "rpc")]
 
@@ -62,6 +63,7 @@ def test_install_and_uninstall(tmp_path):
     }
     check_links(prefix / "share/doc/flexiconnect")
     check_first_request([prefix / "bin/flexiconnect"], tmp_path)
+    check_readme(prefix / "bin/flexiconnect")
     run(ROOT / "tools/install", "--remove", "/opt/my tools", DESTDIR=str(tmp_path / "stage"))
     assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
 
@@ -109,6 +111,7 @@ def test_the_archive_runs_in_a_root_without_libraries(tmp_path):
     assert "Chart.js" in (root / "opt/share/doc/flexiconnect/licences/libjs-chart.js").read_text()
     check_links(root / "opt/share/doc/flexiconnect")
 
+    check_readme(root / "opt/bin/flexiconnect")
     program = ["chroot", root, "/bin/flexiconnect"]
     check_first_request(program, tmp_path)
     (root / "people.csv").write_bytes("id,name\n1,Müller €\n".encode("cp1252"))

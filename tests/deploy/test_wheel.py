@@ -12,6 +12,7 @@ import tempfile
 import pypi
 import pytest
 from deb_package import BINARY, ROOT
+from readme_examples import check_readme
 
 pytestmark = pytest.mark.slow
 
@@ -74,6 +75,10 @@ def test_the_command_becomes_the_program_with_the_hosts_certificates(scripts, st
             server.send_signal(signal.SIGTERM)
     assert server.returncode == 0
     assert "SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt" in variables
+
+
+def test_the_command_runs_the_readme(scripts):
+    check_readme(scripts / "flexiconnect")
 
 
 def test_uvx_runs_it(home, wheel, start):
