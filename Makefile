@@ -12,7 +12,7 @@ SLOW ?= no
 PREFIX ?= /usr/local
 
 .DEFAULT_GOAL := help
-.PHONY: help deps deps-essential deps-test duckdb duckdb-in-background build quick run run-services test ci test-changed test-programs test-packages test-services soak test-all matrix reference settings install uninstall release check check-style fmt screenshots bench bench-programs test-containers deb profile clean
+.PHONY: help deps deps-essential deps-test duckdb duckdb-in-background build quick run run-services test ci test-changed test-programs test-packages test-services soak test-all matrix reference settings install uninstall release arm release-arm test-arm check check-style fmt screenshots bench bench-programs test-containers deb profile clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
@@ -86,6 +86,20 @@ release: deb ## write the Debian package, a relocatable archive, a wheel and the
 	@tools/wheel $(BUILD)/dist/flexiconnect-*.tar.gz
 	@cp "$$(ls -t $(BUILD)/flexiconnect_*.deb | head -1)" $(BUILD)/dist
 	@cd $(BUILD)/dist && sha256sum flexiconnect* | tee SHA256SUMS
+
+arm: # the release for 64-bit Arm, on another processor
+	@tools/deps build arm
+	@tools/arm-sysroot build/arm-sysroot
+	@$(MAKE) --no-print-directory build/arm/build.ninja
+	@ninja -C build/arm flexiconnect
+
+release-arm: arm ## write the archive and the wheel for 64-bit Arm to build/arm/dist
+	@rm -rf build/arm/dist && tools/archive build/arm build/arm/dist
+	@tools/wheel build/arm/dist/flexiconnect-*.tar.gz
+	@cd build/arm/dist && sha256sum flexiconnect* | tee SHA256SUMS
+
+test-arm: deps-test arm ## test that archive and the formats under qemu-user
+	@tools/test-arm build/arm $(ARGS)
 
 test-packages: deps-test build # the package, the archive, the wheel and `make install`, of the release
 	@FLEXI_BINARY=$(CURDIR)/$(BUILD)/flexiconnect /usr/bin/python3 -m pytest tests/deploy/test_deb.py tests/deploy/test_install.py tests/deploy/test_wheel.py -q -p no:cacheprovider

@@ -52,6 +52,10 @@ target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION
 # ours wants more than operator new's alignment.
 target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC BOOST_ASIO_DISABLE_BOOST_ALIGN)
 target_compile_options(flexi_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+# Ids and stored digests must not depend on the processor. By default, Arm has an unsigned char, and rounds a * b + c only once.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  target_compile_options(flexi_flags INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
   # With modules enabled, clang-tidy 16 preprocesses a unit a second time, which is slow for one with many files.

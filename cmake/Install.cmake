@@ -19,7 +19,7 @@ endfunction()
 
 # `prefix` is empty or ends in a slash. `zsh_folder` is where zsh looks for completions below it.
 function(flexi_install_program component prefix zsh_folder)
-  set(program ${CMAKE_BINARY_DIR}/flexiconnect)
+  set(program ${CMAKE_CROSSCOMPILING_EMULATOR} ${CMAKE_BINARY_DIR}/flexiconnect)
   set(doc ${prefix}share/doc/flexiconnect)
   install(TARGETS flexiconnect RUNTIME DESTINATION ${prefix}bin COMPONENT ${component})
   # The README, and what the manual links to outside docs/ and examples/.

@@ -18,11 +18,11 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test-packages release
+      - run: make test-packages release release-arm
       - uses: actions/upload-artifact@v4
         with:
           name: packages
-          path: build/release/dist
+          path: build/*/dist
           if-no-files-found: error
   images:
     needs: packages
