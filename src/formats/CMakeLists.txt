@@ -31,6 +31,7 @@ target_sources(flexi_formats PRIVATE fields/grok.cpp fields/grok_patterns.cpp fi
 target_sources(flexi_formats PRIVATE column_casts.cpp parquet/stored_schema.cpp parquet/settled_values.cpp)
 target_sources(flexi_formats PRIVATE detected_format.cpp guessed_charset.cpp input_buffer.cpp table_list.cpp repeated_names.cpp
   json/feature_row.cpp json/items_parser.cpp json/outline.cpp json/wrapper.cpp)
+target_sources(flexi_formats PRIVATE parquet/value_bits.cpp parquet/chunk_rows.cpp)
 flexi_fuzz(items_fuzz SOURCES json/items_fuzz.cpp LINKS flexi_formats)
 add_subdirectory(avro)
 add_subdirectory(xlsx)

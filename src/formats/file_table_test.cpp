@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <random>
 #include <string>
@@ -112,6 +113,45 @@ TEST(FileTables, AValueThatDoesNotFitChangesOnlyItsOwnColumn) {
       ASSERT_EQ(changes.size(), schema == first->schema() ? 0U : 1U) << before << row;
       for (const auto& change : changes) EXPECT_EQ(change.column, "v");
     }
+  }
+}
+
+/// @param has_replay its later row groups are then encoded as their rows arrive
+std::string parquet_file_of(const Rows& rows, bool are_cells, bool has_replay) {
+  std::string bytes;
+  const auto keep = [&bytes](std::string_view piece) {
+    bytes += piece;
+    return core::ok();
+  };
+  const auto writer = make_file_writer({.format = "parquet"}, "", keep).value();
+  const auto replay = [&](const FileWriter::Visit& visit) -> core::Result<void> {
+    for (const auto& row : rows) {
+      FLEXI_TRY(visit({.value = row, .is_csv_row = are_cells}));
+    }
+    return core::ok();
+  };
+  if (has_replay) writer->offer_replay(replay);
+  EXPECT_TRUE(replay(std::bind_front(&FileWriter::add, writer.get())));
+  EXPECT_TRUE(writer->finish());
+  return bytes;
+}
+
+TEST(FileTables, ParquetsLaterRowGroupsAreTheSameWhetherOrNotTheirRowsWait) {
+  // A column for each pair of an early and a late value.
+  std::string early = "{", late = "{";
+  for (std::size_t column = 0; column < kTableValues.size() * kTableValues.size(); ++column) {
+    const auto label = "\"c" + std::to_string(column) + "\":";
+    early += label + kTableValues[column / kTableValues.size()] + ",";
+    late += label + kTableValues[column % kTableValues.size()] + ",";
+  }
+  Rows rows(20, early + R"("pad":""})");
+  rows.push_back(R"({"pad":")" + std::string(16 << 20, 'x') + R"("})");  // ends the first group
+  rows.insert(rows.end(), 3, rows.front());
+  for (const bool has_late_values : {false, true}) {
+    if (has_late_values) rows.insert(rows.end(), {late + R"("new":1})", rows.front()});
+    for (const bool are_cells : {false, true})
+      EXPECT_TRUE(parquet_file_of(rows, are_cells, true) == parquet_file_of(rows, are_cells, false))
+          << has_late_values << are_cells;
   }
 }
 

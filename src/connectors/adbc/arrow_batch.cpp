@@ -12,7 +12,6 @@
 #include "rows/decimal_text.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/values/binary_text.hpp"
-#include "runtime/values/plain_number.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -62,25 +61,19 @@ bool is_usual_time(runtime::Wide ticks, std::int64_t per_second) {
   return ticks >= kFirstDay * per_day && ticks < kEndDay * per_day;
 }
 
-/// The type holds every number of so many digits. 0: there is no such count.
-int exact_digits_of(const DataType& type) {
-  if (type.kind == Kind::decimal) return type.precision;
-  return type.kind >= Kind::int8 && type.kind <= Kind::int64 ? rows::as_decimal(type).precision - 1 : 0;
-}
-
 }  // namespace
 
 ColumnBuilder::ColumnBuilder(const DataType& type, const Vendor& vendor)
     : kind_(type.kind), stored_(StoredType::of(type, vendor)), name_(vendor.stored_name(type.name)),
-      format_text_(format_text_of(stored_)), format_(arrow_format_of(format_text_)),
-      exact_digits_(exact_digits_of(stored_.type)), has_machine_numbers_(vendor.has_machine_numbers) {}
+      format_text_(format_text_of(stored_)), format_(arrow_format_of(format_text_)), bits_(stored_.type),
+      has_machine_numbers_(vendor.has_machine_numbers) {}
 
 bool ColumnBuilder::set(std::size_t row, const parquet::Field& field) {
   const auto value = parquet::stored_value(field, kind_);
   if (value.is == parquet::Token::Is::null) return true;
   if (buffers_.rows < row) append_nulls_before(row);
   has_values_ = true;
-  const bool fits = format_.layout == Layout::bytes ? append_bytes(value) : append_bits(value);
+  const bool fits = format_.layout == Layout::bytes ? append_bytes(value) : append_bits(value, field.parsed);
   append_bit(buffers_.validity, buffers_.rows++, true);
   return fits;
 }
@@ -93,21 +86,17 @@ bool ColumnBuilder::set(std::size_t row, const parquet::Field& field) {
   buffers_.values.end_at(slot + format_.width);
 }
 
-[[gnu::always_inline]] inline bool ColumnBuilder::append_bits(const parquet::Token& value) {
-  const bool is_exact = exact_digits_ > 0 && value.is == parquet::Token::Is::number;
-  const auto plain = is_exact ? runtime::PlainNumber::of(value.text) : std::nullopt;
-  if (plain && plain->fits(exact_digits_, stored_.type.scale)) {
-    append_fixed(plain->scaled(stored_.type.scale));
-    return true;
+[[gnu::always_inline]] inline bool ColumnBuilder::append_bits(const parquet::Token& value,
+                                                              const parquet::ParsedValue& parsed) {
+  runtime::Wide bits = 0;
+  if (!bits_.read(value, parsed, bits)) [[unlikely]] {
+    const auto day = kind_ == Kind::timestamp ? parquet::string_bits(Kind::date, value.text) : std::nullopt;
+    if (!day) return false;
+    bits = *day * runtime::kSecondsPerDay * runtime::kMicros;
   }
-  auto bits = parquet::bits_of(stored_.type, value);
-  if (!bits && kind_ == Kind::timestamp) {
-    bits = parquet::string_bits(Kind::date, value.text);
-    if (bits) *bits *= runtime::Wide{runtime::kSecondsPerDay} * runtime::kMicros;
-  }
-  if (!bits || (has_machine_numbers_ && value.text == "NaN")) return false;
-  append_fixed(*bits);
-  return format_.layout != Layout::ticks || is_usual_time(*bits, format_.ticks_per_second);
+  if (has_machine_numbers_ && value.text == "NaN") return false;
+  append_fixed(bits);
+  return format_.layout != Layout::ticks || is_usual_time(bits, format_.ticks_per_second);
 }
 
 [[gnu::always_inline]] inline bool ColumnBuilder::append_bytes(const parquet::Token& value) {

@@ -10,7 +10,9 @@
 #include "connectors/adbc/api.hpp"
 #include "connectors/adbc/arrow_formats.hpp"
 #include "connectors/adbc/vendor.hpp"
-#include "formats/parquet/row_spool.hpp"
+#include "formats/parquet/field.hpp"
+#include "formats/parquet/value_bits.hpp"
+#include "runtime/text/byte_buffer.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -37,7 +39,7 @@ class ColumnBuilder {
     std::size_t rows = 0, nulls = 0;
   };
 
-  bool append_bits(const formats::parquet::Token& value);
+  bool append_bits(const formats::parquet::Token& value, const formats::parquet::ParsedValue& parsed);
   bool append_bytes(const formats::parquet::Token& value);
   void append_fixed(__int128_t bits);
   void append_nulls_before(std::size_t row);
@@ -46,7 +48,7 @@ class ColumnBuilder {
   StoredType stored_;
   std::string name_, format_text_;
   ArrowFormat format_;
-  int exact_digits_;
+  formats::parquet::ValueBits bits_;
   bool has_machine_numbers_, has_values_ = false;
   Buffers buffers_;
   std::string scratch_;

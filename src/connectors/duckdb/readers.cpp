@@ -7,7 +7,7 @@
 
 #include "connectors/duckdb/catalog.hpp"
 #include "drivers/endpoint/suggestion.hpp"
-#include "formats/parquet/vector_reader.hpp"
+#include "formats/parquet/chunk_rows.hpp"
 #include "formats/record_parser.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/described_rows.hpp"
@@ -19,34 +19,24 @@ using core::Result;
 
 namespace {
 
-enum class Nulls { written, omitted };
+using Nulls = parquet::ChunkRows::Nulls;
 using JsonNulls = std::vector<rows::NativeObject>;
 /// @return whether to continue
 using JsonRowHandler = std::function<bool(std::string_view row, const JsonNulls& json_nulls)>;
 
 Result<void> read_json_rows(Session& session, const std::vector<Column>& columns, const std::string& from, Nulls nulls,
                             const JsonRowHandler& handle) {
-  std::vector<parquet::VectorReader> vectors;
-  for (const auto& column : columns) vectors.emplace_back(column.type);
-  runtime::ByteBuffer json;
-  JsonNulls json_nulls;
+  std::vector<rows::DataType> types;
+  for (const auto& column : columns) types.push_back(column.type);
+  parquet::ChunkRows rows(types, nulls);
+  bool is_too_long = false;
   const auto convert = [&](duck::Chunk* chunk) {
-    for (std::size_t i = 0; i < vectors.size(); ++i) vectors[i].attach(duck::data_chunk_get_vector(chunk, i));
+    rows.attach(chunk);
     const auto count = duck::data_chunk_get_size(chunk);
     for (duck::Index row = 0; row < count; ++row) {
-      json_nulls.clear();
-      json.clear();
-      json += '{';
-      for (std::size_t i = 0; i < vectors.size(); ++i) {
-        const bool is_null = vectors[i].is_null(row);
-        if (is_null && nulls == Nulls::omitted) continue;
-        if (json.size() > 1) json += ',';
-        vectors[i].append_member(json, row);
-        if (!is_null && columns[i].type.kind == rows::Kind::json && vectors[i].text(row) == "null")
-          json_nulls.push_back({.kind = std::string(rows::kJsonNullKind), .name = columns[i].name});
-      }
-      json += '}';
-      if (json.size() > formats::kMaxRecordBytes || !handle(json.view(), json_nulls)) return false;
+      const auto json = rows.read(row);
+      is_too_long = json.size() > formats::kMaxRecordBytes;
+      if (is_too_long || !handle(json, rows.json_nulls())) return false;
     }
     return true;
   };
@@ -54,8 +44,7 @@ Result<void> read_json_rows(Session& session, const std::vector<Column>& columns
     return quoted_name(column.name) + (column.is_cast ? "::" + sql_type(column.type) : "");
   };
   FLEXI_TRY(session.stream("SELECT " + (columns.empty() ? "NULL" : joined(columns, value)) + " FROM " + from, convert));
-  if (json.size() > formats::kMaxRecordBytes)
-    return core::invalid_argument("a row has more than 64 MiB, which is the limit");
+  if (is_too_long) return core::invalid_argument("a row has more than 64 MiB, which is the limit");
   return core::ok();
 }
 

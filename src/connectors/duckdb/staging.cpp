@@ -2,7 +2,7 @@
 #include "connectors/duckdb/staging.hpp"
 
 #include <algorithm>
-#include <bitset>
+#include <array>
 #include <cstring>
 
 #include "formats/parquet/vector_writer.hpp"
@@ -29,18 +29,18 @@ class StagedRows::Values {
   }
 
   /// Rows do not decrease, and each keeps its first value.
-  void set(std::size_t row, const Cell& cell, parquet::JsonTokens& parser) {
-    if (row / kChunkRows >= parts_.size()) extend_to(row);
+  [[gnu::always_inline]] void set(std::size_t row, const Cell& cell, parquet::JsonTokens& parser) {
+    if (row >= capacity_) [[unlikely]]
+      extend_to(row);
     const auto at = row % kChunkRows;
-    if (parts_.back().has[at]) return;
-    parts_.back().has[at] = true;
+    auto& has = parts_.back().has[at];
+    if (has) [[unlikely]]
+      return;
+    has = true;
     ++count_;
-    switch (cell.form) {
-      case Cell::Form::null: return;
-      case Cell::Form::bits: return writer_.set_bits(at, cell.bits);
-      case Cell::Form::bytes: return writer_.set_bytes(at, cell.text);
-      case Cell::Form::nested: return writer_.set(at, *parser.parse(cell.text));
-    }
+    if (cell.form == Cell::Form::bits) writer_.set_bits(at, cell.bits);
+    else if (cell.form == Cell::Form::bytes) writer_.set_bytes(at, cell.text);
+    else if (cell.form == Cell::Form::nested) writer_.set(at, *parser.parse(cell.text));
   }
 
   /// No value may follow.
@@ -56,16 +56,17 @@ class StagedRows::Values {
  private:
   struct Part {
     duck::Owned<duck::Chunk> chunk;
-    std::bitset<kChunkRows> has{};
+    std::array<bool, kChunkRows> has{};
   };
 
-  void extend_to(std::size_t row) {
+  [[gnu::noinline]] void extend_to(std::size_t row) {
     while (parts_.size() <= row / kChunkRows) {
       if (!parts_.empty()) end_part(kChunkRows);
       auto* type = type_.get();
       parts_.push_back({.chunk = duck::Owned<duck::Chunk>(duck::create_data_chunk(&type, duck::Index{1}))});
       writer_.attach(vector_at((parts_.size() - 1) * kChunkRows));
     }
+    capacity_ = parts_.size() * kChunkRows;
   }
 
   void end_part(std::size_t row_count) {
@@ -76,7 +77,7 @@ class StagedRows::Values {
   const duck::Owned<duck::Type> type_;
   parquet::VectorWriter writer_;
   std::vector<Part> parts_;
-  std::size_t count_ = 0;
+  std::size_t count_ = 0, capacity_ = 0;
 };
 
 StagedRows::StagedRows(const Table& table, parquet::JsonTokens& parser)
@@ -100,7 +101,7 @@ void StagedRows::add(std::span<const Cell> cells) {
   const auto row = size();
   for (const auto& cell : cells) {
     auto& values = values_[cell.column];
-    if (!values) {
+    if (!values) [[unlikely]] {
       values = std::make_unique<Values>(table_.columns[cell.column].type);
       used_.push_back(cell.column);
     }

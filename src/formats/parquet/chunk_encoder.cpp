@@ -16,13 +16,10 @@
 #include "formats/snappy.hpp"
 #include "rows/short_text.hpp"
 #include "runtime/text/byte_search.hpp"
-#include "runtime/values/plain_number.hpp"
 
 namespace flexi::formats::parquet {
 
 namespace {
-
-using Length = std::uint32_t;
 
 enum class PageType { data = 0, dictionary = 2 };
 
@@ -98,39 +95,12 @@ std::optional<ChunkMetadata::Bounds> real_bounds(std::string_view values) {
 
 ChunkEncoder::ChunkEncoder(const DataType& type, Levels max)
     : type_(type), physical_(physical_type_of(type)),
-      value_bytes_(physical_ == Physical::int32 ? 4 : type.value_bytes()), max_(max), definitions_(max.definition),
-      repetitions_(max.repetition) {}
+      value_bytes_(physical_ == Physical::int32 ? 4 : type.value_bytes()), max_(max), bits_(type),
+      definitions_(max.definition), repetitions_(max.repetition) {}
 
-void ChunkEncoder::add_nulls(Levels levels, std::size_t count) {
-  definitions_.add(levels.definition, count);
-  repetitions_.add(levels.repetition, count);
-  nulls_ += count;
-}
+std::string_view ChunkEncoder::converted_bytes(const Token& value) { return stored_bytes(type_.kind, value, buffer_); }
 
-void ChunkEncoder::add(const Token& value, std::uint32_t repetition) {
-  definitions_.add(max_.definition);
-  repetitions_.add(repetition);
-  ++values_;
-  if (physical_ == Physical::bytes) return add_string(value);
-  const bool is_exact =
-      value.is == Token::Is::number && physical_ != Physical::float32 && physical_ != Physical::float64;
-  const auto plain = is_exact ? runtime::PlainNumber::of(value.text) : std::nullopt;
-  const auto bits = plain && plain->scale <= type_.scale ? plain->scaled(type_.scale) : bits_of(type_, value).value();
-  if (values_ == 1 || bits < least_) least_ = bits;
-  if (values_ == 1 || bits > greatest_) greatest_ = bits;
-  append_number(plain_, bits);
-}
-
-[[gnu::always_inline]] inline void ChunkEncoder::add_string(const Token& value) {
-  const auto bytes = type_.kind == Kind::text ? value.text : stored_bytes(type_.kind, value, buffer_);
-  plain_.append_bits(static_cast<Length>(bytes.size()));
-  plain_.append(bytes);
-}
-
-[[gnu::always_inline]] inline void ChunkEncoder::append_number(runtime::ByteBuffer& out, Wide bits) const {
-  if (value_bytes_ == 8) return out.append_bits(static_cast<std::uint64_t>(bits));
-  if (value_bytes_ == 4) return out.append_bits(static_cast<std::uint32_t>(bits));
-  if (value_bytes_ == 1) return out.append_bits(static_cast<std::uint8_t>(bits));
+void ChunkEncoder::append_big_endian(runtime::ByteBuffer& out, Wide bits) const {
   if (type_.kind == Kind::uuid) bits ^= static_cast<Wide>(kUuidSignBit);
   auto big_endian = std::bit_cast<std::array<char, sizeof bits>>(bits);
   std::ranges::reverse(big_endian);

@@ -9,7 +9,6 @@
 #include <thread>
 #include <utility>
 
-#include "formats/parquet/group_encoder.hpp"
 #include "runtime/shared_arena.hpp"
 
 namespace flexi::formats::parquet {
@@ -45,28 +44,38 @@ class EncoderSlot {
 
 }  // namespace
 
-core::Result<void> EncodedGroups::encode(std::size_t number, RowSpool rows, Types types) {
+core::Result<void> EncodedGroups::encode(std::size_t number, RowSpool rows, GroupTypes types) {
+  return start(number, [this, rows = std::move(rows), types = std::move(types)](std::string& pages) mutable {
+    pages.reserve(rows.bytes() / 3);
+    return encode_group(std::move(rows), types, codec_, pages);
+  });
+}
+
+core::Result<void> EncodedGroups::compress(std::size_t number, std::shared_ptr<GroupEncoder> group) {
+  return start(number, [this, group = std::move(group)](std::string& pages) mutable {
+    return std::exchange(group, nullptr)->finish(codec_, pages);
+  });
+}
+
+core::Result<void> EncodedGroups::start(std::size_t number, AppendPages append_pages) {
   const bool replaces = number < extents_.size();
   // An earlier version must not arrive after its extent is cleared.
   FLEXI_TRY(collect(replaces && extents_[number].size == 0 ? 0 : max_encoders() - 1));
   metadata_.resize(std::max(metadata_.size(), number + 1));
   extents_.resize(metadata_.size());
   extents_[number] = {};
-  auto work = [this, number, rows = std::move(rows), types = std::move(types),
-               slot = std::make_unique<EncoderSlot>()]() mutable {
+  auto work = [this, number, append_pages = std::move(append_pages), slot = std::make_unique<EncoderSlot>()]() mutable {
     const auto held = std::move(slot);  // the future keeps the captures
     runtime::use_shared_arena();
-    return encode_now(number, std::move(rows), types);
+    return store(number, append_pages);
   };
   pending_.push_back(std::async(std::launch::async, std::move(work)));
   return core::ok();
 }
 
-core::Result<EncodedGroups::Encoded> EncodedGroups::encode_now(std::size_t number, RowSpool rows,
-                                                               const Types& types) try {
+core::Result<EncodedGroups::Encoded> EncodedGroups::store(std::size_t number, const AppendPages& append_pages) try {
   std::string pages;
-  pages.reserve(rows.bytes() / 3);
-  FLEXI_TRY(auto metadata, encode_group(std::move(rows), *types, codec_, pages));
+  FLEXI_TRY(auto metadata, append_pages(pages));
   FLEXI_TRY(const auto extent, file_.append(pages));
   return Encoded{.number = number, .metadata = std::move(metadata), .extent = extent};
 } catch (const std::exception& exception) {
@@ -84,7 +93,7 @@ core::Result<void> EncodedGroups::collect(std::size_t max_pending) {
   return core::ok();
 }
 
-core::Result<void> EncodedGroups::write_file(const Types& types, std::span<const KeyValue> key_values,
+core::Result<void> EncodedGroups::write_file(const GroupTypes& types, std::span<const KeyValue> key_values,
                                              const ByteSink& sink) {
   constexpr std::size_t kPieceBytes = std::size_t{512} << 10;
   FLEXI_TRY(sink(kFileMagic));

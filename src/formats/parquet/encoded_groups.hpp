@@ -3,13 +3,16 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <future>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "core/result.hpp"
 #include "formats/file_writer.hpp"
+#include "formats/parquet/group_encoder.hpp"
 #include "formats/parquet/metadata.hpp"
 #include "formats/parquet/row_spool.hpp"
 #include "formats/temporary_file.hpp"
@@ -20,16 +23,15 @@ namespace flexi::formats::parquet {
 /// Lifetime/threads: one thread at a time; the destructor waits for the others
 class EncodedGroups {
  public:
-  /// A column of Kind::null is left out of the file.
-  using Types = std::shared_ptr<const std::vector<DataType>>;
-
   explicit EncodedGroups(Codec codec) : codec_(codec) {}
 
   /// Adds or replaces a group. It waits for a free thread.
   /// @return the failure of an earlier group, after which the file must be discarded
-  core::Result<void> encode(std::size_t number, RowSpool rows, Types types);
+  core::Result<void> encode(std::size_t number, RowSpool rows, GroupTypes types);
+  /// Likewise.
+  core::Result<void> compress(std::size_t number, std::shared_ptr<GroupEncoder> group);
   /// @param types those of every group
-  core::Result<void> write_file(const Types& types, std::span<const KeyValue> key_values, const ByteSink& sink);
+  core::Result<void> write_file(const GroupTypes& types, std::span<const KeyValue> key_values, const ByteSink& sink);
 
  private:
   struct Encoded {
@@ -38,7 +40,11 @@ class EncodedGroups {
     ExtentFile::Extent extent;
   };
 
-  core::Result<Encoded> encode_now(std::size_t number, RowSpool rows, const Types& types);
+  /// Is called once.
+  using AppendPages = std::function<core::Result<GroupMetadata>(std::string& pages)>;
+
+  core::Result<void> start(std::size_t number, AppendPages append_pages);
+  core::Result<Encoded> store(std::size_t number, const AppendPages& append_pages);
   core::Result<void> collect(std::size_t max_pending);
 
   const Codec codec_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "formats/parquet/chunk_encoder.hpp"
@@ -29,11 +30,13 @@ class Shredder {
     }
   }
 
-  [[gnu::always_inline]] void add(const Token& value, std::uint32_t repetition) {
-    if (value.is == Token::Is::null) add_nulls({levels_.definition - 1, repetition}, 1);
-    else if (leaf_) leaf_->add(value, repetition);
-    else if (type_.kind == Kind::structure) add_fields(value, repetition);
-    else add_entries(value, repetition);
+  /// @return false: the value does not fit
+  [[gnu::always_inline]] bool add(const Token& value, const ParsedValue& parsed, std::uint32_t repetition) {
+    if (!leaf_) [[unlikely]]
+      return add_nested(value, repetition);
+    if (value.is != Token::Is::null) return leaf_->add(value, parsed, repetition);
+    leaf_->add_nulls({levels_.definition - 1, repetition}, 1);
+    return true;
   }
 
   void add_nulls(Levels levels, std::size_t count) {
@@ -52,24 +55,39 @@ class Shredder {
   }
 
  private:
-  void add_fields(const Token& object, std::uint32_t repetition) {
+  bool add_nested(const Token& value, std::uint32_t repetition) {
+    if (value.is == Token::Is::null) {
+      add_nulls({levels_.definition - 1, repetition}, 1);
+      return true;
+    }
+    if (value.is != (type_.kind == Kind::list ? Token::Is::array : Token::Is::object)) return false;
+    return type_.kind == Kind::structure ? add_fields(value, repetition) : add_entries(value, repetition);
+  }
+
+  bool add_fields(const Token& object, std::uint32_t repetition) {
     static constexpr Token kMissing;
     std::ranges::fill(members_, &kMissing);
     std::size_t field = 0;
     for (const auto* member = object.first(); member != object.next(); member = member->next()) {
       field = type_.find_field(member->name, field);
-      members_.at(field++) = member;
+      if (field == members_.size()) return false;
+      members_[field++] = member;
     }
-    for (std::size_t i = 0; i < children_.size(); ++i) children_[i].add(*members_[i], repetition);
+    for (std::size_t i = 0; i < children_.size(); ++i)
+      if (!children_[i].add(*members_[i], {}, repetition)) return false;
+    return true;
   }
 
-  void add_entries(const Token& container, std::uint32_t repetition) {
+  bool add_entries(const Token& container, std::uint32_t repetition) {
     if (container.size == 1) add_nulls({levels_.definition, repetition}, 1);
+    const bool is_map = type_.kind == Kind::map;
     for (const auto* entry = container.first(); entry != container.next(); entry = entry->next()) {
-      if (type_.kind == Kind::map) children_.front().add(key_token(type_.children.front(), entry->name), repetition);
-      children_.back().add(*entry, repetition);
+      if (is_map && !children_.front().add(key_token(type_.children.front(), entry->name), {}, repetition))
+        return false;
+      if (!children_.back().add(*entry, {}, repetition)) return false;
       repetition = levels_.repetition + 1;
     }
+    return true;
   }
 
   const DataType& type_;
@@ -79,43 +97,71 @@ class Shredder {
   std::vector<const Token*> members_;
 };
 
+}  // namespace
+
 /// A sparse column costs nothing in the rows that lack it.
-struct TopColumn {
+struct GroupEncoder::Column {
   Shredder values;
+  Kind kind;
   std::size_t rows = 0;
 
   void skip_to(std::size_t row) {
-    if (rows < row) values.add_nulls({}, row - rows);
+    if (rows < row) [[unlikely]]
+      values.add_nulls({}, row - rows);
     rows = row + 1;
   }
 };
 
-}  // namespace
+GroupEncoder::GroupEncoder(GroupTypes types, std::size_t expected_rows)
+    : types_(std::move(types)), expected_rows_(expected_rows) {
+  for (const auto& type : *types_) columns_.push_back({.values = Shredder(type, {.definition = 1}), .kind = type.kind});
+}
 
-core::Result<GroupMetadata> encode_group(RowSpool rows, std::span<const DataType> types, Codec codec,
-                                         std::string& out) {
+GroupEncoder::~GroupEncoder() = default;
+
+void GroupEncoder::add(std::span<const Field> row) {
   constexpr std::size_t kSampleShare = 8;  // the first rows predict the columns' sizes, so that few buffers move
-  std::vector<TopColumn> columns;
-  for (const auto& type : types) columns.push_back({.values = Shredder(type, {.definition = 1})});
-  GroupMetadata group;
-  for (std::vector<Field> row; group.rows < rows.size(); ++group.rows) {
-    if (group.rows == rows.size() / kSampleShare)
-      for (auto& column : columns) column.values.expect_multiple(kSampleShare + 1);
-    FLEXI_TRY(rows.next(row));
-    for (const auto& field : row) {
-      auto& column = columns[field.column];
-      column.skip_to(group.rows);
-      if (field.nested) column.values.add(*field.nested, 0);
-      else if (field.cell) column.values.add(stored_value(field, types[field.column].kind), 0);
-      else column.values.add(field.value, 0);
+  if (rows_ == expected_rows_ / kSampleShare) [[unlikely]]
+    for (auto& column : columns_) column.values.expect_multiple(kSampleShare + 1);
+  fits_ = fits_ && add_fields(row);
+  ++rows_;
+}
+
+bool GroupEncoder::add_fields(std::span<const Field> row) {
+  const std::span columns(columns_);
+  for (const auto& field : row) {
+    if (field.column >= columns.size()) return false;
+    auto& column = columns[field.column];
+    column.skip_to(rows_);
+    const auto* value = field.nested ? field.nested : &field.value;
+    Token cell;
+    if (column.kind == Kind::text && field.cell) {
+      cell = stored_value(field, column.kind);
+      value = &cell;
     }
+    if (!column.values.add(*value, field.parsed, 0)) return false;
   }
-  for (std::size_t index = 0; auto& column : columns) {
-    if (types[index++].kind == Kind::null) continue;
-    column.skip_to(group.rows);
+  return true;
+}
+
+core::Result<GroupMetadata> GroupEncoder::finish(Codec codec, std::string& out) {
+  if (!fits_) return core::internal("a Parquet row group can't be encoded", "a value does not fit its column");
+  GroupMetadata group{.rows = rows_};
+  for (auto& column : columns_) {
+    if (column.kind == Kind::null) continue;
+    column.skip_to(rows_);
     column.values.finish(codec, group, out);
   }
   return group;
+}
+
+core::Result<GroupMetadata> encode_group(RowSpool rows, GroupTypes types, Codec codec, std::string& out) {
+  GroupEncoder encoder(std::move(types), rows.size());
+  for (std::vector<Field> row; encoder.size() < rows.size();) {
+    FLEXI_TRY(rows.next(row));
+    encoder.add(row);
+  }
+  return encoder.finish(codec, out);
 }
 
 }  // namespace flexi::formats::parquet

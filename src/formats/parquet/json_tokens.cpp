@@ -63,4 +63,6 @@ const Token* JsonTokens::parse(std::string_view json) {
   return impl_->reader.ends_at(end) ? impl_->tokens.data() : nullptr;
 }
 
+std::uint64_t JsonTokens::names_version() const { return impl_->names.version(); }
+
 }  // namespace flexi::formats::parquet

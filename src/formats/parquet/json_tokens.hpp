@@ -29,6 +29,8 @@ class JsonTokens {
   ~JsonTokens();
   /// @return valid until the next call; null unless the text is a valid object or array of at most kMaxTokens values
   const Token* parse(std::string_view json);
+  /// rows::FieldNames::version() of the last object.
+  std::uint64_t names_version() const;
 
  private:
   struct Impl;

@@ -3,6 +3,7 @@
 // type. DuckDB is not loaded. What follows the first line is also read as an Arrow schema and as a page header.
 #include <cstdint>
 #include <cstdlib>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -28,16 +29,18 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   };
   if (!read_schema({.bytes = size, .read = read})) std::abort();
   RowSpool spool;
+  GroupEncoder with_other_types(std::make_shared<std::vector<DataType>>(fixed), 0);
   std::vector<Field> row;
   while (input.find('\n') != input.npos) {
     input.remove_prefix(input.find('\n') + 1);
     const auto line = input.substr(0, input.find('\n'));
-    if (layout.add({.value = line, .is_csv_row = line.starts_with(' ')}, row) &&
-        !(flexi::runtime::is_json(line) && spool.append(row)))
-      std::abort();
+    if (!layout.add({.value = line, .is_csv_row = line.starts_with(' ')}, row)) continue;
+    if (!flexi::runtime::is_json(line) || !spool.append(row)) std::abort();
+    with_other_types.add(row);
   }
   const auto types = layout.types();
-  if (std::string pages; !encode_group(spool, types, Codec::none, pages)) std::abort();
+  std::string pages;
+  if (!encode_group(spool, std::make_shared<std::vector<DataType>>(types), Codec::none, pages)) std::abort();
   for (auto left = spool.size(); left > 0; --left) {
     spool.next(row).value();
     for (const auto& field : row) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "formats/parquet/arrow_schema.hpp"
+#include "formats/parquet/chunk_rows.hpp"
 #include "formats/parquet/footer.hpp"
 #include "formats/parquet/page_checksums.hpp"
 #include "formats/parquet/parquet.hpp"
@@ -13,7 +14,6 @@
 #include "formats/parquet/session.hpp"
 #include "formats/parquet/vector_reader.hpp"
 #include "formats/record_parser.hpp"
-#include "rows/parsed_schemas.hpp"
 #include "rows/schema.hpp"
 
 namespace flexi::formats::parquet {
@@ -45,8 +45,8 @@ class ParquetReader final : public ContainerReader {
     scale_durations(types_, footer_.arrow_schema);
     restore_lengths();
     for (const auto& type : types_) schema_.columns.push_back(type.to_column());
-    FLEXI_TRY(restore_partition_fields());
-    vectors_ = std::vector<VectorReader>(types_.begin(), types_.end());
+    FLEXI_TRY(const auto restored, restore_partition_fields());
+    rows_.emplace(types_, ChunkRows::Nulls::written, restored);
     schema_text_ = schema_.str();
     return core::ok();
   }
@@ -67,17 +67,18 @@ class ParquetReader final : public ContainerReader {
     }
   }
 
-  core::Result<void> restore_partition_fields() {
+  /// @return as ChunkRows takes them
+  core::Result<std::vector<std::string>> restore_partition_fields() {
     FLEXI_TRY(const auto fields, decode_partition_metadata(footer_.partition_metadata));
-    restored_.resize(types_.size() + 1);
+    std::vector<std::string> restored(types_.size() + 1);
     for (std::size_t count = 0; const auto& field : fields) {
       if (schema_.find(field.name)) continue;
       const auto next_column = std::min(field.position - count++, types_.size());
-      restored_[next_column] += next_column < types_.size() ? field.member + "," : "," + field.member;
+      restored[next_column] += "," + field.member;
       const auto columns_after = static_cast<std::ptrdiff_t>(types_.size() - next_column);
       if (field.column) schema_.columns.insert(schema_.columns.end() - columns_after, *field.column);
     }
-    return core::ok();
+    return restored;
   }
 
   core::Result<bool> fetch() {
@@ -92,45 +93,33 @@ class ParquetReader final : public ContainerReader {
     fetched_ += chunk_rows_;
     row_ = std::min(skip_, chunk_rows_);
     skip_ -= row_;
-    for (std::size_t i = 0; i < vectors_.size(); ++i) vectors_[i].attach(duck::data_chunk_get_vector(chunk.value(), i));
+    rows_->attach(chunk.value());
     return true;
   }
 
   ContainerRecord convert(duck::Index row) {
     constexpr std::size_t kKeptOfLongRow = 1024;
-    json_.clear();
-    json_ += '{';
+    auto json = rows_->read(row);
     defect_.clear();
-    json_nulls_.clear();
-    for (std::size_t i = 0; i < vectors_.size(); ++i) {
-      if (i > 0) json_ += ',';
-      if (!restored_[i].empty()) json_ += restored_[i];
-      if (!vectors_[i].append_member(json_, row)) defect_ = "the column \"" + types_[i].name + "\" holds invalid JSON";
-      if (types_[i].kind == Kind::json && !vectors_[i].is_null(row) && vectors_[i].text(row) == "null")
-        json_nulls_.push_back({.kind = std::string(rows::kJsonNullKind), .name = types_[i].name, .definition = ""});
-    }
-    json_ += restored_.back();
-    json_ += '}';
-    if (json_.size() > kMaxRecordBytes) {
-      json_.truncate(kKeptOfLongRow);
+    if (const auto* invalid = rows_->invalid_column())
+      defect_ = "the column \"" + invalid->name + "\" holds invalid JSON";
+    if (json.size() > kMaxRecordBytes) {
+      json = json.substr(0, kKeptOfLongRow);
       defect_ = "the row has more than 64 MiB, which is the limit; only its start is kept";
     }
-    if (json_nulls_ != schema_.objects) {
-      schema_.objects = json_nulls_;
+    if (rows_->json_nulls() != schema_.objects) {
+      schema_.objects = rows_->json_nulls();
       schema_text_ = schema_.str();
     }
-    return {.value = json_.view(), .schema = schema_text_, .defect = defect_};
+    return {.value = json, .schema = schema_text_, .defect = defect_};
   }
 
   Session session_;
   Footer footer_;
   std::vector<DataType> types_;
-  std::vector<VectorReader> vectors_;
-  std::vector<std::string> restored_;  ///< the partition fields before each column, and after the last
+  std::optional<ChunkRows> rows_;
   rows::Schema schema_{.engine = std::string(kEngine)};
-  std::vector<rows::NativeObject> json_nulls_;
   std::string schema_text_, defect_;
-  runtime::ByteBuffer json_;
   std::uint64_t skip_, fetched_ = 0;
   duck::Index row_ = 0, chunk_rows_ = 0;
 };

@@ -93,6 +93,13 @@ void prefetch_later_row(std::string_view rest_of_block, std::size_t row_bytes) {
 
 }  // namespace
 
+std::size_t RowSpool::bytes_of(const std::vector<Field>& row) {
+  auto bytes = sizeof(SpooledRow) + row.size() * sizeof(SpooledField);
+  for (const auto& field : row)
+    bytes += field.value.text.size() + (field.nested ? field.nested->size * sizeof(SpooledToken) : 0);
+  return bytes;
+}
+
 core::Result<void> RowSpool::append(const std::vector<Field>& row) {
   if (blocks_.empty() || blocks_.back().bytes->view().size() >= kSpoolBlockBytes - kUsualMaxRowBytes) {
     FLEXI_TRY(flush());
@@ -166,6 +173,7 @@ core::Result<void> RowSpool::next(std::vector<Field>& row) {
     field.value.text = text;
     field.nested = nullptr;
     field.cell.reset();
+    field.parsed = {};
     if (spooled.extra == Extra::same_cell) field.cell = text;
     if (spooled.extra == Extra::other_cell) field.cell = take_text(unread_, take_bits<std::uint32_t>(unread_));
     if (spooled.extra == Extra::tokens)

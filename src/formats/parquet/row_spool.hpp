@@ -3,25 +3,16 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/result.hpp"
-#include "formats/parquet/json_tokens.hpp"
+#include "formats/parquet/field.hpp"
 #include "formats/temporary_file.hpp"
 #include "runtime/text/byte_buffer.hpp"
 
 namespace flexi::formats::parquet {
-
-/// A top-level value.
-struct Field {
-  std::size_t column = 0;
-  Token value{};                           ///< without what it contains
-  const Token* nested = nullptr;           ///< the value with what it contains, if that is anything
-  std::optional<std::string_view> cell{};  ///< the CSV cell that it was read from
-};
 
 /// Holds the parsed rows of one row group. It is first written, and then read once, which frees its memory. A copy that
 /// was made between the two can be read again.
@@ -29,6 +20,9 @@ class RowSpool {
  public:
   /// @param file takes the full blocks, and outlives it; null: they stay in memory
   explicit RowSpool(ExtentFile* file = nullptr) : file_(file) {}
+
+  /// About what append() adds to bytes().
+  static std::size_t bytes_of(const std::vector<Field>& row);
 
   core::Result<void> append(const std::vector<Field>& row);
   /// Ends appending, and moves the last rows to the file, if there is one.

@@ -32,10 +32,16 @@ void SettledValues::restrict_to(const DataType& type) {
 }
 
 /// Only those that both microseconds and nanoseconds hold.
-bool SettledValues::contains_time(std::string_view text) const {
+bool SettledValues::contains_time(std::string_view text, ParsedValue& parsed) const {
   const auto moment = Moment::parse(text);
-  return moment && moment->form == time_form && moment->nanos % 1000 == 0 &&
-         std::abs(moment->seconds) < INT64_MAX / kNanos;
+  if (!moment || moment->form != time_form) return false;
+  if (moment->nanos % 1000 != 0 || std::abs(moment->seconds) >= INT64_MAX / kNanos) return false;
+  if (time_form == Moment::Form::date)
+    parsed = {.form = ParsedValue::Form::date, .count = moment->seconds / kSecondsPerDay};
+  else
+    parsed = {.form = time_form == Moment::Form::utc ? ParsedValue::Form::utc_time : ParsedValue::Form::local_time,
+              .count = moment->seconds * kMicros + moment->nanos / 1000};
+  return true;
 }
 
 }  // namespace flexi::formats::parquet

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "formats/parquet/column_type.hpp"
-#include "formats/parquet/json_tokens.hpp"
+#include "formats/parquet/field.hpp"
 #include "formats/parquet/times.hpp"
 #include "runtime/values/plain_number.hpp"
 
@@ -28,16 +28,22 @@ struct SettledValues {
   void restrict_to(const DataType& type);
 
   /// @param is_cell a string that is written without options for cells
-  [[gnu::always_inline]] bool contains(const Token& value, bool is_cell) const {
+  /// @param parsed is set to the meaning of a value that it contains, unless that is text
+  [[gnu::always_inline]] bool contains(const Token& value, bool is_cell, ParsedValue& parsed) const {
     const auto text = value.text;
     if ((!is_cell && value.is != is) || text.size() > max_bytes) return false;
     if (form == Form::number) {
       const auto number = runtime::PlainNumber::of(text);
-      return number && number->fits(whole_digits + scale, scale) && (has_negatives || !number->is_negative);
+      if (!number || !number->fits(whole_digits + scale, scale) || (number->is_negative && !has_negatives))
+        return false;
+      parsed = ParsedValue::of(*number);
+      return true;
     }
     if (form == Form::text) return !is_cell || is_word(text);
-    if (form == Form::time) return contains_time(text);
-    return form == Form::boolean && is_boolean(text);
+    if (form == Form::time) return contains_time(text, parsed);
+    if (form != Form::boolean || !is_boolean(text)) return false;
+    parsed = {.form = ParsedValue::Form::boolean, .count = text.front() == 't' ? 1 : 0};
+    return true;
   }
 
  private:
@@ -45,7 +51,7 @@ struct SettledValues {
   static bool is_word(std::string_view cell) {
     return !cell.empty() && static_cast<unsigned char>(cell.front()) > '9' && !is_boolean(cell);
   }
-  bool contains_time(std::string_view text) const;
+  bool contains_time(std::string_view text, ParsedValue& parsed) const;
 };
 
 }  // namespace flexi::formats::parquet

@@ -91,6 +91,7 @@ core::Result<void> TableLayout::add(const FileRecord& record, std::vector<Field>
   FLEXI_TRY(adopt_conventions(record));
   const auto known = columns_.size();
   if (auto assigned = assign_columns(*object, record.is_csv_row, row); !assigned) {
+    matched_names_ = 0;
     for (; columns_.size() > known; columns_.pop_back())
       by_lower_name_.erase(runtime::in_lower_case(columns_.back().name));
     return assigned;
@@ -107,6 +108,7 @@ core::Result<void> TableLayout::adopt_conventions(const FileRecord& record) {
   FLEXI_TRY(schema_, schemas_.get(record.schema));
   schema_text_ = record.schema;
   ++schema_number_;
+  matched_names_ = 0;
   return core::ok();
 }
 
@@ -115,7 +117,7 @@ core::Result<void> TableLayout::adopt_conventions(const FileRecord& record) {
   if (value.is == Token::Is::null) return !column.is_json_null;
   const bool is_cell = has_cells && value.is == Token::Is::string;
   const bool ends_text = column.is_all_text && value.is != Token::Is::string;
-  if (ends_text || !column.settled.contains(value, is_cell)) return false;
+  if (ends_text || !column.settled.contains(value, is_cell, field.parsed)) return false;
   if (!is_cell) return true;
   const bool is_text = column.settled.form == SettledValues::Form::text;
   column.cells.add_for_file(is_text ? rows::Type::text : rows::Type::decimal, value.text);  // all others count alike
@@ -133,40 +135,63 @@ core::Result<void> TableLayout::adopt_conventions(const FileRecord& record) {
   if (column.refuses_non_finite && settled.is != Token::Is::number) settled = {};
 }
 
-core::Result<void> TableLayout::assign_columns(const Token& object, bool has_cells, std::vector<Field>& row) {
+[[gnu::noinline]] core::Result<void> TableLayout::match_columns(const Token& object) {
   ++record_number_;
-  row.clear();
-  unsettled_.clear();
-  const auto& cells = converter_.cells();
-  const bool is_plain =
-      !has_cells || (cells.null.empty() && cells.dates.empty() && (cells.decimal.empty() || cells.decimal == "."));
+  matched_.clear();
   for (const auto* member = object.first(); member != object.next(); member = member->next()) {
-    auto index = row.empty() ? 0 : row.back().column + 1;
+    auto index = matched_.empty() ? 0 : matched_.back() + 1;
     if (index == columns_.size() || !rows::is_same_text(columns_[index].name, member->name)) {
       FLEXI_TRY(index, find_or_add_column(member->name));
     }
     auto& column = columns_[index];
-    if (std::exchange(column.last_record, record_number_) == record_number_)
+    if (column.last_record == record_number_)
       return core::invalid_argument("the field \"" + column.name +
                                     "\" occurs twice, or differs from another only in case: rename it with a step");
-    if (std::exchange(column.last_schema, schema_number_) != schema_number_) apply_schema(column);
-    auto& field = row.emplace_back();
-    field.column = index;
-    field.value.is = member->is;
-    field.value.text = member->text;
-    if (is_plain && take_settled(column, field, has_cells)) continue;
-    unsettled_.emplace_back(row.size() - 1, member);
-    if (member->size > 1) field.nested = member;
-    if (column.is_fixed) {
-      FLEXI_TRY(convert(field, *member));
-    } else if (has_cells && member->is == Token::Is::string) {
-      infer_cell(field);
-    } else if (column.refuses_non_finite && member->is != Token::Is::number) {
-      FLEXI_TRY(refuse_non_finite(column, *member));
-    }
+    column.last_record = record_number_;
+    if (column.last_schema != schema_number_) apply_schema(column);
+    column.last_schema = schema_number_;
+    matched_.push_back(index);
   }
   if (columns_.empty())
     return core::invalid_argument("the first message for a Parquet file must have at least one field");
+  matched_names_ = tokens_.names_version();
+  return core::ok();
+}
+
+core::Result<void> TableLayout::assign_columns(const Token& object, bool has_cells, std::vector<Field>& row) {
+  if (matched_names_ != tokens_.names_version()) [[unlikely]] {
+    FLEXI_TRY(match_columns(object));
+  }
+  row.resize(matched_.size());
+  unsettled_.clear();
+  const auto& cells = converter_.cells();
+  const bool is_plain =
+      !has_cells || (cells.null.empty() && cells.dates.empty() && (cells.decimal.empty() || cells.decimal == "."));
+  auto* const columns = columns_.data();
+  const auto* member = object.first();
+  for (auto* field = row.data(); const auto index : matched_) {
+    field->column = index;
+    field->value.is = member->is;
+    field->value.text = member->text;
+    field->nested = nullptr;
+    field->cell.reset();
+    field->parsed.form = ParsedValue::Form::unknown;
+    if (!is_plain || !take_settled(columns[index], *field, has_cells)) [[unlikely]] {
+      unsettled_.emplace_back(field - row.data(), member);
+      FLEXI_TRY(take_unsettled(*field, *member, has_cells));
+    }
+    ++field;
+    member = member->next();
+  }
+  return core::ok();
+}
+
+[[gnu::noinline]] core::Result<void> TableLayout::take_unsettled(Field& field, const Token& member, bool has_cells) {
+  const auto& column = columns_[field.column];
+  if (member.size > 1) field.nested = &member;
+  if (column.is_fixed) return convert(field, member);
+  if (has_cells && member.is == Token::Is::string) infer_cell(field);
+  else if (column.refuses_non_finite && member.is != Token::Is::number) return refuse_non_finite(column, member);
   return core::ok();
 }
 

@@ -13,8 +13,8 @@
 #include "formats/column_casts.hpp"
 #include "formats/file_table.hpp"
 #include "formats/parquet/column_type.hpp"
+#include "formats/parquet/field.hpp"
 #include "formats/parquet/json_tokens.hpp"
-#include "formats/parquet/row_spool.hpp"
 #include "formats/parquet/value_profile.hpp"
 #include "rows/parsed_schemas.hpp"
 #include "rows/text_evidence.hpp"
@@ -79,12 +79,14 @@ class TableLayout {
   };
 
   core::Result<void> adopt_conventions(const FileRecord& record);
+  core::Result<void> match_columns(const Token& object);
   core::Result<void> assign_columns(const Token& object, bool has_cells, std::vector<Field>& row);
   core::Result<std::size_t> find_or_add_column(std::string_view name);
   Column& column_named(const std::string& name);
   /// To the type that the user has chosen.
   core::Result<void> convert(Field& field, const Token& member);
   static bool take_settled(Column& column, Field& field, bool has_cells);
+  core::Result<void> take_unsettled(Field& field, const Token& member, bool has_cells);
   static void settle(Column& column);
   void infer_cell(Field& field);
   void apply_schema(Column& column);
@@ -105,6 +107,8 @@ class TableLayout {
   std::size_t spare_nodes_ = kMaxNestedNodes;
   std::uint64_t record_number_ = 0, schema_number_ = 1;
   JsonTokens tokens_;
+  std::vector<std::size_t> matched_;                             ///< the columns of the last record's fields
+  std::uint64_t matched_names_ = 0;                              ///< the names_version() for which they hold; 0: none
   std::vector<std::pair<std::size_t, const Token*>> unsettled_;  ///< of the row, with their positions
   std::string schema_text_;
   rows::ParsedSchemas schemas_;

@@ -27,10 +27,6 @@ void append_hex_bytes(ByteBuffer& out, std::string_view bytes) {
   }
 }
 
-void append_whole_number(ByteBuffer& out, std::int64_t number) {
-  out.end_at(runtime::write_integer(out.room(runtime::kMaxValueText), number));
-}
-
 void append_scaled(ByteBuffer& out, Wide mantissa, int scale) {
   out.end_at(runtime::write_decimal(out.room(runtime::kMaxValueText), mantissa, scale));
 }
@@ -71,6 +67,44 @@ void append_uuid(ByteBuffer& out, Wide stored) {
   return true;
 }
 
+/// DuckDB's texts are valid UTF-8.
+/// @return null if it is long, or needs an escape
+[[gnu::always_inline]] inline char* write_plain_string(char* to, const duck::String& string) {
+  using runtime::ByteVector;
+  const std::size_t size = string.length;
+  const auto specials_at = [](const char* at) {
+    return runtime::match_mask(runtime::kJsonSpecials(runtime::load_bits<ByteVector>(at)));
+  };
+  if (size <= duck::String::kMaxInlined) {
+    const auto* const whole = reinterpret_cast<const char*>(&string);
+    if ((specials_at(whole) >> sizeof string.length & ((1U << size) - 1)) != 0) return nullptr;
+    std::memcpy(to + 1, whole + sizeof string.length, duck::String::kMaxInlined);
+  } else if (const char* const text = string.pointer; size < sizeof(ByteVector)) {
+    if (runtime::has_byte({text, size}, runtime::kJsonSpecials)) return nullptr;
+    std::memcpy(to + 1, text, 8);
+    std::memcpy(to + 1 + size - 8, text + size - 8, 8);
+  } else {
+    if (size > VectorReader::kMaxUsualBytes - 2) return nullptr;
+    const auto last = size - sizeof(ByteVector);
+    auto specials = specials_at(text + last);
+    std::memcpy(to + 1 + last, text + last, sizeof(ByteVector));
+    for (std::size_t at = 0; at < last; at += sizeof(ByteVector)) {
+      specials |= specials_at(text + at);
+      std::memcpy(to + 1 + at, text + at, sizeof(ByteVector));
+    }
+    if (specials != 0) return nullptr;
+  }
+  to[0] = to[size + 1] = '"';
+  return to + size + 2;
+}
+
+[[gnu::always_inline]] inline char* write_quoted_time(char* to, const Moment& moment) {
+  *to = '"';
+  char* const end = runtime::write_date_time(to + 1, moment);
+  *end = '"';
+  return end + 1;
+}
+
 }  // namespace
 
 std::optional<DataType> column_type_of(const duck::Owned<duck::Type>& type, bool has_int96) {
@@ -104,15 +138,66 @@ std::optional<DataType> column_type_of(const duck::Owned<duck::Type>& type, bool
 }
 
 VectorReader::VectorReader(const DataType& type)
-    : type_(type), value_bytes_(type.value_bytes()), children_(type.children.begin(), type.children.end()) {
+    : type_(type), value_bytes_(type.value_bytes()), is_always_null_(type.kind == Kind::null),
+      write_usual_(usual_writer(type)), children_(type.children.begin(), type.children.end()) {
   runtime::append_json_string(label_, type.name);
   label_ += ':';
+}
+
+VectorReader::Write VectorReader::usual_writer(const DataType& type) {
+  using Form = Moment::Form;
+  static constexpr auto kInteger = []<class Integer>(Integer) -> Write {
+    return [](const VectorReader& reader, char* to, duck::Index row) {
+      return runtime::write_integer(to, reader.at<Integer>(row));
+    };
+  };
+  static constexpr auto kDecimal = []<class Integer>(Integer) -> Write {
+    return [](const VectorReader& reader, char* to, duck::Index row) {
+      return runtime::write_decimal(to, reader.at<Integer>(row), reader.type_.scale);
+    };
+  };
+  switch (type.kind) {
+    case Kind::int8: return kInteger(std::int8_t{});
+    case Kind::int16: return kInteger(std::int16_t{});
+    case Kind::int32: return kInteger(std::int32_t{});
+    case Kind::int64: return kInteger(std::int64_t{});
+    case Kind::text:
+      return [](const VectorReader& reader, char* to, duck::Index row) {
+        return write_plain_string(to, reader.at<duck::String>(row));
+      };
+    case Kind::boolean:
+      return [](const VectorReader& reader, char* to, duck::Index row) {
+        const bool is_true = reader.at<char>(row) != 0;
+        std::memcpy(to, is_true ? "true" : "false", 5);
+        return to + (is_true ? 4 : 5);
+      };
+    case Kind::date:
+      return [](const VectorReader& reader, char* to, duck::Index row) -> char* {
+        const std::int64_t days = reader.at<std::int32_t>(row);
+        if (days == INT32_MAX || days == -INT32_MAX) return nullptr;
+        return write_quoted_time(to, {.form = Form::date, .seconds = days * kSecondsPerDay});
+      };
+    case Kind::timestamp:
+    case Kind::timestamptz:
+      return [](const VectorReader& reader, char* to, duck::Index row) -> char* {
+        const auto ticks = reader.at<std::int64_t>(row);
+        if (ticks == INT64_MAX || ticks == -INT64_MAX) return nullptr;
+        const auto form = reader.type_.kind == Kind::timestamp ? Form::local : Form::utc;
+        return write_quoted_time(to, runtime::time_of_ticks<kMicros>(form, ticks));
+      };
+    default: break;
+  }
+  const auto decimal_bytes = type.kind == Kind::decimal ? type.value_bytes() : 0;
+  if (decimal_bytes == 2) return kDecimal(std::int16_t{});
+  if (decimal_bytes == 4) return kDecimal(std::int32_t{});
+  if (decimal_bytes == 8) return kDecimal(std::int64_t{});
+  return [](const VectorReader&, char*, duck::Index) -> char* { return nullptr; };
 }
 
 void VectorReader::attach(duck::Vector* vector) {
   const bool has_entries = type_.kind == Kind::list || type_.kind == Kind::map;
   data_ = type_.kind == Kind::structure || type_.kind == Kind::int96 ? nullptr : duck::vector_get_data(vector);
-  validity_ = duck::vector_get_validity(vector);
+  validity_ = is_always_null_ ? nullptr : duck::vector_get_validity(vector);
   auto* parent = has_entries ? duck::list_vector_get_child(vector) : vector;
   for (std::size_t i = 0; i < children_.size(); ++i)
     children_[i].attach(type_.kind == Kind::list ? parent : duck::struct_vector_get_child(parent, i));
@@ -137,18 +222,17 @@ bool VectorReader::append(ByteBuffer& out, duck::Index row) const {
     out += "null";
     return true;
   }
+  if (const char* const end = write_usual(out.room(kMaxUsualBytes), row)) {
+    out.end_at(end);
+    return true;
+  }
   switch (type_.kind) {
     case Kind::text: runtime::append_json_string(out, text(row).substr(0, kMaxRecordBytes)); break;
-    case Kind::int32: append_whole_number(out, at<std::int32_t>(row)); break;
-    case Kind::int64: append_whole_number(out, at<std::int64_t>(row)); break;
-    case Kind::int8:
-    case Kind::int16:
     case Kind::uint8:
     case Kind::uint16:
-    case Kind::uint32: append_whole_number(out, static_cast<std::int64_t>(integer(row))); break;
+    case Kind::uint32:
     case Kind::uint64:
     case Kind::decimal: append_scaled(out, integer(row), type_.scale); break;
-    case Kind::boolean: out += at<char>(row) ? "true" : "false"; break;
     case Kind::float32: append_float(out, at<float>(row)); break;
     case Kind::float64: append_float(out, at<double>(row)); break;
     case Kind::json: return append_json_column(out, text(row).substr(0, kMaxRecordBytes));
@@ -165,7 +249,7 @@ bool VectorReader::append_fields(ByteBuffer& out, duck::Index row) const {
   out += '{';
   for (const auto& field : children_) {
     if (&field != children_.data()) out += ',';
-    is_valid &= field.append_member(out, row);
+    is_valid &= field.append(out.append(field.label_), row);
   }
   out += '}';
   return is_valid;

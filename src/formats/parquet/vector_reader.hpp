@@ -23,25 +23,35 @@ std::optional<DataType> column_type_of(const duck::Owned<duck::Type>& type, bool
 /// Lifetime/threads: one thread; the type outlives it
 class VectorReader {
  public:
+  /// For write_usual().
+  static constexpr std::size_t kMaxUsualBytes = 256;
+
   explicit VectorReader(const DataType& type);
 
+  const DataType& type() const { return type_; }
   void attach(duck::Vector* vector);
   bool is_null(duck::Index row) const {
-    return type_.kind == Kind::null || (validity_ && (validity_[row / 64] >> row % 64 & 1) == 0);
+    return validity_ ? (validity_[row / 64] >> row % 64 & 1) == 0 : is_always_null_;
   }
   /// Of a row that is not null.
   std::string_view text(duck::Index row) const { return at<duck::String>(row).view(); }
   Wide integer(duck::Index row) const;
-  /// Appends `"name":value`, but stops soon after kMaxRecordBytes.
+  /// Writes a short value of a common type, which is not null.
+  /// @param to has room for kMaxUsualBytes, and all of them may change
+  /// @return the end of its JSON; null: it needs append()
+  [[gnu::always_inline]] char* write_usual(char* to, duck::Index row) const { return write_usual_(*this, to, row); }
+  /// Appends any value, but stops soon after kMaxRecordBytes.
   /// @return false if a JSON value is invalid, and was appended as a string
-  bool append_member(runtime::ByteBuffer& out, duck::Index row) const { return append(out.append(label_), row); }
+  bool append(runtime::ByteBuffer& out, duck::Index row) const;
 
  private:
+  using Write = char* (*)(const VectorReader& reader, char* to, duck::Index row);
+
+  static Write usual_writer(const DataType& type);
   template <class Value>
   const Value& at(duck::Index row) const {
     return static_cast<const Value*>(data_)[row];
   }
-  bool append(runtime::ByteBuffer& out, duck::Index row) const;
   bool append_fields(runtime::ByteBuffer& out, duck::Index row) const;
   bool append_entries(runtime::ByteBuffer& out, duck::Index row) const;
   /// For the types whose text needs no escapes.
@@ -51,6 +61,8 @@ class VectorReader {
 
   const DataType& type_;
   const std::size_t value_bytes_;
+  const bool is_always_null_;
+  const Write write_usual_;
   std::string label_;
   std::vector<VectorReader> children_;
   const void* data_ = nullptr;

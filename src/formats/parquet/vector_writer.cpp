@@ -9,6 +9,22 @@
 
 namespace flexi::formats::parquet {
 
+namespace {
+
+/// Most are too short for a call.
+[[gnu::always_inline]] inline void copy_short_text(std::string_view text, char* to) {
+  const auto copy_ends = [=](std::size_t bytes) __attribute__((always_inline)) {
+    std::memcpy(to, text.data(), bytes);
+    std::memcpy(to + text.size() - bytes, text.end() - bytes, bytes);
+  };
+  if (text.size() > 32 || text.size() < 4) std::ranges::copy(text, to);
+  else if (text.size() >= 16) copy_ends(16);
+  else if (text.size() >= 8) copy_ends(8);
+  else copy_ends(4);
+}
+
+}  // namespace
+
 duck::Owned<duck::Type> duckdb_type_of(const DataType& type) {
   using Owned = duck::Owned<duck::Type>;
   std::vector<Owned> owned;
@@ -76,16 +92,6 @@ void VectorWriter::set(duck::Index row, const Token& value) {
   else set_fields(row, value);
 }
 
-void VectorWriter::set_bits(duck::Index row, Wide bits) {
-  advance_to(row);
-  auto* slot = static_cast<char*>(data_) + row * value_bytes_;
-  // A constant size needs no call.
-  if (value_bytes_ == 8) std::memcpy(slot, &bits, 8);
-  else if (value_bytes_ == 4) std::memcpy(slot, &bits, 4);
-  else if (value_bytes_ == 16) std::memcpy(slot, &bits, 16);
-  else std::memcpy(slot, &bits, value_bytes_);
-}
-
 void VectorWriter::set_bytes(duck::Index row, std::string_view bytes) {
   advance_to(row);
   auto& slot = static_cast<duck::String*>(data_)[row];
@@ -96,7 +102,7 @@ void VectorWriter::set_bytes(duck::Index row, std::string_view bytes) {
     characters = static_cast<char*>(strings_->allocate(bytes.size(), 1));
     slot.pointer = characters;
   }
-  std::ranges::copy(bytes, characters);
+  copy_short_text(bytes, characters);
 }
 
 void VectorWriter::set_fields(duck::Index row, const Token& object) {

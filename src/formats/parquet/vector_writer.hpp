@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstring>
 #include <memory>
 #include <memory_resource>
 #include <string>
@@ -28,7 +29,16 @@ class VectorWriter {
   /// @param value fits the type
   void set(duck::Index row, const Token& value);
   /// Likewise, for a type that has value_bytes().
-  void set_bits(duck::Index row, Wide bits);
+  [[gnu::always_inline]] void set_bits(duck::Index row, Wide bits) {
+    advance_to(row);
+    auto* slot = static_cast<char*>(data_) + row * value_bytes_;
+    // A constant size needs no call.
+    if (value_bytes_ == 8) std::memcpy(slot, &bits, 8);
+    else if (value_bytes_ == 4) std::memcpy(slot, &bits, 4);
+    else if (value_bytes_ == 2) std::memcpy(slot, &bits, 2);
+    else if (value_bytes_ == 1) std::memcpy(slot, &bits, 1);
+    else std::memcpy(slot, &bits, sizeof bits);
+  }
   /// Likewise, for text and JSON in valid UTF-8, and for bytes.
   void set_bytes(duck::Index row, std::string_view bytes);
   void end(duck::Index rows);
@@ -36,7 +46,8 @@ class VectorWriter {
  private:
   void attach_children();
   void advance_to(duck::Index row) {
-    if (rows_ < row) set_nulls_before(row);
+    if (rows_ < row) [[unlikely]]
+      set_nulls_before(row);
     ++rows_;
   }
   void set_nulls_before(duck::Index row);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A full row group is encoded at once, with the types that the rows so far require. If later rows change a type, the
-// earlier groups are encoded again at the end. That takes their original rows, because a wider type may keep a value's
-// text: they come from the caller's replay, or else from a temporary file.
+// A row group gets the types that the rows so far require. If later rows change a type, the earlier groups are encoded
+// again at the end. That takes their original rows, because a wider type may keep a value's text: they come from the
+// caller's replay, or else from a temporary file. With a replay, only the first group's rows wait for their types.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -75,10 +75,18 @@ class ParquetWriter final : public FileWriter {
 
   core::Result<void> add(const FileRecord& record) override {
     FLEXI_TRY(layout_.add(record, row_));
-    FLEXI_TRY(open_rows_.append(row_));
-    if (open_rows_.bytes() < kRowGroupBytes) return core::ok();
+    if (open_group_) {
+      open_group_->add(row_);
+      open_bytes_ += RowSpool::bytes_of(row_);
+    } else {
+      FLEXI_TRY(open_rows_.append(row_));
+      open_bytes_ = open_rows_.bytes();
+    }
+    if (open_bytes_ < kRowGroupBytes) return core::ok();
     FLEXI_TRY(open_rows_.flush());
-    return close_group();
+    FLEXI_TRY(close_group());
+    if (replay_) open_group_ = std::make_shared<GroupEncoder>(types_, group_rows_.back());
+    return core::ok();
   }
 
   core::Result<void> finish() override {
@@ -117,12 +125,19 @@ class ParquetWriter final : public FileWriter {
   }
 
   core::Result<void> close_group() {
-    if (open_rows_.size() == 0) return core::ok();
-    const auto number = group_rows_.size();
+    const auto number = group_rows_.size(), rows = open_group_ ? open_group_->size() : open_rows_.size();
+    if (rows == 0) return core::ok();
     update_types();
-    group_rows_.push_back(open_rows_.size());
-    if (!replay_) spooled_.push_back(open_rows_);
-    return encoded_.encode(number, std::exchange(open_rows_, new_spool()), types_);
+    group_rows_.push_back(rows);
+    open_bytes_ = 0;
+    if (!open_group_) {
+      if (!replay_) spooled_.push_back(open_rows_);
+      return encoded_.encode(number, std::exchange(open_rows_, new_spool()), types_);
+    }
+    auto group = std::exchange(open_group_, nullptr);
+    if (group->types() == types_) return encoded_.compress(number, std::move(group));
+    outdated_groups_ = group_rows_.size();
+    return core::ok();
   }
 
   core::Result<void> encode_outdated() {
@@ -136,12 +151,14 @@ class ParquetWriter final : public FileWriter {
   core::Result<void> replay_outdated() {
     TableLayout layout(table_->rules());  // the same records give it the same fields
     std::size_t number = 0;
+    std::shared_ptr<GroupEncoder> group;
     const auto add_again = [&](const FileRecord& record) -> core::Result<void> {
       if (number == outdated_groups_) return core::ok();
       FLEXI_TRY(layout.add(record, row_));
-      FLEXI_TRY(open_rows_.append(row_));
-      if (open_rows_.size() < group_rows_[number]) return core::ok();
-      return encoded_.encode(number++, std::exchange(open_rows_, new_spool()), types_);
+      if (!group) group = std::make_shared<GroupEncoder>(types_, group_rows_[number]);
+      group->add(row_);
+      if (group->size() < group_rows_[number]) return core::ok();
+      return encoded_.compress(number++, std::exchange(group, nullptr));
     };
     FLEXI_TRY(replay_(add_again));
     if (number < outdated_groups_) return core::unavailable("the rows of a Parquet file can't be read again");
@@ -156,11 +173,14 @@ class ParquetWriter final : public FileWriter {
   std::string partition_metadata_;
   std::vector<Field> row_;
   ExtentFile spool_file_;
+  // The last group's rows are in one of these.
   RowSpool open_rows_{&spool_file_};
+  std::shared_ptr<GroupEncoder> open_group_;
+  std::size_t open_bytes_ = 0;
 
   std::vector<std::size_t> group_rows_;
   std::vector<RowSpool> spooled_;    ///< of each group, unless there is a replay
-  EncodedGroups::Types types_;       ///< of the last group
+  GroupTypes types_;                 ///< of the last group
   std::size_t outdated_groups_ = 0;  ///< so many of the first have other types
   EncodedGroups encoded_;            ///< last, because its threads read the spool
 };
