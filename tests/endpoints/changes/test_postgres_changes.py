@@ -2,7 +2,9 @@
 """`postgres://…?changes=` as a source, and `apply=changes` on a table."""
 
 import json
+import os
 import pathlib
+import signal
 import subprocess
 import time
 
@@ -309,6 +311,24 @@ def test_the_slot_of_quiet_tables_advances(shop, other, tmp_path):
             ),
             "it advances",
         )
+
+
+def test_a_drain_ends_although_a_quiet_server_has_flushed_half_a_record(shop, tmp_path):
+    shop.sql(ORDERS)
+    url = shop.url("?changes=orders")
+    drain(tmp_path, url)
+    [(background_writer,)] = shop.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'background writer'")
+    os.kill(background_writer, signal.SIGSTOP)  # its own record would end the wait after 15 seconds
+    try:
+        shop.sql("INSERT INTO orders VALUES (1, 'new')")
+        [(end,)] = shop.sql("SELECT pg_logical_emit_message(false, 'x', repeat('x', 20000))::text")
+        eventually(
+            lambda: shop.sql("SELECT 1 WHERE %s::pg_lsn - pg_current_wal_flush_lsn() < 8192", end),
+            "the whole pages are flushed",
+        )
+        assert brief(drain(tmp_path, url)) == [("c", None, {"id": 1, "note": "new"})]
+    finally:
+        os.kill(background_writer, signal.SIGCONT)
 
 
 @pytest.mark.extended

@@ -33,6 +33,8 @@ class MigrationWatch {
   core::Result<void> check();
   /// Between transactions: announces what check() has found, once the stream has come that far.
   core::Result<void> advance();
+  /// That position. 0: there is nothing to announce.
+  Lsn awaited_lsn() const { return reading_ ? reading_->lsn : 0; }
   /// Whether a mirror has been told all that the catalog had when the stream started.
   bool has_settled() const { return has_settled_ || !capture_.intake.needs_control_events(); }
 

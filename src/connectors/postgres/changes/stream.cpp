@@ -83,6 +83,7 @@ class ChangeStream {
       FLEXI_TRY(push());
     }
     if (is_caught_up) intake_.report_caught_up();
+    if (is_idle && is_between_transactions) request_flush();
     if (now > heard_at_ + kSilenceLimit) return core::unavailable("the server has not answered for two minutes");
     if (now > checked_at_ + kCheckInterval) return check();
     return now > confirmed_at_ + kStatusInterval ? confirm(true) : core::ok();
@@ -98,6 +99,16 @@ class ChangeStream {
     if (!reader_.in_transaction()) core::report_backlog(intake_, message_.lsn < end_at_start_);
     if (!reader_.in_transaction()) position_.lsn = std::max(position_.lsn, message_.lsn);
     return message_.wants_reply ? confirm(false) : core::ok();
+  }
+
+  /// A quiet server flushes only whole pages of WAL, so the position that is awaited may be inside a record. The stream
+  /// then ends before it until the next commit, or for 15 seconds. An empty transaction with an id is such a commit.
+  void request_flush() {
+    constexpr Lsn kPageBytes = 8192;
+    const auto awaited = std::max(end_at_start_, migrations_.awaited_lsn());
+    if (awaited <= position_.lsn || awaited % kPageBytes != 0 || awaited == flushed_beyond_) return;
+    flushed_beyond_ = awaited;
+    (void)capture_.catalog.run("SELECT txid_current()");  // without it, the wait is only longer
   }
 
   /// Not at the start, because an error in the stream may come at every attempt.
@@ -160,7 +171,7 @@ class ChangeStream {
   TransactionReader reader_;
   HistoryCheck history_;
   StreamMessage message_;
-  Lsn end_at_start_ = 0;
+  Lsn end_at_start_ = 0, flushed_beyond_ = 0;
   std::uint64_t pushed_count_ = position_.count;
   Clock::time_point heard_at_ = Clock::now(), pushed_at_{}, confirmed_at_{}, checked_at_{};
   bool has_same_tables_ = true, is_connected_ = false;
