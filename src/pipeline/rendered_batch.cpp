@@ -11,7 +11,8 @@ core::Entry rendered(core::Entry entry, drivers::changes::CellRenderer& renderer
   if (event) entry.record = event.value();
   else entry.defect = drivers::changes::kDamagedCells;
   entry.has_cells = false;
-  entry.schema = {};
+  const auto& layout = renderer.layout();
+  entry.schema = event && layout.is_plain_row() ? std::string_view(layout.event.source) : "";
   entry.position_id.checksum = position_id(entry.position_id.checksum, 0, entry.record).checksum;
   return entry;
 }

@@ -8,9 +8,8 @@
 
 namespace flexi::pipeline {
 
-/// The batch with events in place of cells (core::Entry::has_cells), for whatever reads values, keys or ids. Quotas
-/// count the stored sizes.
-/// Lifetime/threads: any thread; the result lives as long as `stored`
+/// The batch with events or rows in place of cells (core::Entry::has_cells), for whatever reads values, keys or ids.
+/// Quotas count the stored sizes. Lifetime/threads: any thread; the result lives as long as `stored`
 const core::Batch& rendered(const core::Batch& stored);
 /// The same for one entry.
 /// @return valid until the renderer is used again

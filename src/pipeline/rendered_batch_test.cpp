@@ -35,6 +35,12 @@ TEST(Cells, KeepTheirStoredFormatAndTheIdOfTheirEvent) {
   }
 }
 
+TEST(Cells, OfAPlainRowKeepTheirStoredFormatAndTheIdOfItsJson) {
+  const core::Record row{.value = R"({"id":17,"v":"a\tb"})"};
+  const core::Entry expected{.record = row, .position_id = position_id(7, 2, row), .schema = R"({"table":"t")"};
+  EXPECT_EQ(rendered(batch_with_cells(2, "\0\2\0\0\0\4\0\0\0\21\0\0\0\3a\tb"s))[0].encode(), expected.encode());
+}
+
 TEST(Cells, WithoutTheirPaddingGetItBack) {
   drivers::changes::CellLayout layout{.encoding = drivers::changes::CellEncoding::binary,
                                       .native_types = {"character(9)"}};
@@ -48,8 +54,8 @@ TEST(Cells, WithoutTheirPaddingGetItBack) {
 }
 
 TEST(Cells, ThatDoNotFitTheirLayoutAreADefect) {
-  for (const auto& batch :
-       {batch_with_cells(0, "17\n"), batch_with_cells(1, "\0\2\0\0"s), batch_with_cells(2, "1\t\n")})
+  for (const auto& batch : {batch_with_cells(0, "17\n"), batch_with_cells(1, "\0\2\0\0"s), batch_with_cells(2, "1\t\n"),
+                            batch_with_cells(3, "1\t\n")})
     EXPECT_FALSE(rendered(batch)[0].defect.empty());
 }
 

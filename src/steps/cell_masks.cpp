@@ -36,7 +36,7 @@ void CellMasks::begin_row(std::string_view layout, Document& event, const TableU
   input_layout_ = layout;
   auto parsed = drivers::changes::CellLayout::parse(layout);
   const auto change = expressions::ChangeView::of(event);
-  needs_events_ = !parsed || !change || change->table().empty();
+  needs_events_ = !parsed || parsed->is_plain_row() || !change || change->table().empty();
   if (needs_events_) return;
 
   layout_ = std::move(*parsed);

@@ -39,7 +39,7 @@ flexi_library(flexi_table_sync
           sync/sync_key.cpp sync/foreign_rows.cpp sync/table_merge.cpp sync/merge.cpp read/changed_rows.cpp
   LINKS flexi_table_engine)
 target_sources(flexi_table_engine PRIVATE write/foreign_keys.cpp)
-target_sources(flexi_table_engine PRIVATE write/seals.cpp)
+target_sources(flexi_table_engine PRIVATE write/seals.cpp write/row_cells.cpp)
 flexi_library(flexi_cut_over
   SOURCES cut_over/change_watch.cpp cut_over/findings.cpp cut_over/missing_rules.cpp cut_over/moved_tables.cpp
           cut_over/sequence_check.cpp cut_over/trigger_columns.cpp cut_over/shifted_times.cpp cut_over/created_tables.cpp

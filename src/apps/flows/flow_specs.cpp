@@ -25,6 +25,7 @@
 #include "services/broker/batch_body.hpp"
 #include "steps/chain.hpp"
 #include "tables/read/single_snapshot.hpp"
+#include "tables/write/row_cells.hpp"
 
 namespace flexi::apps {
 
@@ -133,6 +134,11 @@ Result<pipeline::SourceSpec> source_spec(const runtime::NamedAddress& entry, cor
 
 bool stores_batches_at_once(const pipeline::DestinationSpec& spec) {
   return spec.ordered && !dynamic_cast<core::ObjectDestination*>(spec.ordered.get());
+}
+
+bool may_pass_row_cells(const pipeline::DestinationSpec& destination) {
+  const auto* table = dynamic_cast<const tables::RowCellsDestination*>(destination.ordered.get());
+  return table && table->may_take_row_cells() && !destination.shape && !destination.target;
 }
 
 void add_origin_names(pipeline::DestinationSpec& spec, const std::string& expression) {
@@ -379,7 +385,8 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const serv
     source.is_rereadable = source.parallelism > 0 && options.retention.count() == 0 &&
                            std::ranges::all_of(flow.destinations, stores_batches_at_once);
     source.needs_control_events = needs_control_events;
-    source.may_keep_cells = std::ranges::all_of(flow.destinations, pipeline::passes_cells);
+    source.may_keep_cells =
+        std::ranges::all_of(flow.destinations, needs_control_events ? pipeline::passes_cells : may_pass_row_cells);
     if (needs_control_events) source.settings += " with control events";
     if (source.may_keep_cells) source.settings += " and cells";
   }

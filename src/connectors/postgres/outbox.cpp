@@ -123,12 +123,18 @@ std::string Outbox::select(const std::string& message) const {
 
 Result<void> Outbox::begin_read() {
   if (!reads_rows_) return core::ok();
-  FLEXI_TRY(query("BEGIN ISOLATION LEVEL READ COMMITTED"));
+  auto zone =
+      table_.connection->run("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT current_setting('TimeZone')", kQueryTimeout);
+  if (!zone) return about(*address_, std::move(zone).error());
   if (auto refreshed = schema_.refresh(*table_.connection, address_->table, *address_); !refreshed)
     return about(*address_, std::move(refreshed).error());
-  row_ = RowJson(schema_);
+  const auto name = zone.value().text(0, 0);
+  row_ = RowJson(schema_, {.is_in_utc = name == "UTC" || name == "Etc/UTC" || name == "GMT",
+                           .has_shortest_floats = table_.connection->major_version() >= 12});
   return core::ok();
 }
+
+std::string_view Outbox::message_of(std::string_view cells) { return row_.read_cells(cells) ? row_.text() : ""; }
 
 Result<void> Outbox::check_sequence() {
   constexpr const char* kSelect =
@@ -282,7 +288,7 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
   bool is_null = false, repeated = false, is_damaged = false;
   const auto release = [&] {
     if (rows == 0 || rows > limit || repeated) return;
-    if (reads_rows_) handler(number, row_.text());
+    if (reads_rows_ && !has_cells_) handler(number, row_.text());
     else handler(number, is_null ? std::nullopt : std::optional<std::string_view>(message));
   };
   const auto on_row = [&](std::string_view row) {
@@ -296,6 +302,10 @@ Result<void> Outbox::stream(const std::string& sql, std::size_t limit, const Row
     number = next;
     xmin_ = boost::endian::load_big_u32(bytes + kXminAt);
     if (reads_rows_) {
+      const bool wants_cells = keeps_cells_ && !has_needed_json_;
+      has_cells_ = wants_cells && row_.to_cells(row.substr(kLengthAt), message);
+      if (has_cells_) return;
+      has_needed_json_ |= wants_cells;
       is_damaged = !row_.read(row.substr(kLengthAt));
       has_lost_bounds_ |= row_.has_lost_bounds();
       return;

@@ -40,8 +40,15 @@ class Outbox {
   const std::string& name() const { return address_->name; }
   std::int64_t oid() const { return table_.oid; }
   bool is_binary() const { return binary_; }
+  /// Lets later reads pass on cells in place of a row's JSON. Once a row has needed its JSON, all later ones get it
+  /// too, because a destination ends a transaction between the two.
+  void keep_cells(bool keeps) { keeps_cells_ = keeps; }
+  /// Origin::has_cells of the row that a RowHandler has received.
+  bool has_cells() const { return has_cells_; }
+  /// The message for which cells of the last read stand. It is valid until the next row is read.
+  std::string_view message_of(std::string_view cells);
   /// Origin::schema of the row that a RowHandler has received.
-  std::string_view schema() { return schema_.text(row_.json_nulls()); }
+  std::string_view schema() { return has_cells_ ? row_.cell_layout() : schema_.text(row_.json_nulls()); }
   /// The transaction that wrote that row. 0: it is hidden, as in a view.
   std::uint32_t xmin() const { return xmin_; }
   /// Why rows or columns may be left out or changed. Empty: none will be.
@@ -94,6 +101,7 @@ class Outbox {
   RowJson row_;
   std::uint32_t xmin_ = 0;
   bool reads_rows_ = false, binary_ = false, calls_functions_ = false, has_lost_bounds_ = false, can_read_xmin_ = false;
+  bool keeps_cells_ = false, has_cells_ = false, has_needed_json_ = false;
 };
 
 }  // namespace flexi::connectors::postgres

@@ -231,7 +231,12 @@ class TableReader {
       progress_.close_gaps(writing);
       if (progress_.gaps().size() > kMaxOpenGaps) return false;
     }
-    FLEXI_TRY(read_new_rows());
+    // A backlog stays in cells. Its first page does not, because that may have to create the destination's table.
+    outbox_.keep_cells(has_backlog_ && intake_.takes_cells() && !intake_.needs_control_events());
+    const auto read = read_new_rows();
+    outbox_.keep_cells(false);
+    settle_last_checksum();
+    FLEXI_TRY(read);
     connection_.give_back(outbox_.table());  // pushing can block
     return end_page();
   }
@@ -243,7 +248,7 @@ class TableReader {
     const bool compares = progress_.last_checksum != 0;
     const auto on_row = [&](std::int64_t number, auto message) {
       if (number > last && page_rows_ < page_limit_) add(number, message);
-      if (number <= last) check_last_row(message);
+      if (number <= last) check_last_row(outbox_.has_cells() ? outbox_.message_of(*message) : message);
     };
     return outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
   }
@@ -270,13 +275,21 @@ class TableReader {
     if (page_rows_ > 0)
       page_limit_ = std::clamp<std::size_t>(kPageBytes * page_rows_ / (page_bytes_ + 1), 2, kMaxPageRows);
     page_rows_ = page_bytes_ = 0;
+    has_backlog_ = full;
     return full;
   }
 
   void note_last_row(std::optional<std::string_view> message) {
-    progress_.last_checksum = message_checksum(message);
+    last_cells_.assign(outbox_.has_cells() ? *message : "");
+    if (!outbox_.has_cells()) progress_.last_checksum = message_checksum(message);
     progress_.last_xmin = outbox_.xmin();
     last_row_horizon_ = progress_.horizon;
+  }
+
+  /// That of cells takes their JSON, so it is computed only before it is used.
+  void settle_last_checksum() {
+    if (!last_cells_.empty()) progress_.last_checksum = message_checksum(outbox_.message_of(last_cells_));
+    last_cells_.clear();
   }
 
   void add(std::int64_t number, std::optional<std::string_view> message) {
@@ -285,7 +298,8 @@ class TableReader {
     progress_.take(number);
     core::Origin origin{.partition = partition_,
                         .sequence = static_cast<std::uint64_t>(number),
-                        .schema = outbox_.schema()};
+                        .schema = outbox_.schema(),
+                        .has_cells = outbox_.has_cells()};
     if (needs_dedup_keys_) origin.dedup_key = dedup_key_.assign(partition_).append(" ").append(std::to_string(number));
     const bool has_room = outbox_.is_binary() ? add_bytes(message, origin) : add_text(message.value_or(""), origin);
     changed_ = true;
@@ -295,13 +309,14 @@ class TableReader {
     // Pushing can block, and the open query holds a snapshot and a lock. So it happens here only if the journal is
     // ready for a full batch, or if the page is much larger than expected.
     if ((has_room || intake_.capacity() == 0) && unpushed_bytes_ <= 2 * kPageBytes) return;
+    settle_last_checksum();
     intake_.push_in_snapshot(progress_.str(), core::Resumable::yes);
     begin_batch();
   }
 
   /// @return as Intake::add()
   bool add_text(std::string_view text, const core::Origin& origin) {
-    if (text.find("$message") != text.npos) {
+    if (!origin.has_cells && text.find("$message") != text.npos) {
       if (const auto content = drivers::wire::content_of(core::Json{std::string(text)})) {
         std::string headers;
         return intake_.add(drivers::wire::view_of(content.value(), headers), origin);
@@ -337,11 +352,13 @@ class TableReader {
   const milliseconds poll_;
   const tables::CursorBegin& begin_;
   std::string partition_, dedup_key_;
+  std::string last_cells_;  ///< of the highest row, until its checksum is computed
   std::size_t page_limit_ = kFirstPageRows, page_rows_ = 0, page_bytes_ = 0, unpushed_bytes_ = 0;
   std::int64_t read_horizon_ = progress_.horizon;      ///< from before the last read
   std::int64_t last_row_horizon_ = progress_.horizon;  ///< from before the highest row was read
   std::chrono::steady_clock::time_point next_number_check_{};
   tables::RefillDetector refills_{intake_.diagnostics()};
+  bool has_backlog_ = false;
   bool changed_ = false, needs_dedup_keys_ = intake_.needs_dedup_keys();
 };
 

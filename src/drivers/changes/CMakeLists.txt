@@ -9,6 +9,6 @@ flexi_library(flexi_changes
 flexi_test(changes_test SOURCES change_event_test.cpp row_samples_test.cpp LINKS flexi_changes)
 flexi_fuzz(change_event_fuzz SOURCES change_event_fuzz.cpp LINKS flexi_changes)
 flexi_library(flexi_postgres_rows SOURCES postgres/json_values.cpp postgres/event_text.cpp postgres/binary_cells.cpp postgres/cell_rows.cpp
-  postgres/padding.cpp postgres/cell_edits.cpp
+  postgres/padding.cpp postgres/cell_edits.cpp postgres/float_text.cpp postgres/row_text.cpp
   LINKS flexi_core flexi_runtime)
 flexi_fuzz(cell_rows_fuzz SOURCES postgres/cell_rows_fuzz.cpp LINKS flexi_postgres_rows)

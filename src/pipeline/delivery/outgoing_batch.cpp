@@ -143,7 +143,8 @@ Result<void> OutgoingBatch::deliver(std::string_view writer) {
   if (destination_->target && destination_->ordered->checkpoint() != checkpoint) return core::ok();
   if (destination_->ordered->takes_control_events()) return core::ok();  // a migration may take many deliveries
   if (dynamic_cast<core::LongDeliveries*>(destination_->ordered.get())) return core::ok();
-  if (std::none_of(records_.begin(), records_.end(), [](auto& record) { return record.finished(); }))
+  if (std::none_of(records_.begin(), records_.end(),
+                   [](auto& record) { return record.finished() || record.must_split; }))
     return core::unavailable(identity.display + " accepted no message");
   return core::ok();
 }

@@ -11,6 +11,16 @@
 
 namespace flexi::tables {
 
+/// Writes the row, or all rows of its run.
+inline core::Result<void> write_cells(TargetTable& table, const core::Outgoing& outgoing) {
+  if (!outgoing.is_run()) return table.write_cells(outgoing.record.value_bytes());
+  const auto& run = outgoing.run;
+  for (auto index = run.first; index < run.first + run.size; ++index) {
+    FLEXI_TRY(table.write_cells(run.batch->value_bytes(index)));
+  }
+  return core::ok();
+}
+
 /// Passes consecutive rows of one table's snapshot to that table without converting them.
 ///
 /// The first row of a run is checked like any change. A short run is written as changes, so the search for a refused
@@ -25,12 +35,7 @@ class CellRun {
   bool continues_with(const core::Outgoing& outgoing) const { return table_ && has_layout(outgoing); }
   core::Result<void> add(const core::Outgoing& outgoing) {
     layout_ = outgoing.schema;
-    if (!outgoing.is_run()) return table_->write_cells(outgoing.record.value_bytes());
-    const auto& run = outgoing.run;
-    for (auto index = run.first; index < run.first + run.size; ++index) {
-      FLEXI_TRY(table_->write_cells(run.batch->value_bytes(index)));
-    }
-    return core::ok();
+    return write_cells(*table_, outgoing);
   }
   /// Before any record that does not continue it.
   void end() { table_ = nullptr; }
@@ -44,7 +49,7 @@ class CellRun {
   /// @param outgoing the last argument of event_of(), and one of the transaction's records
   /// @return whether it has been written, as the first row of a run
   core::Result<bool> try_begin(const core::Outgoing& outgoing, TargetTable& table) {
-    if (!outgoing.has_cells || outgoing.schema.data() == declined_) return false;
+    if (!outgoing.has_cells || outgoing.schema.data() == declined_ || renderer_.layout().is_plain_row()) return false;
     layout_ = outgoing.schema;
     if (!is_long(records_.subspan(static_cast<std::size_t>(&outgoing - records_.data())))) return false;
 

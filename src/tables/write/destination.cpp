@@ -18,6 +18,7 @@
 #include "tables/write/applier.hpp"
 #include "tables/write/masked_columns.hpp"
 #include "tables/write/replacement.hpp"
+#include "tables/write/row_cells.hpp"
 #include "tables/write/writer_position.hpp"
 
 namespace flexi::tables {
@@ -40,17 +41,19 @@ class TableDestination final
       public drivers::FirstRunProbe,
       public ReplaceableTable,
       public CascadeDestination,
-      public MaskedDestination {
+      public MaskedDestination,
+      public RowCellsDestination {
  public:
   TableDestination(std::string name, WriteOptions options, std::unique_ptr<TableStore> store)
       : name_(std::move(name)), options_(std::move(options)), store_(std::move(store)), traits_(store_->traits()) {}
 
   bool takes_control_events() const override { return options_.is_mirror() && options_.create; }
   bool takes_cells() const override {
-    const auto& cells = options_.cells;
-    const bool changes_values = !cells.null.empty() || !cells.dates.empty() || !cells.decimal.empty() ||
-                                options_.empty.name != "auto" || options_.durations.is_set();
-    return takes_control_events() && store_->takes_cells() && options_.document.empty() && !changes_values;
+    return options_.is_mirror() ? takes_control_events() && can_copy_cells() : row_cells_.is_open();
+  }
+  bool may_take_row_cells() const override {
+    const bool has_roles = !options_.upsert.empty() || !options_.payload.empty() || options_.creates_id_column;
+    return !options_.is_mirror() && can_copy_cells() && !has_roles && options_.mirror.cast.empty();
   }
   bool overwrites_by_key() const override { return options_.is_mirror() || !options_.upsert.empty(); }
   void expect_masks(MaskedColumns columns) override {
@@ -130,10 +133,23 @@ class TableDestination final
     std::vector<std::uint64_t> offsets{};  ///< of the records that it stores
   };
 
+  bool can_copy_cells() const {
+    const auto& cells = options_.cells;
+    const bool changes_values = !cells.null.empty() || !cells.dates.empty() || !cells.decimal.empty() ||
+                                options_.empty.name != "auto" || options_.durations.is_set();
+    return store_->takes_cells() && options_.document.empty() && !changes_values;
+  }
+
+  bool has_row_cells(std::span<const core::Outgoing> records) const {
+    return !options_.is_mirror() && !records.empty() && records.front().has_cells;
+  }
+
   std::unique_ptr<Applier> make_applier(const core::Delivery& delivery) {
     const std::lock_guard lock(masks_mutex_);
     options_.masked = next_masks_;
     if (options_.is_mirror()) return make_change_applier(*store_, options_, delivery, divergence_, diagnostics());
+    if (has_row_cells(delivery.records))
+      return make_row_cells_applier(*store_, options_, delivery, row_cells_.schema(), diagnostics());
     return make_row_applier(*store_, options_, delivery, diagnostics());
   }
 
@@ -169,7 +185,9 @@ class TableDestination final
       return connected;
     }
     action_ = delivery.action;
-    auto stored = store(*applier, delivery.records);
+    const auto records = row_cells_.is_open() ? first_of_one_form(delivery.records) : delivery.records;
+    auto stored = store(*applier, records);
+    if (stored && !has_row_cells(records) && may_take_row_cells()) row_cells_.note_stored(records);
     if (stored) return stored;
     const auto& error = stored.error();
     suspects_record_ =
@@ -222,7 +240,12 @@ class TableDestination final
   /// After a failed transaction.
   /// @return the records with which the delivery continues
   Result<Records> recover(Applier& applier, Records records, const Attempt& attempt, const core::Error& error) {
+    if (has_row_cells(records)) row_cells_.close();
     if (const auto undone = store_->roll_back(); !undone) return error;
+    if (has_row_cells(records)) {
+      records.front().must_split = true;
+      return Records();
+    }
     const auto attempted = records.first(std::max<std::size_t>(attempt.count, 1));
     if (const auto run = std::ranges::find_if(attempted, &core::Outgoing::is_run); run != attempted.end()) {
       run->must_split = true;  // errors and repairs concern single rows
@@ -362,6 +385,7 @@ class TableDestination final
   drivers::changes::DivergenceDetector divergence_{diagnostics()};
   WriterPosition position_{*store_, options_.is_mirror()};
   std::optional<Migration> migration_;
+  RowCellsGate row_cells_;
   std::size_t transaction_records_ = kFirstTransactionRecords, last_committed_ = 0;
   std::atomic<std::uint64_t> skipped_records_ = 0;
   bool has_stored_ = false;

@@ -59,6 +59,7 @@ class MemoryStore final : public TableStore {
  public:
   MemoryStore(MemoryDatabase& disk, std::mt19937* faults) : disk_(disk), faults_(faults) {}
   Traits traits() const override { return {.fires_triggers = true}; }
+  bool takes_cells() const override { return true; }
   Result<void> connect(const core::Diagnostics&) override { return may_fail(); }
   Result<bool> connect_to_probe() override { return true; }
   void disconnect() override {}
@@ -209,6 +210,54 @@ TEST_F(TableEngine, RunsOfCellsAreStoredOnceHoweverTheyAreDividedAfterACrash) {
     }
     ASSERT_EQ(disk.rows, values) << "seed " << seed;
   }
+}
+
+TEST_F(TableEngine, RowsInCellsAreStoredOnceOrRejectedAsTheirJson) {
+  const auto schema = Schema{.engine = "postgresql", .columns = {{.name = "n", .type = Type::integer}}}.str();
+  drivers::changes::CellLayout cells{.encoding = drivers::changes::CellEncoding::binary_row, .native_types = {"text"}};
+  cells.event.source = schema;
+  cells.event.add({.name = "n"}, {}, false);
+  const auto layout = cells.str();
+  std::size_t stored_as_cells = 0;
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    core::Batch stored;
+    Rows values, good, bad, rejected;
+    for (int n = 0; n < 90; ++n) {
+      const auto& value = values.emplace_back(std::to_string(10 * n + (random() % 30 == 0 ? 7 : 0)));
+      (value.ends_with('7') ? bad : good).push_back(value);
+      stored.add({.record = {.value = value}, .schema = layout, .has_cells = true});
+    }
+    disk = {};
+    auto destination = start("rows", &random);
+    for (std::uint64_t next = 0, split_until = 0, deliveries = 0; next < values.size(); ++deliveries) {
+      ASSERT_LT(deliveries, 10'000U) << "seed " << seed;
+      std::vector<core::Outgoing> batch;
+      for (auto i = next; i < values.size() && batch.size() < 4; i = batch.back().last_offset() + 1) {
+        const bool has_cells = destination->takes_cells() && random() % 8 != 0;
+        auto& row = batch.emplace_back(record(i, has_cells ? values[i] : R"({"n":)" + values[i] + "}"));
+        row.schema = has_cells ? layout : schema;
+        row.has_cells = has_cells;
+        const auto size = static_cast<std::uint32_t>(std::min<std::size_t>(random() % 6, values.size() - i));
+        if (has_cells && size > 1 && i >= split_until) row.run = {&stored, static_cast<std::uint32_t>(i), size};
+      }
+      (void)destination->deliver({.records = batch, .writer = "w-1"});
+      if (random() % 4 == 0) {
+        destination = start("rows", &random);
+        continue;
+      }
+      for (const auto& each : batch) {
+        ASSERT_FALSE(each.has_cells && each.rejection) << "seed " << seed;
+        if (each.rejection) rejected.push_back(values[each.offset]);
+        if (each.finished()) next = each.last_offset() + 1;
+        if (each.must_split) split_until = batch.back().last_offset() + 1;
+        stored_as_cells += each.has_cells && each.stored ? 1 : 0;
+      }
+    }
+    ASSERT_EQ(disk.rows, good) << "seed " << seed;
+    ASSERT_EQ(rejected, bad) << "seed " << seed;
+  }
+  EXPECT_GT(stored_as_cells, 100U);
 }
 
 TEST_F(TableEngine, AFormerOwnerIsFenced) {

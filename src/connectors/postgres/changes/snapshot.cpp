@@ -188,7 +188,7 @@ Result<void> run_snapshot_jobs(tables::SnapshotJobs& jobs, SharedSnapshot& share
 Result<void> read_snapshots(Capture& capture, const TableAddress& address, Lsn lsn) {
   SharedSnapshot shared{.capture = capture,
                         .needs_definitions = capture.intake.needs_control_events(),
-                        .keeps_cells = capture.intake.takes_cells()};
+                        .keeps_cells = capture.intake.takes_cells() && capture.intake.needs_control_events()};
   shared.current = std::exchange(capture.second_catalog, std::nullopt);
   for (const auto& table : capture.tables) {
     if (capture.has_snapshot_of(table)) continue;

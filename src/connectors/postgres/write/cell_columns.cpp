@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "connectors/postgres/column_types.hpp"
 #include "core/error_codes.hpp"
 #include "tables/write/table_store.hpp"
 
@@ -39,7 +40,20 @@ std::vector<const Column*> columns_for_cells(const Mirror& mirror, const drivers
   return columns;
 }
 
-void pin_column_types(WriteSession& session, const Mirror& mirror, Columns columns,
+std::vector<const Column*> columns_for_cells(const Table& table, const drivers::changes::CellLayout& layout) {
+  std::vector<const Column*> columns;
+  for (const auto& field : layout.event.fields) {
+    const auto* column = table.find(field.column.name);
+    if (!column || column->is_generated || column->declared_type != layout.native_types.at(columns.size())) return {};
+    // InsertLossDetector compares such numbers with their sequence.
+    const bool is_integer = common_type(field.column.type) == rows::Type::integer;
+    if (is_integer && (column->has_default || column->is_identity)) return {};
+    columns.push_back(column);
+  }
+  return columns;
+}
+
+void pin_column_types(WriteSession& session, const std::string& table, Columns columns,
                       const WriteSession::OnError& on_error) {
   constexpr const char* kSelectUnaltered = R"(
 SELECT FROM pg_attribute WHERE attrelid = $1::text::regclass
@@ -53,7 +67,6 @@ AND format_type(atttypid, atttypmod) = ($3::text[])[array_position($2::text[], a
     if (count == wanted) return core::ok();
     return core::with_code(tables::kWriteAgain, core::unavailable("the table has been altered"));
   };
-  const auto& table = mirror.address.table;
   session.queue({.sql = "LOCK ONLY " + table + " IN ROW EXCLUSIVE MODE"}, {.on_error = on_error});
   session.queue({kSelectUnaltered, {pg::text(table), pg::text_array(names), pg::text_array(types)}},
                 {.on_done = check});

@@ -81,7 +81,7 @@ class MirrorTable final : public BatchedTable {
     if (columns.empty() || !expects_new_keys_ || context_.triggers.fires_any()) return false;
     FLEXI_TRY(take_turn());
     FLEXI_TRY(flush());
-    if (columns != cell_copy_.columns) pin_column_types(session_, mirror_, columns, on_error({}));
+    if (columns != cell_copy_.columns) pin_column_types(session_, mirror_.address.table, columns, on_error({}));
     cell_copy_ = {.columns = columns,
                   .sql = copy_statement(address_, columns),
                   .is_binary = layout.encoding == drivers::changes::CellEncoding::binary};

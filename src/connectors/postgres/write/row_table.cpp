@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "connectors/postgres/write/batched_table.hpp"
+#include "connectors/postgres/write/cell_columns.hpp"
 #include "connectors/postgres/write/refusal.hpp"
 #include "core/error_codes.hpp"
 
@@ -53,6 +54,22 @@ class RowTable final : public BatchedTable {
     if (!has_rows_) begin_writes();
     writes_.losses.note(row);
     return add(change_, takes_copy ? PendingChanges::Operation::copy : PendingChanges::Operation::upsert);
+  }
+
+  Result<bool> begin_cells(const drivers::changes::CellLayout& layout) override {
+    const auto columns = columns_for_cells(table(), layout);
+    if (columns.empty() || !may_copy_) return false;
+    if (needs_guard_) catalog_.queue_guard();
+    pin_column_types(session_, address_.table, columns, on_error_);
+    cell_copy_ = copy_statement(address_, columns);
+    return true;
+  }
+
+  Result<void> write_cells(std::string_view row) override {
+    if (!session_.is_copying(&cell_copy_)) {
+      FLEXI_TRY(session_.begin_binary_copy(&cell_copy_, cell_copy_, copy_handlers()));
+    }
+    return session_.copy_encoded_row(row);
   }
 
   Result<void> check_deferred() override {
@@ -190,6 +207,7 @@ class RowTable final : public BatchedTable {
   const bool needs_guard_;
   bool may_copy_ = false, has_rows_ = false;
   RowChange change_;
+  std::string cell_copy_;  ///< its statement
 };
 
 }  // namespace

@@ -112,13 +112,14 @@ bool print_time(ByteBuffer& out, std::string_view bytes) {
   auto time = kForm == DateTime::Form::date ? DateTime{.seconds = count * runtime::kSecondsPerDay}
                                             : runtime::time_of_ticks<runtime::kMicros>(kForm, count);
   time.seconds += kSecondsUntil2000;
-  out.end_at(runtime::write_date_time(out.room(runtime::kMaxValueText), time, kSeparator, "+00"));
+  const std::string_view zone = kSeparator == 'T' ? "+00:00" : "+00";
+  out.end_at(runtime::write_date_time(out.room(runtime::kMaxValueText), time, kSeparator, zone));
   return true;
 }
 
 }  // namespace
 
-/// Floating-point types are missing, because the server does not always choose the same digits as std::to_chars().
+/// Floating-point types are missing, because their text depends on the server's version.
 PrintCell printer_of(std::uint32_t type) {
   switch (type) {
     case 16: return print_boolean;
@@ -144,6 +145,10 @@ bool has_known_binary_form(std::uint32_t type) { return printer_of(type) != null
 
 bool print_iso_timestamp(ByteBuffer& out, std::string_view bytes) {
   return print_time<std::int64_t, DateTime::Form::local, 'T'>(out, bytes);
+}
+
+bool print_iso_timestamptz(ByteBuffer& out, std::string_view bytes) {
+  return print_time<std::int64_t, DateTime::Form::utc, 'T'>(out, bytes);
 }
 
 bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields,

@@ -23,8 +23,9 @@ bool has_known_binary_form(std::uint32_t type);
 using PrintCell = bool (*)(runtime::ByteBuffer& out, std::string_view bytes);
 /// Null: the type is unknown.
 PrintCell printer_of(std::uint32_t type);
-/// For a timestamp without a zone, as in JSON.
+// As in JSON.
 bool print_iso_timestamp(runtime::ByteBuffer& out, std::string_view bytes);
+bool print_iso_timestamptz(runtime::ByteBuffer& out, std::string_view bytes);
 /// The cells view `buffer`, and have the padding that PaddingRemover has left out.
 /// @return false: the row does not fit the fields
 bool split_binary_row(std::string_view row, std::span<const EventLayout::Field> fields,

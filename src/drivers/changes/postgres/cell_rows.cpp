@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/changes/postgres/cell_rows.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -41,7 +42,7 @@ std::optional<CellLayout> CellLayout::parse(std::string_view stored) {
   const auto encoding = in.varint();
   const auto lsn = in.varint();
   const auto micros = in.varint();
-  if (encoding > static_cast<unsigned>(CellEncoding::binary) || micros > kMaxMicros) return std::nullopt;
+  if (encoding > static_cast<unsigned>(CellEncoding::binary_row) || micros > kMaxMicros) return std::nullopt;
   CellLayout layout{.encoding = static_cast<CellEncoding>(encoding),
                     .lsn = lsn,
                     .time = core::from_unix_micros(static_cast<std::int64_t>(micros))};
@@ -72,9 +73,19 @@ core::Result<core::Record> CellRenderer::render(std::string_view layout, std::st
     if (!parsed) return damaged_cells();
     layout_ = std::move(*parsed);
     stored_layout_ = layout;
+    row_text_ = {};
+    if (layout_.is_plain_row())
+      for (const auto& field : layout_.event.fields) row_text_.add_column(field.column.name, field.column.type);
   }
+  if (layout_.is_plain_row()) return render_plain_row(row);
   if (!layout_.split(row, cells_, buffer_)) return damaged_cells();
   return text_.write(layout_.event, {.after = &cells_, .lsn = layout_.lsn, .time = layout_.time});
+}
+
+core::Result<core::Record> CellRenderer::render_plain_row(std::string_view row) {
+  row.remove_prefix(std::min(row.size(), sizeof(std::uint16_t)));  // the count of its fields
+  if (layout_.event.fields.empty() || !row_text_.read(row) || !row.empty()) return damaged_cells();
+  return core::Record{.value = row_text_.text()};
 }
 
 }  // namespace flexi::drivers::changes
