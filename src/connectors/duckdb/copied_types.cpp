@@ -38,6 +38,7 @@ DataType type_for_both(const DataType& own, const DataType& wanted) {
   const auto from = own.family(), to = wanted.family();
   if (is_number_family(from) && to == Type::boolean) return own;
   if (is_number_family(from) && is_number_family(to)) return {.kind = Kind::float64};
+  if (own.kind == Kind::timestamp && wanted.kind == Kind::timestamptz) return wanted;
   if (is_moment_family(from) && is_moment_family(to)) return from == Type::date ? wanted : own;
   if (from == Type::json || from == Type::bytes) return own;
   return {.kind = Kind::text};

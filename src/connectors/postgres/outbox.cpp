@@ -251,6 +251,16 @@ Result<bool> Outbox::is_newer_than_indexes(std::int64_t number) {
   return rows.size() > 0;
 }
 
+Result<bool> Outbox::is_written_by_migration(std::int64_t number) {
+  if (!can_read_xmin_) return false;
+  // System columns are as old as the table, which may have been filled in the transaction that created it.
+  FLEXI_TRY(const auto rows,
+            query("SELECT FROM " + address_->table + " AS t JOIN pg_attribute a ON a.attrelid = t.tableoid WHERE " +
+                      cursor_ + " = $1::bigint AND a.xmin = t.xmin HAVING min(a.attnum) > 0",
+                  {pg::number(number)}));
+  return rows.size() > 0;
+}
+
 Result<bool> Outbox::is_empty() {
   FLEXI_TRY(const auto rows, query("SELECT FROM " + address_->table + " LIMIT 1"));
   return rows.size() == 0;

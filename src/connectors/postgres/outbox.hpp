@@ -68,6 +68,8 @@ class Outbox {
   core::Result<std::optional<std::int64_t>> last_row_before(std::int64_t horizon, std::int64_t limit);
   /// Whether the row was written after an index of its table had been created. A restore loads the rows first.
   core::Result<bool> is_newer_than_indexes(std::int64_t number);
+  /// Whether the row was last written by an ALTER TABLE that changed a column and rewrote the table.
+  core::Result<bool> is_written_by_migration(std::int64_t number);
   core::Result<bool> is_empty();
   struct HighestRow {
     std::int64_t number = 0;

@@ -198,6 +198,8 @@ class TableReader {
     FLEXI_TRY(const auto highest, outbox_.highest_row(progress_.last(), progress_.horizon));
     changed_ = true;
     if (!highest || !highest->may_be_new) return core::ok();
+    FLEXI_TRY(const bool is_migrated, outbox_.is_written_by_migration(highest->number));
+    if (is_migrated) return core::ok();
     progress_.last_xmin = 0;
     FLEXI_TRY(const bool is_same, has_last_row());  // otherwise reading reports it
     if (is_same) refills_.table_rebuilt(progress_.last(), static_cast<std::uint64_t>(file));
@@ -246,22 +248,43 @@ class TableReader {
   Result<void> read_new_rows() {
     const auto last = progress_.after(), horizon = std::exchange(read_horizon_, progress_.horizon);
     const bool compares = progress_.last_checksum != 0;
+    std::optional<RowChange> change;
     const auto on_row = [&](std::int64_t number, auto message) {
       if (number > last && page_rows_ < page_limit_) add(number, message);
-      if (number <= last) check_last_row(outbox_.has_cells() ? outbox_.message_of(*message) : message);
+      if (number <= last) change = compare_last_row(outbox_.has_cells() ? outbox_.message_of(*message) : message);
     };
-    return outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
+    auto read = outbox_.read_after(last, page_limit_ + 1, on_row, compares ? horizon : 0);
+    if (change) report_unless_migrated(*change);
+    return read;
   }
 
-  void check_last_row(std::optional<std::string_view> message) {
+  struct RowChange {
+    std::int64_t number = 0;
+    std::uint64_t checksum = 0;
+    std::uint32_t xmin = 0;
+    bool has_other_values = false;
+  };
+
+  std::optional<RowChange> compare_last_row(std::optional<std::string_view> message) {
     const auto checksum = message_checksum(message);
     const auto former_xmin = std::exchange(progress_.last_xmin, outbox_.xmin());
     const bool is_rewritten = former_xmin != 0 && outbox_.xmin() != 0 && former_xmin != outbox_.xmin();
+    const bool has_other_values = checksum != progress_.last_checksum;
     changed_ |= is_rewritten;
-    if (checksum != progress_.last_checksum)
-      refills_.row_changed(progress_.last(), checksum, tables::RefillDetector::kContinues,
+    if (!is_rewritten && !has_other_values) return std::nullopt;
+    return RowChange{progress_.last(), checksum, outbox_.xmin(), has_other_values};
+  }
+
+  void report_unless_migrated(const RowChange& change) {
+    if (const auto is_migrated = outbox_.is_written_by_migration(change.number); is_migrated && is_migrated.value()) {
+      if (change.number == progress_.last()) progress_.last_checksum = change.checksum;
+      changed_ = true;
+    } else if (change.has_other_values) {
+      refills_.row_changed(change.number, change.checksum, tables::RefillDetector::kContinues,
                            ". To follow updates, use a timestamp cursor or ?changes=");
-    else if (is_rewritten) refills_.row_rewritten(progress_.last(), outbox_.xmin());
+    } else {
+      refills_.row_rewritten(change.number, change.xmin);
+    }
   }
 
   /// Pushes the page and sizes the next one.

@@ -52,6 +52,13 @@ Token::Is token_kind(tables::Value::Kind kind) {
   }
 }
 
+/// Dates, times without a zone and times with one have no common type but text.
+bool is_other_time_form(const SettledValues& earlier, rows::Type type) {
+  if (earlier.form != SettledValues::Form::time || !rows::holds_dates(type)) return false;
+  if (earlier.time_form == Moment::Form::date) return type != rows::Type::date;
+  return type != (earlier.time_form == Moment::Form::utc ? rows::Type::timestamptz : rows::Type::timestamp);
+}
+
 std::size_t node_count(const DataType& type) {
   std::size_t count = 1;
   for (const auto& child : type.children) count += node_count(child);
@@ -240,7 +247,10 @@ void TableLayout::infer_cell(Field& field) {
   auto& value = field.value;
   auto [inferred, rewritten] =
       rows::infer_value({.kind = runtime::JsonMember::Kind::string, .text = value.text}, true, converter_.cells());
-  columns_[field.column].cells.add_for_file(inferred.type, value.text);
+  auto& column = columns_[field.column];
+  column.cells.add_for_file(inferred.type, value.text);
+  if (!column.declared && column.misfit.empty() && is_other_time_form(column.settled, inferred.type))
+    column.misfit = runtime::cell_problem(column.name, value.text, "does not fit " + type_of(column).str());
   if (!converter_.cells().is_null(value.text)) field.cell = value.text;
   if (inferred.is_rewritten) value.text = converter_.keep(std::move(rewritten));
   if (inferred.type == rows::Type::other) value.is = Token::Is::null;

@@ -41,6 +41,50 @@ def test_an_added_column_is_no_changed_row(request, tmp_path, engine):
     assert run(tmp_path, *arguments).stdout == '{"id":2,"qty":3,"note":"new"}\n'
 
 
+@pytest.mark.parametrize(
+    ("engine", "key", "migration", "row"),
+    [
+        ("postgres", "serial", "ALTER qty TYPE bigint", "2.5"),
+        ("postgres", "serial", "ALTER fare TYPE numeric(9,3)", "2.500"),
+        ("postgres", "int", "ALTER fare TYPE numeric(9,3)", "2.500"),
+        ("mysql", "int", "MODIFY qty bigint", "2.5"),
+    ],
+)
+def test_a_widened_column_is_no_changed_row(request, tmp_path, engine, key, migration, row):
+    source = open_database(request, engine)
+    source.sql(f"CREATE TABLE t (id {key} PRIMARY KEY, qty int, fare decimal(5,1))")
+    source.sql(f"INSERT INTO t VALUES ({'DEFAULT' if key == 'serial' else 1}, 2, 1.5)")
+    arguments = ["copy", source.address("t", "cursor=id"), "-", "--drain", "--data-dir=data"]
+    run(tmp_path, *arguments, "--strict")
+    source.sql(f"ALTER TABLE t {migration}")
+    assert run(tmp_path, *arguments, "--strict").stdout == ""
+    source.sql(f"INSERT INTO t VALUES ({'DEFAULT' if key == 'serial' else 2}, 3, 2.5)")
+    assert run(tmp_path, *arguments, "--strict").stdout == f'{{"id":2,"qty":3,"fare":{row}}}\n'
+    source.sql("UPDATE t SET qty = 4")
+    assert "row 2 has changed" in run(tmp_path, *arguments).stderr
+
+
+@pytest.mark.parametrize("command", ["sync", "copy"])
+def test_a_duckdb_column_gains_its_sources_time_zone(request, tmp_path, command):
+    source = open_database(request, "postgres")
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, at timestamp); INSERT INTO t VALUES (1, '2020-01-01 10:00')")
+    arguments = [command, source.address("t"), "t.duckdb", *(["--create", "--drain"] if command == "copy" else [])]
+    run(tmp_path, *arguments)
+    source.sql("ALTER TABLE t ALTER at TYPE timestamptz USING at AT TIME ZONE 'UTC'")
+    source.sql("INSERT INTO t VALUES (2, '2020-01-01 10:00+02')")
+    run(tmp_path, *arguments)
+    with connect_duckdb(tmp_path / "t.duckdb") as judge:
+        found = judge.execute('SELECT typeof("at"), epoch("at") FROM t ORDER BY id').fetchall()
+    assert found == [("TIMESTAMP WITH TIME ZONE", 1577872800), ("TIMESTAMP WITH TIME ZONE", 1577865600)]
+
+
+def test_a_time_among_dates_is_named_when_it_makes_a_parquet_column_text(tmp_path):
+    file = csv_file(tmp_path, "id,day", "1,2019-03-15", "2,2019-03-16", "3,2019-03-17T13:30:00")
+    said = run(tmp_path, "copy", file, "t.parquet").stderr
+    assert "2019-03-17T13:30:00" in said
+    assert "does not fit date, so the column is text" in said
+
+
 def test_parquet_columns_follow_their_source_to_text(request, tmp_path):
     source = open_database(request, "postgres")
     source.sql("CREATE TABLE t (id int PRIMARY KEY, zip int, code int); INSERT INTO t VALUES (1, 2, 3)")

@@ -237,7 +237,7 @@ class IntegerCursorReader {
                                    "the table was truncated, replaced or restored, so all its rows are read");
     } else if (hash != 0 && has_changed) {
       refills_.row_changed(position_.numbers.last(), hash);
-    } else if (hash != 0 && is_rebuilt) {
+    } else if (hash != 0 && is_rebuilt && !is_altered) {
       refills_.table_rebuilt(position_.numbers.last(), storage);
     } else if (has_changed && is_rebuilt) {
       refills_.row_gone(position_.numbers.last());
