@@ -49,6 +49,9 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
     if (options_.is_mirror()) session_->disable_triggers();
     FLEXI_TRY(const auto pages, session_->run("PRAGMA page_count"));
     if (pages > 0) return core::ok();
+    // Large pages make appending faster, but scattered updates slower. The cache would grow with them.
+    const bool only_appends = !options_.is_mirror() && options_.upsert.empty();
+    FLEXI_TRY(only_appends ? session_->execute("PRAGMA page_size = 16384; PRAGMA cache_size = -10240") : core::ok());
     return session_->execute("PRAGMA journal_mode = WAL");
   }
 
