@@ -321,12 +321,14 @@ def test_a_drain_ends_although_a_quiet_server_has_flushed_half_a_record(shop, tm
     os.kill(background_writer, signal.SIGSTOP)  # its own record would end the wait after 15 seconds
     try:
         shop.sql("INSERT INTO orders VALUES (1, 'new')")
-        [(end,)] = shop.sql("SELECT pg_logical_emit_message(false, 'x', repeat('x', 20000))::text")
-        eventually(
-            lambda: shop.sql("SELECT 1 WHERE %s::pg_lsn - pg_current_wal_flush_lsn() < 8192", end),
-            "the whole pages are flushed",
-        )
-        assert brief(drain(tmp_path, url)) == [("c", None, {"id": 1, "note": "new"})]
+        with shop.connect() as connection, connection.cursor() as uncommitted:
+            uncommitted.execute("SELECT pg_logical_emit_message(false, 'x', repeat('x', 20000))::text")
+            [end] = uncommitted.fetchone()
+            eventually(
+                lambda: shop.sql("SELECT 1 WHERE %s::pg_lsn - pg_current_wal_flush_lsn() < 8192", end),
+                "the whole pages are flushed",
+            )
+            assert brief(drain(tmp_path, url)) == [("c", None, {"id": 1, "note": "new"})]
     finally:
         os.kill(background_writer, signal.SIGCONT)
 
