@@ -8,9 +8,16 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from duckdb_system import connect_duckdb
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
+from parquet_support import install_duckdb
+from program import BINARY
 from sql_databases import ENGINES, open_database
 from syncing import csv_file
 from workbooks import sheets_of
+
+
+@pytest.fixture(scope="module", autouse=True)
+def duckdb_library():
+    install_duckdb(BINARY)
 
 
 @pytest.mark.parametrize("command", [["mirror", "--once"], ["sync"]], ids=["mirror", "sync"])
