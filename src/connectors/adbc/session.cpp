@@ -249,6 +249,7 @@ Result<std::int64_t> Session::count(const std::string& from) {
 }
 
 Result<void> Session::ingest(const TableName& table, ArrowStream& rows) {
+  if (!vendor_->before_load.empty()) (void)execute(std::string(vendor_->before_load));
   return with_statement([&](Handle& statement) -> Result<void> {
     const auto set = [&](const char* name, const std::string& value) {
       return value.empty() ? core::ok() : call(driver_.statement_set_option, statement, name, value.c_str());

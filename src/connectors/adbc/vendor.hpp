@@ -63,6 +63,7 @@ struct Vendor {
 
   // Writing.
   std::span<const ColumnType> types{};  ///< none: it is only read
+  std::string_view before_load{};       ///< a setting that only saves time or memory, so it may be refused
   std::string_view nullable = "{type}";
   bool has_machine_numbers = false;  ///< it rounds a decimal to a double, and has no NaN
   bool has_transactions = false;     ///< that include DDL

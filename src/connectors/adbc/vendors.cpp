@@ -214,6 +214,8 @@ const Vendor kVendors[] = {
      .readings = kClickhouseReadings,
      .utc_time = "toDateTime64('{value}', 6, 'UTC')",
      .types = kClickhouseTypes,
+     // By default it collects a million rows before it writes any. Much smaller blocks cause more merges.
+     .before_load = "SET min_insert_block_size_bytes = 64000000",
      .nullable = "Nullable({type})",
      .differs = kDiffersInSql92,
      .create_schema = "CREATE DATABASE {schema}",
