@@ -7,7 +7,7 @@ flexi_library(flexi_connector_postgres
           write/value_limits.cpp
           migrations/ddl_session.cpp migrations/detach_partition.cpp migrations/migrator.cpp
           migrations/table_migration.cpp migrations/table_objects.cpp migrations/table_registry.cpp
-          column_types.cpp database_reader.cpp definition.cpp outbox.cpp postgres.cpp progress.cpp
+          column_types.cpp database_reader.cpp definition.cpp integer_cursor.cpp outbox.cpp postgres.cpp progress.cpp
           shared_connection.cpp shared_listener.cpp source.cpp source_connection.cpp table.cpp
           rows/row_scanner.cpp rows/row_schema.cpp rows/single_read.cpp rows/time_cursor.cpp
           changes/capture.cpp changes/catalog.cpp changes/change_source.cpp changes/debezium_table.cpp

@@ -14,6 +14,7 @@
 #include "core/source_lag.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/murmur.hpp"
+#include "tables/read/snapshot_pushes.hpp"
 #include "tables/refill_detector.hpp"
 
 namespace flexi::connectors::mysql {
@@ -66,7 +67,7 @@ class IntegerCursorReader {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kPageRows = 32'768, kMaxUnpushedBytes = 16 << 20, kMaxEmptyGaps = 1'000;
+  static constexpr std::size_t kPageRows = 32'768, kMaxEmptyGaps = 1'000;
   static constexpr std::size_t kHashedRows = 1'024;
   static constexpr std::size_t kGapsPerQuery = 100;  ///< MySQL is very slow with thousands of ranges
   static constexpr std::chrono::seconds kGapLifetime{600}, kStorageCheckInterval{5};
@@ -155,9 +156,7 @@ class IntegerCursorReader {
   void add_row(const std::string& partition, std::int64_t number, std::size_t place) {
     for (const auto& cell : scanner_.row()) unpushed_bytes_ += cell.value_or("").size();
     const bool has_room = scanner_.add_row(intake_, partition, static_cast<std::uint64_t>(number));
-    // Pushing can block, and the transaction would hold up ALTER TABLE meanwhile.
-    const bool pushes =
-        !has_room && (intake_.capacity() > 0 || intake_.remaining() || unpushed_bytes_ > kMaxUnpushedBytes);
+    const bool pushes = !has_room && tables::should_push_in_snapshot(intake_, unpushed_bytes_);
     if (number == position_.numbers.last()) {
       // In a long page, reading the last row again costs less than hashing each.
       lacks_last_hash_ = !pushes && place > kHashedRows && place < kPageRows;
