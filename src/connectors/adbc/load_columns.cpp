@@ -5,6 +5,7 @@
 #include <map>
 
 #include "formats/parquet/column_type.hpp"
+#include "rows/stored_times.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/sync/sync_state.hpp"
 
@@ -14,11 +15,22 @@ using core::Result;
 
 namespace {
 
+bool is_number(rows::Type type) {
+  return type == rows::Type::integer || type == rows::Type::decimal || type == rows::Type::real;
+}
+
+/// Otherwise a conversion gives a value another meaning, as from 250 to true, or from a date to its number of days.
+bool are_alike(rows::Type first, rows::Type second) {
+  return (is_number(first) && is_number(second)) || (rows::holds_dates(first) && rows::holds_dates(second));
+}
+
 DataType widened_type(const LoadColumn& column, const DataType& wanted, bool keeps_rows) {
   if (column.was_empty) return wanted;
   if (keeps_rows && column.type.kind == Kind::text) return column.type;
   const auto covering = rows::covering_type(column.type, wanted);
-  return covering && formats::parquet::can_store(*covering) ? *covering : wanted;
+  if (covering && formats::parquet::can_store(*covering)) return *covering;
+  if (keeps_rows && !are_alike(column.type.family(), wanted.family())) return {.kind = Kind::text, .name = wanted.name};
+  return wanted;
 }
 
 }  // namespace
@@ -26,6 +38,9 @@ DataType widened_type(const LoadColumn& column, const DataType& wanted, bool kee
 bool LoadColumn::keeps_values() const {
   if (was_empty || !is_retyped() || rows::covering_type(*old_type, type) == type) return true;
   const auto old = old_type->kind;
+  // The database refuses a number that leaves no room for the further decimals.
+  if (old == Kind::decimal && type.kind == old && type.precision == formats::parquet::kMaxDecimalDigits)
+    return type.scale > old_type->scale;
   return type.kind == Kind::text && (rows::is_integer(old) || old == Kind::date || old == Kind::uuid);
 }
 

@@ -30,7 +30,7 @@ bool may_pass(Status status, std::string_view sqlstate, const std::string& messa
                                            "connection refused", "closed the connection", "connection reset"};
   constexpr std::string_view kMistakes[] = {"authentication", "password",       "login failed",   "does not exist",
                                             "pg_hba.conf",    "unable to open", "not a database", "invalid",
-                                            "missing",        "db::exception"};
+                                            "missing",        "db::exception",  "chdb_"};
   const auto is_said = [text = runtime::in_lower_case(message)](auto words) { return text.find(words) != text.npos; };
   if (!sqlstate.empty() && !sqlstate.starts_with("HY"))
     return std::ranges::count(kOutageClasses, sqlstate.substr(0, 2)) > 0;

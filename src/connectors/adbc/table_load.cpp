@@ -127,11 +127,13 @@ class TableLoad {
     const bool has_other_values = last_.has_other_rows || !last_.origin.is_same(state_.origin);
     if (changes_.updated > 0 && has_other_values && !changes_.missing.empty())
       return last_.refuse_harm(state_.origin, "erase values of " + comma_separated(changes_.missing));
+    std::string conversions;
     for (const auto& column : staged_.columns)
       if (kept_rows() > 0 && !column.keeps_values())
-        return core::conflict("the column \"" + column.type.name + "\" would change from " + column.old_type->str() +
-                              " to " + column.type.str() + ". To let the database convert the kept rows, add --force");
-    return core::ok();
+        conversions += (conversions.empty() ? "the column \"" : ", and \"") + column.type.name +
+                       "\" would change from " + column.old_type->str() + " to " + column.type.str();
+    if (conversions.empty()) return core::ok();
+    return core::conflict(conversions + ". To let the database convert the kept rows, add --force");
   }
 
   Result<LoadRecord> make_record() {

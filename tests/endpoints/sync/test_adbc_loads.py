@@ -98,6 +98,27 @@ def test_kept_rows_survive_new_types(tmp_path, warehouse):
     assert '"price" would change' in refusal(tmp_path, *command)
 
 
+def test_kept_values_do_not_take_the_type_of_unlike_ones(tmp_path, warehouse):
+    command = ["t.csv", warehouse.address(), "--key=id", "--keep"]
+    csv_file(tmp_path, "id,count,day,price,cost", "1,250,2026-01-01,1.5,2.5")
+    sync(tmp_path, *command)
+    csv_file(tmp_path, "id,count,day,price,cost", "2,true,0,true,x")
+    said = refusal(tmp_path, *command)
+    assert '"price" would change' in said
+    assert '"cost" would change' in said
+    sync(tmp_path, *command, "--force")
+    assert rows(warehouse) == [(1, "250", "2026-01-01", "1.5", "2.5"), (2, "true", "0", "true", "x")]
+
+
+def test_the_widest_decimal_gains_a_digit(tmp_path, warehouse):
+    command = ["t.csv", warehouse.address(), "--key=id", "--keep"]
+    csv_file(tmp_path, "id,price", "1,1.5", "2,2.5")
+    sync(tmp_path, *command, "--cast=price=decimal(38,1)")
+    csv_file(tmp_path, "id,price", "2,2.5", "3,3.25")
+    assert sync(tmp_path, *command, "--cast=price=decimal(38,2)").counts == (1, 0, 0, 1)
+    assert [float(price) for _, price in rows(warehouse)] == [1.5, 2.5, 3.25]
+
+
 @pytest.mark.extended
 def test_names_stay_names(request, tmp_path, warehouse):
     name = "a\"b`c'd\\e; {stage}? é"
