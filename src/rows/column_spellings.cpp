@@ -68,7 +68,7 @@ std::optional<std::string> ColumnSpellings::Spelling::respelled(std::string_view
   return date->iso_text(order(), !date->clock.empty() || (has_clocks && has_days));
 }
 
-bool ColumnSpellings::needs_rows() const { return !is_out_of_scope_ && (rows_ < kRowsToSettle || unsettled_ > 0); }
+bool ColumnSpellings::needs_rows() const { return rows_ < kRowsToSettle || unsettled_ > 0; }
 
 bool ColumnSpellings::parse(const Row& row) {
   if (row.cell_format != cell_format_) {
@@ -85,7 +85,6 @@ bool ColumnSpellings::is_missing(const runtime::JsonMember& field, const Row& ro
 }
 
 void ColumnSpellings::observe(const Row& row) {
-  if (rows_ == 0 && scope_.needs_cells && !row.is_csv_row) is_out_of_scope_ = true;
   if (!needs_rows()) return;
   ++rows_;
   bytes_ += row.value.size();

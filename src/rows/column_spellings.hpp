@@ -39,7 +39,6 @@ class ColumnSpellings {
 
   struct Scope {
     bool has_dates = true, has_booleans = true;
-    bool needs_cells = false;                                ///< it leaves JSON as it is
     std::function<bool(std::string_view column)> is_text{};  ///< by the user's choice
     bool adds_midnight = true;                               ///< to the days in a column that also has times
     Forms earlier{};                                         ///< of the rows that the destination has
@@ -110,8 +109,7 @@ class ColumnSpellings {
   std::vector<Spelling*> columns_;
   std::uint64_t rows_ = 0, bytes_ = 0;
   std::size_t unsettled_ = 0, candidates_ = 0;  ///< the latter are those with a value
-  bool is_out_of_scope_ = false;
-  bool has_gaps_ = false;  ///< in any column of numbers
+  bool has_gaps_ = false;                       ///< in any column of numbers
   runtime::JsonMembers parser_;
   ParsedSchemas schemas_;
   runtime::CellOptions options_;

@@ -73,7 +73,7 @@ Result<void> choose_spellings(SourcePart& part, const std::string& cast) {
   const auto is_text = [casts, table = part.input.name](std::string_view column) {
     return std::ranges::any_of(casts, [&](auto& each) { return each.rank_in_rows(table, nullptr, column) > 0; });
   };
-  part.input.spellings = {.needs_cells = part.input.kind == engine::SyncInput::Kind::api, .is_text = is_text};
+  part.input.spellings = {.is_text = is_text};
   return core::ok();
 }
 

@@ -100,6 +100,17 @@ def test_any_history_leaves_the_apis_rows(tmp_path, tracker, db):
     assert tables_in(db) == tracker.tables()
 
 
+def test_dates_get_their_types_as_in_a_file(tmp_path, make_api, out):
+    items = [{"id": 1, "updated": 1, "day": "24/03/2022", "at": "2001/02/25 11:30"}]
+    api = make_api(lambda request: {"data": items[-1:] if "since" in request.query else items})
+    command = [tmp_path, f"{api.url}/t#items=$.data&since_param=since", out.address(), "--key=id", "--cursor=updated"]
+    sync(*command)
+    items.append({"id": 2, "updated": 2, "day": "01/02/2022", "at": "2001/02/26 09:05"})
+    assert sync(*command)["tables"][0]["read"] == 1
+    stored = out.sql("SELECT date(day), datetime(at) FROM t ORDER BY id")
+    assert stored == [("2022-03-24", "2001-02-25 11:30:00"), ("2022-02-01", "2001-02-26 09:05:00")]
+
+
 def test_a_child_gets_its_first_rows_and_loses_its_last(tmp_path, tracker, out):
     for key in range(5):
         tracker.change(key, 0)
