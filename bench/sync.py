@@ -32,8 +32,9 @@ pipeline = dlt.pipeline("bench", pipelines_dir="dlt", destination=dlt.destinatio
 pipeline.run(source, write_disposition="replace", loader_file_format="csv")
 print(time.monotonic() - start)
 """
+UPDATES = {"orders": "quantity = quantity + 1, status = 'changed'", "readings": "serial = serial + 1"}
 CHANGES = """
-UPDATE source SET quantity = quantity + 1, status = 'changed' WHERE mod(id, 1000) BETWEEN 1 AND 8;
+UPDATE source SET {update} WHERE mod(id, 1000) BETWEEN 1 AND 8;
 UPDATE source SET id = id + 1000000000 WHERE mod(id, 1000) = 0"""
 CHECKSUM = "SELECT count(*), sum(hashtext(t::text)) FROM {} t"
 
@@ -73,11 +74,11 @@ class Race:
         command = [sys.executable, "-c", DLT_SCRIPT, f"{self.end.uri}?sslmode=disable"]
         return Run(float(subprocess.check_output(command, cwd=self.folder, env=settings)), 0, 0)
 
-    def run_round(self) -> None:
+    def run_round(self, update: str) -> None:
         self.measure("`copy --create`", self.copy)
         self.sql("DROP TABLE target")
         self.measure("`sync`, first run", self.sync)
-        self.sql(CHANGES)
+        self.sql(CHANGES.format(update=update))
         self.measure("`sync`, 1 % changed", self.sync)
         if self.sql(CHECKSUM.format("target")) != self.sql(CHECKSUM.format("source")):
             sys.exit("the synced rows differ from their source")
@@ -105,11 +106,11 @@ def race(folder: pathlib.Path, options: argparse.Namespace) -> None:
         server = stack.enter_context(ends.library("postgresql").Server(durable=True))
         server.run("postgres", "ALTER SYSTEM SET full_page_writes = off")
         server.run("postgres", "SELECT pg_reload_conf()")
-        end = ends.Postgres(folder, TABLES["orders"], server)
+        end = ends.Postgres(folder, TABLES[options.table], server)
         end.fill(ends.duckdb_run(select_rows(end.columns, options.count)))
         rounds = Race(options.binary.resolve(), folder, end, not options.alone)
         for _ in range(options.rounds):
-            rounds.run_round()
+            rounds.run_round(UPDATES[options.table])
         rounds.print_results()
 
 
@@ -118,6 +119,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("binary", type=pathlib.Path)
     parser.add_argument("--count", type=int, default=1_000_000, help="rows (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--table", choices=TABLES, default="orders")
     parser.add_argument("--alone", action="store_true", help="without dlt")
     return parser.parse_args(arguments)
 

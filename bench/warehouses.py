@@ -19,13 +19,18 @@ from typing import Any
 
 import matrix_ends as ends
 from copy_runs import Run, environment, watch
-from matrix_tables import TABLES, select_rows
+from matrix_tables import TABLES, Column, select_rows
 from processes import table
 
 sys.path += [
     str(pathlib.Path(__file__).resolve().parents[1] / "tests" / name) for name in ("support", "endpoints", "system")
 ]
-COLUMNS = TABLES["orders"]
+
+
+@dataclasses.dataclass
+class PeerRun:
+    start: float  # seconds for loading the driver and its first connection, which each of our runs includes
+    work: float
 
 
 @dataclasses.dataclass
@@ -49,6 +54,15 @@ class Warehouse:
             autocommit=True,
         )
 
+    def start_driver(self) -> float:
+        start = time.monotonic()
+        if self.python_driver:  # without its package, it does not survive a disconnect
+            package = pathlib.Path(self.python_driver).parent
+            sys.path.append(str(package.parent))
+            ends.library(package.name)
+        self.connect().close()
+        return time.monotonic() - start
+
     def drop(self, name: str) -> None:
         with self.connect() as connection, connection.cursor() as cursor:
             cursor.execute(f"DROP TABLE {name}")
@@ -56,9 +70,9 @@ class Warehouse:
     def load_with_pyarrow(self, file: pathlib.Path) -> float:
         start = time.monotonic()
         rows = ends.library("pyarrow.parquet").read_table(file)
-        for index, column in enumerate(COLUMNS):
-            if column.family == "fraction" and not self.has_decimals:
-                rows = rows.set_column(index, column.name, rows[index].cast("double"))
+        for index, field in enumerate(rows.schema):
+            if str(field.type).startswith("decimal") and not self.has_decimals:
+                rows = rows.set_column(index, field.name, rows[index].cast("double"))
         with self.connect() as connection, connection.cursor() as cursor:
             cursor.adbc_ingest("theirs", rows)
         return time.monotonic() - start
@@ -81,49 +95,48 @@ def sync(binary: pathlib.Path, folder: pathlib.Path, source: object, destination
     return watch(process, start, None, log, ends=True)
 
 
-def checksum(file: pathlib.Path) -> Any:
-    values = ", ".join(f"{column.name}::{column.type}" for column in COLUMNS)
+def checksum(file: pathlib.Path, columns: list[Column]) -> Any:
+    values = ", ".join(f"{column.name}::{column.type}" for column in columns)
     return ends.duckdb_run(f"SELECT count(*), sum(hash({values})) FROM '{file}'").to_pylist()
 
 
-def time_pyarrow(warehouse: Warehouse, source: pathlib.Path, target: pathlib.Path) -> list[float]:
-    if warehouse.python_driver:  # without its package, it does not survive a disconnect
-        package = pathlib.Path(warehouse.python_driver).parent
-        sys.path.append(str(package.parent))
-        ends.library(package.name)
-    for name in ("pyarrow.parquet", "pyarrow.dataset"):
-        ends.library(name)  # imports are not timed, and neither is loading the driver
+def time_pyarrow(warehouse: Warehouse, source: pathlib.Path, target: pathlib.Path) -> list[PeerRun]:
+    for name in ("pyarrow.parquet", "pyarrow.dataset", "adbc_driver_manager.dbapi"):
+        ends.library(name)  # imports are not timed
+    start = warehouse.start_driver()
     warehouse.drop("ours")
     seconds = [warehouse.load_with_pyarrow(source), warehouse.export_with_pyarrow(target)]
     warehouse.drop("theirs")
-    return seconds
+    return [PeerRun(start, work) for work in seconds]
 
 
-def run_round(binary: pathlib.Path, source: pathlib.Path, warehouse: Warehouse) -> list[tuple[Run, float]]:
-    """Our run and the peer's seconds, of the load and of the export."""
+def run_round(
+    binary: pathlib.Path, source: pathlib.Path, columns: list[Column], warehouse: Warehouse
+) -> list[tuple[Run, PeerRun]]:
+    """Our run and the peer's, of the load and of the export."""
     ours, theirs = source.with_stem("ours"), source.with_stem("theirs")
     load, export = (
         sync(binary, source.parent, source, warehouse.address),
         sync(binary, source.parent, warehouse.address, ours),
     )
-    if checksum(ours) != checksum(source):
+    if checksum(ours, columns) != checksum(source, columns):
         sys.exit(f"the rows from {warehouse.title} differ from their source")
     # ClickHouse locks its folder until the process ends.
     with concurrent.futures.ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-        seconds = process.submit(time_pyarrow, warehouse, source, theirs).result()
+        peer = process.submit(time_pyarrow, warehouse, source, theirs).result()
     ours.unlink()
     theirs.unlink()
-    return list(zip([load, export], seconds, strict=True))
+    return list(zip([load, export], peer, strict=True))
 
 
-def warehouses(binary: pathlib.Path, folder: pathlib.Path, server: Any) -> list[Warehouse]:
+def warehouses(binary: pathlib.Path, folder: pathlib.Path, columns: list[Column], server: Any) -> list[Warehouse]:
     def apache(name: str) -> str:
         return str(pathlib.Path(ends.library(f"adbc_driver_{name}").__file__).with_name(f"libadbc_driver_{name}.so"))
 
     duckdb = str(ends.library("parquet_support").install_duckdb(binary))
     clickhouse = ends.library("adbc_system").Clickhouse(folder / "clickhouse")
     return [
-        Warehouse("PostgreSQL", apache("postgresql"), f"{ends.Postgres(folder, COLUMNS, server).uri}?sslmode=disable"),
+        Warehouse("PostgreSQL", apache("postgresql"), f"{ends.Postgres(folder, columns, server).uri}?sslmode=disable"),
         Warehouse("DuckDB", duckdb, str(folder / "warehouse.duckdb"), "duckdb_adbc_init"),
         Warehouse("SQLite", apache("sqlite"), str(folder / "warehouse.sqlite"), has_decimals=False),
         Warehouse(
@@ -136,18 +149,24 @@ def warehouses(binary: pathlib.Path, folder: pathlib.Path, server: Any) -> list[
     ]
 
 
+def figures_of(ours: Run, peer: PeerRun) -> tuple[float, ...]:
+    seconds = peer.start + peer.work
+    return ours.seconds, seconds, seconds / ours.seconds, peer.work / ours.seconds, ours.peak_mib
+
+
 def race(folder: pathlib.Path, options: argparse.Namespace) -> None:
     binary, source, rows = options.binary.resolve(), folder / "orders.parquet", []
-    ends.duckdb_run(f"COPY ({select_rows(COLUMNS, options.count)}) TO '{source}'")
+    columns = TABLES[options.table]
+    ends.duckdb_run(f"COPY ({select_rows(columns, options.count)}) TO '{source}'")
     with ends.library("postgresql").Server(durable=True) as server:
-        for warehouse in warehouses(binary, folder, server):
-            rounds = [run_round(binary, source, warehouse) for _ in range(options.rounds)]
+        for warehouse in warehouses(binary, folder, columns, server):
+            rounds = [run_round(binary, source, columns, warehouse) for _ in range(options.rounds)]
             titles = [f"Parquet → {warehouse.title}", f"{warehouse.title} → Parquet"]
             for title, *pairs in zip(titles, *rounds, strict=True):
-                figures = [(run.seconds, peer, peer / run.seconds, run.peak_mib) for run, peer in pairs]
+                figures = [figures_of(*pair) for pair in pairs]
                 *times, peak = map(statistics.median, zip(*figures, strict=True))
                 rows.append([title, *(f"{each:.2f}" for each in times), peak])
-    table(["route", "seconds", "pyarrow", "× pyarrow", "peak MiB"], rows)
+    table(["route", "seconds", "pyarrow", "× pyarrow", "× pyarrow with a warm driver", "peak MiB"], rows)
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -155,6 +174,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("binary", type=pathlib.Path)
     parser.add_argument("--count", type=int, default=500_000, help="rows (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--table", choices=TABLES, default="orders")
     return parser.parse_args(arguments)
 
 

@@ -15,38 +15,37 @@ from typing import Any
 
 import matrix_ends as ends
 from copy_runs import Run, environment, watch
-from matrix_tables import TABLES, select_checksum, select_rows
+from matrix_tables import TABLES, Column, select_checksum, select_rows
 from processes import table
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
 PACKAGES = ("fastexcel==0.22.0", "xlsxwriter==3.3.7")
-COLUMNS = TABLES["orders"]
 
 
-def write_workbook(path: pathlib.Path, count: int) -> Any:
+def write_workbook(path: pathlib.Path, columns: list[Column], count: int) -> Any:
     """Returns the checksum of its rows. A spreadsheet has no microseconds."""
-    query = f"SELECT * REPLACE (date_trunc('second', shipped_at) AS shipped_at) FROM ({select_rows(COLUMNS, count)})"
-    rows = ends.duckdb_run(query)
+    times = ", ".join(f"date_trunc('second', {c.name}) AS {c.name}" for c in columns if c.type == "timestamp")
+    rows = ends.duckdb_run(f"SELECT * REPLACE ({times}) FROM ({select_rows(columns, count)})")
     with ends.library("xlsxwriter").Workbook(path, {"strings_to_urls": False}) as book:
         codes = {"date": "yyyy-mm-dd", "timestamp": "yyyy-mm-dd hh:mm:ss"}
-        formats = [book.add_format({"num_format": codes[c.type]}) if c.type in codes else None for c in COLUMNS]
+        formats = [book.add_format({"num_format": codes[c.type]}) if c.type in codes else None for c in columns]
         sheet = book.add_worksheet()
         sheet.write_row(0, 0, rows.column_names)
         for number, row in enumerate((row for batch in rows.to_batches(10_000) for row in batch.to_pylist()), 1):
             for column, value in enumerate(row.values()):
                 sheet.write(number, column, value, formats[column])
-    return checksum(rows)
+    return checksum(rows, columns)
 
 
-def checksum(rows: Any) -> Any:
-    return ends.duckdb_run(select_checksum(COLUMNS, "given"), rows).to_pylist()
+def checksum(rows: Any, columns: list[Column]) -> Any:
+    return ends.duckdb_run(select_checksum(columns, "given"), rows).to_pylist()
 
 
-def rows_in(path: pathlib.Path) -> Any:
+def rows_in(path: pathlib.Path, columns: list[Column]) -> Any:
     if path.suffix == ".parquet":
         return ends.library("pyarrow.parquet").read_table(path)
     with ends.library("adbc_driver_sqlite.dbapi").connect(str(path)) as connection, connection.cursor() as cursor:
-        cursor.execute(f"SELECT {', '.join(f'CAST({c.name} AS text) AS {c.name}' for c in COLUMNS)} FROM orders")
+        cursor.execute(f"SELECT {', '.join(f'CAST({c.name} AS text) AS {c.name}' for c in columns)} FROM orders")
         return cursor.fetch_arrow_table()
 
 
@@ -75,13 +74,14 @@ def race(folder: pathlib.Path, options: argparse.Namespace) -> None:
         found = ends.library("pypi").folder_of(package, "--no-deps") or sys.exit(f"{package} could not be installed")
         sys.path.insert(0, str(found))
     source, results = folder / "orders.xlsx", []
-    expected = write_workbook(source, options.count)
+    columns = TABLES[options.table]
+    expected = write_workbook(source, columns, options.count)
     for title, suffix in (("Parquet", "parquet"), ("SQLite", "db")):
         rounds = []
         for number in range(options.rounds):
             output = folder / f"ours{number}.{suffix}"
             ours = run_ours(options.binary.resolve(), source, output)
-            if checksum(rows_in(output)) != expected:
+            if checksum(rows_in(output, columns), columns) != expected:
                 sys.exit(f"the rows in {title} differ from their source")
             peer = run_polars(source, folder / f"peer{number}.{suffix}")
             rounds.append((ours.seconds, peer, peer / ours.seconds, ours.peak_mib))
@@ -94,6 +94,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("binary", type=pathlib.Path)
     parser.add_argument("--count", type=int, default=500_000, help="rows (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--table", choices=TABLES, default="orders")
     return parser.parse_args(arguments)
 
 
