@@ -133,6 +133,14 @@ def test_names_stay_names(request, tmp_path, warehouse):
     assert sorted(map(json.loads, (tmp_path / "back.jsonl").read_text().splitlines()), key=str) == wanted
 
 
+@pytest.mark.slow
+def test_a_query_that_chdb_cannot_stream_is_not_retried(request, tmp_path):
+    address = open_database(request, "adbc_clickhouse").address()
+    said = refusal(tmp_path, address, "t.csv", "--query=SELECT 1 AS x, count() AS n GROUP BY x WITH TOTALS")
+    assert "chdb_" in said
+    assert "trying again" not in said
+
+
 def test_only_its_own_tables_are_written(tmp_path, warehouse):
     warehouse.sql("CREATE TABLE mine (id integer, PRIMARY KEY (id))")
     assert "has not created" in refusal(tmp_path, csv_file(tmp_path, "id", 1), warehouse.address("mine"), "--force")
