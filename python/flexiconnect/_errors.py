@@ -47,5 +47,8 @@ def _message_of(result: dict[str, Any], code: str) -> str:
     if result.get("error"):
         return result["error"]
     if result.get("failed"):
-        return f"{result['failed']} of the messages failed: see standard error, or save them with rejects=FILE"
+        return (
+            f"{result['failed']} of the messages failed, in this run or an earlier one: see standard error, "
+            "and pass rejects=FILE to save them, or discard_failed=True"
+        )
     return f"the job has ended with {code!r}: see standard error, or this exception's result"

@@ -22,21 +22,24 @@ def load_pyarrow() -> ModuleType:
 
 
 def write_parquet(frame: Any, file: IO[bytes]) -> None:
-    if _is_frame_of("polars", frame):
+    if _is_instance(frame, "pandas", "Series") or _is_instance(frame, "polars", "Series"):
+        frame = frame.to_frame()
+    if _is_instance(frame, "polars", "DataFrame"):
         frame.write_parquet(file)
         return
     table = _to_arrow(frame)
     load_pyarrow().parquet.write_table(table, file)
 
 
-def _is_frame_of(library: str, value: object) -> bool:
+def _is_instance(value: object, library: str, class_name: str) -> bool:
     module = sys.modules.get(library)
-    return module is not None and isinstance(value, module.DataFrame)
+    return module is not None and isinstance(value, getattr(module, class_name))
 
 
 def _to_arrow(frame: Any) -> Any:
-    if _is_frame_of("pandas", frame):
-        return load_pyarrow().Table.from_pandas(_with_index_as_columns(frame), preserve_index=False)
+    if _is_instance(frame, "pandas", "DataFrame"):
+        columns = _with_ranges_as_text(_with_index_as_columns(frame))
+        return load_pyarrow().Table.from_pandas(columns, preserve_index=False)
     if hasattr(frame, "__arrow_c_stream__"):
         return load_pyarrow().table(frame)
     raise TypeError(f"the source must be an address, a path or a data frame, not {type(frame).__name__}")
@@ -49,3 +52,15 @@ def _with_index_as_columns(frame: Any) -> Any:
     if frame.index.name in frame.columns and frame.index.equals(frame.set_index(frame.index.name).index):
         return frame  # the result of set_index(drop=False)
     return frame.reset_index()
+
+
+def _with_ranges_as_text(frame: Any) -> Any:
+    """Parquet has no type for periods and intervals: the month 2024-01 would be the number 648."""
+
+    def is_range(dtype: Any) -> bool:
+        if _is_instance(dtype, "pandas", "CategoricalDtype"):
+            return is_range(dtype.categories.dtype)
+        return _is_instance(dtype, "pandas", "PeriodDtype") or _is_instance(dtype, "pandas", "IntervalDtype")
+
+    names = [name for name, dtype in frame.dtypes.items() if is_range(dtype)]
+    return frame.astype(dict.fromkeys(names, "string")) if names else frame

@@ -35,7 +35,7 @@ def find_program() -> str:
 def run(command: str, source: Any, destination: Address | Sequence[Address] = (), **options: object) -> Any:
     """Each option becomes the flag of its name. Raises Error unless the program exits with 0."""
     secrets: dict[str, str] = {}
-    destinations: Any = destination if isinstance(destination, (list, tuple)) else [destination]
+    destinations: Any = [destination] if is_address(destination) else destination  # SQLAlchemy's URL is a tuple
     arguments = [find_program(), command, "--json"]
     arguments += [flag for name, value in options.items() for flag in _flags(name, value)]
     arguments.append(_positional(to_argument(source, secrets)) if is_address(source) else _FRAME_ADDRESS)

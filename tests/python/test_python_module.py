@@ -126,6 +126,35 @@ flexiconnect.sync(frame.set_axis(["a", "b", "c"]), "shop.db", table="labelled")
 
 
 @pytest.mark.slow
+def test_periods_and_bins_are_text_and_a_series_is_a_table():
+    code = """
+import pandas
+frame = pandas.DataFrame({"month": pandas.PeriodIndex(["2024-01", None], freq="M"), "total": [5, 50]})
+frame["size"] = pandas.cut(frame.total, [0.5, 9.5])
+flexiconnect.sync(frame, "shop.db", table="t")
+flexiconnect.sync(frame.groupby("month").total.sum(), "shop.db", table="sums")
+"""
+    assert "Traceback" not in start_python(code, "pandas==3.1.2", "pyarrow==27.0.0").communicate(timeout=300)[1]
+    assert sql("shop.db", "SELECT * FROM t ORDER BY total") == [("2024-01", 5, "(0.5, 9.5]"), (None, 50, None)]
+    assert sql("shop.db", "SELECT month, total FROM sums") == [("2024-01", 5)]
+
+
+@pytest.mark.slow
+def test_the_url_of_an_engine_is_a_source_or_a_destination():
+    code = """
+import sqlalchemy
+shop, mirror, copy = (sqlalchemy.create_engine(f"sqlite:///{name}.db").url for name in ("shop", "mirror", "copy"))
+flexiconnect.sync("orders.csv", shop, key="id")
+flexiconnect.mirror(shop, mirror, once=True)
+flexiconnect.verify(shop, mirror)
+flexiconnect.copy("orders.csv", copy, create=True)
+"""
+    assert "Traceback" not in start_python(code, "sqlalchemy==2.1.10").communicate(timeout=300)[1]
+    for name in ("mirror.db", "copy.db"):
+        assert sql(name, "SELECT count(*) FROM orders") == [(2,)]
+
+
+@pytest.mark.slow
 def test_polars_needs_no_pyarrow():
     code = 'import polars\nflexiconnect.sync(polars.DataFrame({"id": [1], "zip": ["12345"]}), "shop.db", table="t")'
     assert (
