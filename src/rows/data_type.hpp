@@ -80,6 +80,10 @@ struct DataType {
 
 bool is_known(Kind kind);
 bool is_integer(Kind kind);
+inline bool holds_numbers(Type type) { return type == Type::integer || type == Type::decimal || type == Type::real; }
+inline bool holds_dates(Type type) {
+  return type == Type::date || type == Type::timestamp || type == Type::timestamptz;
+}
 /// "total:decimal(12,2),day:date"
 /// @return none unless all are types, and the names differ in more than case
 std::optional<std::vector<DataType>> parse_fields(std::string_view text);

@@ -50,17 +50,8 @@ constexpr NativeType kSqliteTypes[] = {
 
 constexpr Engine kEngines[] = {
     {.name = "postgresql", .types = kPostgresTypes, .padded_type = "character("},
-    {.name = "mysql",
-     .types = kMysqlTypes,
-     .has_json_in_text = true,
-     .may_rewrite_json = true,
-     .padded_type = "char(",
-     .text_type = "longtext"},
-    {.name = "sqlite",
-     .types = kSqliteTypes,
-     .has_dynamic_types = true,
-     .has_json_in_text = true,
-     .has_polled_changes = true},
+    {.name = "mysql", .types = kMysqlTypes, .may_rewrite_json = true, .padded_type = "char(", .text_type = "longtext"},
+    {.name = "sqlite", .types = kSqliteTypes, .has_dynamic_types = true, .has_polled_changes = true},
     {.name = "mongodb", .uses_data_types = true, .has_documents = true},
     {.name = "avro", .uses_data_types = true, .is_format = true, .has_avro_schema = true},
     {.name = "parquet", .uses_data_types = true, .is_format = true},
@@ -97,6 +88,11 @@ std::optional<DataType> type_of(const Column& column, std::string_view engine_na
   if (!type || type->family() != column.type) type = DataType::widest(column.type);
   if (!column.is_array) return type;
   return DataType{.kind = Kind::list, .children = {std::move(*type)}};
+}
+
+bool may_hold_json_text(const Column& column, const Engine& engine) {
+  if (engine.has_documents || column.type == Type::json) return false;
+  return column.type == Type::text || engine.has_dynamic_types;
 }
 
 }  // namespace flexi::rows

@@ -26,7 +26,6 @@ struct Engine {
   bool uses_data_types = false;  ///< its native types are DataType::str()
   /// A column may hold values that its declared type does not, such as a longer text.
   bool has_dynamic_types = false;
-  bool has_json_in_text = false;        ///< its applications often store documents in columns of text
   bool may_rewrite_json = false;        ///< some of its servers respell a document that they store
   bool has_documents = false;           ///< its tables are collections
   std::string_view padded_type{};       ///< begins the native types in which trailing spaces mean nothing
@@ -43,5 +42,8 @@ const Engine& engine_named(std::string_view name);
 /// The type that a source declares for a column. It has no name.
 /// @return none for Type::other
 std::optional<DataType> type_of(const Column& column, std::string_view engine);
+
+/// Whether its strings may be JSON, which a destination's JSON column then gets as such, and not as a string.
+bool may_hold_json_text(const Column& column, const Engine& engine);
 
 }  // namespace flexi::rows

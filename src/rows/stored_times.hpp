@@ -20,10 +20,6 @@ namespace flexi::rows {
 
 inline constexpr const char* kStoredTimesKind = "stored times";
 
-inline bool holds_dates(Type type) {
-  return type == Type::date || type == Type::timestamp || type == Type::timestamptz;
-}
-
 /// "2026-01-01 12:00:00.5 +01:00" and "2026-01-01 12:00:00.5 +0100 CET m=+0.01" → "2026-01-01 12:00:00.5+01:00"
 /// @return none for any other form
 std::optional<std::string> with_iso_zone(std::string_view time);

@@ -15,13 +15,10 @@ using core::Result;
 
 namespace {
 
-bool is_number(rows::Type type) {
-  return type == rows::Type::integer || type == rows::Type::decimal || type == rows::Type::real;
-}
-
 /// Otherwise a conversion gives a value another meaning, as from 250 to true, or from a date to its number of days.
 bool are_alike(rows::Type first, rows::Type second) {
-  return (is_number(first) && is_number(second)) || (rows::holds_dates(first) && rows::holds_dates(second));
+  return (rows::holds_numbers(first) && rows::holds_numbers(second)) ||
+         (rows::holds_dates(first) && rows::holds_dates(second));
 }
 
 DataType widened_type(const LoadColumn& column, const DataType& wanted, bool keeps_rows) {

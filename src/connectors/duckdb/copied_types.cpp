@@ -26,20 +26,13 @@ bool has_storable_decimals(const DataType& type) {
   return type.precision <= kMaxDecimalDigits && std::ranges::all_of(type.children, has_storable_decimals);
 }
 
-bool is_number_family(Type family) {
-  return family == Type::integer || family == Type::decimal || family == Type::real;
-}
-bool is_moment_family(Type family) {
-  return family == Type::date || family == Type::timestamp || family == Type::timestamptz;
-}
-
 /// For types of which neither holds the other's values.
 DataType type_for_both(const DataType& own, const DataType& wanted) {
   const auto from = own.family(), to = wanted.family();
-  if (is_number_family(from) && to == Type::boolean) return own;
-  if (is_number_family(from) && is_number_family(to)) return {.kind = Kind::float64};
+  if (rows::holds_numbers(from) && to == Type::boolean) return own;
+  if (rows::holds_numbers(from) && rows::holds_numbers(to)) return {.kind = Kind::float64};
   if (own.kind == Kind::timestamp && wanted.kind == Kind::timestamptz) return wanted;
-  if (is_moment_family(from) && is_moment_family(to)) return from == Type::date ? wanted : own;
+  if (rows::holds_dates(from) && rows::holds_dates(to)) return from == Type::date ? wanted : own;
   if (from == Type::json || from == Type::bytes) return own;
   return {.kind = Kind::text};
 }

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "connectors/sqlite/row_format.hpp"
+#include "rows/data_type.hpp"
 #include "rows/decimal_text.hpp"
 #include "runtime/values/plain_number.hpp"
 
@@ -45,7 +46,7 @@ Result<Value> stored_text(std::string_view text, const Column& column, bool may_
   if (column.affinity == Affinity::text || column.affinity == Affinity::none || !rows::looks_numeric(text))
     return text_value(text);
   // A column that is declared STRING or UUID is numeric too, but "1e5" is no number there.
-  const bool is_for_numbers = column.hint == Type::integer || column.hint == Type::decimal || column.hint == Type::real;
+  const bool is_for_numbers = rows::holds_numbers(column.hint);
   if (runtime::is_json_number(text)) {
     FLEXI_TRY(const auto number, stored_number(text, column, may_round));
     const bool keeps_text =

@@ -46,6 +46,7 @@ class ParquetReader final : public ContainerReader {
     restore_lengths();
     for (const auto& type : types_) schema_.columns.push_back(type.to_column());
     FLEXI_TRY(const auto restored, restore_partition_fields());
+    undeclare_null_columns();
     rows_.emplace(types_, ChunkRows::Nulls::written, restored);
     schema_text_ = schema_.str();
     return core::ok();
@@ -65,6 +66,13 @@ class ParquetReader final : public ContainerReader {
       const auto type = std::ranges::find(types_, limited.name, &DataType::name);
       if (type != types_.end() && type->kind == limited.kind) type->length = limited.length;
     }
+  }
+
+  /// A data frame gives a column without values the type "null". Later values are to choose its type.
+  void undeclare_null_columns() {
+    for (const auto& type : types_)
+      if (type.kind == Kind::null)
+        std::erase_if(schema_.columns, [&](auto& column) { return column.name == type.name; });
   }
 
   /// @return as ChunkRows takes them

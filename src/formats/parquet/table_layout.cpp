@@ -10,6 +10,7 @@
 #include "rows/short_text.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/json.hpp"
 
 namespace flexi::formats::parquet {
 
@@ -35,6 +36,12 @@ bool is_closed(const rows::Schema* schema) {
 bool contradicts(const DataType& declared, const DataType& inherited) {
   if (declared.kind == Kind::text) return inherited.kind != Kind::text && inherited.kind != Kind::json;
   return declared.kind == Kind::float64 && inherited.kind == Kind::float32;
+}
+
+bool is_json_text(const rows::Schema* schema, const Token& member) {
+  const auto* source = schema && member.is == Token::Is::string ? schema->find(member.name) : nullptr;
+  if (!source || source->type != rows::Type::text) return false;
+  return rows::may_hold_json_text(*source, rows::engine_named(schema->engine)) && runtime::is_json(member.text);
 }
 
 void remove_lengths(DataType& type) {
@@ -220,6 +227,10 @@ core::Result<void> TableLayout::convert(Field& field, const Token& member) {
   const auto refusal = [&](const std::string& problem) {
     return core::invalid_argument(runtime::cell_problem(column.name, member.text, problem));
   };
+  if (column.declared->kind == Kind::json && is_json_text(schema_, member)) {
+    field.value = {.is = Token::Is::opaque, .text = member.text};
+    return core::ok();
+  }
   const bool is_scalar = member.is == Token::Is::number || member.is == Token::Is::boolean;
   if (member.is == Token::Is::string || (is_scalar && column.is_cast)) {
     const auto value = column.is_cast ? cast_value(converter_, member_of(member), column.rules)

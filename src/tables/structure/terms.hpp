@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "rows/data_type.hpp"
 #include "tables/structure/dialect.hpp"
 #include "tables/structure/expression.hpp"
 
@@ -33,7 +34,7 @@ struct Term {
 
   /// In parentheses, if it binds less tightly.
   std::string at(Precedence needed) const { return precedence < needed ? "(" + sql + ")" : sql; }
-  bool is_number() const { return type == Type::integer || type == Type::decimal || type == Type::real; }
+  bool is_number() const { return rows::holds_numbers(type); }
   /// The result of a function of it.
   Term wrapped(std::string_view before, std::string_view after) const;
 };

@@ -21,13 +21,13 @@ namespace flexi::tables {
 
 using core::Result;
 using rows::holds_dates;
+using rows::holds_numbers;
 using runtime::JsonMember;
 
 namespace {
 
 constexpr std::string_view kLowerHexDigits = "0123456789abcdef", kAnyHexDigits = "0123456789abcdefABCDEF";
 
-bool holds_numbers(Type type) { return type == Type::integer || type == Type::decimal || type == Type::real; }
 bool is_non_finite(std::string_view text) { return text == "NaN" || text == "Infinity" || text == "-Infinity"; }
 Value as_text(std::string_view text) { return {Value::Kind::text, text}; }
 
@@ -196,15 +196,17 @@ Value Converter::of_hex(std::string_view text) {
   return {Value::Kind::bytes, bytes};
 }
 
+bool Converter::is_json_text(const JsonMember& field) {
+  const auto* origin = source_column(field.name);
+  if (!origin || !rows::may_hold_json_text(*origin, rows::engine_named(source_->engine))) return false;
+  // In a column of mixed types, the string "12" differs from the number.
+  const bool is_nested = field.text.starts_with('{') || field.text.starts_with('[');
+  return (origin->type == Type::text || is_change_ || is_nested) && runtime::is_json(field.text);
+}
+
 Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& column) {
-  if (column.type == Type::json) {
-    const auto& engine = rows::engine_named(source_ ? source_->engine : std::string_view());
-    const bool has_json_texts = engine.has_json_in_text && (is_change_ || engine.has_dynamic_types);
-    const auto* origin = has_json_texts ? source_column(field.name) : nullptr;
-    const bool may_be_document = origin && origin->type != Type::json &&
-                                 (is_change_ || field.text.starts_with('{') || field.text.starts_with('['));
-    return may_be_document && runtime::is_json(field.text) ? Value{Value::Kind::json, field.text} : as_json(field.text);
-  }
+  if (column.type == Type::json)
+    return is_json_text(field) ? Value{Value::Kind::json, field.text} : as_json(field.text);
   if (column.typing == Typing::server && column.type == Type::integer) {
     if (is_change_) return as_text(field.text);  // the server's refusal shows that a mirror needs another type
     FLEXI_TRY(const auto number, read_number(field.text, column));

@@ -104,6 +104,7 @@ class Converter {
   Value of_null(std::string_view field, const ColumnRules& column) const;
   bool is_null(std::string_view text, const ColumnRules& column) const;
   const Column* source_column(std::string_view field) { return source_ ? source_->find(field, next_source_) : nullptr; }
+  bool is_json_text(const runtime::JsonMember& field);
   core::Result<Value> of_string(const runtime::JsonMember& field, const ColumnRules& column);
   core::Result<Value> of_dynamic_string(const runtime::JsonMember& field, const ColumnRules& column);
   Value of_hex(std::string_view text);

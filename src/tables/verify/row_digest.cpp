@@ -38,8 +38,7 @@ const Column& comparing_column(const Column& source, const Column& mirror) {
   if (source.type == Type::other) return mirror;
   const bool decodes_bytes = mirror.type == Type::json || mirror.type == Type::uuid;
   if (source.type == Type::bytes && decodes_bytes && !mirror.is_array) return mirror;
-  const bool is_number = source.type == Type::integer || source.type == Type::decimal || source.type == Type::real;
-  if (is_number && mirror.type == Type::boolean) return mirror;
+  if (rows::holds_numbers(source.type) && mirror.type == Type::boolean) return mirror;
   const bool parses_text = mirror.type != Type::other && mirror.type != Type::json && !mirror.is_array;
   // A float that has rounded the text must differ.
   static const Column kExactNumber{.name = {}, .type = Type::decimal};
@@ -242,8 +241,8 @@ const std::string& RowDigester::canonical(std::size_t column) {
     text_ = is_source() ? document_key(cell) : cell.text;
   } else if (plain && plain->kind == Value::Kind::json) {
     cell_values_.append_parsed(text_, cell.text, Type::json);
-  } else if (source_engine_.has_json_in_text && !mirror_engine_.has_dynamic_types && source.type != Type::json &&
-             mirror.type == Type::json) {
+  } else if (mirror.type == Type::json && !mirror.is_array && !mirror_engine_.has_dynamic_types &&
+             rows::may_hold_json_text(source, source_engine_)) {
     converter_.begin_change(&mapping_.source.table);
     const auto value = converter_.convert(cell, {.type = Type::json});
     const bool is_converted =

@@ -355,11 +355,10 @@ class RowsPlan final : public RowsCheck {
       declared = &retyped.emplace(with_time_type(column, *source, *declared));
     if (retyped && may_lose_times(column, *source, field.name)) return fit_odd_times(known, *retyped, field);
     const bool is_native = source && copied_types_ && source->engine == traits_.engine;
-    if (declared && options_.replaces_values && (!retyped || has_certain_type(*source, *retyped)) &&
-        !column.has_met_schema) {
-      FLEXI_TRY(replace_conflicting_type(change, *source, *declared));
+    const bool is_first_type = !std::exchange(column.has_met_schema, true);
+    if (is_first_type && declared && options_.replaces_values && (!retyped || has_certain_type(*source, *retyped))) {
+      FLEXI_TRY(replace_conflicting_type(column, *source, *declared, field));
     }
-    column.has_met_schema = true;
     if (change.nearest || (declared && column.is_undecided() && traits_.enforces_sizes && !is_native))
       return fit_nearest_type(known, declared, field, is_cell);
 
@@ -412,12 +411,17 @@ class RowsPlan final : public RowsCheck {
   }
 
   /// If no type covers the column's and the source's new one, it takes the latter.
-  Result<void> replace_conflicting_type(Alteration::ColumnChange& change, const Schema& source,
-                                        const Column& declared) {
+  Result<void> replace_conflicting_type(Planned& column, const Schema& source, const Column& declared,
+                                        const runtime::JsonMember& field) {
+    auto& change = column.change;
     if (change.nearest) {
       auto fresh = change;
       fresh.nearest.reset();
       FLEXI_TRY(NearestColumn(fresh, traits_.engine, copied_types_).follow(source, declared));
+      if (holds_as_double(*change.nearest, *fresh.nearest, field)) {
+        column.has_met_schema = false;  // a later integer may be too large
+        return core::ok();
+      }
       if (auto covering = *change.nearest; !covering.cover(*fresh.nearest)) change = std::move(fresh);
       return core::ok();
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/write/nearest_column.hpp"
 
+#include <charconv>
+#include <cstdint>
+
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/structure/structure.hpp"
@@ -11,12 +14,34 @@ namespace {
 
 /// A word is refused by every numeric column, so it must not widen one.
 bool is_word_among_numbers(const rows::DataType& widest, std::string_view text) {
-  const auto family = widest.family();
-  if (family != Type::integer && family != Type::decimal && family != Type::real) return false;
+  if (!rows::holds_numbers(widest.family())) return false;
   return text.find_first_of("0123456789") == text.npos && runtime::in_lower_case(text).find("inf") == text.npos;
 }
 
+/// A data frame's integers become doubles whenever one of them is missing. An unlimited decimal holds both.
+bool is_double_among_exact(const NearestType& stored, const NearestType& wanted) {
+  const auto family = stored.type.family();
+  return wanted.type.family() == Type::real && (family == Type::integer || family == Type::decimal);
+}
+
+bool is_integer_among_doubles(const NearestType& stored, const NearestType& wanted) {
+  return stored.type.kind == rows::Kind::float64 && rows::is_integer(wanted.type.kind);
+}
+
+/// Doubles have gaps beyond 2^53.
+bool is_exact_as_double(const runtime::JsonMember& integer) {
+  constexpr std::int64_t kLimit = std::int64_t{1} << 53;
+  if (integer.kind == runtime::JsonMember::Kind::null) return true;
+  std::int64_t value = 0;
+  const auto parsed = std::from_chars(integer.text.data(), integer.text.data() + integer.text.size(), value);
+  return parsed.ec == std::errc() && value >= -kLimit && value <= kLimit;
+}
+
 }  // namespace
+
+bool holds_as_double(const NearestType& stored, const NearestType& wanted, const runtime::JsonMember& field) {
+  return is_integer_among_doubles(stored, wanted) && is_exact_as_double(field);
+}
 
 core::Result<void> NearestColumn::follow(const Schema& source, const Column& declared) {
   const auto wanted = source.engine == engine_ ? NearestType::declared(declared, source.engine)
@@ -27,6 +52,10 @@ core::Result<void> NearestColumn::follow(const Schema& source, const Column& dec
   const auto before = nearest;
   if (!nearest) {
     nearest = wanted;
+  } else if (is_integer_among_doubles(*nearest, wanted)) {
+    is_double_for_integers_ = true;
+  } else if (is_double_among_exact(*nearest, wanted)) {
+    nearest = {.type = rows::DataType::widest(Type::decimal), .widest = rows::DataType::widest(Type::decimal)};
   } else if (!nearest->cover(wanted)) {
     if (copied_types_) return copied_types_->type_conflict(change_.wanted.name, nearest->type, wanted.type);
     is_enforced_ = false;
@@ -41,6 +70,9 @@ core::Result<void> NearestColumn::follow(const Schema& source, const Column& dec
 }
 
 core::Result<void> NearestColumn::admit(const runtime::JsonMember& field, const rows::InferredValue& value) {
+  if (is_double_for_integers_ && copied_types_ && !is_exact_as_double(field))
+    return core::invalid_argument(runtime::cell_problem(
+        change_.wanted.name, field.text, "would be rounded in a column of doubles: change it to a decimal"));
   auto& nearest = *change_.nearest;
   const auto family = value.type.type;
   if (is_enforced_ || family == Type::other || is_word_among_numbers(nearest.widest, field.text)) return core::ok();
@@ -58,6 +90,7 @@ core::Result<void> NearestColumn::admit(const runtime::JsonMember& field, const 
 }
 
 ValueRange NearestColumn::range() const {
+  if (is_double_for_integers_) return ValueRange({.kind = rows::Kind::decimal, .precision = 15});
   return !is_enforced_ && change_.nearest->is_narrow() ? ValueRange(change_.nearest->type) : ValueRange();
 }
 

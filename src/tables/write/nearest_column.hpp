@@ -9,6 +9,9 @@
 
 namespace flexi::tables {
 
+/// Whether a column of doubles holds this value of a source whose column has become one of integers.
+bool holds_as_double(const NearestType& stored, const NearestType& wanted, const runtime::JsonMember& field);
+
 /// Keeps the NearestType of a column for rows wide enough for one field.
 /// Lifetime/threads: one value; the arguments of the constructor outlive it
 class NearestColumn {
@@ -31,7 +34,7 @@ class NearestColumn {
   Alteration::ColumnChange& change_;
   const std::string_view engine_;
   const CopiedTypes* const copied_types_;
-  bool is_declared_ = false, is_enforced_ = false;
+  bool is_declared_ = false, is_enforced_ = false, is_double_for_integers_ = false;
 };
 
 }  // namespace flexi::tables

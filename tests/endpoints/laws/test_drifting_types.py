@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A data frame's types follow its values, and it has none for JSON. Its values arrive unchanged all the same."""
+
+import itertools
+import json
+from decimal import Decimal
+
+import pytest
+from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from mirroring import run
+from mysql_mirror_support import binlog_server  # noqa: F401
+from parquet_support import install_duckdb, load_pyarrow
+from program import BINARY
+from sql_databases import ENGINES, open_database
+from syncing import rows
+
+COMMANDS = {
+    "sync": ["sync", "--key=id"],
+    "keep": ["sync", "--key=id", "--keep"],
+    "copy": ["copy", "--create", "--no-wait"],
+}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def duckdb_library():
+    install_duckdb(BINARY)
+
+
+def load(folder, command, database, values, first_id=1, status=0):
+    pyarrow = load_pyarrow()
+    frame = pyarrow.table({"id": range(first_id, first_id + len(values)), "x": values})
+    (folder / "t.parquet").unlink(missing_ok=True)
+    pyarrow.parquet.write_table(frame, folder / "t.parquet")
+    return run(folder, *COMMANDS[command], "t.parquet", database.address(), "--table=t", status=status)
+
+
+def load_twice(folder, command, database, first, second):
+    """Returns the table's values, and those that it should have."""
+    load(folder, command, database, first)
+    load(folder, command, database, second, first_id=len(first) + 1)
+    return [x for _, x in rows(database, "id, x")], second if command == "sync" else first + second
+
+
+@pytest.mark.parametrize(
+    ("command", "engine"),
+    [*itertools.product(COMMANDS, ENGINES), *itertools.product(["sync", "keep"], ["adbc_postgres", "adbc_duckdb"])],
+)
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_a_column_of_nulls_takes_its_later_type(request, tmp_path, command, engine):
+    found, expected = load_twice(tmp_path, command, open_database(request, engine), [None], [9, 10])
+    assert found == expected
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize(
+    "nights",
+    [([1.5, 0.1 + 0.2], [3, 2**53]), ([3], [1.5, 0.1 + 0.2]), ([2**53 + 1], [1.5])],
+    ids=["integers", "fractions", "stored_id"],
+)
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_integers_and_doubles_share_a_column(request, tmp_path, command, engine, nights):
+    found, expected = load_twice(tmp_path, command, open_database(request, engine), *nights)
+    assert [Decimal(str(each)) for each in found] == [Decimal(str(each)) for each in expected]
+
+
+@pytest.mark.parametrize("command", ["keep", "copy"])
+@pytest.mark.parametrize("engine", ["postgres", "mysql", "duckdb"])
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_kept_doubles_refuse_an_integer_that_they_would_round(request, tmp_path, command, engine):
+    database = open_database(request, engine)
+    load(tmp_path, command, database, [1.5])
+    assert str(2**53 + 1) in load(tmp_path, command, database, [2**53 + 1], first_id=2, status=1).stderr
+    assert rows(database, "x") == [(1.5,)]
+
+
+def test_sync_changes_a_column_of_doubles_only_for_an_integer_that_it_would_round(request, tmp_path):
+    database = open_database(request, "postgres")
+    load(tmp_path, "sync", database, [1.5])
+    database.sql("CREATE VIEW report AS SELECT x FROM t")
+    load(tmp_path, "sync", database, [3, None])
+    assert rows(database, "x", "report") == [(3,), (None,)]
+    database.sql("DROP VIEW report")
+    load(tmp_path, "sync", database, [3, 2**53 + 1])
+    assert rows(database, "x") == [(3,), (2**53 + 1,)]
+
+
+def test_a_column_of_nulls_keeps_its_place_in_a_file(tmp_path):
+    pyarrow = load_pyarrow()
+    pyarrow.parquet.write_table(pyarrow.table({"id": [1], "x": [None], "name": ["Ada"]}), tmp_path / "t.parquet")
+    for name in ("out.parquet", "out.avro", "out.xlsx", "out.duckdb"):
+        run(tmp_path, "sync", "t.parquet", name, "--table=t")
+        run(tmp_path, "sync", name, f"{name}.csv", "--table=t")
+        assert (tmp_path / f"{name}.csv").read_text().splitlines() == ["id,x,name", "1,,Ada"]
+
+
+DOCUMENTS = ['{"a": 1}', "[1]", '"text"', "12", "true"]
+ORIGINS = ["parquet", "postgres", "mysql", "duckdb", "sqlite"]
+JSON_ROUTES = [
+    *itertools.product(["sync", "copy"], ORIGINS, ["postgres", "mysql", "duckdb"]),
+    *itertools.product(["mirror"], ["postgres", "mysql", "sqlite"], ["postgres", "mysql", "duckdb"]),
+]
+
+
+@pytest.mark.parametrize(("command", "origin", "engine"), JSON_ROUTES)
+@pytest.mark.extended_unless(engine=["postgres"], origin=["parquet", "postgres"])
+def test_json_in_a_text_column_enters_a_json_column_as_that_json(request, tmp_path, command, origin, engine):
+    database = open_database(request, engine, "out")
+    database.sql("CREATE TABLE t (id int PRIMARY KEY, x json)")
+    if origin == "parquet":
+        load(tmp_path, command, database, DOCUMENTS)
+    else:
+        source = open_database(request, origin, "in")
+        source.sql("CREATE TABLE t (id int PRIMARY KEY, x text)")
+        source.sql("INSERT INTO t VALUES " + ", ".join(f"({i}, '{text}')" for i, text in enumerate(DOCUMENTS)))
+        if command == "mirror":
+            run(tmp_path, command, source.address(), database.address(), "--once")
+            run(tmp_path, "verify", source.address(), database.address())
+        else:
+            run(
+                tmp_path,
+                command,
+                source.address("t"),
+                database.address("t"),
+                *(["--drain"] if command == "copy" else []),
+            )
+    texts = rows(database, "id, CAST(x AS char(40))")
+    assert [json.loads(text) for _, text in texts] == [json.loads(text) for text in DOCUMENTS]
+
+
+@pytest.mark.parametrize("engine", ["postgres", "duckdb", "adbc_postgres", "adbc_duckdb"])
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_a_cast_to_json_reads_the_json_in_a_text(request, tmp_path, engine):
+    database = open_database(request, engine)
+    pyarrow = load_pyarrow()
+    pyarrow.parquet.write_table(pyarrow.table({"id": range(len(DOCUMENTS)), "x": DOCUMENTS}), tmp_path / "t.parquet")
+    run(tmp_path, "sync", "t.parquet", database.address(), "--cast=x=json")
+    texts = rows(database, "id, CAST(x AS char(40))")
+    assert [json.loads(text) for _, text in texts] == [json.loads(text) for text in DOCUMENTS]
