@@ -11,7 +11,8 @@ from page_support import PAGE_ALONE, Page, driver, page  # noqa: F401  fixtures
 from selenium.webdriver.common.keys import Keys
 
 pytestmark = pytest.mark.browser
-VIEWS = re.findall(r'^  (\w+): \(\) => import\("\./views', (ROOT / "web/app/router.js").read_text(), re.M)
+# The welcome screen has no link. test_page_access.py opens it.
+VIEWS = re.findall(r'^  (?!welcome)(\w+): \(\) => import\("\./views', (ROOT / "web/app/router.js").read_text(), re.M)
 
 
 def test_there_are_views():

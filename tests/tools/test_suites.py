@@ -33,6 +33,7 @@ def project(tree):
     ):
         tree.write(f"tests/{script}.py", "raise SystemExit(1)")
     tree.write("tests/system/test_some.py", PYTHON_TESTS)
+    tree.write("pytest.ini")  # or a file above the temporary folder would name the tests
     tree.write("build/some/.ninja_log", "# ninja log v5\n0\t7000\t0\tsrc/CMakeFiles/core.dir/big.cpp.o\t0\n")
     tree.write("build/some/CTestTestfile.cmake", "subdirs(part)\nadd_test(Timing.One /bin/true)\n")
     tree.write("build/some/part/CTestTestfile.cmake", 'add_test(Part.One /bin/sh -c "test $FAIL != cpp")\n')
