@@ -86,6 +86,20 @@ def pytest_collection():
     gc.enable()
 
 
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item, call):
+    """A failed test shows what the binary logged."""
+    outcome = yield
+    report = outcome.get_result()
+    if report.when == "call" and report.failed:
+        for instance in getattr(item, "flexi_instances", []):
+            report.sections.append((f"log of {instance.url}", instance.log()))
+        if vhost := getattr(item, "flexi_vhost", None):
+            with contextlib.suppress(Exception):  # an error here would end the whole run
+                queues = vhost.listed("queues", "name", "consumers", "messages_ready", "messages_unacknowledged")
+                report.sections.append(("queues of RabbitMQ", "\n".join(map(str, queues))))
+
+
 def pytest_itemcollected(item):
     if case_markers.applies("essential", item):
         item.add_marker(pytest.mark.essential)
