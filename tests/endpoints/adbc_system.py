@@ -9,6 +9,8 @@ import sysconfig
 import urllib.parse
 
 import pypi
+import pytest
+from program import BINARY
 from system import System
 
 ADBC_ENDS = ["adbc_postgres", "adbc_sqlite", "adbc_duckdb"]
@@ -61,6 +63,8 @@ class Clickhouse:
     """ClickHouse's engine in a folder, which one process at a time can open."""
 
     def __init__(self, folder):
+        if BINARY.parent.name in ("asan", "tsan"):
+            pytest.skip("sanitizers refuse RTLD_DEEPBIND, which chDB needs")
         self.folder, self.package = folder, installed("chdb-core==26.11.1")
         # This build of the driver needs Python's symbols, so an empty library links the two.
         self.driver = driver = folder.with_name("_chdb.so")

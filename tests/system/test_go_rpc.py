@@ -260,6 +260,7 @@ def test_ten_thousand_calls_to_a_logger_in_go_keep_their_answers(make_instance, 
         names = [[f"call {i}" for i in range(first, MANY, at_once)] for first in range(at_once)]
         with concurrent.futures.ThreadPoolExecutor(at_once) as callers:
             told = list(callers.map(lambda mine: raw_calls(port, mine), names))
+        assert [answer for mine in told for answer in mine if not answer.startswith("Processed")] == []
         assert told == [[f"Processed payload via RPC:{name}" for name in mine] for mine in names]
 
 
