@@ -3857,5 +3857,5 @@ components:
       properties:
         ready: {type: boolean}
         draining: {type: boolean}
-        production: {const: true, description: Present in /readyz of a server in production}
+        production: {$ref: "#/components/schemas/AlwaysTrue", description: Present in /readyz of a server in production}
         parts: {type: object, additionalProperties: {type: string}}

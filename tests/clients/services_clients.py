@@ -25,10 +25,12 @@ READS = {
     for path, item in PATHS.items()
     if "administration" in item.get("get", {}).get("tags", [])
     and "application/json" in item["get"]["responses"]["200"].get("content", {})
+    and not any(each.get("in") == "query" and each.get("required") for each in item["get"].get("parameters", []))
 }
 IDS = {
     "getLog": "entry",
     "getMail": "letter",
+    "mailHogGet": "letter",
     "getUser": "1",
     "getDeadLetter": "dead",
     "getMessage": "dead",

@@ -206,6 +206,11 @@ def test_it_is_openapi():
         RESOLVER.resolve(reference)
 
 
+def test_no_member_is_a_constant_boolean():
+    """For one, openapi-python-client writes code that does not compile. AlwaysTrue and AlwaysFalse mean the same."""
+    assert not re.findall(r".*(?<!not: \{)const: (?:true|false).*", (ROOT / "schemas/openapi.yaml").read_text())
+
+
 def test_every_transport_is_described(http):
     refusal = http.post("/handle", json={"action": "log", "log": {"name": "a", "data": "b"}, "via": "pigeon"}).json()["message"]
     transports = set(re.findall(r"\w+", refusal.partition("must be one of ")[2])) - {"or", "and"}

@@ -82,6 +82,6 @@ func main() {
 		name, id, _ := strings.Cut(argument, "=")
 		seen[name] = read(user, client, name, id)
 	}
-	seen["operations"] = operations(contract, administration, client.WebhooksAPI, client.ProcessAPI)
+	seen["operations"] = operations(contract, administration, client.AccountsAPI, client.WebhooksAPI, client.ProcessAPI)
 	check(json.NewEncoder(os.Stdout).Encode(seen))
 }

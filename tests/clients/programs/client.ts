@@ -25,5 +25,5 @@ seen.new_user_active = (await administration.createUser({ createUserRequest })).
 for (const [name, id] of reads.map((read) => read.split("="))) {
   seen[name] = await Reflect.get(administration, name).call(administration, id && { id });
 }
-seen.operations = [api.ContractApi, api.AdministrationApi, api.WebhooksApi, api.ProcessApi].flatMap((group) => Object.getOwnPropertyNames(group.prototype));
+seen.operations = [api.ContractApi, api.AdministrationApi, api.AccountsApi, api.WebhooksApi, api.ProcessApi].flatMap((group) => Object.getOwnPropertyNames(group.prototype));
 console.log(JSON.stringify(seen));

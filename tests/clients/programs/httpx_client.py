@@ -43,6 +43,7 @@ operations = {
     for found in pkgutil.walk_packages(api.__path__, f"{api.__name__}.")
 }
 for name, *arguments in (read.split("=") for read in reads):
-    seen[name] = operations[re.sub("([A-Z])", r"_\1", name).lower()].sync(*arguments, client=client).to_dict()
+    answer = operations[re.sub("([A-Z])", r"_\1", name).lower()].sync(*arguments, client=client)
+    seen[name] = [each.to_dict() for each in answer] if isinstance(answer, list) else answer.to_dict()
 seen["operations"] = list(operations)
 print(json.dumps(seen))
