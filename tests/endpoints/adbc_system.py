@@ -10,7 +10,7 @@ import urllib.parse
 
 import pypi
 import pytest
-from program import BINARY
+from program import SANITIZER
 from system import System
 
 ADBC_ENDS = ["adbc_postgres", "adbc_sqlite", "adbc_duckdb"]
@@ -63,7 +63,7 @@ class Clickhouse:
     """ClickHouse's engine in a folder, which one process at a time can open."""
 
     def __init__(self, folder):
-        if BINARY.parent.name in ("asan", "tsan"):
+        if SANITIZER:
             pytest.skip("sanitizers refuse RTLD_DEEPBIND, which chDB needs")
         self.folder, self.package = folder, installed("chdb-core==26.11.1")
         # This build of the driver needs Python's symbols, so an empty library links the two.

@@ -8,7 +8,7 @@ import subprocess
 
 import kafka_server
 import pytest
-from program import BINARY
+from program import BINARY, SANITIZER
 from rabbitmq import Ports
 from system import Message, System
 from waiting import eventually
@@ -33,7 +33,7 @@ class Kafka(System):
     def missing():
         if importlib.util.find_spec("confluent_kafka") is None:
             return "python3-confluent-kafka is not installed"
-        if BINARY.parent.name == "tsan":
+        if SANITIZER == "tsan":
             return "ThreadSanitizer crashes in threads that librdkafka starts by C11's thrd_create"
         if REAL:
             return kafka_server.why_not()

@@ -15,6 +15,7 @@ from http_client import http_client
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("FLEXI_BINARY", ROOT / "build/quick/flexiconnect")).resolve()
+SANITIZER = BINARY.parent.name if BINARY.parent.name in ("asan", "tsan") else None
 READY = " is ready at "
 START_SECONDS = 20
 STOP_SECONDS = 10

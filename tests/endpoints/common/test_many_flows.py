@@ -14,7 +14,7 @@ from running import started  # noqa: I001  first: it extends the import path
 from flow_support import lines
 from mysql_system import Mysql
 from postgres_system import Postgres
-from program import BINARY, Instance
+from program import SANITIZER, Instance
 from redis_system import Redis
 from waiting import eventually
 
@@ -239,7 +239,7 @@ def test_only_some_idle_destinations_keep_their_connection(tmp_path):
             )
 
 
-@pytest.mark.skipif(BINARY.parent.name in ("asan", "tsan"), reason="sanitizers need the address space")
+@pytest.mark.skipif(SANITIZER is not None, reason="sanitizers need the address space")
 def test_a_thread_limit_is_named_and_other_flows_go_on(tmp_path):
     limit = 45 + 2 * os.cpu_count()
 
