@@ -119,6 +119,7 @@ core::ErrorKind kind_of(unsigned number, std::string_view state) {
     case ER_COLUMNACCESS_DENIED_ERROR:
     case ER_SPECIFIC_ACCESS_DENIED_ERROR:
     case ER_HOST_NOT_PRIVILEGED: return ErrorKind::permission_denied;
+    case ER_PLUGIN_IS_NOT_LOADED: return ErrorKind::unauthenticated;
     case ER_BAD_DB_ERROR:
     case ER_NO_SUCH_TABLE: return ErrorKind::not_found;
     case ER_PARSE_ERROR:
@@ -216,6 +217,9 @@ struct Connection::Impl {
                                                        : message);
     if (is_broken) error.sent = core::Sent::maybe;
     else error.kind = kind_of(number, sql_state);
+    // MySQL answers an unknown user as if it had a plugin, which it picks at random.
+    if (number == ER_PLUGIN_IS_NOT_LOADED)
+      error.message += ": either the user does not exist, or its password must be set with caching_sha2_password";
     if (limit.has_expired()) kill_running_statement();
     has_running_statement = false;
     auto lock = limit.lock();
