@@ -23,7 +23,11 @@ constexpr std::string_view kAddedPrefix = "has ";
 
 bool is_added(const NativeObject& object) { return object.kind.starts_with(kAddedPrefix); }
 bool is_foreign_key(const TablePlan::Object& object) { return object.kind == Rule::Kind::foreign_key; }
-bool may_refuse(const TablePlan::Object& object) { return object.kind != Rule::Kind::index; }
+
+/// An index refuses a row only if its arithmetic overflows.
+bool may_refuse(const TablePlan::Object& object) {
+  return object.kind != Rule::Kind::index || object.sql.find_first_of("+-*") != std::string::npos;
+}
 
 StructureDialect::Objects added_objects(const RegistryEntry& entry) {
   StructureDialect::Objects objects;
