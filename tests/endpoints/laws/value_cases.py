@@ -6,6 +6,7 @@ import datetime
 import uuid
 from decimal import Decimal
 
+from mysql_server import IS_MARIADB
 from sql_databases import ENGINES
 
 
@@ -27,7 +28,9 @@ class Case:
 
 
 def type_in(types, engine):
-    return dict(zip(ENGINES, types.split("|"), strict=True))[engine].strip("-")
+    name = dict(zip(ENGINES, types.split("|"), strict=True))[engine].strip("-")
+    is_only_in_mariadb = engine == "mysql" and name == "uuid"
+    return "" if is_only_in_mariadb and not IS_MARIADB else name
 
 
 def times(*texts):
