@@ -120,3 +120,24 @@ def test_the_stored_format_of_suspended_objects(mirror):
            'FOREIGN KEY (team) REFERENCES public."Team"(id) ON UPDATE CASCADE ON DELETE CASCADE', 'it''s kept', true)""")
     mirror.target_url = mirror.target.url()
     sync(mirror, "--once")
+
+
+@pytest.mark.parametrize("has_own_tables", [False, True])
+@pytest.mark.parametrize(
+    "migration",
+    [
+        "ALTER TABLE visits DETACH PARTITION other_visits",
+        "DELETE FROM notes; ALTER TABLE visits DETACH PARTITION other_visits",
+    ],
+    ids=["referencing", "referenced"],
+)
+@pytest.mark.extended_unless(has_own_tables=[False])
+def test_a_partition_with_its_parents_keys_is_detached(mirror, migration, has_own_tables):
+    prepare(mirror, has_own_tables)
+    if "notes" in migration:
+        notes = "CREATE TABLE notes (id int PRIMARY KEY, visit int REFERENCES visits ON DELETE CASCADE)"
+        mirror.source.sql(f"{notes}; INSERT INTO notes VALUES (1, 1)")
+    sync(mirror)
+    mirror.source.sql(f"{migration}; INSERT INTO other_visits VALUES (3, 1)")
+    sync(mirror)
+    assert mirror.target.sql("TABLE flexiconnect_suspended") == []

@@ -15,11 +15,15 @@ constexpr const char* kSuspendedColumns =
 
 /// In the order of those columns. The keys of partitions go with that of their root.
 constexpr const char* kSelectSuspendable = R"(
-WITH RECURSIVE tree(member) AS (SELECT $1::oid UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = member)
+WITH RECURSIVE tree(member) AS (SELECT $1::oid UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = member),
+ancestors(member) AS (
+  SELECT $1::oid UNION SELECT inhparent FROM ancestors JOIN pg_inherits ON inhrelid = member
+  JOIN pg_class ON pg_class.oid = member AND relispartition),
+family AS (TABLE tree UNION TABLE ancestors)
 SELECT relation, kind, name, $1::oid, definition, comment, was_valid FROM (
   SELECT conrelid, 'CONSTRAINT', conname::text, regexp_replace(pg_get_constraintdef(oid), ' NOT VALID$', ''),
          obj_description(oid, 'pg_constraint'), convalidated
-  FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 AND (conrelid IN (TABLE tree) OR confrelid IN (TABLE tree))
+  FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 AND (conrelid IN (TABLE family) OR confrelid IN (TABLE family))
     AND has_table_privilege(confrelid, 'REFERENCES') UNION ALL
   SELECT tgrelid, 'TRIGGER', tgname, NULL, NULL, false FROM pg_trigger
   WHERE tgrelid IN (TABLE tree) AND tgenabled = 'O' AND NOT tgisinternal UNION ALL
