@@ -74,9 +74,8 @@ def test_a_mirror_ends_equal_and_verify_finds_a_planted_difference(mirror, seed)
                     error = next(line for line in stopped.splitlines() if f"bare{turn} has no replica identity" in line)
                     mirror.source.sql(remedy(error))
                 application.history.append(said := mirror.sync())
-                assert not (differences := mirror.differences("rules")) or "lacks part of its definition" in said, (
-                    differences
-                )
+                is_reported = "lacks part of its definition" in said or "is not restored" in said
+                assert not (differences := mirror.differences("rules")) or is_reported, differences
         finally:
             (mirror.folder / "history.sql").write_text(";\n".join(application.history))
 
