@@ -19,8 +19,8 @@ else()
 endif()
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 set(FLEXI_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
-if(FLEXI_SANITIZE AND NOT FLEXI_FUZZ)
-  set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")  # instrumented code without optimisation is too slow for the system tests
+if(FLEXI_SANITIZE)
+  set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1")  # instrumented code without optimisation is too slow for the system tests and for fuzzing
 endif()
 
 find_program(CCACHE ccache)
