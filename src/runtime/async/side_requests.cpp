@@ -47,13 +47,21 @@ void end_side_requests(int status, void* /*unused*/) {
   std::_Exit(status);
 }
 
-void run_side_request(SideRequest kind, std::function<void()> request) {
+void try_side_request(const std::function<void()>& request) {
   try {
     request();
   } catch (const std::exception&) {
     // Like a request that the server has refused.
   }
-  request = nullptr;  // closes its connections
+}
+
+void run_side_request(SideRequest kind, std::function<void()> request) {
+  try {
+    // A thread frees its state in OpenSSL after its function has returned, and only join() waits for that.
+    std::thread(try_side_request, std::move(request)).join();
+  } catch (const std::system_error&) {
+    // There is no thread for it, so it is not sent.
+  }
   auto& requests = running_requests();
   const std::lock_guard lock(requests.mutex);
   --requests.count_of(kind);
