@@ -690,11 +690,9 @@ class TlsTest : public GrpcTest {
     GrpcTest::TearDown();
     std::filesystem::remove_all(folder_);
   }
-  void start_tls(const std::string& certificate = "/cert.pem", const std::string& key = "/key.pem") {
-    GrpcServerOptions options;
+  void start_tls(const std::string& certificate = "/cert.pem", const std::string& key = "/key.pem", GrpcServerOptions options = {}) {
     options.certificate_file = folder_ + certificate;
     options.key_file = folder_ + key;
-    options.handshake_timeout = 200ms;
     start(options);
   }
   std::string folder_;
@@ -743,7 +741,9 @@ TEST_F(TlsTest, AnothersNameIsRefusedUnlessNobodyLooks) {
 }
 
 TEST_F(TlsTest, PlainAndSilentPeersAreCut) {
-  start_tls();
+  GrpcServerOptions options;
+  options.handshake_timeout = 200ms;
+  start_tls("/cert.pem", "/key.pem", options);
   connect({}, "grpc" + server_->endpoint().substr(5));
   const auto refused = call("/t/Echo", "");
   EXPECT_EQ(refused.status.code, Code::unavailable);
