@@ -26,7 +26,9 @@ BLOCKED = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'relation' AND datn
 
 def add_large_table(database, engine, name="t"):
     key = "name, id" if engine == "postgres" else "id, name"
-    database.sql(f"CREATE TABLE {name} (id bigint, name varchar(20), v int, pad text, PRIMARY KEY ({key}))")
+    # The estimated rows decide the number of ranges, and InnoDB's default sample of 20 pages can be off by 40%.
+    options = "STATS_SAMPLE_PAGES = 10000" if engine == "mysql" else ""
+    database.sql(f"CREATE TABLE {name} (id bigint, name varchar(20), v int, pad text, PRIMARY KEY ({key})) {options}")
     database.sql(f"""
         INSERT INTO {name} SELECT a.n * 1000 - 9000, concat('it''s "', b.n), 0, repeat('x', 100)
         FROM {NUMBERS} a, {NUMBERS} b WHERE a.n < {ROWS // 200}""")
