@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include <algorithm>
+#include <cmath>
+#include <functional>
 #include <numeric>
 #include <random>
 
@@ -25,25 +27,17 @@ double median(std::vector<double> values) {
   return values[values.size() / 2];
 }
 
-/// Two-sided permutation test: how often chance alone makes two medians differ by so much.
-double chance(const std::vector<double>& a, const std::vector<double>& b, std::mt19937& dice) {
-  constexpr int kShuffles = 1999;
-  const double seen = std::abs(median(a) - median(b));
-  auto all = a;
-  all.insert(all.end(), b.begin(), b.end());
-  int as_far = 1;
-  for (int i = 0; i < kShuffles; ++i) {
-    std::shuffle(all.begin(), all.end(), dice);
-    const auto middle = all.begin() + static_cast<std::ptrdiff_t>(a.size());
-    as_far += std::abs(median({all.begin(), middle}) - median({middle, all.end()})) >= seen;
-  }
-  return static_cast<double>(as_far) / (kShuffles + 1);
-}
-
 /// Told apart: it can't be chance, and it is more than a few microseconds beside the hash, which no network lets through.
-bool tells_apart(const std::vector<double>& a, const std::vector<double>& b, std::mt19937& dice) {
+/// A sign test compares the two times of each round, because the speed of a shared processor changes between rounds.
+bool tells_apart(const std::vector<double>& a, const std::vector<double>& b) {
   constexpr double kNegligible = 0.04;  // of a hash of cost 5: a fortieth of a millisecond, at cost 12 a third of a thousandth
-  return std::abs(median(a) - median(b)) > kNegligible * median(a) && chance(a, b, dice) < 0.001;
+  constexpr double kDeviations = 3.29;  // chance exceeds this once in a thousand times
+  std::vector<double> ratios;
+  std::ranges::transform(b, a, std::back_inserter(ratios), std::divides());
+  const auto rounds = static_cast<double>(ratios.size());
+  const auto slower = static_cast<double>(std::ranges::count_if(ratios, [](double ratio) { return ratio > 1; }));
+  const bool is_significant = std::abs(slower - rounds / 2) > kDeviations * std::sqrt(rounds) / 2;
+  return is_significant && std::abs(median(ratios) - 1) > kNegligible;
 }
 
 struct Kind {
@@ -53,7 +47,7 @@ struct Kind {
 
 class LoginTiming : public testing::Test {
  protected:
-  static constexpr int kCost = 5, kRounds = 100, kLooks = 3, kFree = kRounds * kLooks + 1;
+  static constexpr int kCost = 5, kRounds = 300, kLooks = 3, kFree = kRounds * kLooks + 1;
   Fixture fixture;
   PasswordHasher hasher{{.cost = kCost, .threads = 1}, fixture.metrics};
   AuthenticationOptions options{.passwords = {.cost = kCost}, .lockout = {.free_failures = kFree, .first_delay = std::chrono::hours(1), .max_delay = std::chrono::hours(1)}};
@@ -109,7 +103,7 @@ TEST_F(LoginTiming, NobodyCanTellWhyALoginWasRefused) {
     const auto times = measure(kinds, kRounds);
     seen.clear();
     for (std::size_t i = 1; i < kinds.size(); ++i)
-      if (tells_apart(times[0], times[i], dice))
+      if (tells_apart(times[0], times[i]))
         seen += std::string(kinds[i].name) + ": " + std::to_string(median(times[i]) * 1e6) + " us, not " + std::to_string(median(times[0]) * 1e6) + "; ";
     if (seen.empty()) break;
   }
@@ -119,16 +113,17 @@ TEST_F(LoginTiming, NobodyCanTellWhyALoginWasRefused) {
 
 /// The test above sees what it is there for: an answer without the hash, and a hash of a tenth more work.
 TEST_F(LoginTiming, AnEarlyAnswerIsSeen) {
-  const auto times = measure({{"wrong password", "ann@example.com", "wrong", "192.0.2.1"}}, 100).front();
+  const Kind wrong{"wrong password", "ann@example.com", "wrong", "192.0.2.1"};
+  const auto times = measure({wrong, wrong}, kRounds);
   std::vector<double> early, slower;
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < kRounds; ++i) {
     const double start = cpu_seconds();
     EXPECT_FALSE(fixture.wait(fixture.users().find_by_email("bob@example.com", core::CallContext{})));  // and "invalid credentials" at once
     early.push_back(cpu_seconds() - start);
-    slower.push_back(times[static_cast<std::size_t>(i)] * 1.1);
+    slower.push_back(times[1][static_cast<std::size_t>(i)] * 1.1);
   }
-  EXPECT_TRUE(tells_apart(times, early, dice));
-  EXPECT_TRUE(tells_apart(times, slower, dice));
+  EXPECT_TRUE(tells_apart(times[0], early));
+  EXPECT_TRUE(tells_apart(times[0], slower));
 }
 
 }  // namespace
