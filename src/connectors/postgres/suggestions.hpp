@@ -47,11 +47,12 @@ inline std::string suggest_database(std::map<std::string, std::string> keywords,
                     : "";
 }
 
-/// Adds the suggestion to Table::describe()'s error, after the address, because it ends with SQL.
+/// Adds the suggestion to Table::describe()'s error.
 inline core::Error with_suggested_table(core::Error error, pg::BlockingConnection& connection,
                                         const TableAddress& address) {
   if (error.kind != core::ErrorKind::not_found) return error;
-  return core::not_found(address.name + suggest_table(connection, address) + ": " + missing_table_message(address));
+  return core::not_found(address.name + ": there is no such table" + suggest_table(connection, address) +
+                         ". Check its name and its schema");
 }
 
 }  // namespace flexi::connectors::postgres

@@ -223,7 +223,7 @@ Result<std::unique_ptr<BlockingConnection>> connect(const TableAddress& address,
 Result<void> Table::describe(const TableAddress& address, BlockingConnection& over) {
   auto found = over.ask(kDescribeColumns, {pg::text(address.table)}, kLookUp);
   if (!found) return describe_error(address, over, std::move(found).error());
-  if (found.value().size() == 0) return about(address, core::not_found(missing_table_message(address)));
+  if (found.value().size() == 0) return about(address, core::not_found("there is no such table"));
   read(found.value());
   return core::ok();
 }
