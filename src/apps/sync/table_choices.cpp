@@ -20,6 +20,12 @@ using core::Result;
 
 namespace {
 
+/// Only the columns of SQL tables are known before they are read.
+bool may_have_column(const SourcePart& part, const std::string& name) {
+  const auto& columns = part.schema.columns;
+  return columns.empty() || tables::find_similar_name(columns, name, &rows::Column::name) != nullptr;
+}
+
 class TableChoices {
  public:
   TableChoices(SourceParts& source, const std::string& alias) : source_(source), alias_(alias) {
@@ -34,9 +40,7 @@ class TableChoices {
     return for_each_choice("--key", given, [this](SourcePart& part, const std::string& text, bool names_table) {
       if (part.input.child && !names_table) return false;
       const auto key = text == "none" ? tables::Names() : runtime::parse_list(text);
-      const auto is_there = [&columns = part.schema.columns](const std::string& name) {
-        return columns.empty() || tables::find_similar_name(columns, name, &rows::Column::name);
-      };
+      const auto is_there = [&part](const std::string& name) { return may_have_column(part, name); };
       const bool applies = names_table || source_.parts.size() == 1 || std::ranges::all_of(key, is_there);
       if (applies) part.input.key = key;
       return applies;
@@ -46,7 +50,7 @@ class TableChoices {
   Result<void> apply_cursors(const tables::Names& given) {
     return for_each_choice("--cursor", given, [](SourcePart& part, const std::string& column, bool) {
       part.input.cursor = column == "none" ? "" : column;
-      return true;
+      return column == "none" || may_have_column(part, column);
     });
   }
 
@@ -100,14 +104,17 @@ class TableChoices {
       const auto colon = text.find(':');
       const auto pattern = is_general(text) ? "*" : text.substr(0, colon), value = text.substr(colon + 1);
       if (value.empty()) return core::invalid_argument(flag + " " + text + " names no column");
-      bool is_used = names_.contains(pattern);
-      for (auto& part : source_.parts)
-        if (pattern == alias_ || tables::Selection::matches(pattern, "", part.input.name))
-          is_used |= choose(part, value, !is_general(text));
+      bool has_tables = false, is_used = false;
+      for (auto& part : source_.parts) {
+        if (pattern != alias_ && !tables::Selection::matches(pattern, "", part.input.name)) continue;
+        has_tables = true;
+        is_used |= choose(part, value, !is_general(text));
+      }
       if (is_used) continue;
-      return is_general(text)
-                 ? core::invalid_argument(flag + ": no table has " + text + " (for one table, write TABLE:COLUMN)")
-                 : unknown_table(flag, pattern);
+      if (is_general(text))
+        return core::invalid_argument(flag + ": no table has " + text + " (for one table, write TABLE:COLUMN)");
+      if (has_tables) return core::invalid_argument(flag + ": " + pattern + " has no column " + value);
+      if (!names_.contains(pattern)) return unknown_table(flag, pattern);
     }
     return core::ok();
   }

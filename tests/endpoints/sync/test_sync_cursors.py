@@ -3,6 +3,7 @@
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
 from syncing import db, rows, sync  # noqa: F401
@@ -58,6 +59,13 @@ def test_a_source_that_has_gone_back_is_read_in_full(db, out, tmp_path, cursor):
     assert "no longer has a row at or after" in sync(*command).table["remarks"][0]
     assert rows(out, "id, v") == [(1, "new"), (2, "new")]
     assert not sync(*command).table["full_read"]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+@pytest.mark.parametrize(("cursor", "problem"), [("w", "no table has w"), ("t:w", "t has no column w")])
+def test_a_mistyped_cursor_is_refused(db, out, tmp_path, cursor, problem):
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY, v integer)")
+    assert problem in run(tmp_path, "sync", db.address(), out.address(), f"--cursor={cursor}", status=1).stderr
 
 
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
