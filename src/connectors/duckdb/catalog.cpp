@@ -102,7 +102,11 @@ std::string inferred_comment(const tables::InferredColumn& inferred, const std::
 
 std::string copied_comment(const std::string& declared) { return std::string(kCommentPrefix) + "copied; " + declared; }
 
-bool Column::is_copied() const { return !is_cast && comment == copied_comment(declared); }
+/// The catalog spells nested types in its own way, for example without the quotes around the fields of a struct.
+bool Column::is_copied() const {
+  if (is_cast) return false;
+  return comment == copied_comment(declared) || (!type.children.empty() && comment == copied_comment(sql_type(type)));
+}
 
 tables::TableDefinition Table::definition(const std::string& known_as) const {
   tables::TableDefinition result{.name = known_as, .key = key, .fold = runtime::in_lower_case};
