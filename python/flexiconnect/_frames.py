@@ -6,6 +6,9 @@ import sys
 from types import ModuleType
 from typing import IO, Any, Protocol
 
+# A Parquet file needs a column. Without rows, it never reaches the destination.
+_PLACEHOLDER = "empty"
+
 
 class Frame(Protocol):
     """A data frame of pandas or Polars, a pyarrow table, or any other Arrow stream."""
@@ -25,9 +28,11 @@ def write_parquet(frame: Any, file: IO[bytes]) -> None:
     if _is_instance(frame, "pandas", "Series") or _is_instance(frame, "polars", "Series"):
         frame = frame.to_frame()
     if _is_instance(frame, "polars", "DataFrame"):
-        frame.write_parquet(file)
+        (frame if frame.width else type(frame)({_PLACEHOLDER: []})).write_parquet(file)
         return
     table = _to_arrow(frame)
+    if table.num_columns == 0:
+        table = load_pyarrow().table({_PLACEHOLDER: []})
     load_pyarrow().parquet.write_table(table, file)
 
 

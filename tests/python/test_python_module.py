@@ -109,6 +109,17 @@ def test_a_frame_does_not_delete_the_rows_of_another_source():
     assert sql("shop.db", "SELECT id FROM orders ORDER BY id") == [("1",), ("2",)]
 
 
+def test_a_frame_without_columns_is_an_empty_frame():
+    pyarrow = load_pyarrow()
+    flexiconnect.sync(pyarrow.table({"id": [1]}), "shop.db", table="t", key="id")
+    flexiconnect.sync(pyarrow.table({}), "shop.db", table="t", key="id", keep=True)
+    flexiconnect.copy(pyarrow.table({}), "shop.db", table="t", create=True)
+    with pytest.raises(flexiconnect.Error, match="--force"):
+        flexiconnect.sync(pyarrow.table({}), "shop.db", table="t", key="id")
+    assert sql("shop.db", "SELECT * FROM t") == [(1,)]
+    assert flexiconnect.sync(pyarrow.table({}), "shop.db", table="t", key="id", force=True)["deleted"] == 1
+
+
 @pytest.mark.slow
 def test_a_pandas_index_is_kept_unless_it_only_numbers_the_rows():
     code = """
@@ -157,6 +168,7 @@ flexiconnect.copy("orders.csv", copy, create=True)
 @pytest.mark.slow
 def test_polars_needs_no_pyarrow():
     code = 'import polars\nflexiconnect.sync(polars.DataFrame({"id": [1], "zip": ["12345"]}), "shop.db", table="t")'
+    code += '\nflexiconnect.sync(polars.DataFrame(), "shop.db", table="t", key="id", keep=True)'
     assert (
         "Traceback" not in start_python(code, "polars==2.2.0", "polars-runtime-32==2.2.0").communicate(timeout=300)[1]
     )
