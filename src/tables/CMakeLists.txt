@@ -25,7 +25,7 @@ flexi_library(flexi_table_engine
           write/fit_to_rows.cpp write/fit_to_source.cpp write/inferred_column.cpp write/options.cpp write/restore_guard.cpp
           write/row_applier.cpp write/target_table.cpp write/table_store.cpp write/column_report.cpp
           values/server_values.cpp write/message_row.cpp write/roles.cpp write/sample_reads.cpp write/writer_position.cpp
-          values/nul_option.cpp write/cascade_applier.cpp
+          values/nul_option.cpp write/cascade_applier.cpp write/source_type_change.cpp
   LINKS flexi_changes flexi_content flexi_endpoint flexi_tables)
 target_sources(flexi_table_engine PRIVATE write/replacement.cpp)
 target_sources(flexi_table_engine PRIVATE write/mirror_names.cpp write/mirror_structure.cpp write/look_ahead.cpp write/masked_columns.cpp)

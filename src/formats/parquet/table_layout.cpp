@@ -373,6 +373,7 @@ void TableLayout::declare_stored_times(Column& column) {
 }
 
 DataType TableLayout::type_of(const Column& column) {
+  if (column.inherited && !column.is_fixed && !column.profile.has_values()) return *column.inherited;
   if (column.declared && (column.is_fixed || !column.fits_inherited)) return *column.declared;
   const auto* inherited = column.inherited ? &*column.inherited : nullptr;
   auto type = column.fits_inherited ? *inherited : column.profile.type(inherited);

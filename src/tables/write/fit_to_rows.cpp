@@ -20,6 +20,7 @@
 #include "tables/write/column_report.hpp"
 #include "tables/write/nearest_column.hpp"
 #include "tables/write/row_casts.hpp"
+#include "tables/write/source_type_change.hpp"
 #include "tables/write/time_columns.hpp"
 
 namespace flexi::tables {
@@ -350,14 +351,19 @@ class RowsPlan final : public RowsCheck {
       known = {.column = &column, .input = input_, .version = column.version, .takes_any_value = true};
       return core::ok();
     }
+    // NULL fits every type, and a data frame declares doubles or text for a column without values.
+    if (declared && field.kind == runtime::JsonMember::Kind::null && change.existing && !column.is_undecided()) {
+      if (!is_current(known)) known = {.column = &column, .input = input_, .version = column.version};
+      return core::ok();
+    }
     std::optional<Column> retyped;
     if (declared && rows::engine_named(source->engine).has_dynamic_types)
       declared = &retyped.emplace(with_time_type(column, *source, *declared));
     if (retyped && may_lose_times(column, *source, field.name)) return fit_odd_times(known, *retyped, field);
     const bool is_native = source && copied_types_ && source->engine == traits_.engine;
     const bool is_first_type = !std::exchange(column.has_met_schema, true);
-    if (is_first_type && declared && options_.replaces_values && (!retyped || has_certain_type(*source, *retyped))) {
-      FLEXI_TRY(replace_conflicting_type(column, *source, *declared, field));
+    if (is_first_type && declared && (!retyped || has_certain_type(*source, *retyped))) {
+      FLEXI_TRY(follow_type_change(column, *source, *declared, field));
     }
     if (change.nearest || (declared && column.is_undecided() && traits_.enforces_sizes && !is_native))
       return fit_nearest_type(known, declared, field, is_cell);
@@ -410,25 +416,14 @@ class RowsPlan final : public RowsCheck {
     return declared;
   }
 
-  /// If no type covers the column's and the source's new one, it takes the latter.
-  Result<void> replace_conflicting_type(Planned& column, const Schema& source, const Column& declared,
-                                        const runtime::JsonMember& field) {
-    auto& change = column.change;
-    if (change.nearest) {
-      auto fresh = change;
-      fresh.nearest.reset();
-      FLEXI_TRY(NearestColumn(fresh, traits_.engine, copied_types_).follow(source, declared));
-      if (holds_as_double(*change.nearest, *fresh.nearest, field)) {
-        column.has_met_schema = false;  // a later integer may be too large
-        return core::ok();
-      }
-      if (auto covering = *change.nearest; !covering.cover(*fresh.nearest)) change = std::move(fresh);
-      return core::ok();
-    }
-    if (!copied_types_ || change.copied_type.empty()) return core::ok();
-    if (copied_types_->widen_for_column(change.copied_type, change.wanted.name, source, declared)) return core::ok();
-    change.copied_type.clear();
-    return copied_types_->widen_for_column(change.copied_type, change.wanted.name, source, declared);
+  /// At the column's first value that has a declared type.
+  Result<void> follow_type_change(Planned& column, const Schema& source, const Column& declared,
+                                  const runtime::JsonMember& field) {
+    const SourceTypeChange type_change(store_, source, declared);
+    FLEXI_TRY(column.is_key ? core::ok() : type_change.replace_if_empty(options_.table, column.change));
+    if (!options_.replaces_values) return core::ok();
+    FLEXI_TRY(column.has_met_schema, type_change.replace_if_conflicting(column.change, field));
+    return core::ok();
   }
 
   static bool may_lose_times(const Planned& column, const Schema& source, std::string_view field) {

@@ -73,6 +73,7 @@ struct Alteration {
     std::string copied_type{};             ///< from CopiedTypes, or from a cast
     std::optional<NearestType> nearest{};  ///< only with Traits::enforces_sizes
     bool is_cast = false;  ///< the user has chosen `copied_type`, or else the type of `wanted`, so it never widens
+    bool has_only_nulls = false;  ///< so its new type need not be related to the old one
 
     void set_cast(const std::string& type);
   };
@@ -179,6 +180,8 @@ class TableStore {
   /// @param source of a mirror, or null; outlives the result
   virtual core::Result<std::unique_ptr<TargetTable>> open(const std::string& table, const Schema* source) = 0;
   virtual core::Result<bool> has_rows(const std::string& table) = 0;
+  /// Whether the column is not NULL in some row.
+  virtual core::Result<bool> has_values(const std::string& table, const std::string& column) = 0;
   virtual core::Result<void> clear(const std::string& table) = 0;
   /// Runs queries of TargetTable::sample_query() and RowSamples::count_query(); a server does so in one round trip.
   virtual core::Result<std::vector<SampleDigest>> read_samples(std::span<const std::string> queries) = 0;

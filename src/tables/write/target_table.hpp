@@ -29,6 +29,7 @@ struct TargetColumn {
   bool keeps_value_types = false;  ///< 1 and "1" are different keys
   std::optional<InferredColumn> inferred{};
   bool follows_schema = false;  ///< `create=yes` copied its type from a source, and may change it again
+  bool is_copied_text = false;  ///< likewise, but only while it has no values
   bool is_identity = false;     ///< even if it is generated, it can take a given value
   bool has_default = false;
   bool is_null_if_absent = false;        ///< an insert that gives it NULL equals one that leaves it out

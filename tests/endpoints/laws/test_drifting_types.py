@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A data frame's types follow its values, and it has none for JSON. Its values arrive unchanged all the same."""
 
+import datetime
 import itertools
 import json
 from decimal import Decimal
@@ -34,6 +35,14 @@ def load(folder, command, database, values, first_id=1, status=0):
     return run(folder, *COMMANDS[command], "t.parquet", database.address(), "--table=t", status=status)
 
 
+def column_type(database, engine):
+    if engine == "sqlite":
+        return database.sql("SELECT type FROM pragma_table_info('t') WHERE name = 'x'")[0][0]
+    schema = "database()" if engine == "mysql" else "current_schema()"
+    where = f"table_schema = {schema} AND table_name = 't' AND column_name = 'x'"
+    return database.sql(f"SELECT data_type FROM information_schema.columns WHERE {where}")[0][0]
+
+
 def load_twice(folder, command, database, first, second):
     """Returns the table's values, and those that it should have."""
     load(folder, command, database, first)
@@ -49,6 +58,72 @@ def load_twice(folder, command, database, first, second):
 def test_a_column_of_nulls_takes_its_later_type(request, tmp_path, command, engine):
     found, expected = load_twice(tmp_path, command, open_database(request, engine), [None], [9, 10])
     assert found == expected
+
+
+EMPTY_COLUMNS = {
+    "pandas_flags": ("float64", True),
+    "pandas_times": ("float64", datetime.datetime.fromisoformat("2024-01-02 03:04:05")),
+    "pandas_words": ("float64", "word"),
+    "polars_numbers": ("string", 9),
+}
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize("case", EMPTY_COLUMNS)
+@pytest.mark.extended_unless(engine=["postgres"], case=["pandas_flags", "polars_numbers"])
+def test_a_night_without_values_leaves_no_trace_in_the_type(request, tmp_path, command, engine, case):
+    guessed, value = EMPTY_COLUMNS[case]
+    empty = load_pyarrow().array([None], guessed)
+    database, first_run = open_database(request, engine), open_database(request, engine, "first")
+    load(tmp_path, command, first_run, [value])
+    load(tmp_path, command, database, empty)
+    for first_id, values in [(10, [None, value]), (20, empty), (30, [value])]:
+        load(tmp_path, command, database, values, first_id)
+        assert column_type(database, engine) == column_type(first_run, engine)
+    expected = rows(first_run, "x") * (1 if command == "sync" else 2)
+    assert rows(database, "x", "t WHERE x IS NOT NULL") == expected
+
+
+@pytest.mark.parametrize("engine", ["adbc_postgres", "adbc_duckdb"])
+@pytest.mark.extended_unless(engine=["adbc_duckdb"])
+def test_a_night_without_values_changes_no_type_in_a_warehouse(request, tmp_path, engine):
+    database = open_database(request, engine)
+    for first_id, values in enumerate([[9], load_pyarrow().array([None], "string"), [10]]):
+        load(tmp_path, "keep", database, values, first_id)
+    assert rows(database, "id, x") == [(0, 9), (1, None), (2, 10)]
+
+
+@pytest.mark.parametrize("destination", ["out/?format=parquet", "out.parquet"])
+def test_a_night_without_values_changes_no_type_in_parquet(tmp_path, destination):
+    pyarrow = load_pyarrow()
+    for night, values in enumerate([[9], pyarrow.array([None], "string"), [10]]):
+        pyarrow.parquet.write_table(pyarrow.table({"id": [night], "x": values}), tmp_path / f"{night}.parquet")
+        run(tmp_path, "copy", f"{night}.parquet", destination, "--strict")
+    found = pyarrow.parquet.read_table(tmp_path / destination.partition("?")[0]).sort_by("id")
+    assert found["x"].to_pylist() == [9, None, 10]
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.parametrize("stored", [None, "007"])
+@pytest.mark.extended_unless(engine=["postgres"], stored=["007"])
+def test_a_late_number_changes_a_text_column_only_if_that_is_empty(request, tmp_path, command, engine, stored):
+    database, nulls = open_database(request, engine), [None] * 40_000
+    load(tmp_path, command, database, load_pyarrow().array([stored], "string"))
+    load(tmp_path, command, database, [*nulls, 9, *nulls], first_id=2)
+    found = [x for (x,) in database.sql("SELECT x FROM t WHERE x IS NOT NULL ORDER BY id")]
+    assert found == ([9] if not stored else ["9"] if command == "sync" else [stored, "9"])
+    assert database.sql("SELECT count(*) FROM t WHERE id > 1")[0][0] == 2 * len(nulls) + 1
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_a_struct_in_duckdb_gains_a_field(request, tmp_path, command):
+    database = open_database(request, "duckdb")
+    load(tmp_path, command, database, [{"a": 1}])
+    load(tmp_path, command, database, [{"a": 2, "b c": "x"}], first_id=2)
+    kept = [] if command == "sync" else [(1, None)]
+    assert rows(database, 'x.a, x."b c"') == [*kept, (2, "x")]
 
 
 @pytest.mark.parametrize("command", COMMANDS)

@@ -104,6 +104,19 @@ Result<void> RowCatalog::check_new_column(std::string_view name, std::size_t ind
       " needs a column, but a table has at most 1,600: remove fields, or nest them in an object");
 }
 
+Result<bool> RowCatalog::has_values(const std::string& column) {
+  // The role must be able to see every row. One that may only insert could not alter the table either.
+  const auto is_readable = "SELECT WHERE has_table_privilege($1::text, 'SELECT') AND NOT row_security_active($1::text)";
+  FLEXI_TRY(const auto readable, session_.ask({is_readable, {pg::text(address_.table)}}));
+  if (readable.size() == 0) return true;
+  FLEXI_TRY(const auto values, run(select_value(quoted_name(column)), kTableRewriteTimeout));
+  return values.size() > 0;
+}
+
+std::string RowCatalog::select_value(const std::string& quoted_column) const {
+  return "SELECT FROM " + address_.table + " WHERE " + quoted_column + " IS NOT NULL LIMIT 1";
+}
+
 Result<void> RowCatalog::check_create_privilege() {
   constexpr const char* kSelectGrant = R"(
 SELECT format('GRANT CREATE ON SCHEMA %I TO %I', nspname, current_user)
@@ -220,15 +233,18 @@ Result<void> RowCatalog::alter_table(const tables::Alteration& alteration) {
     const auto name = quoted_name(change.wanted.name);
     const auto stored = change.existing ? CreatedType::of(*layout_.own(change.existing)) : std::nullopt;
     auto wanted = wanted_type(change);
-    if (stored && stored->has_only_nulls()) {  // unless someone else has written to it
-      const auto sql =
-          "SET LOCAL row_security = off; SELECT FROM " + address_.table + " WHERE " + name + " IS NOT NULL LIMIT 1";
-      FLEXI_TRY(const auto values, run(sql, kTableRewriteTimeout));
+    if (stored && (stored->has_only_nulls() || change.has_only_nulls)) {  // unless someone else has written to it
+      FLEXI_TRY(const auto values, run("SET LOCAL row_security = off; " + select_value(name), kTableRewriteTimeout));
+      if (values.size() > 0 && change.has_only_nulls)
+        return core::unavailable("somebody else has written it meanwhile");
       if (values.size() > 0) wanted = {.inferred = {.type = rows::Type::text}};
     }
-    if (!stored) append_clause(clauses, "ADD COLUMN " + name + " " + wanted.sql());
-    else if (stored->sql() != wanted.sql())
-      append_clause(clauses, "ALTER " + name + " TYPE " + wanted.sql() + " USING " + stored->conversion(name, wanted));
+    if (!stored) {
+      append_clause(clauses, "ADD COLUMN " + name + " " + wanted.sql());
+    } else if (stored->sql() != wanted.sql()) {
+      const auto value = change.has_only_nulls ? "NULL" : stored->conversion(name, wanted);
+      append_clause(clauses, "ALTER " + name + " TYPE " + wanted.sql() + " USING " + value);
+    }
     comments += comment_statement(change.wanted.name, wanted);
   }
   if (!clauses.empty()) {

@@ -37,6 +37,7 @@ class RowCatalog final : public tables::CopiedTypes {
   // As in tables::TableStore.
   core::Result<void> lock();
   core::Result<void> check_new_column(std::string_view name, std::size_t index) const;
+  core::Result<bool> has_values(const std::string& column);
   core::Result<void> alter(const tables::Alteration& alteration);
   core::Result<void> check_create_privilege();
   /// @return invalid_argument if one names a type that the database lacks
@@ -55,6 +56,7 @@ class RowCatalog final : public tables::CopiedTypes {
   core::Result<void> create_schema();
   core::Result<void> create_table(const tables::Alteration& alteration);
   core::Result<void> alter_table(const tables::Alteration& alteration);
+  std::string select_value(const std::string& quoted_column) const;
   std::string comment_statement(const std::string& column, const CreatedType& type) const;
   core::Result<pg::Rows> run(const std::string& sql,
                              std::chrono::milliseconds timeout = WriteSession::kStatementTimeout);

@@ -218,6 +218,8 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
     return rows.size() > 0;
   }
 
+  Result<bool> has_values(const std::string&, const std::string& column) override { return rows_.has_values(column); }
+
   Result<void> clear(const std::string& table) override {
     FLEXI_TRY(const auto* mirror, mirrors_.find(table));
     const auto explain = [this, mirror](core::Error error) {
