@@ -83,7 +83,7 @@ Result<tables::TableDefinition> describe_target(Session& session, const std::str
     const auto& own = table.columns[column.index];
     column.inferred = parse_inferred(created->second, own);
     column.follows_schema = created->second.empty() && own.affinity != Affinity::text && own.affinity != Affinity::none;
-    column.is_copied_text = created->second.empty() && own.affinity == Affinity::text;
+    column.is_copied_text = created->second.empty() && own.hint == Type::text;
   }
   return definition;
 }

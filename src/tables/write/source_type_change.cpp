@@ -21,8 +21,9 @@ bool are_related(Type first, Type second) {
 
 bool has_unrelated_type(const TargetColumn& stored, const ColumnChange& fresh, const Column& declared) {
   if (stored.nearest) return !are_related(stored.nearest->type.family(), fresh.nearest->type.family());
-  if (stored.is_copied_text) return rows::holds_numbers(declared.type) || declared.type == Type::boolean;
-  return stored.copied_type != fresh.copied_type && !are_related(stored.rules.type, declared.type);
+  const auto family = declared.is_array ? Type::json : declared.type;
+  if (stored.is_copied_text) return rows::holds_numbers(family) || family == Type::boolean;
+  return stored.copied_type != fresh.copied_type && !are_related(stored.rules.type, family);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ from mysql_mirror_support import binlog_server  # noqa: F401
 from parquet_support import install_duckdb, load_pyarrow
 from program import BINARY
 from sql_databases import ENGINES, open_database
-from syncing import rows
+from syncing import rows, sync
 
 COMMANDS = {
     "sync": ["sync", "--key=id"],
@@ -83,6 +83,45 @@ def test_a_night_without_values_leaves_no_trace_in_the_type(request, tmp_path, c
         assert column_type(database, engine) == column_type(first_run, engine)
     expected = rows(first_run, "x") * (1 if command == "sync" else 2)
     assert rows(database, "x", "t WHERE x IS NOT NULL") == expected
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.extended_unless(engine=["sqlite"])
+def test_first_values_of_the_declared_type_change_no_column(request, tmp_path, engine):
+    pyarrow = load_pyarrow()
+    times = {"at": [datetime.datetime.now(datetime.UTC)], "day": [datetime.date.min], "time": [datetime.time()]}
+    others = {"total": [Decimal("1.50")], "list": [[1]], "struct": [{"a": 1}], "flag": [True], "raw": [b"x"]}
+    frame = pyarrow.table({"id": [1], **times, **others})
+    address = open_database(request, engine).address(options="numbers=text" if engine == "sqlite" else "")
+    for night in (pyarrow.Table.from_pylist([{"id": 1}], frame.schema), frame):
+        pyarrow.parquet.write_table(night, tmp_path / "t.parquet")
+        result = sync(tmp_path, "t.parquet", address, "--key=id", "--strict")
+    assert (result["updated"], result["diagnostics"]) == (1, [])
+
+
+SERVER_VALUES = {
+    "varchar(9)[]": "{a}",
+    "int[]": "{1}",
+    "numeric": "1.5",
+    "uuid": "00000000-0000-0000-0000-000000000001",
+    "interval": "1 day",
+    "inet": "192.0.2.1",
+    "jsonb": "{}",
+    "timetz": "01:02:03+00",
+    "char(2)": "ab",
+}
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.extended_unless(engine=["duckdb"])
+def test_first_values_from_a_server_change_no_column(request, tmp_path, engine):
+    source, database = open_database(request, "postgres", "in"), open_database(request, engine, "out")
+    columns = ", ".join(f"c{i} {declared}" for i, declared in enumerate(SERVER_VALUES))
+    source.sql(f"CREATE TABLE t (id int PRIMARY KEY, {columns}); INSERT INTO t (id) VALUES (1)")
+    sync(tmp_path, source.address(), database.address())
+    source.sql(f"INSERT INTO t VALUES {(2, *SERVER_VALUES.values())}")
+    result = sync(tmp_path, source.address(), database.address(), "--strict")
+    assert (result["inserted"], result["diagnostics"]) == (1, [])
 
 
 @pytest.mark.parametrize("engine", ["adbc_postgres", "adbc_duckdb"])
