@@ -206,9 +206,8 @@ def test_types_follow_the_source_through_steps(server, tmp_path):
             "body": "jsonb",
             "n": "bigint",
         }
-        server.run(
-            "ALTER TABLE priced ALTER price TYPE numeric(10,4); INSERT INTO priced (price, n) VALUES (1.2345, 1)"
-        )
+        server.run("ALTER TABLE priced ALTER price TYPE numeric(10,4)")
+        server.run("INSERT INTO priced (price, n, gone) VALUES (1.2345, 1, '192.0.2.1')")
         eventually(lambda: count(server, "costs") == 2, "the second row arrives")
         assert server.run("SELECT cost::text, body::text, n FROM costs ORDER BY id") == [
             ("19.90", "null", 0),
