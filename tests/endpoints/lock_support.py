@@ -12,6 +12,7 @@ from mysql_mirror_support import MysqlDatabase
 from waiting import eventually
 
 TABLE = "CREATE TABLE t (id int PRIMARY KEY, note text); INSERT INTO t VALUES (1, 'one')"
+POOL_SIZE = 20  # PgBouncer's default. A lock is named only while a connection is free.
 
 
 class PostgresTable:
@@ -94,7 +95,8 @@ def open_table(request, engine):
     table = PostgresTable(request.getfixturevalue("logical_server"))
     with contextlib.ExitStack() as stack:
         if engine == "pooler":
-            pooler = stack.enter_context(pgbouncer.Pooler(table.database.server, 4, users={table.name: "secret"}))
+            users = {table.name: "secret"}
+            pooler = stack.enter_context(pgbouncer.Pooler(table.database.server, POOL_SIZE, users=users))
             table.port = pooler.port
         yield table
 
