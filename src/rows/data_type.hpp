@@ -84,6 +84,10 @@ inline bool holds_numbers(Type type) { return type == Type::integer || type == T
 inline bool holds_dates(Type type) {
   return type == Type::date || type == Type::timestamp || type == Type::timestamptz;
 }
+/// Both are numbers, or both dates. Any other conversion gives a value another meaning, as from 250 to true.
+inline bool are_alike(Type first, Type second) {
+  return (holds_numbers(first) && holds_numbers(second)) || (holds_dates(first) && holds_dates(second));
+}
 /// "total:decimal(12,2),day:date"
 /// @return none unless all are types, and the names differ in more than case
 std::optional<std::vector<DataType>> parse_fields(std::string_view text);

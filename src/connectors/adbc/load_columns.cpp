@@ -15,18 +15,13 @@ using core::Result;
 
 namespace {
 
-/// Otherwise a conversion gives a value another meaning, as from 250 to true, or from a date to its number of days.
-bool are_alike(rows::Type first, rows::Type second) {
-  return (rows::holds_numbers(first) && rows::holds_numbers(second)) ||
-         (rows::holds_dates(first) && rows::holds_dates(second));
-}
-
 DataType widened_type(const LoadColumn& column, const DataType& wanted, bool keeps_rows) {
   if (column.was_empty) return wanted;
   if (keeps_rows && column.type.kind == Kind::text) return column.type;
   const auto covering = rows::covering_type(column.type, wanted);
   if (covering && formats::parquet::can_store(*covering)) return *covering;
-  if (keeps_rows && !are_alike(column.type.family(), wanted.family())) return {.kind = Kind::text, .name = wanted.name};
+  if (keeps_rows && !rows::are_alike(column.type.family(), wanted.family()))
+    return {.kind = Kind::text, .name = wanted.name};
   return wanted;
 }
 

@@ -204,11 +204,6 @@ class DuckdbStore final
     return duckdb::has_rows(*session_, name.sql());
   }
 
-  Result<bool> has_values(const std::string& table, const std::string& column) override {
-    FLEXI_TRY(const auto name, resolve(table));
-    return duckdb::has_rows(*session_, name.sql() + " WHERE " + quoted_name(column) + " IS NOT NULL");
-  }
-
   Result<void> clear(const std::string& table) override {
     FLEXI_TRY(const auto name, resolve(table));
     return session_->execute("DELETE FROM " + name.sql());

@@ -125,9 +125,6 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
   }
 
   Result<bool> has_rows(const std::string& table) override { return sqlite::has_rows(*session_, table); }
-  Result<bool> has_values(const std::string& table, const std::string& column) override {
-    return sqlite::has_rows(*session_, table, quoted_name(column) + " IS NOT NULL");
-  }
   Result<void> clear(const std::string& table) override { return session_->execute(clear_statement(table)); }
 
   Result<std::vector<tables::SampleDigest>> read_samples(std::span<const std::string> queries) override {

@@ -93,7 +93,6 @@ class MemoryStore final : public TableStore {
   core::Error missing_table(const std::string&) override { return no_ddl(); }
   Result<std::vector<SampleDigest>> read_samples(std::span<const std::string>) override { return no_ddl(); }
   Result<TableDefinition> describe(const std::string&) override { return no_ddl(); }
-  Result<bool> has_values(const std::string&, const std::string&) override { return no_ddl(); }
   Result<void> clear(const std::string&) override { return no_ddl(); }
   Result<void> check_new_column(std::string_view, std::size_t) const override { return no_ddl(); }
   Result<void> alter(const TableDefinition&, const Alteration&) override { return no_ddl(); }

@@ -14,10 +14,7 @@ namespace {
 using ColumnChange = Alteration::ColumnChange;
 
 /// Widening follows such a change, and alters the table less often.
-bool are_related(Type first, Type second) {
-  return first == second || (rows::holds_numbers(first) && rows::holds_numbers(second)) ||
-         (rows::holds_dates(first) && rows::holds_dates(second));
-}
+bool are_related(Type first, Type second) { return first == second || rows::are_alike(first, second); }
 
 bool has_unrelated_type(const TargetColumn& stored, const ColumnChange& fresh, const Column& declared) {
   if (stored.nearest) return !are_related(stored.nearest->type.family(), fresh.nearest->type.family());

@@ -36,6 +36,12 @@ core::Result<void> TableStore::note_other_writer(std::span<const std::string> ta
   return core::ok();
 }
 
+core::Result<bool> TableStore::has_values(const std::string& table, const std::string& column) {
+  const auto sql = "SELECT 1 FROM " + names_of(table).sql + " WHERE " + quote(column) + " IS NOT NULL LIMIT 1";
+  FLEXI_TRY(const auto rows, select_texts(sql, 1));
+  return !rows.empty();
+}
+
 core::Error TableStore::no_such_table(const std::string& table,
                                       const core::Result<std::vector<std::string>>& existing) {
   if (!existing) return existing.error();

@@ -181,7 +181,7 @@ class TableStore {
   virtual core::Result<std::unique_ptr<TargetTable>> open(const std::string& table, const Schema* source) = 0;
   virtual core::Result<bool> has_rows(const std::string& table) = 0;
   /// Whether the column is not NULL in some row.
-  virtual core::Result<bool> has_values(const std::string& table, const std::string& column) = 0;
+  virtual core::Result<bool> has_values(const std::string& table, const std::string& column);
   virtual core::Result<void> clear(const std::string& table) = 0;
   /// Runs queries of TargetTable::sample_query() and RowSamples::count_query(); a server does so in one round trip.
   virtual core::Result<std::vector<SampleDigest>> read_samples(std::span<const std::string> queries) = 0;

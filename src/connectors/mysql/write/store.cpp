@@ -177,9 +177,6 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
   }
 
   Result<bool> has_rows(const std::string& table) override { return session_->has_rows(table); }
-  Result<bool> has_values(const std::string& table, const std::string& column) override {
-    return session_->has_rows(table, quoted_name(column) + " IS NOT NULL");
-  }
   Result<void> clear(const std::string& table) override { return session_->run_ddl(clear_statement(table)); }
   Result<std::vector<tables::SampleDigest>> read_samples(std::span<const std::string> queries) override {
     FLEXI_TRY(session_->finish_write());
