@@ -198,6 +198,7 @@ def test_check_config_tries_tables_files_and_schedules(server, tmp_path):
     assert "24 12 * is there, next at " in there[2]
     assert there[3:] == ["out.jsonl is there, as a new file"]
     assert run.stderr.count("there is no such table. To fix it: CREATE TABLE") == 1
+    assert run.stderr.count("there is no such table") == 2
     assert run.stderr.count("Check its name and its schema") == 1
     assert run.stderr.count("?create=yes") == 1
     assert "none.jsonl can't be read: No such file or directory" in run.stderr
