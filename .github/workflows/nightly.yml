@@ -23,4 +23,11 @@ jobs:
           fetch-depth: 0  # the linters need the history
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MySQL 8.4, MongoDB and the newest servers with it
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - run: micromamba --version  # fail here, because the tests would only skip those servers
       - run: make test-all ARGS=${{ matrix.part }}

@@ -24,6 +24,33 @@ jobs:
           name: packages
           path: build/*/dist
           if-no-files-found: error
+  release:
+    needs: packages
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+          path: packages
+      - name: Merge the packages and checksums of both processors
+        run: |
+          mkdir assets
+          cp packages/*/dist/flexiconnect* assets
+          cat packages/*/dist/SHA256SUMS > assets/SHA256SUMS
+          cd assets && sha256sum --check SHA256SUMS
+      - name: Attach them to the tag's release
+        run: |
+          if gh release view "$GITHUB_REF_NAME" > /dev/null; then
+            gh release upload "$GITHUB_REF_NAME" assets/* --clobber
+          else
+            gh release create "$GITHUB_REF_NAME" assets/* --verify-tag --title "FlexiConnect ${GITHUB_REF_NAME#v}" \
+              --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
+          fi
   images:
     needs: packages
     runs-on: ubuntu-latest
