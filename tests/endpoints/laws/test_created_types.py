@@ -1,12 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A created column has the nearest type that holds the source's, whatever the command."""
 
-import datetime
 import decimal
 import fnmatch
 import itertools
 import pathlib
-import uuid
 
 import avro.datafile
 import avro.io
@@ -18,6 +16,7 @@ from avro_cases import logical
 from created_types import column_types
 from mirroring import run, verify
 from mysql_mirror_support import binlog_server  # noqa: F401
+from nearest_types import PAGE, TITLES, TYPES, with_current_table
 from parquet_support import install_duckdb, load_pyarrow
 from program import BINARY
 from sql_databases import ENGINES, open_database
@@ -27,30 +26,7 @@ EXCEPTIONS = [
     for line in pathlib.Path(__file__).with_name("type_exceptions.txt").read_text().splitlines()
     if not line.startswith("#")
 ]
-MOMENT = datetime.datetime(2026, 4, 3, 17, 30, 0, 123456)  # noqa: DTZ001
-KEY = uuid.UUID("123e4567-e89b-12d3-a456-426614174000")
 DESTINATIONS = [*ENGINES, "parquet"]
-# A value, and the nearest type in each of DESTINATIONS. With ~, it is wider, so that end has no such source.
-TYPES = {
-    "boolean": (True, "boolean", "~tinyint(1)", "BOOLEAN", "BOOLEAN", "bool"),
-    "int8": (-128, "~smallint", "tinyint", "~INTEGER", "TINYINT", "int8"),
-    "int16": (-32768, "smallint", "smallint", "~INTEGER", "SMALLINT", "int16"),
-    "int32": (2**31 - 1, "integer", "int", "~INTEGER", "INTEGER", "int32"),
-    "int64": (-(2**63), "bigint", "bigint", "INTEGER", "BIGINT", "int64"),
-    "uint8": (255, "~smallint", "tinyint unsigned", "~INTEGER", "UTINYINT", "uint8"),
-    "uint16": (65535, "~integer", "smallint unsigned", "~INTEGER", "USMALLINT", "uint16"),
-    "uint32": (2**32 - 1, "~bigint", "int unsigned", "~INTEGER", "UINTEGER", "uint32"),
-    "uint64": (2**63 - 1, "~numeric(20,0)", "bigint unsigned", "~DECIMAL_AUTO", "UBIGINT", "uint64"),
-    "float": (0.1, "real", "float", "~REAL", "FLOAT", "float"),
-    "double": (0.1234567890123, "double precision", "double", "REAL", "DOUBLE", "double"),
-    "decimal": (decimal.Decimal("19.90"), "numeric(12,2)", "decimal(12,2)", "DECIMAL_REAL(2)", "DECIMAL(12,2)", "decimal128(12, 2)"),
-    "varchar": ("é" * 40, "character varying(40)", "varchar(40)", "TEXT", "~VARCHAR", "~string"),
-    "text": ("Ada", "text", "longtext", "TEXT", "VARCHAR", "string"),
-    "bytes": (b"ab", "bytea", "longblob", "BLOB", "BLOB", "binary"),
-    "date": (MOMENT.date(), "date", "date", "DATE", "DATE", "date32[day]"),
-    "timestamp": (MOMENT, "timestamp without time zone", "datetime(6)", "TIMESTAMP", "TIMESTAMP", "timestamp[us]"),
-    "uuid": (KEY, "uuid", "~varchar(36)", "~UUID", "UUID", "~extension<arrow.uuid>"),
-}  # fmt: skip
 SQLITE_SOURCES = {"decimal": "DECIMAL(12,2)", "varchar": "VARCHAR(40)"}
 AVRO_SOURCES = {
     "boolean": "boolean",
@@ -189,6 +165,13 @@ def test_a_column_has_the_nearest_type_through_adbc(request, tmp_path, source, d
     assert created.keys() == declared.keys()
     differing = {name: each for name, each in created.items() if each != nearest(name, engine).lstrip("~")}
     assert differing.keys() == {name for name in declared if is_excepted("sync", source, destination, name)}, differing
+
+
+def test_the_manual_has_the_nearest_types():
+    """In docs/reference/types.md."""
+    page = PAGE.read_text()
+    assert list(TITLES) == DESTINATIONS
+    assert page == with_current_table(page), "run `python3 tests/endpoints/laws/nearest_types.py`"
 
 
 def plain(value):
