@@ -77,11 +77,13 @@ def _flags(name: str, value: object) -> list[str]:
 
 def _values(name: str, value: object) -> list[str]:
     if isinstance(value, Mapping):
-        separator = "=" if name in ("cast", "mask") else ":"
+        separator = "=" if name in ("cast", "mask", "partition") else ":"
         return [f"{subject}{separator}{text}" for subject, each in value.items() for text in _values(name, each)]
     if isinstance(value, (list, tuple)):
         texts = [text for each in value for text in _values(name, each)]
         return [",".join(texts)] if name in ("key", "upsert") else texts
+    if isinstance(value, datetime.date):
+        return [value.isoformat()]
     if isinstance(value, datetime.timedelta):
         value = value.total_seconds()
     if isinstance(value, (int, float)):

@@ -27,6 +27,7 @@ class RowCounts(TypedDict):
     deleted: int
     unchanged: int
     kept: int
+    superseded: int
 
 
 class SyncedTable(RowCounts):

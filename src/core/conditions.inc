@@ -314,6 +314,9 @@ FLEXI_CONDITION("owner-differs", note, per_problem,
 FLEXI_CONDITION("pages-missed", warning, per_problem,
   "An HTTP source may not read all pages of its API.",
   "Set the paging option that the warning names.")
+FLEXI_CONDITION("partition-suggested", note, per_problem,
+  "A run of `sync` with a new filter has deleted rows, or one with `--keep` has overwritten rows of another source.",
+  "If the run should own only a part of the table, such as one day or tenant, give it `--partition COLUMN=VALUE`.")
 FLEXI_CONDITION("partition-values-missing", warning, per_subject,
   "Rows lack the values in their folder names, such as `day=2026-01-01`.",
   "Add the step that the warning shows.")

@@ -30,7 +30,7 @@ bool DeletePolicy::has_new_rules() const {
 
 AbsentRows DeletePolicy::of_full_read() const {
   if (options.keeps_rows) return AbsentRows::keep;
-  if (!is_followed()) return AbsentRows::remove;
+  if (options.finds_deletes || !is_followed()) return AbsentRows::remove;
   if (!has_new_rules()) return AbsentRows::keep;
   return options.is_forced ? AbsentRows::remove : AbsentRows::refuse;
 }

@@ -14,6 +14,8 @@ core::Error foreign_rows_error(const tables::SyncState& last, const tables::Sync
   const auto& origin = last.origin;
   std::string reason = "it has rows that did not come from " + source.name;
   if (last.run == 0) reason = "its rows did not come from a sync";
+  else if (!last.partition_column.empty())
+    reason = "it has rows of runs with --partition " + last.partition_column + "=VALUE";
   else if (origin.digests != source.digests && origin.name == source.name)
     reason = "its rows may have come from another folder or address";
   else if (!origin.is_same(source)) reason = "its rows came from " + origin.name;

@@ -35,6 +35,8 @@ void plan_api_cursors(std::deque<TableRead>& reads, std::vector<TableRun>& runs)
 
 /// Whether the plan for a read still holds. A failed attempt may have left a new and empty table.
 bool is_same_table(const tables::SyncSurvey& old, const tables::SyncSurvey& now) {
+  // A partition's state also shows what the runs of other partitions have done to the table.
+  if (old.partition.is_set() && old.state.run == now.state.run && old.rows == 0 && now.rows == 0) return true;
   if (old.state.str() != now.state.str() || old.rows != now.rows || old.was_interrupted != now.was_interrupted)
     return false;
   return !old.exists || (now.exists && old.columns == now.columns && old.primary_key == now.primary_key);
@@ -46,7 +48,7 @@ bool is_set(const std::shared_future<void>& event) {
 
 }  // namespace
 
-GroupAttempt::GroupAttempt(const RunParts& parts, tables::TableSink::Group group, std::set<std::size_t> lost_positions,
+GroupAttempt::GroupAttempt(const RunParts& parts, tables::TableSink::Group group, LostPositions lost_positions,
                            std::function<void()> on_read)
     : parts_(parts), group_(std::move(group)), lost_positions_(std::move(lost_positions)), on_read_(std::move(on_read)),
       observer_(observer_of_attempt(parts.observer)) {
@@ -67,7 +69,7 @@ Result<void> GroupAttempt::plan() {
   FLEXI_TRY(may_write());
   for (std::size_t i = 0; i < group_.size(); ++i) {
     observer_.progress(job.inputs[group_[i]].name, 0, false);
-    if (lost_positions_.contains(group_[i])) reads_[i].forget_position();
+    if (lost_positions_.contains(group_[i])) reads_[i].forget_position(lost_positions_.at(group_[i]));
     FLEXI_TRY(reads_[i].survey());
   }
   tables::TableSource::Scans scans(group_.size());
@@ -104,7 +106,7 @@ void GroupAttempt::read() {
     const bool is_complete = !read_failure();
     if (is_complete) on_read_();
     for (std::size_t i = 0; is_complete && precedes_write() && i < reads_.size(); ++i)
-      reads_[i].revise_deletes(runs_[i], runs_.front());
+      reads_[i].revise(runs_[i], runs_.front());
     if (precedes_write()) set_ready_.set_value();
   }
   set_read_.set_value();
@@ -127,35 +129,49 @@ std::size_t GroupAttempt::spooled_bytes() const {
   return bytes;
 }
 
-std::set<std::size_t> GroupAttempt::lost_positions() const {
+LostPositions GroupAttempt::lost_positions() const {
   auto lost = lost_positions_;
-  for (std::size_t i = 0; i < reads_.size(); ++i)
-    if (const auto failure = reads_[i].failure(); failure && failure->code == kPositionLost) lost.insert(group_[i]);
+  for (std::size_t i = 0; i < reads_.size(); ++i) {
+    const auto failure = reads_[i].failure();
+    if (failure && failure->code == kPositionLost) lost.emplace(group_[i], failure->message);
+    if (has_missed_rows_) lost.emplace(group_[i], "the cursor has missed rows");
+  }
   return lost;
 }
 
-Result<void> GroupAttempt::survey_again() {
+Result<bool> GroupAttempt::survey_again() {
   for (std::size_t i = 0; i < group_.size(); ++i) {
     FLEXI_TRY(auto survey, parts_.sink.survey(group_[i], core::Diagnostics(observer_.diagnostics)));
+    if (parts_.job.sink->traits().is_atomic && survey.state.synced_at == runs_[i].state.synced_at && runs_[i].changes)
+      return true;
     is_outdated_ = !is_same_table(runs_[i].survey, survey);
     if (is_outdated_) return core::with_code(kRowsOutdated, core::unavailable("somebody has written it meanwhile"));
     runs_[i].survey = std::move(survey);
   }
-  return core::ok();
+  return false;
+}
+
+Result<std::vector<tables::SyncChanges>> GroupAttempt::merge() {
+  if (const auto failure = read_failure()) return *failure;
+  FLEXI_TRY(const bool is_published, has_written_ ? survey_again() : false);
+  if (is_published) {
+    std::vector<tables::SyncChanges> published;
+    for (const auto& run : runs_) published.push_back(run.changes.value_or(tables::SyncChanges()));
+    return published;
+  }
+  has_written_ = true;
+  const auto turn = parts_.sink.take_turn();
+  const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
+                      core::Diagnostics(observer_.diagnostics)};
+  auto changes = merge_tables(task, runs_, parts_.job.options);
+  has_missed_rows_ = !changes && changes.error().code == kRowsMissed;
+  return changes;
 }
 
 Result<std::vector<SyncedTable>> GroupAttempt::write() {
   ready_.wait();
   if (!prepared_) return prepared_.error();
-  auto changes = [this]() -> Result<std::vector<tables::SyncChanges>> {
-    if (const auto failure = read_failure()) return *failure;
-    FLEXI_TRY(has_written_ ? survey_again() : core::ok());
-    has_written_ = true;
-    const auto turn = parts_.sink.take_turn();
-    const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
-                        core::Diagnostics(observer_.diagnostics)};
-    return merge_tables(task, runs_, parts_.job.options);
-  }();
+  auto changes = merge();
   // A source's own error says more than the output's version of it.
   if (changes || read_failure()) await_read();
   if (const auto failure = read_failure()) return *failure;

@@ -5,8 +5,9 @@
 #include <deque>
 #include <functional>
 #include <future>
-#include <set>
+#include <map>
 #include <stop_token>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +18,9 @@ namespace flexi::engine {
 
 /// Error::code of a repeated write whose tables have changed since their source was read.
 inline constexpr std::string_view kRowsOutdated = "rows-outdated";
+
+/// The tables that are read in full despite their cursor, each with the reason.
+using LostPositions = std::map<std::size_t, std::string>;
 
 /// What all attempts of a run share.
 struct RunParts {
@@ -30,9 +34,8 @@ struct RunParts {
 /// Lifetime/threads: one thread reads while another writes; the parts outlive it
 class GroupAttempt {
  public:
-  /// @param lost_positions the tables that are read in full despite their cursor
   /// @param on_read is called once all rows are read
-  GroupAttempt(const RunParts& parts, tables::TableSink::Group group, std::set<std::size_t> lost_positions,
+  GroupAttempt(const RunParts& parts, tables::TableSink::Group group, LostPositions lost_positions,
                std::function<void()> on_read);
 
   /// Surveys both ends. If it has failed, read() does nothing.
@@ -49,21 +52,23 @@ class GroupAttempt {
   std::size_t spooled_bytes() const;
 
   // After write().
-  bool can_write_again() const { return !has_failed_read() && !is_outdated_; }
+  bool can_write_again() const { return !has_failed_read() && !is_outdated_ && !has_missed_rows_; }
   /// Those of the constructor, and any that a read has added.
-  std::set<std::size_t> lost_positions() const;
+  LostPositions lost_positions() const;
 
  private:
   core::Result<void> plan();
   bool precedes_write() const;
   void read_tables();
   std::optional<core::Error> read_failure() const;
-  core::Result<void> survey_again();
+  /// @return whether an earlier attempt has published the rows, and only its answer was lost
+  core::Result<bool> survey_again();
+  core::Result<std::vector<tables::SyncChanges>> merge();
   core::Result<void> may_write() const;
 
   const RunParts parts_;
   const tables::TableSink::Group group_;
-  const std::set<std::size_t> lost_positions_;
+  const LostPositions lost_positions_;
   const std::function<void()> on_read_;
   const SyncObserver observer_;  ///< with a log of its own, so that a warning concerns only these tables
   rows::SpoolFile file_;
@@ -73,7 +78,7 @@ class GroupAttempt {
   core::Result<void> prepared_ = core::ok();
   std::promise<void> set_ready_, set_read_;
   const std::shared_future<void> ready_ = set_ready_.get_future(), read_ = set_read_.get_future();
-  bool has_written_ = false, is_outdated_ = false;
+  bool has_written_ = false, is_outdated_ = false, has_missed_rows_ = false;
 };
 
 }  // namespace flexi::engine

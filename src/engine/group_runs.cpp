@@ -53,7 +53,7 @@ class GroupRuns {
     std::jthread thread;  ///< none if ReadAhead reads it
   };
 
-  Attempt make_attempt(std::size_t group, std::set<std::size_t> lost_positions) {
+  Attempt make_attempt(std::size_t group, LostPositions lost_positions) {
     const auto on_read = [this, group] { note_read(group); };
     return std::make_shared<GroupAttempt>(parts_, groups_[group], std::move(lost_positions), on_read);
   }
@@ -63,7 +63,7 @@ class GroupRuns {
     if (--unread_ == 0) parts_.job.source->end();
   }
 
-  void begin_reading(std::optional<Reading>& reading, std::size_t group, std::set<std::size_t> lost_positions) {
+  void begin_reading(std::optional<Reading>& reading, std::size_t group, LostPositions lost_positions) {
     reading.reset();
     const auto attempt = make_attempt(group, std::move(lost_positions));
     attempt->prepare();
@@ -99,7 +99,8 @@ class GroupRuns {
       const auto& error = synced.error();
       const bool needs_snapshot = error.code == tables::kSnapshotOutdated && new_snapshots > 0;
       if (needs_snapshot) --new_snapshots;
-      const bool needs_no_pause = needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated;
+      const bool needs_no_pause =
+          needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated || error.code == kRowsMissed;
       if (!needs_no_pause && !retries.pause_after(error)) return synced;
       if (reading->attempt->can_write_again()) continue;
       begin_reading(reading, group, reading->attempt->lost_positions());

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "core/error_codes.hpp"
 #include "engine/foreign_rows.hpp"
 #include "engine/kept_rows.hpp"
 
@@ -47,16 +48,20 @@ Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   const auto unmatched = comparison.old_rows - comparison.matched_rows();
   decision.changes.deleted = run.keeps_rows() ? comparison.orphans.value_or(0) : unmatched;
   if (!table.sink.matches_rows) return core::ok();  // approve_survey() has judged all rows
+  const bool keeps_rows = run.keeps_rows() && !run.source_keys;
+  const auto matched = run.source_keys ? comparison.old_rows - decision.changes.deleted : comparison.matched_rows();
+  if (run.source_keys && matched + comparison.moved + comparison.changes.inserted != run.source_keys->size())
+    return core::with_code(kRowsMissed, core::conflict("it lacks rows that its source has"));
   const ForeignRows foreign{.last = run.survey.state,
                             .source = run.state.origin,
                             .old_rows = comparison.old_rows,
-                            .matched = comparison.matched_rows(),
-                            .updated = comparison.changes.updated,
+                            .matched = matched,
+                            .updated = comparison.changes.updated - comparison.moved,
                             .has_key = !comparison.changes.key.empty(),
                             .was_written = comparison.old_rows != run.survey.state.rows && !run.survey.was_interrupted};
   decision.had_other_rows = foreign.may_be_unmatched();
-  decision.state.has_other_rows = decision.had_other_rows && run.keeps_rows();
-  FLEXI_TRY(run.keeps_rows() || table.options.is_forced ? core::ok() : foreign.refuse_harm());
+  decision.state.has_other_rows = decision.had_other_rows && keeps_rows;
+  FLEXI_TRY(keeps_rows || table.options.is_forced ? core::ok() : foreign.refuse_harm());
   return approve_kept_rows(table, unmatched - decision.changes.deleted, decision.changes);
 }
 
@@ -88,8 +93,9 @@ Result<void> check_drift(const tables::SyncChanges& changes, const SyncOptions& 
 
 Result<Decision> decide(const ComparedTable& table) {
   Decision decision{.changes = table.comparison.changes, .state = table.run.state};
-  if (!table.comparison.is_complete) return decision;
   auto& changes = decision.changes;
+  changes.superseded += table.run.repeated_rows.value_or(0);
+  if (!table.comparison.is_complete) return decision;
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
   FLEXI_TRY(decide_deletes(table, decision));
@@ -97,10 +103,13 @@ Result<Decision> decide(const ComparedTable& table) {
   FLEXI_TRY(refuse_hazards(table.comparison.hazards, table.options));
   if (changes.escaped_cells > 0)
     changes.remarks.push_back(std::to_string(changes.escaped_cells) + " cells escaped (escape_formulas)");
+  if (table.comparison.moved > 0)
+    changes.remarks.push_back(std::to_string(table.comparison.moved) +
+                              " moved from other partitions, because the key lacks " + table.options.partition.column);
 
   auto& state = decision.state;
   state.run = table.run.survey.state.run + 1;
-  state.rows = table.comparison.old_rows + changes.inserted - changes.deleted;
+  state.rows = table.comparison.old_rows + table.comparison.moved + changes.inserted - changes.deleted;
   state.key = changes.key;
   FLEXI_TRY(state.numeric_key, find_numeric_key(table.run, state.key));
   table.run.complete(state);

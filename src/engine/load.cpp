@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/guards.hpp"
+#include "engine/superseded_rows.hpp"
 #include "engine/sync_key.hpp"
 
 namespace flexi::engine {
@@ -78,36 +79,77 @@ Result<TableContent> content_of(const TableRun& run, tables::TableSink::Traits s
                        .mode = run.keeps_rows() ? tables::LoadMode::keep : tables::LoadMode::merge,
                        .survey = run.survey,
                        .is_partial = run.is_partial,
-                       .parent_key = run.parent_key};
+                       .parent_key = run.parent_key,
+                       .source_keys = run.source_keys,
+                       .stamp_field = options.stamp_field,
+                       .version_field = run.version_field};
   const auto& last = run.survey.state;
   const bool continues = last.origin.is_same(run.state.origin) || (options.is_forced && !run.keeps_rows());
   if (continues) content.own_columns = last.columns;
   if (sink.matches_rows) {
-    FLEXI_TRY(content.key, choose_key(run, options));
+    FLEXI_TRY(content.key, choose_key(run, sink, options));
   }
   content.has_unique_numbers = run.has_unique_numbers && std::ranges::is_permutation(content.key, run.source_key);
   return content;
 }
 
-}  // namespace
+Result<void> remove_repeated_rows(TableRun& run, const TableContent& content, tables::TableSink::Traits sink,
+                                  const SyncOptions& options) {
+  const auto key = sink.matches_rows ? content.key : run.key.value_or(Names());
+  if (run.repeated_rows || key.empty() || content.has_unique_numbers) return core::ok();
+  FLEXI_TRY(run.rows->wait());
+  const Precedence precedence{.key = key,
+                              .version_field = run.version_field,
+                              .later_wins = options.keeps_rows || !run.version_field.empty(),
+                              .keeps_versions = sink.keeps_versions,
+                              .keeps_conflicts = !sink.matches_rows || sink.keeps_versions,
+                              .is_primary_key = std::ranges::is_permutation(key, run.survey.primary_key)};
+  FLEXI_TRY(run.repeated_rows, remove_superseded_rows(*run.rows, precedence));
+  return core::ok();
+}
 
-Result<std::vector<tables::SyncChanges>> merge_tables(const LoadTask& task, std::span<const TableRun> runs,
-                                                      const SyncOptions& options) {
-  const auto sink = task.sink.traits();
-  std::vector<TableContent> contents;
-  for (std::size_t table = 0; table < runs.size(); ++table) {
-    FLEXI_TRY(contents.emplace_back(), about_table(task, table, content_of(runs[table], sink, options)));
-  }
+Result<std::vector<tables::SyncChanges>> merge_contents(const LoadTask& task, std::span<TableRun> runs,
+                                                        std::span<const TableContent> contents,
+                                                        const SyncOptions& options) {
   const tables::LoadContext context{
       .may_continue = task.may_continue,
       .approve_columns = [&options](auto& changes) { return check_drift(changes, options); },
       .diagnostics = task.diagnostics};
   FLEXI_TRY(const auto transaction, task.sink.begin(task.group, contents, context));
   const auto decide_table = [&](SinkTransaction& staged, std::size_t table) {
+    auto& run = runs[table];
+    const auto& comparison = staged.comparison(table);
     const auto count_respelled = std::bind_front(&SinkTransaction::count_respelled_keys, &staged, table);
-    return about_table(task, table, decide({runs[table], staged.comparison(table), sink, options, count_respelled}));
+    auto decision = about_table(task, table, decide({run, comparison, task.sink.traits(), options, count_respelled}));
+    run.matched_rows = comparison.matched_rows();
+    if (decision) run.changes = decision.value().changes;
+    return decision;
   };
   return Load(task, *transaction, decide_table).run(options.is_dry_run);
+}
+
+}  // namespace
+
+Result<std::vector<tables::SyncChanges>> merge_tables(const LoadTask& task, std::span<TableRun> runs,
+                                                      const SyncOptions& options) {
+  const auto sink = task.sink.traits();
+  std::vector<TableContent> contents;
+  const auto remove_repeats = [&](std::size_t table) {
+    return about_table(task, table, remove_repeated_rows(runs[table], contents[table], sink, options));
+  };
+  for (std::size_t table = 0; table < runs.size(); ++table) {
+    const auto& run = runs[table];
+    FLEXI_TRY(contents.emplace_back(), about_table(task, table, content_of(run, sink, options)));
+    // Sorting the keys delays the load, so it usually waits until the sink has met a key twice.
+    const bool expects_repeats = options.keeps_rows || !run.version_field.empty() || !sink.matches_rows;
+    FLEXI_TRY(run.has_files && (expects_repeats || options.is_dry_run) ? remove_repeats(table) : core::ok());
+  }
+  auto changes = merge_contents(task, runs, contents, options);
+  if (changes || changes.error().code != tables::kRepeatedKey) return changes;
+  for (std::size_t table = 0; table < runs.size(); ++table) {
+    FLEXI_TRY(remove_repeats(table));
+  }
+  return merge_contents(task, runs, contents, options);
 }
 
 Result<std::vector<tables::SyncChanges>> replace_tables(const LoadTask& task, std::span<rows::RowSpool* const> rows) {

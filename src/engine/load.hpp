@@ -20,7 +20,7 @@ struct LoadTask {
 
 /// Makes the tables equal to their rows, as far as the runs and the guards allow.
 /// @param runs one for each table of the group
-core::Result<std::vector<tables::SyncChanges>> merge_tables(const LoadTask& task, std::span<const TableRun> runs,
+core::Result<std::vector<tables::SyncChanges>> merge_tables(const LoadTask& task, std::span<TableRun> runs,
                                                             const SyncOptions& options);
 
 /// Replaces all rows of the tables, without guards or a state.

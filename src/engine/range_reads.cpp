@@ -29,7 +29,9 @@ class RangeReader final : private core::InputObserver {
                         .source_name = reads_.intake.source_name,
                         .is_cancelled = [this] { return has_failed_ || reads_.intake.is_cancelled(); },
                         .on_progress = add_progress,
-                        .on_notice = reads_.intake.on_notice});
+                        .on_notice = reads_.intake.on_notice,
+                        .before_steps = reads_.intake.before_steps,
+                        .after_steps = reads_.intake.after_steps});
     intake.condition = reads_.conditions[range];
     intake.report_to(reads_.diagnostics);
     if (reads_.observer) intake.set_input_observer(this);

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/row_keys.hpp"
 
-#include <algorithm>
-#include <unordered_map>
-#include <vector>
-
 #include "engine/load.hpp"
+#include "engine/partition_rows.hpp"
 #include "runtime/text/json.hpp"
-#include "runtime/text/murmur.hpp"
 #include "tables/similar_name.hpp"
 
 namespace flexi::engine {
@@ -40,51 +36,25 @@ void KeyProbe::add(rows::Row row) {
   if (!keys_.append(row)) keys_.discard_open_batch();
 }
 
-bool KeyProbe::covers_table(tables::TableSink& sink, std::size_t table, const tables::SyncSurvey& survey,
+bool KeyProbe::covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                             const SyncObserver& observer) {
   (void)keys_.flush();
+  auto& sink = *job.sink;
+  auto key = reader_.key();
+  if (survey.state.adds_partition) {
+    rows::SampleRow none;
+    if (!PartitionRows(job).apply(keys_, none)) return false;
+    key = survey.state.key;
+  }
   keys_.close();
   if (!sink.traits().matches_rows || keys_.size() < survey.rows) return false;
-  const TableRun run{
-      .rows = &keys_, .survey = survey, .key = reader_.key(), .is_partial = true, .absent = AbsentRows::keep};
+  TableRun run{.rows = &keys_, .survey = survey, .key = key, .is_partial = true, .absent = AbsentRows::keep};
   const auto may_continue = [&observer]() -> Result<void> {
     if (observer.is_cancelled()) return core::cancelled("the run was interrupted");
     return core::ok();
   };
   const auto changes = merge_tables({sink, {table}, may_continue}, {&run, 1}, {.is_forced = true, .is_dry_run = true});
-  return changes && changes.value().front().updated + changes.value().front().unchanged == survey.rows;
-}
-
-Result<std::int64_t> remove_superseded_rows(rows::RowSpool& rows, const Names& key,
-                                            std::span<const std::int64_t> page_starts) {
-  struct Latest {
-    std::int64_t row;
-    std::uint64_t digest;
-  };
-  std::unordered_map<std::string, Latest> latest;
-  std::vector<bool> is_superseded;
-  KeyReader reader(key);
-  const auto page_of = [page_starts](std::int64_t row) { return std::ranges::upper_bound(page_starts, row); };
-  FLEXI_TRY(rows.for_each_row([&](const rows::Row& row) -> Result<void> {
-    const Latest current{std::ssize(is_superseded), runtime::murmur64(row.value)};
-    is_superseded.push_back(false);
-    const auto values = reader.read(row);
-    if (values.empty()) return core::ok();  // the destination names that row
-    auto& known = latest.try_emplace(values, current).first->second;
-    if (known.row == current.row) return core::ok();
-    if (page_of(known.row) == page_of(current.row) && known.digest != current.digest)
-      return core::invalid_argument("the source repeats the key " + values +
-                                    " within a page: remove the duplicate, or choose another --key");
-    is_superseded[static_cast<std::size_t>(known.row)] = true;
-    known = current;
-    return core::ok();
-  }));
-  const std::int64_t count = std::count(is_superseded.begin(), is_superseded.end(), true);
-  const auto unless_superseded = [&is_superseded](const rows::Row& row) {
-    return is_superseded[row.number] ? std::nullopt : std::optional(row);
-  };
-  FLEXI_TRY(count > 0 ? rows.rewrite(unless_superseded) : core::ok());
-  return count;
+  return changes && run.matched_rows == survey.rows;
 }
 
 }  // namespace flexi::engine

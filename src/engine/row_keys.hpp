@@ -4,8 +4,6 @@
 // What the engine decides by the keys of rows, before a destination writes them.
 
 #include <cstddef>
-#include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,7 +37,7 @@ class KeyProbe {
   void add(rows::Row row);
   /// Once. It is a dry run, so the destination compares the keys as it stores them.
   /// @return false also if the destination cannot tell
-  bool covers_table(tables::TableSink& sink, std::size_t table, const tables::SyncSurvey& survey,
+  bool covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                     const SyncObserver& observer);
 
  private:
@@ -47,11 +45,5 @@ class KeyProbe {
   rows::SpoolFile file_;
   rows::RowSpool keys_{file_};
 };
-
-/// Pages are no snapshot, so an item may appear on several. Keeps the last row of each key.
-/// @param page_starts how many rows precede each page
-/// @return how many rows it has removed; or invalid_argument if one page has different rows with the same key
-core::Result<std::int64_t> remove_superseded_rows(rows::RowSpool& rows, const Names& key,
-                                                  std::span<const std::int64_t> page_starts);
 
 }  // namespace flexi::engine

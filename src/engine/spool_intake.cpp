@@ -31,6 +31,19 @@ rows::RowSpool::Rewrite respelling_by(rows::ColumnSpellings& spellings) {
 
 }  // namespace
 
+SpoolIntake::SpoolIntake(Parts parts) : parts_(std::move(parts)) {
+  omitted_columns = parts_.before_steps.removed;
+  if (!omitted_columns.empty()) input_editor_.emplace(parts_.before_steps);
+  if (parts_.after_steps.added) output_editor_.emplace(parts_.after_steps);
+}
+
+rows::Row SpoolIntake::edit(FieldEditor& editor, const rows::Row& row) {
+  auto edited = editor.edit(row);
+  if (edited) return edited.value();
+  fail_at(row.location, read_, std::move(edited).error());
+  return row;
+}
+
 /// Steps get dates in a form that they can compare, but True and False as they are written.
 void SpoolIntake::respell(rows::ColumnSpellings::Scope scope) {
   if (parts_.steps) {
@@ -77,6 +90,7 @@ bool SpoolIntake::add(const core::Record& record, const core::Origin& origin) {
   const rows::RowMessage message{.record = record, .file = origin.file};
   auto row = rows::Row::of(record, origin);
   if (parts_.steps || !is_bare(record)) row.message = &message;
+  if (input_editor_) row = edit(*input_editor_, row);
   if (before_steps_) before_steps_->observe(row);
   if (parts_.steps) add_input(row, read_ + unpushed_);
   else add_output(row);
@@ -102,7 +116,8 @@ void SpoolIntake::add_input(const rows::Row& row, std::int64_t position) {
 
 void SpoolIntake::add_output(const rows::Row& row) {
   if (before_spool_) before_spool_->observe(row);
-  parts_.spool.add(row);
+  if (output_editor_) parts_.spool.add(edit(*output_editor_, row));
+  else parts_.spool.add(row);
 }
 
 bool SpoolIntake::push(std::string_view checkpoint) {

@@ -11,6 +11,7 @@
 #include "core/batch.hpp"
 #include "core/input_observer.hpp"
 #include "core/steps.hpp"
+#include "engine/field_edits.hpp"
 #include "rows/column_spellings.hpp"
 #include "rows/row_spool.hpp"
 #include "tables/read/partial_read.hpp"
@@ -33,9 +34,10 @@ class SpoolIntake final
     std::function<bool()> is_cancelled{};
     std::function<void(std::int64_t read)> on_progress = [](auto) {};
     std::function<void(std::string_view)> on_notice = [](auto) {};
+    FieldEdits before_steps{}, after_steps{};
   };
 
-  explicit SpoolIntake(Parts parts) : parts_(std::move(parts)) {}
+  explicit SpoolIntake(Parts parts);
 
   const Parts& parts() const { return parts_; }
   /// Before read().
@@ -54,6 +56,8 @@ class SpoolIntake final
   const std::vector<std::int64_t>& page_starts() const { return parts_.steps ? page_outputs_ : page_inputs_; }
   std::int64_t read_count() const { return read_; }
   std::int64_t filtered_count() const { return filtered_; }
+  /// FieldEditor::found() of Parts::before_steps.
+  tables::Names removed_fields() const { return input_editor_ ? input_editor_->found() : tables::Names(); }
   /// Whether a record, a step or the spool has failed, and not the source.
   bool has_own_failure() const { return failure_.has_value(); }
 
@@ -78,6 +82,7 @@ class SpoolIntake final
  private:
   static constexpr std::size_t kMaxBatchRecords = 4'096, kMaxBatchBytes = 1 << 20;
 
+  rows::Row edit(FieldEditor& editor, const rows::Row& row);
   void add_input(const rows::Row& row, std::int64_t position);
   void add_output(const rows::Row& row);
   core::Result<void> pass_inputs();
@@ -104,6 +109,7 @@ class SpoolIntake final
   std::optional<rows::ColumnSpellings> before_steps_, before_spool_;
   rows::SpoolFile waiting_file_;
   rows::RowSpool waiting_inputs_{waiting_file_};
+  std::optional<FieldEditor> input_editor_, output_editor_;
   bool is_drained_ = false;
   std::optional<core::Error> failure_;
 };

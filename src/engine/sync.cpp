@@ -56,6 +56,7 @@ Result<std::vector<SyncedTable>> run_sync(const SyncJob& job, const SyncObserver
   const runtime::WaitObserver::Scope scope(&waits);
   Retries retries(observer);
   ApiTables api_tables(job);
+  job.sink->limit_to(job.options.partition);
   if (const auto matched = retries.run([&] { return match_table_names(job, observer); }); !matched) {
     if (job.inputs.size() > 1) return matched.error();
     return std::vector<SyncedTable>{{.name = job.inputs.front().name, .error = matched.error()}};

@@ -47,8 +47,11 @@ struct SyncInput {
 
   Names steps{};                    ///< begin with the filter and the masks
   Names masks{}, required_masks{};  ///< fields; a mask of every table is not required
-  Names removed_fields{};           ///< by the steps `remove`
-  std::string masked_original{};    ///< a table with masks, whose columns this one has
+  bool keeps_keys =
+      true;  ///< no step drops or repeats a row, or changes other fields than `masks` and `removed_fields`
+  Names removed_fields{};                   ///< by the steps `remove`
+  Names excluded{}, required_exclusions{};  ///< columns; the latter have not been checked against a catalog
+  std::string masked_original{};            ///< a table with masks, whose columns this one has
 
   std::optional<Names> key{};
   std::string cursor{};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/field_edits.hpp"
 #include "rows/row_parser.hpp"
 #include "tables/known_names.hpp"
 
@@ -41,9 +42,21 @@ TableDefinition definition_of(const tables::SyncSurvey& survey) {
   return table;
 }
 
+/// The column comes first, so that the key's index finds the partition.
+/// @param stored_key by which the table tells its rows apart
+Result<Names> with_partition_column(Names key, const Names& stored_key, const std::string& column) {
+  const auto is_column = std::bind_front(is_same_field, column);
+  if (!stored_key.empty() && std::ranges::none_of(stored_key, is_column))
+    return core::conflict("its key (" + tables::comma_separated(stored_key) + ") lacks the column \"" + column +
+                          "\", so one partition would overwrite another. Add the column to the table and its key, or "
+                          "load the partitions into a new table");
+  if (!key.empty() && std::ranges::none_of(key, is_column)) key.insert(key.begin(), column);
+  return key;
+}
+
 }  // namespace
 
-Result<Names> choose_key(const TableRun& run, const SyncOptions& options) {
+Result<Names> choose_key(const TableRun& run, tables::TableSink::Traits sink, const SyncOptions& options) {
   const auto table = definition_of(run.survey);
   const auto& primary_key = run.survey.primary_key;
   FLEXI_TRY(auto fields, first_fields(*run.rows));
@@ -57,11 +70,17 @@ Result<Names> choose_key(const TableRun& run, const SyncOptions& options) {
     return fields.find_similar(name) || (column && std::ranges::any_of(fields.columns, fills_it));
   };
   const auto& last_key = run.survey.state.key;
+  const bool has_primary_key = !primary_key.empty() && std::ranges::all_of(primary_key, is_given);
+  const auto as_stored = [&](Names names) {
+    if (sink.omits_partition_column) std::erase_if(names, std::bind_front(is_same_field, options.partition.column));
+    return names;
+  };
+  const auto source_key = as_stored(run.source_key);
   Names key;
-  if (run.key) key = *run.key;
-  else if (!primary_key.empty() && std::ranges::all_of(primary_key, is_given)) key = primary_key;
-  else if (run.source_key.empty() && table.exists() && std::ranges::all_of(last_key, is_given)) key = last_key;
-  else if (std::ranges::all_of(run.source_key, is_given)) key = run.source_key;
+  if (run.key) key = as_stored(*run.key);
+  else if (has_primary_key) key = primary_key;
+  else if (source_key.empty() && table.exists() && std::ranges::all_of(last_key, is_given)) key = last_key;
+  else if (std::ranges::all_of(source_key, is_given)) key = source_key;
   if (const auto unknown = std::ranges::find_if_not(key, is_given); unknown != key.end()) {
     std::set<std::string> names;
     for (const auto& field : fields.columns) names.insert(field.name);
@@ -72,7 +91,9 @@ Result<Names> choose_key(const TableRun& run, const SyncOptions& options) {
   if (key.empty() && run.keeps_rows())
     return core::conflict("without a key, it cannot keep the rows that the source has deleted. Add --key COLUMN, or "
                           "run once without --cursor to replace all rows");
-  return key;
+  if (!run.state.adds_partition || sink.omits_partition_column) return key;
+  const auto& stored_key = has_primary_key ? primary_key : last_key;
+  return with_partition_column(key, run.survey.exists ? stored_key : Names(), options.partition.column);
 }
 
 }  // namespace flexi::engine

@@ -2,9 +2,12 @@
 // The part of TableRead that keeps a run from deleting rows which its command does not mean.
 #include <algorithm>
 
+#include "engine/partition_rows.hpp"
 #include "engine/result_checks.hpp"
 #include "engine/spool_intake.hpp"
+#include "engine/superseded_rows.hpp"
 #include "engine/table_read.hpp"
+#include "tables/similar_name.hpp"
 
 namespace flexi::engine {
 
@@ -14,14 +17,55 @@ void TableRead::plan_deletes(TableRun& wanted, const TableRun& first) {
   if (input_.child) return follow_parent(wanted, first);
   wanted.absent = wanted.is_partial ? AbsentRows::keep : delete_policy().of_full_read();
   keeps_rows_ = wanted.keeps_rows();
+  if (wanted.is_partial && job_.options.finds_deletes) wanted.source_keys = &all_keys_.emplace(file_);
   // Kept rows are in the way of a new filter, key or type, so it matters whether the source has purged any.
   const auto& last = survey_.state;
   const bool has_changed = last.settings != wanted.state.settings;
   const bool masks_key = std::ranges::find_first_of(last.key, input_.masks) != last.key.end();
-  if (keeps_rows_ && !job_.options.keeps_rows && has_changed && !masks_key) source_keys_.emplace(last.key);
+  if (keeps_rows_ && !job_.options.keeps_rows && has_changed && !masks_key)
+    source_keys_.emplace(without_added_column(last.key));
 }
 
-void TableRead::revise_deletes(TableRun& wanted, const TableRun& first) {
+Names TableRead::without_added_column(Names key) const {
+  if (survey_.state.adds_partition) std::erase_if(key, std::bind_front(is_same_field, job_.options.partition.column));
+  return key;
+}
+
+std::string TableRead::key_list_obstacle() const {
+  if (!source_->has_snapshot()) return "--deletes needs all rows of this source";
+  if (!job_.sink->traits().joins_tables) return "--deletes needs all rows for this destination";
+  const auto is_plain = [this](const std::string& name) {
+    const auto* column = tables::find_name(schema_.columns, name, &rows::Column::name);
+    return column && !tables::has_name(input_.masks, column->name);
+  };
+  const bool has_plain_key = std::ranges::all_of(without_added_column(survey_.state.key), is_plain);
+  return has_plain_key && input_.keeps_keys ? "" : "--deletes must apply the filters, masks and steps to all rows";
+}
+
+Result<void> TableRead::read_all_keys(const SyncObserver& observer) {
+  auto others = exclusions();
+  for (const auto& column : schema_.columns)
+    if (std::ranges::none_of(survey_.state.key, std::bind_front(is_same_field, column.name)))
+      others.removed.push_back(column.name);
+  SpoolIntake intake({.spool = *all_keys_,
+                      .source_name = input_.origin.name,
+                      .is_cancelled = observer.is_cancelled,
+                      .on_notice = observer.notice,
+                      .before_steps = others});
+  if (!input_.condition.empty()) intake.condition = input_.condition;
+  intake.report_to(core::Diagnostics(observer.diagnostics));
+  FLEXI_TRY(intake.read(*source_));
+  FLEXI_TRY(check_whole_source(*observer.diagnostics));
+  if (rows::SampleRow none; survey_.state.adds_partition) {
+    FLEXI_TRY(PartitionRows(job_).apply(*all_keys_, none));
+  }
+  all_keys_->close();
+  return core::ok();
+}
+
+/// A table without purged rows is made equal to its source.
+void TableRead::revise(TableRun& wanted, const TableRun& first) {
+  wanted.state.adds_partition = adds_partition_;
   if (input_.child) return follow_parent(wanted, first);
   // A cursor also keeps the rows that have stopped matching an unchanged filter.
   if (!source_keys_ || (wanted.absent == AbsentRows::keep && result_.filtered > 0)) return;
@@ -35,7 +79,7 @@ bool TableRead::covers_table(KeyProbe& keys) {
   auto counted = survey_;
   counted.rows = rows.value();
   counted.is_counted = true;
-  return keys.covers_table(*job_.sink, table_, counted, observer_);
+  return keys.covers_table(job_, table_, counted, observer_);
 }
 
 /// A parent that is kept keeps its children.
@@ -57,8 +101,8 @@ std::string TableRead::remark_on_kept_rows(std::int64_t count) const {
 
 Names TableRead::listing_key() const {
   if (input_.kind != SyncInput::Kind::api || (input_.child && !input_.child->index_column.empty())) return {};
-  if (input_.key) return *input_.key;
-  return survey_.state.key.empty() ? survey_.primary_key : survey_.state.key;
+  if (input_.key) return without_added_column(*input_.key);
+  return without_added_column(survey_.state.key.empty() ? survey_.primary_key : survey_.state.key);
 }
 
 void TableRead::observe_page(std::size_t total) {
@@ -92,11 +136,14 @@ Result<void> TableRead::reconcile_pages(SpoolIntake& intake, rows::RowSpool& row
     FLEXI_TRY(check_whole_source(*observer.diagnostics));
     result_.changes.remarks.emplace_back("listed twice, in case an item had moved between pages");
   }
-  auto superseded = remove_superseded_rows(rows, key, intake.page_starts());
+  auto superseded =
+      remove_superseded_rows(rows, {.key = key,
+                                    .version_field = input_.cursor,
+                                    .later_wins = true,
+                                    .page_starts = intake.page_starts()});
   if (!superseded) return core::invalid_argument(input_.origin.name + ": " + superseded.error().message);
   if (input_.child) result_.read -= superseded.value();
-  else if (!lists_again && superseded.value() > 0)
-    result_.changes.remarks.push_back(std::to_string(superseded.value()) + " repeated on a later page");
+  else if (!lists_again) result_.changes.superseded = superseded.value();
   return core::ok();
 }
 

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/table_read.hpp"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <iterator>
 
 #include "core/error_codes.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
+#include "engine/partition_rows.hpp"
 #include "engine/range_reads.hpp"
 #include "engine/result_checks.hpp"
 #include "engine/retries.hpp"
@@ -38,6 +37,13 @@ Names types_of_key(const rows::Schema& source, const Names& key) {
   return types;
 }
 
+std::string present_time_text() {
+  const auto now = std::chrono::time_point_cast<tables::CursorTime::duration>(std::chrono::system_clock::now());
+  auto text = tables::cursor_time_text(rows::Type::timestamp, now);
+  std::ranges::replace(text, ' ', 'T');
+  return text + "Z";
+}
+
 }  // namespace
 
 TableRead::TableRead(const SyncJob& job, std::size_t table, const SyncObserver& observer, rows::SpoolFile& file,
@@ -64,7 +70,10 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
   if (input_.kind == SyncInput::Kind::database) {
     FLEXI_TRY(schema_, source_->describe());
   }
+  FLEXI_TRY(exclude_columns());
   FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_masks());
+  FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_exclusions());
+  began_at_ = present_time_text();
   TableRun wanted{
       .rows = &spool_,
       .survey = survey_,
@@ -73,24 +82,15 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
       .has_unique_numbers = has_unique_numbers(),
       .state = {.origin = input_.origin, .settings = settings_digest(input_, schema_.columns), .rules = input_.rules},
       .complete = std::bind_front(&TableRead::complete, this)};
+  wanted.state.excluded = input_.excluded;
+  wanted.state.synced_at = began_at_;
+  wanted.has_files = input_.kind == SyncInput::Kind::files || input_.kind == SyncInput::Kind::pipe;
+  // A database has only the present version of a row, and children follow the parent that was read.
+  if (input_.kind != SyncInput::Kind::database && !api_tables_.has_children()) wanted.version_field = input_.cursor;
   wanted.state.key_types = types_of_key(schema_, survey_.state.key);
   if (input_.spellings) wanted.is_cast_to_text = input_.spellings->is_text;
   if (!input_.cursor.empty() && input_.kind != SyncInput::Kind::api) plan_cursor(wanted);
   return wanted;
-}
-
-Result<void> TableRead::check_earlier_masks() const {
-  if (survey_.state.run == 0 && !input_.masked_original.empty())
-    return core::conflict(
-        input_.name + " has the columns of " + input_.masked_original +
-        ", but not its masks and filters. Give it its own, --exclude it, or add --force to copy its real values");
-  const auto* side_effect =
-      survey_.state.is_followed ? ". That deletes the rows that the source has purged, unless you also add --keep" : "";
-  for (const auto& field : survey_.state.masks)
-    if (!has_name(input_.masks, field))
-      return core::conflict(job_.sink->name_of(table_) + ": the last run masked \"" + field +
-                            "\". Repeat that --mask, or add --force to copy its real values" + side_effect);
-  return core::ok();
 }
 
 void TableRead::plan_cursor(TableRun& wanted) {
@@ -107,7 +107,7 @@ void TableRead::plan_cursor(TableRun& wanted) {
   }
   wanted.is_partial = result_.is_partial = reason.empty();
   if (wanted.is_partial) wanted.key = survey_.state.key;
-  else result_.changes.remarks.push_back("read in full, because " + reason);
+  else if (!wanted.has_files) result_.changes.remarks.push_back("read in full, because " + reason);
 }
 
 std::string TableRead::reason_for_full_read(const std::string& settings) const {
@@ -122,8 +122,8 @@ std::string TableRead::reason_for_full_read(const std::string& settings) const {
   if (!last.origin.is_same(input_.origin) || last.settings != settings)
     return "its columns or the command have changed";
   if (last.rows != survey_.rows || !std::ranges::all_of(last.columns, has_column)) return "the table was changed";
-  if (has_lost_position_) return "the source no longer has a row at or after " + last.position;
-  return {};
+  if (!position_problem_.empty()) return position_problem_;
+  return job_.options.finds_deletes ? key_list_obstacle() : "";
 }
 
 std::string TableRead::lasting_api_obstacle() const {
@@ -187,8 +187,9 @@ void TableRead::run(const std::stop_token& stop) {
   observer.is_cancelled = [this, &stop] { return stop.stop_requested() || observer_.is_cancelled(); };
   runtime::WaitObserver waits(observer.is_cancelled, observer.notice);
   const runtime::WaitObserver::Scope scope(&waits);
-  const auto outcome = stop.stop_requested() ? core::cancelled("the run was interrupted") : read(observer);
-  auto sample = outcome && spool_.size() == 0 ? sample_row() : rows::SampleRow();
+  auto outcome = stop.stop_requested() ? core::cancelled("the run was interrupted") : read(observer);
+  rows::SampleRow sample;
+  if (outcome) outcome = finish_columns(sample);
   intake_ = nullptr;
   source_.reset();
   observer.progress(input_.name, result_.read, true);
@@ -207,7 +208,9 @@ Result<void> TableRead::read(const SyncObserver& observer) {
                       .source_name = input_.origin.name,
                       .is_cancelled = observer.is_cancelled,
                       .on_progress = [&](std::int64_t count) { observer.progress(input_.name, count, false); },
-                      .on_notice = observer.notice});
+                      .on_notice = observer.notice,
+                      .before_steps = exclusions(),
+                      .after_steps = stamp()});
   intake.report_to(core::Diagnostics(item_paths_).about(input_.origin.name));
   if (input_.spellings) intake.respell(spelling_scope());
   intake.set_input_observer(this);
@@ -227,11 +230,14 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   FLEXI_TRY(check_whole_source(*observer.diagnostics));
   FLEXI_TRY(reconcile_pages(intake, rows, observer));
   if (cursor_ && cursor_->has_lost_position())
-    return core::with_code(kPositionLost, core::conflict("the source no longer has the cursor's position"));
+    return core::with_code(kPositionLost,
+                           core::conflict("the source no longer has a row at or after " + survey_.state.position));
   FLEXI_TRY(result_.read > 0 && rows.size() == 0 ? check_empty_result(*observer.diagnostics) : core::ok());
   FLEXI_TRY(input_.kind == SyncInput::Kind::database ? core::ok() : check_input());
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
+  FLEXI_TRY(check_exclusions(intake.removed_fields()));
+  FLEXI_TRY(all_keys_ ? read_all_keys(observer) : core::ok());
   return finish_api();
 }
 
@@ -260,7 +266,7 @@ Result<void> TableRead::drain(SpoolIntake& intake, const SyncObserver& observer)
 }
 
 Result<void> TableRead::check_input() {
-  if (survey_.rows == 0) return core::ok();
+  if (!may_have_rows()) return core::ok();
   const auto name = job_.sink->name_of(table_);
   auto files = files_.take_files();
   const auto is_blank = [](const InputFile& file) { return file.columns.is_blank(); };
@@ -278,7 +284,7 @@ Result<void> TableRead::check_input() {
   }
   FLEXI_TRY(check_harmless(*observer_.diagnostics));
   if (result_.is_partial || input_.child) return core::ok();
-  if (result_.read > 0 || job_.options.is_forced || keeps_rows_) return core::ok();
+  if (result_.read > 0 || survey_.rows == 0 || job_.options.is_forced || keeps_rows_) return core::ok();
   return core::conflict(input_.origin.name + " has no rows, which would empty " + name +
                         ". To allow that, add --force");
 }
@@ -286,7 +292,7 @@ Result<void> TableRead::check_input() {
 /// Several files may fill one table, so its forms hold for any source that does not replace it by force.
 rows::ColumnSpellings::Scope TableRead::spelling_scope() const {
   auto scope = *input_.spellings;
-  scope.keeps_rows = survey_.rows > 0 && keeps_rows_;
+  scope.keeps_rows = may_have_rows() && (keeps_rows_ || job_.options.partition.is_set());
   scope.keeps_dates = !input_.steps.empty();  // a filter would compare them as text
   const bool is_taken_over =
       job_.options.is_forced && !scope.keeps_rows && !survey_.state.origin.is_same(input_.origin);
@@ -309,19 +315,20 @@ Result<void> TableRead::keep_guesses(const SpoolIntake& intake) {
   return core::ok();
 }
 
-Result<void> TableRead::check_masks() const {
-  for (const auto& field : masked_fields_)
-    if (!has_name(input_.masks, field))
-      return core::invalid_argument(input_.name + " has the field \"" + field +
-                                    "\", which a mask names in another case");
-  for (const auto& field : input_.masks) {
-    if (result_.read == 0 || masked_fields_.contains(field)) continue;
-    if (has_name(input_.required_masks, field))
-      return core::invalid_argument("a mask names \"" + field + "\", which no row of " + input_.name + " has");
-    if (has_name(survey_.state.masks, field) && !job_.options.is_forced)
-      return core::conflict(input_.name + " has lost the masked field \"" + field +
-                            "\". If it was renamed, mask its new name too. Then add --force");
+FieldEdits TableRead::stamp() const {
+  if (job_.options.stamp_field.empty()) return {};
+  return {.added = FieldEdits::Constant{job_.options.stamp_field, began_at_, rows::Type::timestamptz}};
+}
+
+Result<void> TableRead::finish_columns(rows::SampleRow& sample) {
+  if (spool_.size() == 0) {
+    FLEXI_TRY(sample, FieldEditor(exclusions()).edit(sample_row()));
+    FLEXI_TRY(sample, FieldEditor(stamp()).edit(sample));
   }
+  if (!job_.options.partition.is_set()) return core::ok();
+  auto lacks_column = PartitionRows(job_).apply(spool_, sample);
+  if (!lacks_column) return core::invalid_argument(input_.name + ": " + lacks_column.error().message);
+  adds_partition_ = lacks_column.value().value_or(survey_.state.adds_partition);
   return core::ok();
 }
 
@@ -357,8 +364,24 @@ void TableRead::complete(tables::SyncState& state) {
   state.is_followed = has_position || stays_followed;
 }
 
+void TableRead::suggest_partition(const tables::SyncChanges& changes) const {
+  if (job_.options.partition.is_set() || survey_.state.run == 0 || !job_.sink->traits().matches_rows) return;
+  const auto report = [this](const std::string& harm) {
+    observer_.diagnostics->accept({"partition-suggested"_code, input_.name + ": " + harm,
+                                   "to write only a part of the table, add --partition COLUMN=VALUE"});
+  };
+  const auto& last = survey_.state.origin;
+  if (changes.deleted > changes.inserted && result_.filtered > 0 && delete_policy().has_new_rules())
+    report("the rows that the new filter leaves out are deleted");
+  const bool compares_versions = !input_.cursor.empty() && input_.kind == SyncInput::Kind::files;
+  if (job_.options.keeps_rows && changes.updated > 0 && !last.is_same(input_.origin) && !compares_versions)
+    report("rows that may have come from " + last.name + " are overwritten");
+}
+
 SyncedTable TableRead::result(tables::SyncChanges changes) const {
   auto table = result_;
+  suggest_partition(changes);
+  changes.superseded += result_.changes.superseded;
   std::ranges::copy(result_.changes.remarks, std::back_inserter(changes.remarks));
   if (auto remark = remark_on_kept_rows(changes.kept); !remark.empty()) changes.remarks.push_back(std::move(remark));
   if (can_follow_ && changes.key.empty() && survey_.state.run == 0 && result_.read > 0)
@@ -374,15 +397,7 @@ void TableRead::observe_record(const core::Record& record, const core::Origin& o
   if (cursor_ && parser_.parse(row)) cursor_->observe(parser_.members());
   if (api_cursor_) api_cursor_->observe(renderer_.json(row));
   if (source_keys_) source_keys_->add(row);
-  const bool has_fixed_fields = !schema_.engine.empty() && !masked_fields_.empty();
-  if (input_.masks.empty() || has_fixed_fields || !parser_.parse(row)) return;
-  for (const auto& field : parser_.members()) {
-    const auto is_namesake = [name = field.name](const std::string& mask) {
-      return mask.size() == name.size() && ::strncasecmp(mask.data(), name.data(), name.size()) == 0;
-    };
-    if (std::ranges::any_of(input_.masks, is_namesake) && !masked_fields_.contains(field.name))
-      masked_fields_.emplace(field.name);
-  }
+  if (!input_.masks.empty()) observe_masks(row);
 }
 
 void TableRead::observe_header(std::string_view file, const core::FileHeader& header) {

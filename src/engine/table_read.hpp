@@ -7,10 +7,12 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "engine/api_cursor.hpp"
 #include "engine/api_tables.hpp"
 #include "engine/delete_policy.hpp"
+#include "engine/field_edits.hpp"
 #include "engine/file_guesses.hpp"
 #include "engine/input_columns.hpp"
 #include "engine/row_keys.hpp"
@@ -36,7 +38,8 @@ class TableRead final : private core::InputObserver {
             ApiTables& api_tables, SharedSink& sink);
 
   /// Before prepare().
-  void forget_position() { has_lost_position_ = true; }
+  /// @param reason for the summary
+  void forget_position(std::string reason) { position_problem_ = std::move(reason); }
   core::Result<void> survey();
   /// After that. It decides what is read.
   /// @param scan null: the ApiTables have the table
@@ -48,14 +51,16 @@ class TableRead final : private core::InputObserver {
   /// After the cursor is planned.
   /// @param first of its group, which a child table follows
   void plan_deletes(TableRun& wanted, const TableRun& first);
-  /// Whether run() and revise_deletes() use the output, and must therefore end before that writes.
-  bool precedes_write() const { return source_keys_ || !listing_key().empty(); }
+  /// Whether run() and revise() must end before the sink writes, because they use it or rewrite the rows.
+  bool precedes_write() const {
+    return source_keys_ || !listing_key().empty() || all_keys_ || job_.options.partition.is_set();
+  }
   /// Ends the rows with its outcome.
   void run(const std::stop_token& stop);
 
   // After run().
-  /// A table without purged rows is made equal to its source.
-  void revise_deletes(TableRun& wanted, const TableRun& first);
+  /// Adds what only the rows have shown.
+  void revise(TableRun& wanted, const TableRun& first);
   /// @param changes of the output
   SyncedTable result(tables::SyncChanges changes) const;
 
@@ -64,11 +69,12 @@ class TableRead final : private core::InputObserver {
   std::size_t spooled_bytes() const { return spool_.stored_bytes(); }
 
  private:
-  core::Result<void> check_earlier_masks() const;
   void plan_cursor(TableRun& wanted);
   std::string reason_for_full_read(const std::string& settings) const;
   void find_horizon();
   bool has_unique_numbers() const;
+  /// In any partition of the table.
+  bool may_have_rows() const { return survey_.rows > 0 || (survey_.exists && job_.options.partition.is_set()); }
   core::Result<void> read(const SyncObserver& observer);
   /// @return false: it is read in one piece
   core::Result<bool> read_in_ranges(const SpoolIntake& whole);
@@ -79,11 +85,27 @@ class TableRead final : private core::InputObserver {
   core::Result<void> check_input();
   rows::ColumnSpellings::Scope spelling_scope() const;
   core::Result<void> keep_guesses(const SpoolIntake& intake);
-  core::Result<void> check_masks() const;
+  core::Result<void> finish_columns(rows::SampleRow& sample);
+  FieldEdits stamp() const;
+  void suggest_partition(const tables::SyncChanges& changes) const;
   rows::SampleRow sample_row();
   void complete(tables::SyncState& state);
 
+  // In table_privacy.cpp.
+  core::Result<void> exclude_columns();
+  FieldEdits exclusions() const;
+  core::Result<void> check_earlier_masks() const;
+  core::Result<void> check_earlier_exclusions() const;
+  void observe_masks(const rows::Row& row);
+  core::Result<void> check_masks() const;
+  core::Result<void> check_exclusions(const Names& found) const;
+
   // In table_deletes.cpp.
+  /// Of the table, as the source has it.
+  Names without_added_column(Names key) const;
+  /// Why a list of the source's keys cannot show its deletes. Empty: it can.
+  std::string key_list_obstacle() const;
+  core::Result<void> read_all_keys(const SyncObserver& observer);
   DeletePolicy delete_policy() const { return {input_, schema_, survey_, job_.options, can_follow_}; }
   void follow_parent(TableRun& wanted, const TableRun& first);
   std::string remark_on_kept_rows(std::int64_t count) const;
@@ -109,18 +131,22 @@ class TableRead final : private core::InputObserver {
   rows::Schema schema_;  ///< of a file, only the names in its header
   tables::SyncSurvey survey_;
   SyncedTable result_;
+  std::string began_at_;  ///< SyncState::synced_at
+  Names omitted_;         ///< the excluded columns, as `schema_` had them
+  bool adds_partition_ = false;
 
   const rows::Column* cursor_column_ = nullptr;
   std::optional<tables::ChangedRows> cursor_;
-  bool has_lost_position_ = false;
+  std::string position_problem_;
   tables::CursorTime horizon_;
   std::chrono::milliseconds overlap_{};
   std::optional<ApiCursor> api_cursor_;
   std::string api_position_;
 
   bool can_follow_ = false, keeps_rows_ = false;
-  std::optional<KeyProbe> source_keys_;  ///< before any filter
-  SpoolIntake* intake_ = nullptr;        ///< during read()
+  std::optional<KeyProbe> source_keys_;     ///< before any filter
+  std::optional<rows::RowSpool> all_keys_;  ///< TableRun::source_keys
+  SpoolIntake* intake_ = nullptr;           ///< during read()
   std::size_t listed_total_ = 0;
   bool has_shrunk_ = false;  ///< that total, from one page to the next
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "tables/table_sink.hpp"
@@ -11,8 +13,14 @@ namespace flexi::engine {
 
 using tables::Names;
 
+/// Error::code of a run by a cursor whose table lacks some of TableRun::source_keys.
+inline constexpr std::string_view kRowsMissed = "rows-missed";
+
 struct SyncOptions {
   bool keeps_rows = false, is_forced = false, is_strict = false, is_dry_run = false;
+  bool finds_deletes = false;  ///< even with a cursor
+  tables::Partition partition{};
+  std::string stamp_field{};  ///< tables::TableContent::stamp_field
 };
 
 /// What becomes of a table's rows whose keys are not among those that a run brings.
@@ -36,6 +44,14 @@ struct TableRun {
   Names parent_key{};  ///< tables::TableContent::parent_key
   AbsentRows absent = AbsentRows::remove;
   std::function<bool(std::string_view field)> is_cast_to_text{};  ///< or null
+  rows::RowSpool* source_keys = nullptr;                          ///< as in tables::TableContent
+  std::string version_field{};                                    ///< likewise
+  bool has_files = false;  ///< so rows that differ may share a key, if the command says which one wins
+
+  // What the attempts to write it have found.
+  std::optional<std::int64_t> repeated_rows{};  ///< that were removed from `rows`. None: they have not been looked for
+  std::int64_t matched_rows = 0;
+  std::optional<tables::SyncChanges> changes{};  ///< that the last one was about to publish
 
   bool keeps_rows() const { return absent != AbsentRows::remove; }
 };

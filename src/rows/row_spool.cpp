@@ -147,7 +147,9 @@ std::optional<core::Error> RowSpool::failure() const {
 }
 
 std::string RowSpool::place_of(const core::Location& location, std::uint64_t number) const {
-  if (location.line == 0) return "row " + std::to_string(number + 1);
+  if (location.line == 0)
+    return "row " + std::to_string(number + 1) +
+           (location.file.empty() ? "" : " (in " + std::string(location.file) + ")");
   const auto file = location.file.empty() ? path_ : std::string(location.file);
   return (file.empty() ? "line " : file + ":") + std::to_string(location.line);
 }

@@ -37,7 +37,7 @@ target_sources(flexi_table_engine PRIVATE write/fit_to_events.cpp write/repeated
 target_sources(flexi_table_engine PRIVATE values/binary_values.cpp write/time_columns.cpp values/unchanged_values.cpp)
 target_sources(flexi_table_engine PRIVATE write/own_forms.cpp write/narrow_columns.cpp write/nearest_column.cpp write/row_casts.cpp)
 flexi_library(flexi_table_sync
-  SOURCES sync_state.cpp read/changed_rows.cpp sync/merge_session.cpp sync/row_loader.cpp sync/sql_sink.cpp
+  SOURCES partition.cpp sync_state.cpp sync/table_staging.cpp read/changed_rows.cpp sync/merge_session.cpp sync/row_loader.cpp sync/sql_sink.cpp
           sync/sql_transaction.cpp sync/staged_key.cpp sync/table_diff.cpp sync/table_merge.cpp sync/table_refill.cpp
           read/session_pool.cpp read/snapshot_source.cpp sync/row_matcher.cpp sync/sink_sessions.cpp sync/surveyor.cpp
   LINKS flexi_table_engine)
@@ -48,4 +48,4 @@ flexi_library(flexi_cut_over
           cut_over/sequence_check.cpp cut_over/trigger_columns.cpp cut_over/shifted_times.cpp cut_over/kept_keys.cpp
           cut_over/object_check.cpp
   LINKS flexi_table_structure)
-flexi_test(table_sync_test SOURCES read/snapshot_source_test.cpp sync/row_matcher_test.cpp LINKS flexi_table_sync)
+flexi_test(table_sync_test SOURCES partition_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp LINKS flexi_table_sync)

@@ -16,10 +16,15 @@ namespace {
 constexpr std::int64_t kSyncStateVersion = 1;
 
 auto texts_of_state(auto& state) {
-  return std::array{std::pair{"source", &state.origin.name}, std::pair{"job", &state.origin.job},
-                    std::pair{"table", &state.origin.table}, std::pair{"settings", &state.settings},
-                    std::pair{"position", &state.position},  std::pair{"part", &state.origin.part},
-                    std::pair{"rules", &state.rules}};
+  return std::array{std::pair{"source", &state.origin.name},
+                    std::pair{"job", &state.origin.job},
+                    std::pair{"table", &state.origin.table},
+                    std::pair{"settings", &state.settings},
+                    std::pair{"position", &state.position},
+                    std::pair{"part", &state.origin.part},
+                    std::pair{"rules", &state.rules},
+                    std::pair{"synced_at", &state.synced_at},
+                    std::pair{"partition_column", &state.partition_column}};
 }
 
 auto lists_of_state(auto& state) {
@@ -32,6 +37,7 @@ auto lists_of_state(auto& state) {
                     std::pair{"spellings", &state.spellings},
                     std::pair{"items", &state.items},
                     std::pair{"made_text", &state.made_text},
+                    std::pair{"excluded", &state.excluded},
                     std::pair{"numeric_key", &state.numeric_key},
                     std::pair{"key_types", &state.key_types}};
 }
@@ -54,6 +60,10 @@ Result<SyncState> read_state_members(std::string_view text) {
   }
   FLEXI_TRY(const auto is_followed, object.boolean("is_followed"));
   state.is_followed = is_followed.value_or(!state.position.empty() && !state.key.empty());
+  FLEXI_TRY(const auto shared_run, object.integer("shared_run"));
+  state.shared_run = shared_run.value_or(0);
+  FLEXI_TRY(const auto adds_partition, object.boolean("adds_partition"));
+  state.adds_partition = adds_partition.value_or(false);
   return state;
 }
 
@@ -75,6 +85,7 @@ std::string SyncState::str() const {
   runtime::JsonWriter json;
   json.begin_object().field("version", kSyncStateVersion).field("run", run).field("rows", rows);
   json.field("has_other_rows", has_other_rows).field("is_followed", is_followed);
+  json.field("shared_run", shared_run).field("adds_partition", adds_partition);
   for (const auto& [name, text] : texts_of_state(*this)) json.field(name, *text);
   for (const auto& [name, list] : lists_of_state(*this)) {
     json.key(name).begin_array();

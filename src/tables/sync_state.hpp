@@ -46,6 +46,13 @@ struct SyncState {
   Names spellings{};         ///< how the columns of a file were read, such as "dmy:day"
   Names items{};             ///< the JSON paths at which its rows were found; "$": they were not wrapped
   Names made_text{};         ///< the columns that are text only because of some odd values
+  Names excluded{};          ///< the source's columns that were left out
+  std::string synced_at{};   ///< when the last successful run began to read, in ISO 8601 with microseconds
+
+  // See partition.hpp.
+  std::string partition_column{};  ///< of a table: that of its last run, in lower case
+  std::int64_t shared_run = 0;     ///< of such a table: the last run that had no partition of this column
+  bool adds_partition = false;     ///< of a partition: its source lacks the column
 
   std::string str() const;
   static core::Result<SyncState> parse(std::string_view text);
@@ -55,6 +62,7 @@ struct SyncState {
 struct SyncChanges {
   std::int64_t inserted = 0, updated = 0, deleted = 0, unchanged = 0;
   std::int64_t kept = 0;            ///< although a full read has not found them
+  std::int64_t superseded = 0;      ///< read, but an equal or newer row has its key
   std::uint64_t escaped_cells = 0;  ///< core::Destination::escaped_cells()
   bool is_created = false;
   Names key{};

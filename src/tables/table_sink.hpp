@@ -15,14 +15,19 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/diagnostics.hpp"
 #include "rows/row_spool.hpp"
+#include "tables/partition.hpp"
 #include "tables/sync_state.hpp"
 #include "tables/write/target_table.hpp"
 
 namespace flexi::tables {
+
+/// Error::code of staged rows among which several have the same key.
+inline constexpr std::string_view kRepeatedKey = "repeated-key";
 
 /// Harm that a run would do, and that its user can accept.
 struct Hazard {
@@ -30,10 +35,11 @@ struct Hazard {
   std::string choice;  ///< what precedes the way to accept it: "To replace it,"
 };
 
-/// A table before a run.
+/// A table before a run. With a partition, its state and its rows are those of that partition.
 struct SyncSurvey {
   SyncState state{};
   bool exists = false;
+  Partition partition{};
   std::string condition{};  ///< SQL on `t` that leaves out the rows which are those of another table of the run
   std::int64_t rows = 0;
   bool is_counted = true;  ///< false: it has many rows, and `rows` is only what the last run has left, or at least 1
@@ -62,7 +68,16 @@ struct TableContent {
   /// Of a child table whose parent keeps rows: the key of the transaction's first table, whose values begin its own
   /// key. Its other rows stay only if their parent is not staged.
   Names parent_key{};
+  /// With LoadMode::keep, the keys of all rows that the source has. The table's other rows do not stay. Or null.
+  rows::RowSpool* source_keys = nullptr;
+  std::string stamp_field{};    ///< is written with a new or changed row, or in place of NULL, but is not compared
+  std::string version_field{};  ///< a stored row stays if it has a higher time or number there
 };
+
+/// The remark on a TableContent::version_field whose column has another type.
+inline std::string unordered_version(const std::string& column) {
+  return column + " is no time or number, so older rows may have replaced newer ones";
+}
 
 /// Staged rows beside their table.
 struct Comparison {
@@ -70,15 +85,20 @@ struct Comparison {
   SyncChanges changes{};
   bool is_complete = true;  ///< false: there is only `changes`, and nothing to publish
   std::int64_t old_rows = 0, new_rows = 0;
-  std::optional<std::int64_t> orphans{};  ///< the old rows that TableContent::parent_key removes
-  Names columns{};                        ///< that are written
-  Names absent_columns{};                 ///< those of them that the rows lack
-  Names text_key{};                       ///< the columns of the key that hold text
+  std::optional<std::int64_t> orphans{};  ///< the old rows that `parent_key` or `source_keys` remove
+  /// The matched rows of other partitions, and those of them that are updated, and thereby move into this one.
+  std::int64_t matched_elsewhere = 0, moved = 0;
+  Names columns{};         ///< that are written
+  Names absent_columns{};  ///< those of them that the rows lack
+  Names text_key{};        ///< the columns of the key that hold text
   /// Why the key does not match the old rows, which are all replaced instead. Its choice is how to correct that.
   std::optional<Hazard> key_problem{};
   std::vector<Hazard> hazards{};
 
-  std::int64_t matched_rows() const { return changes.updated + changes.unchanged; }
+  /// Of `old_rows`.
+  std::int64_t matched_rows() const {
+    return changes.updated + changes.unchanged + changes.superseded - matched_elsewhere;
+  }
 };
 
 /// What is published for one table.
@@ -135,15 +155,20 @@ class TableSink {
  public:
   using Group = std::vector<std::size_t>;
   struct Traits {
-    bool matches_rows = false;        ///< by a key. Otherwise it replaces all, and takes no LoadMode::keep
-    bool joins_tables = false;        ///< it takes any group, and TableContent::parent_key
-    bool writes_all_columns = false;  ///< and not only TableContent::own_columns
-    bool is_concurrent = false;       ///< several threads may survey and write different groups at once
+    bool matches_rows = false;            ///< by a key. Otherwise it replaces all, and takes no LoadMode::keep
+    bool joins_tables = false;            ///< it takes any group, `parent_key` and `source_keys`
+    bool writes_all_columns = false;      ///< and not only TableContent::own_columns
+    bool is_concurrent = false;           ///< several threads may survey and write different groups at once
+    bool is_atomic = false;               ///< a group's states are published together with its rows
+    bool keeps_versions = false;          ///< of a key, one row for each value of the cursor
+    bool omits_partition_column = false;  ///< because the path of its files has the value
   };
 
   virtual ~TableSink() = default;
   virtual Traits traits() const = 0;
   virtual std::string name_of(std::size_t table) const = 0;
+  /// Before any survey. All tables are then surveyed and written only within it.
+  virtual void limit_to(const Partition& /*partition*/) {}
   /// For each table, the existing ones whose names differ from its own only in case. Empty: case does not matter.
   virtual core::Result<std::vector<Names>> other_spellings() { return std::vector<Names>(); }
   /// @param name one of those; empty: its own

@@ -37,6 +37,8 @@ class TableScan {
   virtual core::Result<Schema> describe() { return Schema(); }
   /// Whether no two rows can have the same Schema::key.
   virtual bool enforces_key() const { return false; }
+  /// Whether run() can be repeated, and then shows the same moment.
+  virtual bool has_snapshot() const { return false; }
   /// Before run().
   /// @param type of a column of times
   virtual ScanHorizon horizon(Type /*type*/) const { return {}; }

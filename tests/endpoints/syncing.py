@@ -21,6 +21,10 @@ class Result(dict):
         return tuple(self[name] for name in ("inserted", "updated", "deleted", "unchanged"))
 
     @property
+    def codes(self):
+        return [each["code"] for each in self["diagnostics"]]
+
+    @property
     def table(self):
         [only] = self["tables"]
         return only
@@ -64,6 +68,29 @@ def rows(database, selected="*", table="t"):
 def db(request):
     database = open_database(request, request.param)
     database.engine = request.param
+    return database
+
+
+@pytest.fixture(
+    params=[
+        "postgres",
+        "sqlite",
+        "adbc_sqlite",
+        *(pytest.param(name, marks=pytest.mark.extended) for name in ["mysql", "duckdb", "adbc_postgres", "adbc_duckdb"]),
+        pytest.param("adbc_clickhouse", marks=pytest.mark.slow),
+    ]
+)
+def dwh(request, tmp_path):
+    """Each database that `sync` writes. `load` and `refuse` sync a CSV file, whose lines are separated by |."""
+    database = open_database(request, request.param, "dwh")
+    database.engine = request.param
+
+    def command(lines, *flags, name="t.csv"):
+        return tmp_path, csv_file(tmp_path, *lines.split("|"), name=name), database.address("t"), *flags
+
+    database.load = lambda *arguments, **named: sync(*command(*arguments, **named))
+    database.refuse = lambda *arguments, **named: refusal(*command(*arguments, **named))
+    database.texts = lambda selected: sorted(" ".join(map(str, row)) for row in rows(database, selected))
     return database
 
 

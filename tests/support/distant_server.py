@@ -12,13 +12,15 @@ CHUNK = 65536
 
 
 class DistantServer:
-    """`on_request` gets each chunk that a client sends before the server does, and may block."""
+    """`on_request` gets each chunk that a client sends before the server does, and may block. `on_answer` precedes
+    each chunk in the other direction."""
 
     def __init__(self, url, round_trip_seconds=0.0, bytes_per_second=None):
         self.port = urllib.parse.urlsplit(url).port
         self.delay, self.rate = round_trip_seconds / 2, bytes_per_second
         self.connections = self.round_trips = 0
         self.on_request = lambda chunk: None
+        self.on_answer = lambda: None
         self.lock, self.sockets = threading.Lock(), []
         self.listener = socket.create_server(("127.0.0.1", 0))
 
@@ -60,10 +62,14 @@ class DistantServer:
             was_answered.clear()
             self.on_request(chunk)
 
+        def note_answer(_):
+            was_answered.set()
+            self.on_answer()
+
         with self.lock:
             self.connections += 1
             self.sockets += [client, server]
-        for source, target, note in ((client, server, note_request), (server, client, lambda _: was_answered.set())):
+        for source, target, note in ((client, server, note_request), (server, client, note_answer)):
             source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             under_way = queue.Queue(64)
             threading.Thread(target=self.receive, args=(source, under_way), daemon=True).start()

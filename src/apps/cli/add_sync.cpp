@@ -113,11 +113,16 @@ void add_sync(Commands& commands) {
   add_text("--key", "[TABLE:]COLUMNS", job.key,
            "What identifies a row, such as id or shop,id; by default the primary key");
   add_text("--cursor", "[TABLE:]COLUMN", job.cursor,
-           "Read only the rows that are new or changed by this time or number; it cannot see deletes");
+           "Read only the rows that are new or changed by this time or number; among files, the newest row wins");
+  command.add_flag("--deletes", job.deletes, "With --cursor, also delete the rows whose keys the source no longer has");
   add_time_flag(command, "--overlap", job.overlap, "How far a time cursor looks back for late rows; usually 5s");
   command.add_flag("--keep", job.keep, "Delete no rows, and add files to a folder; it needs a key");
+  add_text("--partition", "COLUMN=VALUE", job.partition,
+           "Write and delete only the rows with this value; the column is added if the source lacks it");
+  add_text("--loaded-at", "COLUMN", job.loaded_at, "Add a column with the time at which each row was last written");
   add_text("--include", "PATTERN", job.include, "Only these tables, such as orders or 'sales.*'; repeatable");
   add_text("--exclude", "PATTERN", job.exclude, "Not these tables; repeatable");
+  add_text("--exclude-column", "[TABLE.]COLUMN", job.exclude_columns, "Never copy this column; repeatable");
   add_text("--table", "NAME", job.table, "The only table, for each address that names none");
   add_text("--schema", "NAME", job.schema,
            "The schema of the destination if that is a database, and otherwise of the source");
@@ -132,7 +137,8 @@ void add_sync(Commands& commands) {
   command.add_option("--jobs", job.jobs, "How many tables, or parts of a large one, it works on at once; by default 4")
       ->check(CLI::Range(std::int64_t{1}, services::broker::kMaxSyncJobs));
   command.add_flag("--force", job.force,
-                   "Delete or overwrite rows from elsewhere, empty a table from an empty file or API, or drop a mask");
+                   "Delete or overwrite rows from elsewhere, empty a table from an empty file or API, or drop a mask "
+                   "or an exclusion");
   command.add_flag("--dry-run", flags.request.dry_run, "Print the counts and changed columns, and change nothing");
   commands.add_warning_flags(command, job.strict);
   command.get_option("--strict")->description("Fail a table at a warning, or if its columns have changed");

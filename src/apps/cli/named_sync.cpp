@@ -82,6 +82,7 @@ core::Result<void> apply_configured_sync(const Settings& settings, const std::st
   action.where = followed_by(configured.where, given.where);
   action.steps = followed_by(configured.steps, given.steps);
   job.exclude = followed_by(configured.job.exclude, given.job.exclude);
+  job.exclude_columns = followed_by(configured.job.exclude_columns, given.job.exclude_columns);
   job.key = merge_choices(configured.job.key, given.job.key);
   job.cursor = merge_choices(configured.job.cursor, given.job.cursor);
   FLEXI_TRY(job.cast, merge_casts(configured.job.cast, given.job.cast));

@@ -19,6 +19,7 @@ std::string remarks_on(const engine::SyncedTable& table) {
   if (changes.is_created) remarks.emplace_back("created");
   else if (changes.key.empty() && changes.deleted > 0) remarks.emplace_back("replaced");
   if (table.filtered > 0) remarks.push_back(with_thousands(table.filtered) + " filtered");
+  if (changes.superseded > 0) remarks.push_back(with_thousands(changes.superseded) + " superseded");
   if (!changes.drift().empty()) remarks.push_back(changes.drift());
   remarks.insert(remarks.end(), changes.remarks.begin(), changes.remarks.end());
   std::string text;
@@ -40,7 +41,7 @@ void write_sync_counts(runtime::JsonWriter& json, const engine::SyncedTable& tab
   const auto& changes = table.changes;
   json.field("read", table.read).field("filtered", table.filtered).field("inserted", changes.inserted);
   json.field("updated", changes.updated).field("deleted", changes.deleted).field("unchanged", changes.unchanged);
-  json.field("kept", changes.kept);
+  json.field("kept", changes.kept).field("superseded", changes.superseded);
 }
 
 }  // namespace

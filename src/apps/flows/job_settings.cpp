@@ -99,8 +99,8 @@ Result<void> refuse_sync_settings(const services::broker::JobOptions& job) {
                                             job.create, job.replace,    job.schedule};
   if (job == others) return core::ok();
   return core::invalid_argument(
-      "key, cursor, overlap, jobs, include, exclude, schema, cast, keep, force, strict, timeout and tables need "
-      "sync = true");
+      "key, cursor, deletes, overlap, partition, loaded_at, jobs, include, exclude, exclude_columns, schema, cast, "
+      "keep, force, strict, timeout and tables need sync = true");
 }
 
 Result<void> resolve_job(CustomActionOptions& action, Buffer buffer) {

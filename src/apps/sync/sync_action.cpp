@@ -110,8 +110,8 @@ engine::SyncedTable sum_of_tables(const SyncedTables& tables) {
   for (const auto& table : tables) {
     sum.read += table.read;
     sum.filtered += table.filtered;
-    for (const auto count :
-         {&Changes::inserted, &Changes::updated, &Changes::deleted, &Changes::unchanged, &Changes::kept})
+    for (const auto count : {&Changes::inserted, &Changes::updated, &Changes::deleted, &Changes::unchanged,
+                             &Changes::kept, &Changes::superseded})
       sum.changes.*count += table.changes.*count;
     if (!sum.error) sum.error = table.error;
   }

@@ -18,6 +18,7 @@
 #include "formats/xlsx/xlsx.hpp"
 #include "runtime/config/masked_template.hpp"
 #include "runtime/text/text_file.hpp"
+#include "runtime/url/percent_coding.hpp"
 
 namespace flexi::apps {
 
@@ -29,6 +30,22 @@ namespace {
 std::unique_ptr<formats::FileSet> open_file_set(const std::optional<connectors::s3::Address>& bucket,
                                                 const formats::FileSetLayout& layout) {
   return bucket ? connectors::s3::make_file_set(*bucket, layout) : connectors::file::make_file_set(layout);
+}
+
+/// One like `layout` for each subfolder that has its file.
+/// @param subfolders a pattern with its last slash. Empty: the folder itself
+Result<std::vector<std::unique_ptr<formats::FileSet>>>
+list_file_sets(const std::optional<connectors::s3::Address>& bucket, const formats::FileSetLayout& layout,
+               const std::string& subfolders) {
+  FLEXI_TRY(const auto names,
+            open_file_set(bucket, {.folder = layout.folder, .pattern = subfolders + layout.file})->list());
+  std::vector<std::unique_ptr<formats::FileSet>> sets;
+  for (const auto& name : names) {
+    auto own = layout;
+    own.folder += name.substr(0, name.rfind('/') + 1);
+    sets.push_back(open_file_set(bucket, own));
+  }
+  return sets;
 }
 
 class FileDestination {
@@ -57,6 +74,15 @@ class FileDestination {
     return core::ok();
   }
 
+  Result<void> limit_to(const tables::Partition& partition) {
+    if (!partition.is_set()) return core::ok();
+    if (template_ || objects_.names_object())
+      return to_.wrong("is replaced whole: --partition needs a database, or a folder without a template");
+    partition_folder_ =
+        runtime::percent_encode(partition.column) + "=" + runtime::percent_encode(partition.value) + "/";
+    return core::ok();
+  }
+
   Result<void> check_keeping() const {
     if (template_ || objects_.names_object())
       return to_.wrong("is replaced whole: --keep needs a database, or a folder without a template");
@@ -68,7 +94,7 @@ class FileDestination {
   Result<formats::TableFiles> files_of(const std::string& table, const std::string& cast,
                                        const SourceParts& source) const {
     auto literals = template_ ? template_->pattern.literals : tables::Names{to_.path};
-    auto suffix = objects_.names_object() ? "" : "snapshot" + objects_.extension;
+    auto suffix = objects_.names_object() ? "" : partition_folder_ + "snapshot" + objects_.extension;
     if (!table.empty()) suffix.insert(0, connectors::file::table_folder_name("", table) + "/");
     if (!suffix.empty() && !to_.path.empty() && !to_.path.ends_with('/')) suffix.insert(0, "/");
     literals.back() += suffix;
@@ -80,7 +106,14 @@ class FileDestination {
     FLEXI_TRY(formats::make_file_writer(files.encoding.options, files.encoding.file, {}));
     const auto folder_size = literals.front().rfind('/') + 1;
     files.encoding.file.erase(0, folder_size);
-    files.open = std::bind_front(open_file_set, bucket_, layout_of(literals, folder_size));
+    auto layout = layout_of(literals, folder_size);
+    layout.is_partition = !partition_folder_.empty();
+    files.open = std::bind_front(open_file_set, bucket_, layout);
+    if (!template_ && !objects_.names_object()) {
+      layout.folder.resize(layout.folder.size() - partition_folder_.size());
+      layout.is_partition = !layout.is_partition;
+      files.list_overlapping = std::bind_front(list_file_sets, bucket_, layout, layout.is_partition ? "*=*/" : "");
+    }
     if (!template_) return files;
     FLEXI_TRY(const auto target, template_->compile());
     files.encoding.file_of_row = [target, folder_size, suffix](const core::Entry& row) -> Result<std::string> {
@@ -93,18 +126,8 @@ class FileDestination {
   /// If each table has its own folder.
   formats::ListTableFiles table_lister() const {
     const auto root = to_.path.empty() || to_.path.ends_with('/') ? to_.path : to_.path + "/";
-    return [bucket = bucket_, layout = layout_of({root + "snapshot" + objects_.extension}, root.size())]()
-               -> Result<std::vector<std::unique_ptr<formats::FileSet>>> {
-      FLEXI_TRY(const auto names,
-                open_file_set(bucket, {.folder = layout.folder, .pattern = "*/" + layout.file})->list());
-      std::vector<std::unique_ptr<formats::FileSet>> sets;
-      for (const auto& name : names) {
-        auto own = layout;
-        own.folder += name.substr(0, name.find('/') + 1);
-        sets.push_back(open_file_set(bucket, own));
-      }
-      return sets;
-    };
+    return std::bind_front(list_file_sets, bucket_, layout_of({root + "snapshot" + objects_.extension}, root.size()),
+                           "*/");
   }
 
  private:
@@ -144,6 +167,7 @@ class FileDestination {
   std::optional<AddressTemplate> template_;
   std::optional<connectors::s3::Address> bucket_;
   formats::ObjectLayout objects_;
+  std::string partition_folder_;  ///< with its last slash, or empty
 };
 
 /// A query, a view and a file have an order of their own, but a table has none.
@@ -176,9 +200,12 @@ bool is_folder_of_tables(const std::string& url) {
 }
 
 Result<std::unique_ptr<tables::TableSink>> open_sync_files(const std::string& url, const SourceParts& source,
-                                                           const std::vector<std::string>& casts, bool keeps_rows) {
+                                                           const std::vector<std::string>& casts,
+                                                           const engine::SyncOptions& options) {
+  const bool keeps_rows = options.keeps_rows;
   FileDestination destination;
   FLEXI_TRY(destination.open(url));
+  FLEXI_TRY(destination.limit_to(options.partition));
   FLEXI_TRY(keeps_rows ? destination.check_keeping() : core::ok());
   if (source.parts.size() == 1 ? is_one_workbook(url) : is_workbook_of_tables(url)) {
     FLEXI_TRY(auto file, destination.files_of("", std::ranges::max(casts), source));
@@ -197,6 +224,7 @@ Result<std::unique_ptr<tables::TableSink>> open_sync_files(const std::string& ur
   for (const auto& part : source.parts) {
     FLEXI_TRY(auto files, destination.files_of(has_subfolders ? part.input.name : "", casts[tables.size()], source));
     files.encoding.order = order_of(part);
+    files.encoding.stamp_field = options.stamp_field;
     files.cursor = part.input.cursor;
     tables.push_back(std::move(files));
   }

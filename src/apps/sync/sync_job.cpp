@@ -7,6 +7,7 @@
 #include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/sync/child_tables.hpp"
+#include "apps/sync/excluded_columns.hpp"
 #include "apps/sync/part_scans.hpp"
 #include "apps/sync/removed_fields.hpp"
 #include "apps/sync/row_estimates.hpp"
@@ -50,12 +51,19 @@ Result<void> add_mask_key(tables::Names& texts, const engine::SyncInput& input) 
   return core::ok();
 }
 
+void add_exclusions(tables::Names& texts, const engine::SyncInput& input) {
+  for (const auto& column : input.excluded) texts.push_back("without " + column);
+}
+
 /// A change of any of these causes a full read.
-Result<std::string> settings_of(const SourcePart& part, const std::string& to, const std::string& cast) {
+Result<std::string> settings_of(const SourcePart& part, const std::string& to, const std::string& cast,
+                                const std::string& stamp_field) {
   const auto& input = part.input;
   tables::Names texts{input.cursor, cast, tables::comma_separated(input.key.value_or(tables::Names{"(default)"}))};
   texts.insert(texts.end(), input.steps.begin(), input.steps.end());
   if (!input.condition.empty()) texts.push_back(input.condition);
+  if (!stamp_field.empty()) texts.push_back("loaded at " + stamp_field);
+  add_exclusions(texts, input);
   for (const auto& url : {part.url, to}) {
     FLEXI_TRY(const auto endpoint, drivers::Endpoint::parse(url));
     if (endpoint.scheme == "adbc") {  // whose other options may hold secrets
@@ -72,6 +80,7 @@ Result<std::string> settings_of(const SourcePart& part, const std::string& to, c
 /// A change of these cannot reach the rows that the source has purged.
 Result<std::string> rules_of(const SourcePart& part) {
   auto texts = part.input.steps;
+  add_exclusions(texts, part.input);
   FLEXI_TRY(const auto from, drivers::Endpoint::parse(part.url));
   if (auto query = from.option("query"); !query.empty()) texts.push_back(std::move(query));
   if (texts.empty()) return std::string(engine::kNoRules);
@@ -121,9 +130,21 @@ std::vector<std::int64_t> estimates_for(const CustomActionOptions& action, const
   return estimate_rows(action.from.front().url, source, states ? states.value() : States());
 }
 
+Result<engine::SyncOptions> options_of_job(const services::broker::JobOptions& job) {
+  if (job.deletes && job.keep) return core::invalid_argument("--deletes and --keep exclude each other: remove one");
+  FLEXI_TRY(auto partition, tables::Partition::parse(job.partition));
+  return engine::SyncOptions{.keeps_rows = job.keep,
+                             .is_forced = job.force,
+                             .is_strict = job.strict,
+                             .finds_deletes = job.deletes,
+                             .partition = std::move(partition),
+                             .stamp_field = job.loaded_at};
+}
+
 }  // namespace
 
 Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
+  FLEXI_TRY(const auto options, options_of_job(action.job));
   FLEXI_TRY(const auto children, ChildTables::take_from(action));
   FLEXI_TRY(complete_addresses(action));
   const auto& to = action.to.front().url;
@@ -138,24 +159,23 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
     if (name.empty()) name = "rows";
   }
   FLEXI_TRY(writes_tables ? leave_out_own_schema(source, to) : core::ok());
+  FLEXI_TRY(exclude_columns(source, action.job.exclude_columns, table));
   FLEXI_TRY(apply_table_choices(source, action, table));
   FLEXI_TRY(children.link(source, action.job.keep));
   FLEXI_TRY(const auto casts, casts_of_parts(source, action.job.cast));
 
-  engine::SyncJob job{
-      .options = {.keeps_rows = action.job.keep, .is_forced = action.job.force, .is_strict = action.job.strict},
-      .overlap = action.job.overlap};
+  engine::SyncJob job{.options = options, .overlap = action.job.overlap};
   if (action.job.jobs > 0) job.jobs = static_cast<std::size_t>(action.job.jobs);
   FLEXI_TRY(job.sink,
-            writes_tables ? open_sync_tables(to, source, casts) : open_sync_files(to, source, casts, action.job.keep));
+            writes_tables ? open_sync_tables(to, source, casts) : open_sync_files(to, source, casts, options));
   SyncPlan plan{.optional_fields = find_optional_fields(source, action.steps),
                 .estimated_rows = estimates_rows ? estimates_for(action, source, *job.sink)
                                                  : std::vector<std::int64_t>(source.parts.size())};
   FLEXI_TRY(connect_parts(job, source));
   for (auto& part : source.parts) {
-    if (!part.input.child) part.input.steps.insert(part.input.steps.end(), action.steps.begin(), action.steps.end());
+    if (!part.input.child) add_steps(part.input, action.steps);
     part.input.removed_fields = removed_fields(part.input.steps);
-    FLEXI_TRY(part.input.settings, settings_of(part, to, casts[job.inputs.size()]));
+    FLEXI_TRY(part.input.settings, settings_of(part, to, casts[job.inputs.size()], options.stamp_field));
     FLEXI_TRY(part.input.rules, rules_of(part));
     if (!table.empty() && !source.selection) part.input.name = table;
     FLEXI_TRY(writes_tables || writes_typed_files(to) ? choose_spellings(part, casts[job.inputs.size()]) : core::ok());

@@ -25,6 +25,6 @@ bool is_workbook_of_tables(const std::string& url);
 bool writes_typed_files(const std::string& url);
 core::Result<std::unique_ptr<tables::TableSink>> open_sync_files(const std::string& url, const SourceParts& source,
                                                                  const std::vector<std::string>& casts,
-                                                                 bool keeps_rows);
+                                                                 const engine::SyncOptions& options);
 
 }  // namespace flexi::apps

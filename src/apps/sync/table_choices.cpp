@@ -10,6 +10,7 @@
 #include "apps/flows/read_source.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 #include "engine/input_columns.hpp"
+#include "expressions/lexer.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/similar_name.hpp"
 #include "tables/structure/mirror_options.hpp"
@@ -26,6 +27,28 @@ bool may_have_column(const SourcePart& part, const std::string& name) {
   return columns.empty() || tables::find_similar_name(columns, name, &rows::Column::name) != nullptr;
 }
 
+/// Whether the step has the name as `$.name =`, or after `AS` or `to`.
+bool may_make_field(const std::string& step, const std::string& name) {
+  const auto tokens = expressions::tokenize(step);
+  if (!tokens || tokens.value().front().is("where") || tokens.value().front().is("remove")) return false;
+  const auto& all = tokens.value();
+  for (std::size_t i = 1; i < all.size(); ++i) {
+    const auto& path = all[i].path.segments;
+    const bool has_name = path.size() == 1 ? path.front().name == name : all[i].text == name;
+    if (has_name && (all[i - 1].is("as") || all[i - 1].is("to") || (i + 1 < all.size() && all[i + 1].is("="))))
+      return true;
+  }
+  return false;
+}
+
+bool may_gain_column(const SourcePart& part, const std::string& name,
+                     const services::broker::CustomActionOptions& action) {
+  const auto makes_it = [&name](const std::string& step) { return may_make_field(step, name); };
+  for (const auto& [section, table] : action.job.tables)
+    if (table.name_or(section) == part.input.name && std::ranges::any_of(table.steps, makes_it)) return true;
+  return action.job.partition.starts_with(name + "=") || std::ranges::any_of(action.steps, makes_it);
+}
+
 class TableChoices {
  public:
   TableChoices(SourceParts& source, const services::broker::JobOptions& job, const std::string& alias)
@@ -37,13 +60,15 @@ class TableChoices {
     if (!alias.empty()) names_.insert(alias);
   }
 
-  Result<void> apply_keys(tables::Names given) {
+  Result<void> apply_keys(tables::Names given, const services::broker::CustomActionOptions& action) {
     // A setting's text is divided at its commas.
     if (const auto all = tables::comma_separated(given); given.size() > 1 && all.find(':') == all.npos) given = {all};
-    return for_each_choice("--key", given, [this](SourcePart& part, const std::string& text, bool names_table) {
+    return for_each_choice("--key", given, [&](SourcePart& part, const std::string& text, bool names_table) {
       if (part.input.child && !names_table) return false;
       const auto key = text == "none" ? tables::Names() : runtime::parse_list(text);
-      const auto is_there = [&part](const std::string& name) { return may_have_column(part, name); };
+      const auto is_there = [&](const std::string& name) {
+        return may_have_column(part, name) || may_gain_column(part, name, action);
+      };
       const bool applies = names_table || source_.parts.size() == 1 || std::ranges::all_of(key, is_there);
       if (applies) part.input.key = key;
       return applies;
@@ -71,14 +96,18 @@ class TableChoices {
       for (const auto& name : {input.name, alias_})
         if (by_table.contains(name)) own.add(by_table.at(name));
       if (source_.parts.size() == 1) own.add(common);
+      const auto is_excluded = [&input](auto& mask) { return tables::has_name(input.excluded, mask.first); };
+      std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.required_masks.push_back(mask.first);
       FLEXI_TRY(check_columns(part));
       own.add(common);
+      std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.masks.push_back(mask.first);
       // A table without a masked column needs no step.
       std::erase_if(own.masks,
                     [&part](auto& mask) { return !part.schema.columns.empty() && !part.schema.find(mask.first); });
       input.steps = own.steps();
+      input.keeps_keys = own.conditions.empty();
       for (const auto& step : input.steps) {
         FLEXI_TRY(refuse_binary_comparisons(part.schema, step, 1));
       }
@@ -92,8 +121,7 @@ class TableChoices {
       const auto& name = table.name_or(section);
       if (!names_.contains(name)) return unknown_table("tables." + section, name);
       for (auto& part : source_.parts)
-        if (name == part.input.name || name == alias_)
-          part.input.steps.insert(part.input.steps.end(), table.steps.begin(), table.steps.end());
+        if (name == part.input.name || name == alias_) add_steps(part.input, table.steps);
     }
     return core::ok();
   }
@@ -188,10 +216,15 @@ bool may_apply(const tables::Cast& cast, const SourcePart& part) {
 
 }  // namespace
 
+void add_steps(engine::SyncInput& input, const tables::Names& steps) {
+  input.steps.insert(input.steps.end(), steps.begin(), steps.end());
+  input.keeps_keys &= std::ranges::all_of(steps, [](const std::string& step) { return step.starts_with("remove "); });
+}
+
 Result<void> apply_table_choices(SourceParts& source, const services::broker::CustomActionOptions& action,
                                  const std::string& alias) {
   TableChoices choices(source, action.job, alias);
-  FLEXI_TRY(choices.apply_keys(action.job.key));
+  FLEXI_TRY(choices.apply_keys(action.job.key, action));
   FLEXI_TRY(choices.apply_cursors(action.job.cursor));
   FLEXI_TRY(choices.apply_rules(action.masks, action.where));
   return choices.apply_steps(action.job.tables);

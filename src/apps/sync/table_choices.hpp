@@ -12,6 +12,8 @@
 
 namespace flexi::apps {
 
+/// After its filter and masks.
+void add_steps(engine::SyncInput& input, const tables::Names& steps);
 /// @param alias a further name of the only table
 core::Result<void> apply_table_choices(SourceParts& source, const services::broker::CustomActionOptions& action,
                                        const std::string& alias);

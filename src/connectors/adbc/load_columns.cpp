@@ -7,6 +7,7 @@
 #include "rows/exact_types.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "tables/similar_name.hpp"
 #include "tables/sync_state.hpp"
 
 namespace flexi::connectors::adbc {
@@ -35,6 +36,11 @@ LoadColumns plan_columns(LoadColumns old, const formats::TableLayout& layout, bo
     column.field = i;
   }
   return columns;
+}
+
+const LoadColumn* column_of_field(const LoadColumns& columns, const std::string& field) {
+  const auto name_of = [](const LoadColumn& column) -> const std::string& { return column.type.name; };
+  return field.empty() ? nullptr : tables::find_name(columns, field, name_of);
 }
 
 Result<void> create_table(Session& session, const TableName& table, const LoadColumns& columns,

@@ -32,6 +32,9 @@ using LoadColumns = std::vector<LoadColumn>;
 /// @param keeps_rows some of the old rows may stay
 LoadColumns plan_columns(LoadColumns old, const formats::TableLayout& layout, bool keeps_rows);
 
+/// Null: the field has none, or its name is empty.
+const LoadColumn* column_of_field(const LoadColumns& columns, const std::string& field);
+
 core::Result<void> create_table(Session& session, const TableName& table, const LoadColumns& columns,
                                 const std::vector<std::string>& key);
 core::Result<void> drop_table(Session& session, const TableName& table);

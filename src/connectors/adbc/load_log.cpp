@@ -101,7 +101,6 @@ Result<std::int64_t> LoadLog::claim(LoadRecord record) {
   FLEXI_TRY(auto records, read());
   if (!records.empty() && records.front().state.run != record.state.run) return overtaken();
   record.state.run += is_claim(record.state) ? 2 : 1;
-  record.state.position.clear();
   FLEXI_TRY(append(record));
   // Otherwise two simultaneous runs would often stop each other.
   FLEXI_TRY(records, read());
@@ -113,6 +112,25 @@ Result<std::int64_t> LoadLog::claim(LoadRecord record) {
 
 Result<void> LoadLog::complete(LoadRecord record) {
   ++record.state.run;
+  return replace(record);
+}
+
+LoadLog LoadLog::log_of(const tables::Partition& partition) const {
+  LoadLog log(session_, {table_.schema, partition.state_name(table_.table)});
+  log.exists_ = exists_;
+  return log;
+}
+
+Result<tables::SyncState> LoadLog::read_partition(const tables::Partition& partition) {
+  FLEXI_TRY(const auto records, log_of(partition).read());
+  return records.empty() ? tables::SyncState() : records.front().state;
+}
+
+Result<void> LoadLog::write_partition(const tables::Partition& partition, const tables::SyncState& state) {
+  return log_of(partition).replace({.state = state});
+}
+
+Result<void> LoadLog::replace(const LoadRecord& record) {
   FLEXI_TRY(append(record));
   // Older records do no harm.
   (void)session_.execute("DELETE FROM " + log_.sql(session_.vendor()) + " WHERE table_name = " +

@@ -10,6 +10,8 @@
 // Invariant: a claim is true of both the old and the new rows. It has no position, so the next run reads all rows.
 // Invariant: every change reads the run's own staging table. A run drops all others after its claim, and then checks
 //   that it still has its own. So at most one of two overlapping runs publishes, however long either is frozen.
+// Invariant: the state of a partition is a further row, under tables::Partition::state_name(). It is written after its
+//   table's claim, and again after the change.
 // Recovery: the signature tells whether the table has the columns of a claim, or of the run before it.
 
 #include <cstdint>
@@ -17,7 +19,7 @@
 #include <vector>
 
 #include "connectors/adbc/load_columns.hpp"
-#include "tables/sync_state.hpp"
+#include "tables/partition.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -39,6 +41,9 @@ class LoadLog {
 
   /// The newest first.
   core::Result<std::vector<LoadRecord>> read();
+  /// Without a run if it has none.
+  core::Result<tables::SyncState> read_partition(const tables::Partition& partition);
+  core::Result<void> write_partition(const tables::Partition& partition, const tables::SyncState& state);
   /// Also the schema.
   core::Result<void> create();
   /// A name that no other run has.
@@ -53,6 +58,8 @@ class LoadLog {
 
  private:
   core::Result<bool> exists();
+  LoadLog log_of(const tables::Partition& partition) const;
+  core::Result<void> replace(const LoadRecord& record);
   core::Result<void> append(const LoadRecord& record);
 
   Session& session_;

@@ -54,23 +54,42 @@ class LoadTransaction final : public tables::SinkTransaction {
 
   bool keeps_rows() const { return content_.mode == tables::LoadMode::keep; }
   std::int64_t unmatched_rows() const { return comparison_.old_rows - comparison_.matched_rows(); }
-  Result<std::int64_t> count_table() { return session_.count(name_.sql(session_.vendor())); }
+  const tables::Partition& partition() const { return content_.survey.partition; }
+  void open_table() { table_.emplace(session_, StagedTable::Tables{name_, stage_, old_.columns, staged_, content_}); }
+
+  Result<void> count_old_rows() {
+    FLEXI_TRY(comparison_.old_rows, count_partition(session_, name_, old_.columns, partition()));
+    FLEXI_TRY(const auto all,
+              partition().is_set() ? session_.count(name_.sql(session_.vendor())) : comparison_.old_rows);
+    rows_elsewhere_ = all - comparison_.old_rows;
+    return core::ok();
+  }
+
+  /// Its run may be alive, and must not change the table after this one has looked at it.
+  Result<void> end_claim() {
+    const auto claim = old_.states.table.run;
+    FLEXI_TRY(log_.drop_stages_except({}));
+    FLEXI_TRY(old_, OldTable::of(session_, log_, name_, partition()));
+    if (old_.states.table.run != claim) return overtaken();
+    return core::ok();
+  }
 
   Result<void> stage_rows(bool is_trial) {
-    // Its run may be alive, and must not change the table after this one has looked at it.
-    FLEXI_TRY(content_.survey.was_interrupted && !is_trial ? log_.drop_stages_except({}) : core::ok());
-    FLEXI_TRY(old_, OldTable::of(session_, log_, name_));
+    FLEXI_TRY(old_, OldTable::of(session_, log_, name_, partition()));
     if (old_.survey.state.run != content_.survey.state.run) return overtaken();
+    FLEXI_TRY(is_claim(old_.states.table) && !is_trial ? end_claim() : core::ok());
     if (old_.is_altered && content_.survey.hazards.empty()) return core::unavailable("it has been altered meanwhile");
-    StagingTask task{
-        .old_columns = old_.columns, .key = content_.key, .cast = address_.cast, .keeps_rows = keeps_rows()};
+    StagingTask task{.old_columns = old_.columns,
+                     .key = content_.key,
+                     .cast = address_.cast,
+                     .keeps_rows = keeps_rows() || partition().is_set()};
     if (old_.survey.exists || !is_trial) {
       task.table = stage_;
       FLEXI_TRY(log_.create());
     }
     FLEXI_TRY(staged_, adbc::stage_rows(session_, task, *content_.rows, context_));
     // The read may have taken hours.
-    FLEXI_TRY(comparison_.old_rows, old_.survey.exists ? count_table() : 0);
+    FLEXI_TRY(old_.survey.exists ? count_old_rows() : core::ok());
     if (content_.is_partial && comparison_.old_rows != content_.survey.rows)
       return core::unavailable("somebody else has written it meanwhile");
     comparison_.new_rows = staged_.count;
@@ -82,11 +101,15 @@ class LoadTransaction final : public tables::SinkTransaction {
 
   Result<void> compare_rows() {
     compare_columns();
-    table_.emplace(session_, name_, stage_, staged_);
+    open_table();
+    FLEXI_TRY(const auto own,
+              partition().is_set() ? count_partition(session_, stage_, staged_.columns, partition()) : staged_.count);
+    if (own != staged_.count) return partition().respelled_value();
     comparison_.text_key = table_->key().text_columns();
-    FLEXI_TRY(staged_.key.empty() ? core::ok() : match_rows());
-    if (unmatched_rows() == 0) return core::ok();
-    if (!keeps_rows()) return table_->refuse_cascades();
+    FLEXI_TRY(staged_.key.empty() ? compare_contents() : match_rows());
+    const bool deletes_rows = !keeps_rows() && unmatched_rows() > 0;
+    FLEXI_TRY(deletes_rows ? table_->refuse_cascades() : core::ok());
+    if (rows_elsewhere_ == 0 && (deletes_rows || unmatched_rows() == 0)) return core::ok();
     std::string conversions;
     for (const auto& column : staged_.columns)
       if (!column.keeps_values())
@@ -94,6 +117,13 @@ class LoadTransaction final : public tables::SinkTransaction {
                        "\" would change from " + column.old_type->str() + " to " + column.type.str();
     if (!conversions.empty())
       comparison_.hazards.push_back({conversions, "To let the database convert the kept rows,"});
+    return core::ok();
+  }
+
+  Result<void> compare_contents() {
+    if (old_.is_altered || staged_.count == 0 || comparison_.old_rows != staged_.count) return core::ok();
+    FLEXI_TRY(const bool is_equal, table_->has_equal_rows());
+    if (is_equal) changes_.unchanged = std::exchange(changes_.inserted, 0);
     return core::ok();
   }
 
@@ -120,47 +150,89 @@ class LoadTransaction final : public tables::SinkTransaction {
   Result<void> match_rows() {
     FLEXI_TRY(const auto repeated, table_->find_repeated_key(StagedTable::Side::stage));
     if (repeated) return tables::repeated_key_error(staged_.key, *repeated, /*is_primary_key=*/false);
-    if (comparison_.old_rows == 0) return core::ok();
+    if (comparison_.old_rows + rows_elsewhere_ == 0) return core::ok();
     FLEXI_TRY(const auto problem, find_key_problem());
     matches_rows_ = problem.empty();
-    if (matches_rows_) return table_->compare(changes_);
+    if (matches_rows_) return table_->compare(comparison_);
     comparison_.key_problem = {problem, "correct that"};
     return core::ok();
   }
 
-  Result<LoadRecord> make_record(tables::SyncState state) {
-    state.run = content_.survey.state.run;
+  /// Without a state.
+  Result<LoadRecord> make_record() {
     std::vector<DataType> types;
     for (const auto& column : staged_.columns)
       if (column.has_values || !column.was_empty || column.type.kind != Kind::text) types.push_back(column.type);
     FLEXI_TRY(const auto signature, signature_of(session_, stage_));
-    return LoadRecord{name_.table, stage_.table, std::move(state), rows::fields_text(types), signature};
+    return LoadRecord{name_.table, stage_.table, {}, rows::fields_text(types), signature};
+  }
+
+  /// @param state as the engine has decided it
+  tables::SyncState state_of_table(const tables::SyncState& state, std::int64_t run) const {
+    auto whole =
+        partition().is_set() ? old_.states.after({content_.survey.state, state, changes_.is_created}).table : state;
+    whole.columns = state.columns;
+    whole.run = run;
+    return whole;
+  }
+
+  /// @return the claim's run
+  Result<std::int64_t> claim(LoadRecord record, const tables::Decision& decision) {
+    auto state = decision.state;
+    state.rows = std::max(state.rows, comparison_.old_rows);
+    state.has_other_rows = decision.had_other_rows;
+    state.synced_at = old_.states.table.synced_at;
+    state.position.clear();
+    record.state = state_of_table(state, old_.states.table.run);
+    FLEXI_TRY(state.run, log_.claim(std::move(record)));
+    FLEXI_TRY(partition().is_set() ? log_.write_partition(partition(), state) : core::ok());
+    return state.run;
+  }
+
+  Result<void> complete(LoadRecord record, tables::SyncState state, std::int64_t claimed_run) {
+    record.state = state_of_table(state, claimed_run);
+    state.run = claimed_run + 1;
+    FLEXI_TRY(partition().is_set() ? log_.write_partition(partition(), state) : core::ok());
+    return log_.complete(std::move(record));
+  }
+
+  /// Gives the staging table all that the table is to have.
+  Result<void> stage_whole_table(const tables::SyncChanges& changes) {
+    const bool keeps_stamps = !content_.stamp_field.empty() && changes_.unchanged > 0;
+    if (matches_rows_ && (changes_.superseded > 0 || keeps_stamps)) {
+      const auto first_stage = std::exchange(stage_, log_.new_stage());
+      FLEXI_TRY(create_table(session_, stage_, staged_.columns, staged_.key));
+      FLEXI_TRY(table_->copy_winning_rows(stage_));
+      FLEXI_TRY(drop_table(session_, first_stage));
+      open_table();
+    }
+    const auto kept = unmatched_rows() - changes.deleted + rows_elsewhere_ - comparison_.matched_elsewhere;
+    return table_->stage_kept_rows(kept, matches_rows_);
   }
 
   Result<void> publish_rows(tables::Decision& decision) {
     auto changes = decision.changes;
     if (!matches_rows_) changes.key.clear();
     const bool replaces = !changes.is_created && (old_.is_altered || !table_->can_change_in_place(changes));
-    FLEXI_TRY(replaces ? table_->stage_kept_rows(unmatched_rows() - changes.deleted) : core::ok());
-    FLEXI_TRY(auto record, make_record(decision.state));
-    auto claim = record;
-    claim.state.rows = std::max(record.state.rows, comparison_.old_rows);
-    claim.state.has_other_rows = decision.had_other_rows;
-    FLEXI_TRY(record.state.run, log_.claim(std::move(claim)));
-    if (changes.is_created) return publish_new(std::move(record));
+    FLEXI_TRY(replaces ? stage_whole_table(changes) : core::ok());
+    FLEXI_TRY(const auto record, make_record());
+    FLEXI_TRY(const auto run, claim(record, decision));
+    if (changes.is_created) {
+      FLEXI_TRY(publish_new());
+      return complete(record, decision.state, run);
+    }
     FLEXI_TRY(replaces ? table_->replace() : table_->change_in_place(changes));
-    FLEXI_TRY(const auto rows, count_table());
-    if (rows != record.state.rows)
+    FLEXI_TRY(const auto rows, count_partition(session_, name_, staged_.columns, partition()));
+    if (rows != decision.state.rows)
       return core::conflict("it now has " + std::to_string(rows) + " rows instead of " +
-                            std::to_string(record.state.rows) + ": look for a trigger or another writer");
+                            std::to_string(decision.state.rows) + ": look for a trigger or another writer");
     if (replaces && session_.vendor().has_transactions)
       decision.changes.remarks.emplace_back("recreated, without any indexes or grants");
-    return log_.complete(std::move(record));
+    return complete(record, decision.state, run);
   }
 
-  Result<void> publish_new(LoadRecord record) {
+  Result<void> publish_new() {
     FLEXI_TRY(table_->publish_new());
-    FLEXI_TRY(log_.complete(std::move(record)));
     tables::Names columns;
     for (const auto& column : staged_.columns)
       columns.push_back(column.type.name + " " + StoredType::of(column.type, session_.vendor()).sql);
@@ -176,9 +248,11 @@ class LoadTransaction final : public tables::SinkTransaction {
     FLEXI_TRY(const auto stage, find_table(*session, stage_));
     FLEXI_TRY(stage ? drop_table(*session, stage_) : core::ok());
     FLEXI_TRY(const auto records, LoadLog(*session, name_).read());
+    // A run that has met a claim drops all staging tables before it has a record of its own.
+    if (table_ && !stage) return true;
     return std::ranges::any_of(records, [&](const LoadRecord& record) {
       if (record.stage == stage_.table) return !stage;
-      return record.state.run > content_.survey.state.run;
+      return record.state.run > std::max(old_.states.table.run, content_.survey.state.run);
     });
   }
 
@@ -189,13 +263,14 @@ class LoadTransaction final : public tables::SinkTransaction {
   tables::LoadContext context_;
   const TableName name_ = qualified_name(session_, address_.table);
   LoadLog log_{session_, name_};
-  const TableName stage_ = log_.new_stage();
+  TableName stage_ = log_.new_stage();
   OldTable old_;
   StagedRows staged_;
   std::optional<StagedTable> table_;
   tables::Comparison comparison_;
   tables::SyncChanges& changes_ = comparison_.changes;
-  bool matches_rows_ = false;  ///< otherwise all old rows are replaced
+  std::int64_t rows_elsewhere_ = 0;  ///< in other partitions
+  bool matches_rows_ = false;        ///< otherwise all old rows are replaced
 };
 
 }  // namespace

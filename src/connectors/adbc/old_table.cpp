@@ -2,10 +2,12 @@
 #include "connectors/adbc/old_table.hpp"
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 
 #include "connectors/adbc/relation.hpp"
 #include "rows/exact_types.hpp"
 #include "runtime/text/murmur.hpp"
+#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -43,9 +45,7 @@ LoadColumns described_columns(const rows::Schema& schema) {
   return columns;
 }
 
-}  // namespace
-
-Result<OldTable> OldTable::of(Session& session, LoadLog& log, const TableName& name) {
+Result<OldTable> describe_old_table(Session& session, LoadLog& log, const TableName& name) {
   // The table first, because a claim precedes each change.
   FLEXI_TRY(const auto table, find_table(session, name));
   FLEXI_TRY(const auto records, log.read());
@@ -66,11 +66,43 @@ Result<OldTable> OldTable::of(Session& session, LoadLog& log, const TableName& n
                                   "To replace the table, and the values of columns that the source lacks,"});
   }
   FLEXI_TRY(old.columns, old.is_altered ? described_columns(relation.schema()) : recorded_columns(*record));
-  if (old.is_altered) old.survey.state.position.clear();
   old.survey.exists = true;
   for (const auto& column : old.columns) old.survey.columns.push_back(column.type.name);
-  FLEXI_TRY(old.survey.rows, session.count(name.sql(session.vendor())));
   return old;
+}
+
+}  // namespace
+
+Result<OldTable> OldTable::of(Session& session, LoadLog& log, const TableName& name,
+                              const tables::Partition& partition) {
+  FLEXI_TRY(auto old, describe_old_table(session, log, name));
+  auto& survey = old.survey;
+  survey.partition = partition;
+  old.states = {.partition = partition, .table = survey.state};
+  FLEXI_TRY(survey.rows, survey.exists ? count_partition(session, name, old.columns, partition) : 0);
+  if (partition.is_set()) {
+    FLEXI_TRY(old.states.own, log.read_partition(partition));
+    survey.state = old.states.surveyed(survey.rows);
+    survey.was_interrupted = is_claim(survey.state);
+  }
+  if (old.is_altered) survey.state.position.clear();
+  return old;
+}
+
+std::string partition_condition(const tables::Partition& partition, const LoadColumns& columns, const Vendor& vendor,
+                                const std::string& row) {
+  if (!partition.is_set()) return tables::kAllRows;
+  const auto* column = column_of_field(columns, partition.column);
+  if (!column) return tables::kNoRowsCondition;
+  const auto escaped = boost::replace_all_copy(partition.value, "'", vendor.has_backslash_escapes ? "\\'" : "''");
+  return partition.condition(row + vendor.column(column->type.name), column->type.family(), "'" + escaped + "'");
+}
+
+Result<std::int64_t> count_partition(Session& session, const TableName& table, const LoadColumns& columns,
+                                     const tables::Partition& partition) {
+  const auto& vendor = session.vendor();
+  if (!partition.is_set()) return session.count(table.sql(vendor));
+  return session.count(table.sql(vendor) + " WHERE " + partition_condition(partition, columns, vendor));
 }
 
 Result<std::string> signature_of(Session& session, const TableName& name) {

@@ -12,20 +12,33 @@ namespace flexi::connectors::adbc {
 
 /// The statements that compare a table with its staging table, and publish the latter. Readers see the old rows or the
 /// new ones.
-/// Lifetime/threads: the session and the rows outlive it
+/// Lifetime/threads: the session, the rows and the content outlive it
 class StagedTable {
  public:
   enum class Side { table, stage };
 
-  StagedTable(Session& session, const TableName& table, const TableName& stage, const StagedRows& staged);
+  struct Tables {
+    TableName table, stage;
+    const LoadColumns& old_columns;
+    const StagedRows& staged;
+    const tables::TableContent& content;
+  };
+
+  StagedTable(Session& session, const Tables& tables);
 
   // These need a key.
   core::Result<std::optional<std::string>> find_repeated_key(Side side);
   /// Sets all counts but `deleted`.
-  core::Result<void> compare(tables::SyncChanges& changes);
+  core::Result<void> compare(tables::Comparison& comparison);
   const tables::StagedKey& key() const { return key_; }
-  /// Copies the table's rows whose keys are not staged.
-  core::Result<void> stage_kept_rows(std::int64_t count);
+  /// Fills another table with the staged rows, but takes the stored row in place of one that would not be updated.
+  core::Result<void> copy_winning_rows(const TableName& to);
+
+  /// Without a key: whether the table has each staged row equally often.
+  core::Result<bool> has_equal_rows();
+  /// Copies the table's rows that stay, although they are not staged.
+  /// @param by_key otherwise these are the rows of the other partitions
+  core::Result<void> stage_kept_rows(std::int64_t count, bool by_key);
 
   core::Result<void> refuse_cascades();
   /// Otherwise the table must be replaced.
@@ -36,6 +49,7 @@ class StagedTable {
   core::Result<void> publish_new() { return session_.execute(sql(vendor_.publish_new)); }
 
  private:
+  std::string when_superseded();
   void add_column(const LoadColumn& column);
   std::string old_value(const LoadColumn& column, const StoredType& stored) const;
   bool needs_other_type(const LoadColumn& column) const;
@@ -44,6 +58,9 @@ class StagedTable {
   Session& session_;
   const Vendor& vendor_;
   const StagedRows& staged_;
+  const tables::TableContent& content_;
+  tables::Names identity_;  ///< for tables::unequal_rows()
+  std::string version_remark_;
   tables::StagedKey key_;
   Placeholders parts_;
   Session::Texts additions_;  ///< statements for the new columns

@@ -6,7 +6,6 @@
 
 #include "connectors/adbc/batch_queue.hpp"
 #include "formats/table_layout.hpp"
-#include "tables/similar_name.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -57,11 +56,8 @@ class Stager {
       if (column.field) column_of_field_[*column.field] = builders_.size();
       builders_.emplace_back(column.type, session_.vendor());
     }
-    const auto name_of = [](const LoadColumn& column) -> const std::string& { return column.type.name; };
     for (const auto& name : task_.key) {
-      const auto exact = std::ranges::find(staged_.columns, name, name_of);
-      const auto* column =
-          exact != staged_.columns.end() ? &*exact : tables::find_similar_name(staged_.columns, name, name_of);
+      const auto* column = column_of_field(staged_.columns, name);
       if (!column) return core::invalid_argument("it has no column for the key \"" + name + "\"");
       staged_.key.push_back(column->type.name);
       key_fields_.push_back(column->field.value_or(SIZE_MAX));

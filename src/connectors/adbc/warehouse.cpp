@@ -16,7 +16,8 @@ using core::Result;
 
 namespace {
 
-Result<tables::SyncSurvey> survey_named_table(Session& session, const std::string& table) {
+Result<tables::SyncSurvey> survey_named_table(Session& session, const std::string& table,
+                                              const tables::Partition& partition) {
   const auto& vendor = session.vendor();
   if (vendor.types.empty())
     return core::invalid_argument(
@@ -27,7 +28,7 @@ Result<tables::SyncSurvey> survey_named_table(Session& session, const std::strin
     return core::invalid_argument("a name has 1 to " + std::to_string(vendor.max_name_bytes) +
                                   " bytes: choose another --table");
   LoadLog log(session, name);
-  FLEXI_TRY(const auto old, OldTable::of(session, log, name));
+  FLEXI_TRY(const auto old, OldTable::of(session, log, name, partition));
   return old.survey;
 }
 
@@ -36,6 +37,7 @@ class Warehouse final : public tables::TableSink {
   explicit Warehouse(std::vector<Address> tables) : tables_(std::move(tables)) {}
 
   Traits traits() const override { return {.matches_rows = true, .writes_all_columns = true}; }
+  void limit_to(const tables::Partition& partition) override { partition_ = partition; }
   std::string name_of(std::size_t table) const override { return tables_[table].name; }
 
   Result<std::vector<Group>> groups() override {
@@ -46,7 +48,7 @@ class Warehouse final : public tables::TableSink {
   Result<tables::SyncSurvey> survey(std::size_t index, const core::Diagnostics&) override {
     const auto& table = tables_[index];
     FLEXI_TRY(auto* session, session_.get(table));
-    auto survey = table.about(survey_named_table(*session, table.table));
+    auto survey = table.about(survey_named_table(*session, table.table, partition_));
     if (!survey) session_.reset();
     return survey;
   }
@@ -70,6 +72,7 @@ class Warehouse final : public tables::TableSink {
 
  private:
   const std::vector<Address> tables_;
+  tables::Partition partition_;
   SharedSession session_;
 };
 

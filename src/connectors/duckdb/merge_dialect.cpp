@@ -64,6 +64,13 @@ class DuckdbMerge final : public tables::MergeDialect {
     return "t." + name + " IS DISTINCT FROM s." + name;
   }
 
+  /// A digest, because the groups are kept in memory.
+  tables::Names row_identity(const tables::Key& columns) const override {
+    tables::Names values;
+    for (const auto* column : columns) values.push_back(quoted_name(column->name) + "::VARCHAR");
+    return {"md5_number(to_json([" + tables::comma_separated(values) + "])::VARCHAR)"};
+  }
+
  private:
   const MergeParts parts_;
 };

@@ -34,11 +34,14 @@ class LocalFileSet final : public formats::FileSet {
     Names names;
     if (!status_of(folder())) return names;
     const auto depth = std::ranges::count(layout_.pattern, '/');
+    const auto first_part = layout_.pattern.substr(0, layout_.pattern.find('/'));
     std::error_code error;
     for (std::filesystem::recursive_directory_iterator entry(folder(), error), end; !error && entry != end;
          entry.increment(error)) {
-      if (entry.depth() >= depth) entry.disable_recursion_pending();
       auto name = entry->path().string().substr(folder().size());
+      // Such a folder may be unreadable, as lost+found is.
+      const bool is_unrelated = entry.depth() == 0 && ::fnmatch(first_part.c_str(), name.c_str(), FNM_PERIOD) != 0;
+      if (entry.depth() >= depth || is_unrelated) entry.disable_recursion_pending();
       if (::fnmatch(layout_.pattern.c_str(), name.c_str(), FNM_PATHNAME | FNM_PERIOD) != 0) continue;
       const auto status = status_of(entry->path().string());
       if (status && status->is_regular && status->size > 0) names.push_back(std::move(name));
@@ -126,7 +129,7 @@ class LocalFileSet final : public formats::FileSet {
 
   /// That of a mount point may vanish with its container, and that of the working directory is not the user's choice.
   bool has_usable_parent() const {
-    const std::filesystem::path own = real_path(folder() + ".");
+    const std::filesystem::path own = real_path(folder() + (layout_.is_partition ? ".." : "."));
     const auto parent = real_path(own / "..");
     struct statx inner {
     }, outer{};

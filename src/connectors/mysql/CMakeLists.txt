@@ -2,7 +2,7 @@
 flexi_library(flexi_connector_mysql
   SOURCES address.cpp catalog.cpp json_values.cpp database_reader.cpp lossy_text.cpp mysql.cpp options.cpp
           read/integer_cursor.cpp read/scanner.cpp read/source.cpp read/time_cursor.cpp
-          read/lock_watch.cpp read/server_clock.cpp read/snapshot_session.cpp
+          read/denied_columns.cpp read/lock_watch.cpp read/server_clock.cpp read/snapshot_session.cpp
           write/alteration.cpp write/column_types.cpp write/cursor_table.cpp write/exact_values.cpp write/literals.cpp
           write/registry.cpp write/session.cpp write/store.cpp write/target_table.cpp write/table_writer.cpp
           provider_options.cpp write/surrogate_key.cpp

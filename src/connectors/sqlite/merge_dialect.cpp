@@ -74,6 +74,26 @@ class SqliteMerge final : public tables::MergeDialect {
                                     : other_value;
   }
 
+  tables::Names row_identity(const tables::Key& columns) const override {
+    tables::Names values;
+    for (const auto* column : columns) {
+      const auto name = quoted_name(column->name);
+      values.push_back(column->keeps_value_types ? "quote(" + name + ") || hex(" + name + ")"
+                                                 : name + " COLLATE BINARY");
+    }
+    return values;
+  }
+
+  /// Times are stored in several forms, and julianday() has only milliseconds.
+  std::string is_newer(const tables::TargetColumn& column, const std::string& name) const override {
+    if (!rows::holds_dates(column.rules.type)) return MergeDialect::is_newer(column, name);
+    const auto order_of = [&name](const std::string& row) {
+      const auto value = row + "." + name;
+      return "(coalesce(julianday(" + value + "), " + value + "), CAST(substr(" + value + ", 18) AS REAL))";
+    };
+    return order_of("t") + " > " + order_of("s");
+  }
+
  private:
   /// The catalog drops the parentheses of an expression, but a name that is meant as a text must have none.
   Result<std::string> default_clause(const std::string& table, const std::string& column) const {

@@ -13,9 +13,10 @@ namespace flexi::formats {
 
 /// Which files hold one table.
 struct FileSetLayout {
-  std::string folder{};   ///< empty, or with its last slash
-  std::string pattern{};  ///< below it, as for fnmatch()
-  std::string file{};     ///< the only one that is written; empty: they are many
+  std::string folder{};       ///< empty, or with its last slash
+  std::string pattern{};      ///< below it, as for fnmatch()
+  std::string file{};         ///< the only one that is written; empty: they are many
+  bool is_partition = false;  ///< the folder is one of several in that of its table
 
   /// Where the state is stored if it cannot be outside the folder, and where 0.5.0 has always stored it. A state in
   /// this place is the valid one, because it is removed before any file changes.
@@ -26,6 +27,7 @@ struct FileSetLayout {
   std::string outer_state_path(std::string resolved) const {
     constexpr std::size_t kMaxFolderBytes = 160;  // a file's name has at most 255
     if (resolved.ends_with('/')) resolved.pop_back();
+    if (const auto slash = resolved.rfind('/'); is_partition && slash != resolved.npos) resolved[slash] = '.';
     const auto name_at = resolved.rfind('/') + 1;
     const bool is_table = file.empty() || pattern.starts_with('*');
     if (!is_table || name_at == resolved.size() || resolved.size() - name_at > kMaxFolderBytes) return {};

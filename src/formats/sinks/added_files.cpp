@@ -45,7 +45,7 @@ class AddedFiles final : public StagedFiles {
     }
     // New types change the contents.
     if (std::ranges::any_of(kept_.all(), [](auto& file) { return file.content.has_value(); })) next_.recent.clear();
-    VersionReader reader(task_.content.key, next_.cursor);
+    VersionReader reader(task_.content.key, next_.cursor, task_.content.stamp_field);
     NewVersions versions(next_.recent);
     FLEXI_TRY(fresh ? read_versions(fresh->rows, count, reader, versions) : core::ok());
     FLEXI_TRY(match_files(reader, versions));

@@ -150,7 +150,7 @@ Result<void> EncodedFiles::encode_partitions() {
 }
 
 Result<void> EncodedFiles::encode_file(const std::string& name, const Fill& fill) {
-  auto& file = files_[name] = {.digest = RowsDigest(encoding_.order)};
+  auto& file = files_[name] = {.digest = RowsDigest(encoding_.order, encoding_.stamp_field)};
   const auto keep = [this, &extents = file.extents](std::string_view bytes) -> Result<void> {
     if (bytes.empty()) return core::ok();
     FLEXI_TRY(extents.emplace_back(), bytes_.append(bytes));

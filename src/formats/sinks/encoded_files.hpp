@@ -26,6 +26,7 @@ struct FileEncoding {
   bool shares_casts = false;      ///< with other tables, so it need not use each
   RowsDigest::Order order = RowsDigest::Order::matters;
   std::shared_ptr<FileTable> types{};  ///< that the only file shares with older ones, or null
+  std::string stamp_field{};           ///< as in tables::TableContent
 };
 
 /// Encodes all rows of a table in the temporary folder, so that a bad one is found before any file is replaced. All

@@ -14,11 +14,35 @@ using tables::Names;
 
 namespace {
 
+/// Those of TableFiles::list_overlapping that a sync has written.
+Result<std::vector<std::unique_ptr<FileSet>>> overlapping_files(const TableFiles& table) {
+  std::vector<std::unique_ptr<FileSet>> synced;
+  if (!table.list_overlapping) return synced;
+  FLEXI_TRY(auto listed, table.list_overlapping());
+  for (auto& files : listed) {
+    FLEXI_TRY(const auto state, files->read_state());
+    if (state) synced.push_back(std::move(files));
+  }
+  return synced;
+}
+
+Result<void> remove_partitions(const TableFiles& table) {
+  FLEXI_TRY(const auto partitions, overlapping_files(table));
+  for (const auto& files : partitions) {
+    FLEXI_TRY(files->begin());
+    FLEXI_TRY(const auto stored, FileState::read(*files));
+    FLEXI_TRY(files->list());
+    FLEXI_TRY(files->publish(stored.sync.files));
+  }
+  return core::ok();
+}
+
 class FileTransaction final : public tables::SinkTransaction {
  public:
   struct Member {
-    const std::string& name;
+    const TableFiles& table;
     std::unique_ptr<StagedFiles> files;
+    bool removes_partitions = false;
     tables::Comparison comparison{};
   };
   std::vector<Member> members;
@@ -40,6 +64,7 @@ class FileTransaction final : public tables::SinkTransaction {
     may_have_published_ = true;
     for (auto& member : members) {
       FLEXI_TRY(about(member, member.files->publish()));
+      FLEXI_TRY(member.removes_partitions ? about(member, remove_partitions(member.table)) : core::ok());
     }
     return Outcome::done;
   }
@@ -52,7 +77,7 @@ class FileTransaction final : public tables::SinkTransaction {
  private:
   template <class Value>
   static Result<Value> about(const Member& member, Result<Value> result) {
-    if (!result) result.error().message.insert(0, member.name + ": ");
+    if (!result) result.error().message.insert(0, member.table.name + ": ");
     return result;
   }
 
@@ -72,7 +97,13 @@ class FileSink final : public tables::TableSink {
   FileSink(std::vector<TableFiles> tables, ListTableFiles list_tables, OldRows old_rows)
       : tables_(std::move(tables)), list_tables_(std::move(list_tables)), keeps_rows_(old_rows == OldRows::kept) {}
 
-  Traits traits() const override { return {.matches_rows = keeps_rows_, .writes_all_columns = keeps_rows_}; }
+  Traits traits() const override {
+    return {.matches_rows = keeps_rows_,
+            .writes_all_columns = keeps_rows_,
+            .keeps_versions = keeps_rows_,
+            .omits_partition_column = !tables_.empty() && tables_.front().encoding.options.format == "parquet"};
+  }
+  void limit_to(const tables::Partition& partition) override { partition_ = partition; }
   std::string name_of(std::size_t table) const override { return tables_[table].name; }
   Result<std::vector<Group>> groups() override { return tables::single_groups(tables_.size()); }
 
@@ -82,7 +113,8 @@ class FileSink final : public tables::TableSink {
     FLEXI_TRY(const auto earlier, FileState::read(*files));
     FLEXI_TRY(const auto present, files->list());
     FLEXI_TRY(const auto stored, FileState::read(*files));
-    tables::SyncSurvey survey{.state = stored.sync};
+    tables::SyncSurvey survey{.state = stored.sync, .partition = partition_};
+    FLEXI_TRY(survey.hazards, survey_overlap(table));
     // A run that replaces the files keeps no rows, whichever cursor has followed them.
     survey.state.is_followed &= keeps_rows_;
     if (present.empty()) return survey;
@@ -90,7 +122,8 @@ class FileSink final : public tables::TableSink {
     survey.rows = keeps_rows_ ? count_intact_rows(stored, *files) : stored.sync.rows;
     survey.columns = stored.sync.columns;
     const auto unclaimed = names_without(names_without(present, stored.sync.files), earlier.sync.files);
-    survey.hazards = hazards_among(present, names_without(unclaimed, attempted_[table]), stored.kept.has_value());
+    if (survey.hazards.empty())
+      survey.hazards = hazards_among(present, names_without(unclaimed, attempted_[table]), stored.kept.has_value());
     return survey;
   }
 
@@ -102,7 +135,8 @@ class FileSink final : public tables::TableSink {
       const auto& table = tables_[group[i]];
       StagedFiles::Task task{table, contents[i], context, attempted_[group[i]]};
       task.context.diagnostics = context.diagnostics.about(table.name);
-      transaction->members.push_back({table.name, (keeps_rows_ ? stage_added_files : stage_replaced_files)(task)});
+      transaction->members.push_back({table, (keeps_rows_ ? stage_added_files : stage_replaced_files)(task),
+                                      has_partitions_[group[i]]});
     }
     return std::unique_ptr<tables::SinkTransaction>(std::move(transaction));
   }
@@ -119,6 +153,17 @@ class FileSink final : public tables::TableSink {
   }
 
  private:
+  Result<std::vector<tables::Hazard>> survey_overlap(std::size_t table) {
+    FLEXI_TRY(const auto overlapping, overlapping_files(tables_[table]));
+    has_partitions_[table] = !overlapping.empty();
+    if (overlapping.empty()) return std::vector<tables::Hazard>();
+    if (partition_.is_set())
+      return core::conflict(name_of(table) + ": a run without --partition has written this table, so its rows would "
+                                             "be read twice. Remove its files, or name another folder");
+    if (keeps_rows_) return core::conflict(name_of(table) + ": it has partitions: add --partition");
+    return std::vector<tables::Hazard>{{"it has partitions", "To write one, add --partition; to replace them all,"}};
+  }
+
   /// @param was_kept the last run had `--keep`
   std::vector<tables::Hazard> hazards_among(const Names& present, Names foreign, bool was_kept) const {
     const auto is_added = [was_kept](const std::string& name) { return was_kept && number_of_added_file(name) > 0; };
@@ -134,6 +179,8 @@ class FileSink final : public tables::TableSink {
   const std::vector<TableFiles> tables_;
   const ListTableFiles list_tables_;
   const bool keeps_rows_;
+  tables::Partition partition_;
+  std::vector<bool> has_partitions_ = std::vector<bool>(tables_.size());  ///< as of the last survey
   std::vector<Names> attempted_ = std::vector<Names>(tables_.size());
 };
 

@@ -15,21 +15,23 @@
 
 namespace flexi::formats {
 
-/// The files of one table.
+/// The files of all tables or partitions that a folder has, whichever source they came from.
+using ListTableFiles = std::function<core::Result<std::vector<std::unique_ptr<FileSet>>>()>;
+
+/// The files of one table, or of one of its partitions.
 struct TableFiles {
   std::string name{};  ///< for messages
   FileEncoding encoding{};
   std::function<std::unique_ptr<FileSet>()> open{};
   std::string cursor{};  ///< with OldRows::kept, the column that tells the versions of a row apart
+  /// What a reader of the table's folder would also get: its partitions, or for a partition the table's own files.
+  ListTableFiles list_overlapping{};
 };
 
 /// Of rows that take the place of all old ones, and of their columns.
 /// @param unchanged how many of them are in files that stay
 tables::Comparison comparison_of_files(const tables::SyncSurvey& old, std::int64_t rows, std::int64_t unchanged,
                                        const tables::Names& columns);
-
-/// The files of all tables that a folder has, whichever source they came from.
-using ListTableFiles = std::function<core::Result<std::vector<std::unique_ptr<FileSet>>>()>;
 
 enum class OldRows {
   replaced,

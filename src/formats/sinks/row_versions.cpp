@@ -38,6 +38,7 @@ void VersionReader::find_fields() {
   positions_.clear();
   for (const auto& name : key_) positions_.push_back(position_of(name));
   positions_.push_back(position_of(cursor_));
+  stamp_position_ = position_of(stamp_field_);
 }
 
 const RowVersion& VersionReader::read(const rows::Row& row) {
@@ -48,7 +49,8 @@ const RowVersion& VersionReader::read(const rows::Row& row) {
   version_.content = 0;
   for (std::size_t i = 0; i < members.size(); ++i)
     if (members[i].kind != JsonMember::Kind::null)
-      version_.content += murmur64(members[i].text, name_hashes_[i] + static_cast<std::uint64_t>(members[i].kind));
+      version_.content += murmur64(i == stamp_position_ ? "" : members[i].text,
+                                   name_hashes_[i] + static_cast<std::uint64_t>(members[i].kind));
 
   identity_.clear();
   version_.order.clear();

@@ -36,7 +36,9 @@ struct RowVersion {
 /// Lifetime/threads: one thread
 class VersionReader {
  public:
-  VersionReader(tables::Names key, std::string cursor) : key_(std::move(key)), cursor_(std::move(cursor)) {}
+  /// @param stamp_field tables::TableContent::stamp_field, of which it only matters whether it has a value
+  VersionReader(tables::Names key, std::string cursor, std::string stamp_field)
+      : key_(std::move(key)), cursor_(std::move(cursor)), stamp_field_(std::move(stamp_field)) {}
 
   /// @return valid until the next call
   const RowVersion& read(const rows::Row& row);
@@ -45,7 +47,7 @@ class VersionReader {
   void find_fields();
 
   const tables::Names key_;
-  const std::string cursor_;
+  const std::string cursor_, stamp_field_;
   rows::RowParser parser_;
   RowVersion version_;
   std::string identity_;
@@ -53,6 +55,7 @@ class VersionReader {
   std::uint64_t names_version_ = 0;
   std::vector<std::uint64_t> name_hashes_;
   std::vector<std::optional<std::size_t>> positions_;  ///< of the key's columns, and then of the cursor
+  std::optional<std::size_t> stamp_position_;
 };
 
 /// The rows of a run, in 32 bytes each. Call its functions in their order.

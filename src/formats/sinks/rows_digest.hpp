@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "formats/encode_options.hpp"
 #include "rows/row.hpp"
@@ -16,7 +17,9 @@ class RowsDigest {
  public:
   enum class Order { matters, ignored };
 
-  explicit RowsDigest(Order order = Order::matters) : order_(order) {}
+  /// @param stamp_field tables::TableContent::stamp_field, whose value does not count
+  explicit RowsDigest(Order order = Order::matters, std::string stamp_field = {})
+      : order_(order), stamp_field_(std::move(stamp_field)) {}
 
   /// @param row of a RowSpool
   void add(const rows::Row& row);
@@ -25,7 +28,10 @@ class RowsDigest {
   std::string str(std::string_view context) const;
 
  private:
+  std::string_view without_stamp(const rows::Row& row);
+
   Order order_;
+  std::string stamp_field_, stamp_;
   rows::Row form_;  ///< the last row, without its value
   std::uint64_t form_hash_ = 0, hash_ = 0;
   std::int64_t rows_ = 0;

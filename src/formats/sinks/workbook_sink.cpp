@@ -98,7 +98,8 @@ class WorkbookTransaction final : public tables::SinkTransaction {
                       const tables::LoadContext& context)
       : file_(file), names_(names) {
     for (const auto& content : contents)
-      sheets_.emplace_back(names[sheets_.size()], content, context).digest = RowsDigest(file.encoding.order);
+      sheets_.emplace_back(names[sheets_.size()], content, context).digest =
+          RowsDigest(file.encoding.order, content.stamp_field);
   }
 
   Result<Outcome> stage(bool) override {

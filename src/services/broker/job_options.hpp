@@ -38,11 +38,11 @@ struct JobOptions {
   std::string schedule{};
   bool sync = false;
   // Only with `sync`.
-  std::vector<std::string> key{}, cursor{}, include{}, exclude{}, cast{};
-  std::string schema{};
+  std::vector<std::string> key{}, cursor{}, include{}, exclude{}, exclude_columns{}, cast{};
+  std::string schema{}, partition{}, loaded_at{};
   std::chrono::milliseconds overlap{}, timeout{};
   std::int64_t jobs = 0;
-  bool keep = false, force = false, strict = false;
+  bool keep = false, deletes = false, force = false, strict = false;
   std::map<std::string, JobTableOptions> tables{};
 
   /// Whether the action consists of runs, instead of delivering each message.
@@ -68,9 +68,13 @@ struct JobOptions {
             {.least = 0, .most = kMaxSyncJobs});
     v.field("include", include, "With sync: only these tables, in which * stands for any characters");
     v.field("exclude", exclude, "With sync: not these tables");
+    v.field("exclude_columns", exclude_columns, "With sync: columns that are never read, as TABLE.COLUMN");
+    v.field("partition", partition, "With sync: the job owns only the rows that have this value, as COLUMN=VALUE");
+    v.field("loaded_at", loaded_at, "With sync: a further column, with the time at which each row was last written");
     v.field("schema", schema, "With sync: the schema of the destination's tables");
     v.field("cast", cast, "With sync: the types of created columns, as TABLE.COLUMN=TYPE or SOURCE_TYPE=TYPE");
     v.field("keep", keep, "With sync: delete no rows");
+    v.field("deletes", deletes, "With sync and cursor: also delete the rows whose keys the source no longer has");
     v.field("force", force,
             "With sync: delete rows that came from elsewhere, take an empty file or API, or drop a mask");
     v.field("strict", strict, "With sync: fail a table at a warning, or if its columns have changed");

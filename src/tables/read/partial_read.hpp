@@ -4,6 +4,7 @@
 // Capabilities of an Intake, with which `sync` reads only the changed rows of a database (changed_rows.hpp).
 
 #include <string>
+#include <vector>
 
 #include "core/source.hpp"
 
@@ -12,8 +13,9 @@ namespace flexi::tables {
 inline constexpr const char* kAllRows = "1 = 1";  ///< in SQLite, `true` can be a column
 
 struct PartialRead {
-  std::string condition = kAllRows;  ///< the SQL that selects the rows of a single read
-  bool prefers_order = false;        ///< by the key, where that is cheap
+  std::string condition = kAllRows;            ///< the SQL that selects the rows of a single read
+  bool prefers_order = false;                  ///< by the key, where that is cheap
+  std::vector<std::string> omitted_columns{};  ///< the Intake drops them, so a source need not select them
 };
 
 inline PartialRead partial_read_of(core::Intake& intake) {

@@ -50,6 +50,7 @@ class SnapshotScan final : public TableScan {
 
   Result<Schema> describe() override { return ask(&SnapshotSession::describe); }
   bool enforces_key() const override { return true; }
+  bool has_snapshot() const override { return true; }
   ScanHorizon horizon(Type type) const override { return snapshot_->horizon(type); }
   Result<std::vector<std::string>> split() override { return ask(&SnapshotSession::split); }
   Result<void> run(core::Intake& intake) override {

@@ -27,7 +27,11 @@ struct StateRow {
 struct Staging {
   std::string name;  ///< needs no quotes
   Names key{};
+  std::string stamp_column{};  ///< of TableContent::stamp_field
 };
+
+/// How long a run waits for another one that is writing its table.
+enum class Patience { limited, unlimited };
 
 /// What `sync` needs of a database, besides its TableStore and ReplacingStore, whose connection it uses.
 /// In its SQL, `t` is the user's table and `s` a temporary one. The defaults are PostgreSQL's, SQLite's and DuckDB's.
@@ -68,7 +72,7 @@ class MergeDialect {
   /// Before a query outside a transaction, which may take long or wait for a lock.
   virtual core::Result<void> allow_long_query() { return core::ok(); }
   /// Keeps other runs out until the commit, even if the table does not exist yet.
-  virtual core::Result<void> begin_merge(const std::string& /*table*/, const StateRow&) { return core::ok(); }
+  virtual core::Result<void> begin_merge(const std::string& /*table*/, const StateRow&, Patience) { return core::ok(); }
   /// Keeps other writers out until the commit, but not readers.
   virtual core::Result<void> exclude_writers(const std::string& /*table*/) { return core::ok(); }
   /// Whether the next statements should find the table's rows by its index, because they concern only a few.
@@ -99,6 +103,12 @@ class MergeDialect {
   virtual std::string matches(const std::string& name) const { return "t." + name + " = s." + name; }
   /// Exactly, so whatever the collation, and also for NULL.
   virtual std::string differs(const TargetColumn& column, const std::string& name) const = 0;
+  /// Expressions for GROUP BY, which are equal for two rows only if these columns do not differ.
+  virtual Names row_identity(const Key& columns) const = 0;
+  /// For a column of times or numbers.
+  virtual std::string is_newer(const TargetColumn& /*column*/, const std::string& name) const {
+    return "t." + name + " > s." + name;
+  }
   virtual std::string assignment(const std::string& name) const { return name + " = s." + name; }
 
   /// A SELECT follows.

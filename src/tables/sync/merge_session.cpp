@@ -9,6 +9,10 @@ namespace flexi::tables {
 
 using core::Result;
 
+std::string both_conditions(const std::string& one, const std::string& other) {
+  return one.empty() || other.empty() ? one + other : one + " AND " + other;
+}
+
 std::string own_rows_of(const std::string& table, const std::string& condition) {
   return condition.empty() ? table : "(SELECT * FROM " + table + " AS t WHERE " + condition + ") AS own";
 }
@@ -122,10 +126,25 @@ Result<std::vector<SyncState>> MergeSession::load_states(const StateRow& row) {
   return states;
 }
 
-Result<void> MergeSession::save_state(const StateRow& row, const SyncState& state) {
+Result<void> MergeSession::save_state(const StateRow& row, const SyncState& state, const SyncState& stored) {
   const auto name = store.text_literal(row.name), text = store.text_literal(state.str());
-  if (state.run == 1) return defer("INSERT INTO " + row.table + " (name, state) VALUES (" + name + ", " + text + ")");
+  if (stored.run == 0) return defer("INSERT INTO " + row.table + " (name, state) VALUES (" + name + ", " + text + ")");
   return defer("UPDATE " + row.table + " SET state = " + text + " WHERE name = " + name);
+}
+
+std::string MergeSession::condition_of(const Partition& partition, const TableDefinition& table) const {
+  if (!partition.is_set()) return {};
+  const auto* column = table.column_of(partition.column, /*creates=*/true);
+  if (!column) return kNoRowsCondition;
+  const auto name = "t." + store.quote(column->name), text = store.text_literal(partition.value);
+  if (column->keeps_value_types && partition.value_type() == Type::integer)
+    return name + " IN (" + text + ", " + partition.value + ")";
+  return partition.condition(name, column->rules.type, text);
+}
+
+std::string MergeSession::surveyed_rows(const std::string& table, const SyncSurvey& survey) const {
+  const auto is_in_partition = survey.definition ? condition_of(survey.partition, *survey.definition) : "";
+  return own_rows_of(store.names_of(table).sql, both_conditions(survey.condition, is_in_partition));
 }
 
 }  // namespace flexi::tables

@@ -46,7 +46,13 @@ class MergeSession {
   /// Of all tables that share the row's table.
   core::Result<std::vector<SyncState>> load_states(const StateRow& row);
   /// It is deferred.
-  core::Result<void> save_state(const StateRow& row, const SyncState& state);
+  /// @param stored the one that it replaces, which has no run if there is none
+  core::Result<void> save_state(const StateRow& row, const SyncState& state, const SyncState& stored);
+
+  /// SQL on `t` that selects the partition's rows. Empty: it is the whole table.
+  std::string condition_of(const Partition& partition, const TableDefinition& table) const;
+  /// What follows FROM for the rows that a survey describes.
+  std::string surveyed_rows(const std::string& table, const SyncSurvey& survey) const;
 
   TableStore& store;
   ReplacingStore& replacing;
@@ -58,8 +64,10 @@ class MergeSession {
 };
 
 Names names_of_key(const Key& key);
+/// Either may be empty.
+std::string both_conditions(const std::string& one, const std::string& other);
 /// What follows FROM for the rows of a table.
-/// @param condition SyncSurvey::condition
+/// @param condition SQL on `t`, or empty
 std::string own_rows_of(const std::string& table, const std::string& condition);
 
 }  // namespace flexi::tables

@@ -31,7 +31,10 @@ class SqlSink final : public TableSink {
     return core::ok();
   }
 
-  Traits traits() const override { return {.matches_rows = true, .joins_tables = true, .is_concurrent = is_server_}; }
+  Traits traits() const override {
+    return {.matches_rows = true, .joins_tables = true, .is_concurrent = is_server_, .is_atomic = true};
+  }
+  void limit_to(const Partition& partition) override { partition_ = partition; }
   std::string name_of(std::size_t table) const override { return tables_[table]->address_name(); }
 
   Result<std::vector<Names>> other_spellings() override {
@@ -72,12 +75,13 @@ class SqlSink final : public TableSink {
   Result<SyncSurvey> survey(std::size_t table, const core::Diagnostics& diagnostics) override {
     const auto work = [&](MergeSession& session) -> Result<SurveyedTable> {
       auto* own = tables_[table].get();
-      FLEXI_TRY(auto surveyed, survey_tables(session, {&own, 1}, names_, diagnostics));
+      FLEXI_TRY(auto surveyed, survey_tables(session, {&own, 1}, names_, partition_, diagnostics));
       return std::move(surveyed.front());
     };
     FLEXI_TRY(auto surveyed, read<SurveyedTable>(table, work));
     if (!surveyed.state_row.creation.empty()) sessions_.forget_state_table(surveyed.state_row);
     state_rows_[table] = std::move(surveyed.state_row);
+    surveyed.survey.partition = partition_;  // also if the database does not exist yet
     return std::move(surveyed.survey);
   }
 
@@ -86,7 +90,9 @@ class SqlSink final : public TableSink {
     if (!is_server_) return surveys;
     std::vector<ReplaceableTable*> all;
     for (const auto& table : tables_) all.push_back(table.get());
-    const auto work = [&](MergeSession& session) { return survey_tables(session, all, names_, diagnostics); };
+    const auto work = [&](MergeSession& session) {
+      return survey_tables(session, all, names_, partition_, diagnostics);
+    };
     auto surveyed = read<std::vector<Result<SurveyedTable>>>(0, work);
     for (std::size_t table = 0; surveyed && table < tables_.size(); ++table) {
       auto& own = surveyed.value()[table];
@@ -100,7 +106,7 @@ class SqlSink final : public TableSink {
   Result<std::int64_t> count_rows(std::size_t table, const SyncSurvey& survey) override {
     return read<std::int64_t>(table, [&](MergeSession& session) -> Result<std::int64_t> {
       FLEXI_TRY(session.dialect.allow_long_query());
-      return session.count(own_rows_of(session.store.names_of(names_[table]).sql, survey.condition));
+      return session.count(session.surveyed_rows(names_[table], survey));
     });
   }
 
@@ -168,6 +174,7 @@ class SqlSink final : public TableSink {
   const std::vector<OpenTable> open_;
   std::vector<std::unique_ptr<ReplaceableTable>> tables_;
   Names names_, spellings_;
+  Partition partition_;
   bool is_server_ = false;
   std::vector<StateRow> state_rows_;  ///< of each table's last survey
   std::vector<Reference> references_;

@@ -164,6 +164,8 @@ class SqlTransaction final : public SinkTransaction {
     if (!session_.dialect.can_load_while_reading() || attempt_.fits_first || contents_.size() > 1)
       attempt_.waits_for_rows = true;
     for (const auto& content : contents_) {
+      // Without a key, the number of rows decides whether they are compared.
+      attempt_.waits_for_rows |= content.key.empty() && content.survey.rows > 0;
       FLEXI_TRY(content.rows->visit_first([](auto) -> Result<void> { return core::ok(); }));
       if (!attempt_.waits_for_rows && content.rows->wait_for_rows(kRowsOfFirstSecond, std::chrono::seconds(1)))
         continue;

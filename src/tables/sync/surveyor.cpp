@@ -35,15 +35,21 @@ std::int64_t counting_limit(const SyncSurvey& survey) {
 
 class Surveyor {
  public:
-  Surveyor(MergeSession& session, Seals seals, const Names& written, const core::Diagnostics& diagnostics)
-      : session_(session), seals_(std::move(seals)), written_(written), diagnostics_(diagnostics) {}
+  Surveyor(MergeSession& session, Seals seals, const Names& written, const Partition& partition,
+           const core::Diagnostics& diagnostics)
+      : session_(session), seals_(std::move(seals)), written_(written), partition_(partition),
+        diagnostics_(diagnostics) {}
 
   /// A table whose state cannot be found gets its error from describe().
   Result<void> load_states(const Names& tables) {
     std::map<std::string, Names> names_by_home;
     for (const auto& table : tables) {
       auto row = session_.dialect.find_state(table);
-      if (row && row.value().creation.empty()) names_by_home[row.value().table].push_back(row.value().name);
+      if (row && row.value().creation.empty()) {
+        auto& names = names_by_home[row.value().table];
+        names.push_back(row.value().name);
+        if (partition_.is_set()) names.push_back(partition_.state_name(row.value().name));
+      }
       state_rows_.emplace(table, std::move(row));
     }
     for (const auto& [home, names] : names_by_home) {
@@ -59,24 +65,22 @@ class Surveyor {
     FLEXI_TRY(const auto definition, session_.store.describe(name));
     FLEXI_TRY(session_.store.check_privileges(nullptr, {}));
     FLEXI_TRY(const auto row, Result<StateRow>(state_rows_.at(name)));
-    SyncSurvey survey{.exists = definition.exists(), .definition = definition};
-    if (const auto& texts = state_texts_[row.table]; texts.contains(row.name)) {
-      FLEXI_TRY(survey.state, SyncState::parse(texts.at(row.name)));
-    }
+    SyncSurvey survey{.exists = definition.exists(), .partition = partition_, .definition = definition};
+    FLEXI_TRY(survey.state, state_named(row, row.name));
     if (!survey.exists && !table.write_options().create) return session_.store.missing_table(name);
-    if (!survey.exists) return SurveyedTable{std::move(survey), row};
+    if (!survey.exists) return within_partition(name, {std::move(survey), row});
     FLEXI_TRY(const auto owner, session_.dialect.mirror_owner(name));
     FLEXI_TRY(check_mirror_owner(owner, survey));
     FLEXI_TRY(row.creation.empty() ? core::ok() : check_new_state_table(row));
     FLEXI_TRY(survey.primary_key, session_.dialect.primary_key(definition));
     for (const auto& column : definition.columns) survey.columns.push_back(column.name);
     FLEXI_TRY(survey.condition, session_.dialect.own_rows(name, written_));
-    return SurveyedTable{std::move(survey), row};
+    return within_partition(name, {std::move(survey), row});
   }
 
   /// @param survey stays where it is until count_rows()
   void request_count(const std::string& table, SyncSurvey& survey) {
-    const auto rows = own_rows_of(session_.store.names_of(table).sql, survey.condition);
+    const auto rows = session_.surveyed_rows(table, survey);
     const auto limit = std::to_string(counting_limit(survey));
     counts_.push_back("(SELECT count(*) FROM (SELECT 1 AS one FROM " + rows + " LIMIT " + limit + ") AS head)");
     uncounted_.push_back(&survey);
@@ -98,6 +102,25 @@ class Surveyor {
   }
 
  private:
+  Result<SyncState> state_named(const StateRow& row, const std::string& name) {
+    const auto& texts = state_texts_[row.table];
+    if (!texts.contains(name)) return SyncState();
+    return SyncState::parse(texts.at(name));
+  }
+
+  Result<SurveyedTable> within_partition(const std::string& name, SurveyedTable table) {
+    if (!partition_.is_set()) return table;
+    PartitionStates states{.partition = partition_, .table = table.survey.state};
+    FLEXI_TRY(states.own, state_named(table.state_row, partition_.state_name(table.state_row.name)));
+    std::int64_t rows = 0;
+    if (table.survey.exists && !states.is_current()) {
+      FLEXI_TRY(session_.dialect.allow_long_query());
+      FLEXI_TRY(rows, session_.count(session_.surveyed_rows(name, table.survey)));
+    }
+    table.survey.state = states.surveyed(rows);
+    return table;
+  }
+
   Result<void> check_new_state_table(const StateRow& row) {
     if (!new_state_tables_.contains(row.table))
       new_state_tables_.emplace(row.table, session_.dialect.check_new_state_table(row, written_, diagnostics_));
@@ -107,6 +130,7 @@ class Surveyor {
   MergeSession& session_;
   Seals seals_;
   const Names& written_;
+  const Partition& partition_;
   const core::Diagnostics& diagnostics_;
   std::map<std::string, Result<StateRow>> state_rows_;  ///< by table
   // By StateRow::table.
@@ -118,14 +142,14 @@ class Surveyor {
 
 }  // namespace
 
-Result<std::vector<Result<SurveyedTable>>> survey_tables(MergeSession& session,
-                                                         std::span<ReplaceableTable* const> tables,
-                                                         const Names& written, const core::Diagnostics& diagnostics) {
+Result<std::vector<Result<SurveyedTable>>>
+survey_tables(MergeSession& session, std::span<ReplaceableTable* const> tables, const Names& written,
+              const Partition& partition, const core::Diagnostics& diagnostics) {
   Names names;
   for (const auto* table : tables) names.push_back(table->write_options().table);
   FLEXI_TRY(session.dialect.prefetch(names));
   FLEXI_TRY(auto seals, Seals::load(session.store));
-  Surveyor surveyor(session, std::move(seals), written, diagnostics);
+  Surveyor surveyor(session, std::move(seals), written, partition, diagnostics);
   FLEXI_TRY(surveyor.load_states(names));
   std::vector<Result<SurveyedTable>> surveyed;
   surveyed.reserve(tables.size());

@@ -20,6 +20,6 @@ struct SurveyedTable {
 /// @return one for each table. A failure of them all is returned by itself
 core::Result<std::vector<core::Result<SurveyedTable>>>
 survey_tables(MergeSession& session, std::span<ReplaceableTable* const> tables, const Names& written,
-              const core::Diagnostics& diagnostics);
+              const Partition& partition, const core::Diagnostics& diagnostics);
 
 }  // namespace flexi::tables

@@ -3,9 +3,20 @@
 
 #include <algorithm>
 
+#include "tables/sync/unequal_rows.hpp"
+
 namespace flexi::tables {
 
 using core::Result;
+
+namespace {
+
+// The values of the column flexiconnect_fate.
+constexpr const char *kUpdatedRow = "0", *kNewRow = "1", *kSupersededRow = "2";
+
+std::string has_fate(const char* fate) { return std::string("flexiconnect_fate = ") + fate; }
+
+}  // namespace
 
 std::string TableDiff::same_key() const {
   auto sql = tables_.condition;
@@ -15,37 +26,75 @@ std::string TableDiff::same_key() const {
 }
 
 std::string TableDiff::is_gone() const {
-  const auto if_own = tables_.condition.empty() ? "" : tables_.condition + " AND ";
+  const auto if_own = is_own().empty() ? "" : is_own() + " AND ";
   if (tables_.key.empty()) return if_own + "true";
   const auto is_in = [this](const std::string& other) {
     return "EXISTS (SELECT 1 FROM " + other + " AS s WHERE " + same_key() + ")";
   };
-  const auto is_not_staged = if_own + "NOT " + is_in(tables_.staged);
+  const auto is_not_staged =
+      if_own + "NOT " + is_in(tables_.source_keys.empty() ? tables_.staged : tables_.source_keys);
   return tables_.candidates.empty() ? is_not_staged : is_in(tables_.candidates) + " AND " + is_not_staged;
 }
 
 std::string TableDiff::differs(const TargetColumn& column) const {
-  return "(" + session_.dialect.differs(column, session_.store.quote(column.name)) + ")";
+  const auto name = session_.store.quote(column.name);
+  return &column == tables_.stamp ? "(t." + name + " IS NULL)" : "(" + session_.dialect.differs(column, name) + ")";
 }
 
-Result<void> TableDiff::compare(std::int64_t source_rows, SyncChanges& changes) {
-  changes.inserted = source_rows;
-  if (tables_.key.empty() || source_rows == 0) return core::ok();
+std::string TableDiff::select_changed_rows() const {
   auto selected = names_of_key(tables_.columns);
   for (const auto* column : tables_.key)
     if (!has_name(selected, column->name)) selected.push_back(column->name);
-  const auto if_new = "CASE WHEN t." + session_.store.quote(tables_.key.front()->name) + " IS NULL THEN 1";
+  const auto if_new = "CASE WHEN t." + session_.store.quote(tables_.key.front()->name) + " IS NULL THEN ";
+  auto fate = if_new + kNewRow;
+  if (tables_.version) {
+    const auto name = session_.store.quote(tables_.version->name);
+    fate += " WHEN " + session_.dialect.is_newer(*tables_.version, name) + " OR (s." + name + " IS NULL AND t." + name +
+            " IS NOT NULL) THEN " + kSupersededRow;
+  }
+  fate += std::string(" ELSE ") + kUpdatedRow + " END";
+  const auto elsewhere =
+      tables_.partition.empty() ? "0" : if_new + "0 WHEN " + tables_.partition + " THEN 0 ELSE 1 END";
   // A chain of ORs would be nested too deeply for a wide table.
-  auto if_changed = if_new;
+  auto if_changed = if_new + "1";
   for (const auto* column : tables_.columns) if_changed += " WHEN " + differs(*column) + " THEN 1";
-  FLEXI_TRY(session_.defer(session_.dialect.create_temporary(changed_rows()) + "SELECT " +
-                           session_.quoted(selected, "s.") + ", " + if_new +
-                           " ELSE 0 END AS flexiconnect_is_new FROM " + tables_.staged + " AS s LEFT JOIN " +
-                           tables_.table + " AS t ON " + same_key() + " WHERE " + if_changed + " ELSE 0 END = 1"));
-  FLEXI_TRY(const auto counts, session_.numbers({"count(*)", "coalesce(sum(flexiconnect_is_new), 0)"}, changed_rows()));
-  changes.inserted = counts[1];
-  changes.updated = counts[0] - counts[1];
-  changes.unchanged = source_rows - changes.inserted - changes.updated;
+  return "SELECT " + session_.quoted(selected, "s.") + ", " + fate + " AS flexiconnect_fate, " + elsewhere +
+         " AS flexiconnect_elsewhere FROM " + tables_.staged + " AS s LEFT JOIN " + tables_.table + " AS t ON " +
+         same_key() + " WHERE " + if_changed + " ELSE 0 END = 1";
+}
+
+Result<bool> TableDiff::has_equal_rows() {
+  auto compared = tables_.columns;
+  std::erase(compared, tables_.stamp);
+  if (compared.empty()) return false;
+  auto identity = session_.dialect.row_identity(compared);
+  if (tables_.stamp) identity.push_back("(" + session_.store.quote(tables_.stamp->name) + " IS NULL)");
+  FLEXI_TRY(const bool differ,
+            session_.exists(unequal_rows(identity, own_rows_of(tables_.table, is_own()), tables_.staged)));
+  return !differ;
+}
+
+Result<void> TableDiff::compare(Comparison& comparison) {
+  auto& changes = comparison.changes;
+  changes.inserted = comparison.new_rows;
+  if (comparison.new_rows == 0) return core::ok();
+  if (tables_.key.empty()) {
+    FLEXI_TRY(const bool is_equal, comparison.old_rows == comparison.new_rows ? has_equal_rows() : false);
+    if (is_equal) changes.unchanged = std::exchange(changes.inserted, 0);
+    return core::ok();
+  }
+  FLEXI_TRY(session_.defer(session_.dialect.create_temporary(changed_rows()) + select_changed_rows()));
+  const std::string is_elsewhere = "flexiconnect_elsewhere = 1";
+  Names counted{has_fate(kNewRow), has_fate(kUpdatedRow), has_fate(kSupersededRow), is_elsewhere,
+                both_conditions(is_elsewhere, has_fate(kUpdatedRow))};
+  for (auto& condition : counted) condition = "count(CASE WHEN " + condition + " THEN 1 END)";
+  FLEXI_TRY(const auto counts, session_.numbers(counted, changed_rows()));
+  changes.inserted = counts[0];
+  changes.updated = counts[1];
+  changes.superseded = counts[2];
+  changes.unchanged = comparison.new_rows - changes.inserted - changes.updated - changes.superseded;
+  comparison.matched_elsewhere = counts[3];
+  comparison.moved = counts[4];
   return core::ok();
 }
 
@@ -53,7 +102,7 @@ Result<std::int64_t> TableDiff::count_gone() { return session_.count(tables_.tab
 
 Result<void> TableDiff::insert_new() {
   const auto columns = session_.quoted(names_of_key(tables_.columns));
-  const auto rows = tables_.key.empty() ? tables_.staged : changed_rows() + " WHERE flexiconnect_is_new = 1";
+  const auto rows = tables_.key.empty() ? tables_.staged : changed_rows() + " WHERE " + has_fate(kNewRow);
   return session_.execute("INSERT INTO " + tables_.table + " (" + columns + ") " + session_.dialect.insert_clause() +
                           " SELECT " + columns + " FROM " + rows);
 }
@@ -84,7 +133,7 @@ Result<void> TableDiff::update_changed() {
     if (is_assigned) assignments.push_back(session_.dialect.assignment(session_.store.quote(column->name)));
   }
   return session_.execute(session_.dialect.update_from(tables_.table, changed_rows(), comma_separated(assignments)) +
-                          " WHERE s.flexiconnect_is_new = 0 AND " + same_key());
+                          " WHERE " + has_fate(kUpdatedRow) + " AND " + same_key());
 }
 
 std::string TableDiff::count_lost_keys() const {
@@ -103,7 +152,7 @@ Result<std::int64_t> TableDiff::limit_deletes(const std::string& parents, const 
 }
 
 Result<void> TableDiff::delete_unreferenced() {
-  if (tables_.key.empty() && tables_.condition.empty()) return session_.replacing.delete_all_rows(tables_.table);
+  if (tables_.key.empty() && is_own().empty()) return session_.replacing.delete_all_rows(tables_.table);
   auto sql = session_.dialect.delete_from(tables_.table) + " WHERE " + is_gone() + delete_limit_;
   for (const auto& reference : tables_.references) sql += " AND NOT " + reference.is_referred;
   return session_.execute(sql);

@@ -22,13 +22,16 @@ class TableDiff {
     std::vector<Reference> references{};         ///< to the table, with `is_referred`
     /// Has the keys of the only rows that may have changed or gone. Empty: any row may have.
     std::string candidates{};
-    std::string condition{};  ///< SyncSurvey::condition
+    std::string condition{};    ///< SyncSurvey::condition
+    std::string partition{};    ///< MergeSession::condition_of(). A key also matches the rows of other partitions
+    std::string source_keys{};  ///< has TableContent::source_keys. Empty: the staged rows are all
+    const TargetColumn *stamp = nullptr, *version = nullptr;  ///< as in TableContent
   };
 
   TableDiff(MergeSession& session, Tables tables) : session_(session), tables_(std::move(tables)) {}
 
-  /// Sets `inserted`, `updated` and `unchanged`.
-  core::Result<void> compare(std::int64_t source_rows, SyncChanges& changes);
+  /// Sets the counts of new and matched rows, from `old_rows` and `new_rows`.
+  core::Result<void> compare(Comparison& comparison);
   /// Of the rows that the source lacks.
   core::Result<std::int64_t> count_gone();
   core::Result<void> insert_new();
@@ -46,7 +49,10 @@ class TableDiff {
 
  private:
   std::string changed_rows() const { return tables_.staged + "_changed"; }
+  std::string is_own() const { return both_conditions(tables_.condition, tables_.partition); }
   std::string same_key() const;
+  std::string select_changed_rows() const;
+  core::Result<bool> has_equal_rows();
   std::string is_gone() const;
   std::string differs(const TargetColumn& column) const;
   core::Result<bool> must_assign(const TargetColumn& column);

@@ -3,14 +3,10 @@
 
 #include <algorithm>
 #include <iterator>
-#include <memory>
 #include <utility>
 
-#include "core/error_codes.hpp"
-#include "tables/sync/repeated_key.hpp"
+#include "rows/data_type.hpp"
 #include "tables/sync/row_error.hpp"
-#include "tables/sync/row_loader.hpp"
-#include "tables/sync/source_pace.hpp"
 #include "tables/write/type_recovery.hpp"
 
 namespace flexi::tables {
@@ -25,7 +21,7 @@ TableMerge::TableMerge(MergeSession& session, const Task& task, const MergeAttem
                              .added = changes_.added,
                              .widened = changes_.widened,
                              .made_text = changes_.made_text}};
-  options_.replaces_values = deletes_rows();
+  options_.replaces_values = deletes_rows() && !partition().is_set();
   options_.is_sync = true;
 }
 
@@ -34,10 +30,30 @@ core::Error TableMerge::again(Retry retry) {
   return core::cancelled("the attempt has ended");
 }
 
+StateRow TableMerge::partition_row() const {
+  auto row = task_.state_row;
+  row.name = partition().state_name(row.name);
+  return row;
+}
+
+const TargetColumn* TableMerge::column_of(const std::string& field) const {
+  return field.empty() ? nullptr : table_.column_of(field, options_.create);
+}
+
+Staging TableMerge::staging() const {
+  const auto* stamp = column_of(content_.stamp_field);
+  return {.name = staging_name(task_.index), .key = changes_.key, .stamp_column = stamp ? stamp->name : ""};
+}
+
 Result<void> TableMerge::lock() {
-  FLEXI_TRY(session_.dialect.begin_merge(options_.table, task_.state_row));
-  FLEXI_TRY(const auto stored, session_.load_state(task_.state_row));
-  if (stored.run != content_.survey.state.run) return core::unavailable("another sync has written it meanwhile");
+  // Runs on different partitions are meant to overlap.
+  const auto patience = partition().is_set() ? Patience::unlimited : Patience::limited;
+  FLEXI_TRY(session_.dialect.begin_merge(options_.table, task_.state_row, patience));
+  stored_.partition = partition();
+  FLEXI_TRY(stored_.table, session_.load_state(task_.state_row));
+  FLEXI_TRY(stored_.own, partition().is_set() ? session_.load_state(partition_row()) : SyncState());
+  const auto run = partition().is_set() ? stored_.surveyed(0).run : stored_.table.run;
+  if (run != content_.survey.state.run) return core::unavailable("another sync has written it meanwhile");
   return core::ok();
 }
 
@@ -117,164 +133,6 @@ Result<void> TableMerge::find_key() {
 
 bool TableMerge::has_primary_key() const { return std::ranges::is_permutation(changes_.key, primary_key_); }
 
-bool TableMerge::can_load_in_place() const {
-  const auto concerns_it = [this](auto& each) { return each.parent == task_.index || each.child == task_.index; };
-  if (attempt_.is_trial || attempt_.stages_all || std::ranges::any_of(task_.references, concerns_it)) return false;
-  if (std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
-  if (!content_.survey.condition.empty()) return false;
-  // Only staged rows show that a trigger of the user's changes their key, for example to lower case.
-  const bool is_unknown = content_.survey.state.run == 0 && !changes_.is_created;
-  if (is_unknown && std::ranges::any_of(key_, [](auto* column) { return column->rules.type == Type::text; }))
-    return false;
-  const auto was_filled = [this](const TargetColumn& column) {
-    return has_name(content_.survey.state.columns, column.name);
-  };
-  return content_.survey.rows == 0 || (key_.empty() && std::ranges::all_of(table_.columns, was_filled));
-}
-
-Result<void> TableMerge::load() {
-  if (is_skipped_) {
-    FLEXI_TRY(const auto rows, content_.rows->wait());
-    changes_.inserted = table_.exists() ? 0 : rows;
-    return core::ok();
-  }
-  is_in_place_ = can_load_in_place();
-  return is_in_place_ ? load_in_place() : stage();
-}
-
-/// Other runs may bring far fewer rows than the table has.
-bool TableMerge::can_skip_unchanged() const {
-  if (!deletes_rows() || attempt_.stages_all || task_.search.error() || !ignored_.empty()) return false;
-  return !key_.empty() && has_primary_key();
-}
-
-/// A row that has been found to be refused goes to the table itself, so that the server's words name that table.
-Result<std::unique_ptr<TargetTable>> TableMerge::open_writer() {
-  if (task_.search.is_done() && std::ranges::none_of(table_.columns, &TargetColumn::is_generated))
-    return session_.store.open(options_.table, nullptr);
-  return session_.dialect.open_staging(options_.table, staging());
-}
-
-Result<void> TableMerge::stage() {
-  for (;;) {
-    FLEXI_TRY(const auto writer, open_writer());
-    if (can_skip_unchanged()) unchanged_ = session_.dialect.find_unchanged(options_.table, staging(), content_.survey);
-    const auto loaded = load_into(*writer);
-    if (loaded) break;
-    if (loaded.error().code != kStageAgain) return search_row(loaded.error());
-  }
-  FLEXI_TRY(key_.empty() ? core::ok() : session_.dialect.index_staging(staging()));
-  if (unchanged_ && !unchanged_->has_skipped_rows()) unchanged_.reset();
-  return check_unique(staging().name);
-}
-
-Result<void> TableMerge::load_in_place() {
-  constexpr std::int64_t kRowsWorthLaterKey = 10'000;
-  FLEXI_TRY(count_old_rows());
-  if (comparison_.old_rows > 0 && !key_.empty()) return again(Retry::stage_all);
-  if (comparison_.old_rows > 0) {
-    FLEXI_TRY(session_.replacing.watch_keys(options_.table, /*loses_keys=*/true));
-    FLEXI_TRY(session_.replacing.delete_all_rows(sql_name()));
-  }
-  std::string add_key;
-  if (changes_.is_created && !key_.empty() && content_.rows->size() >= kRowsWorthLaterKey) {
-    FLEXI_TRY(add_key, session_.dialect.defer_key(options_.table));
-  }
-  FLEXI_TRY(const auto writer, session_.store.open(options_.table, nullptr));
-  auto loaded = load_into(*writer);
-  if (loaded && !add_key.empty()) loaded = session_.execute(add_key);
-  if (!loaded && !key_.empty() && is_refusal_of_row(loaded.error())) return again(Retry::stage_all);
-  if (!loaded) return search_row(loaded.error());
-  changes_.inserted = comparison_.new_rows;
-  return has_primary_key() ? core::ok() : check_unique(sql_name());
-}
-
-Result<void> TableMerge::load_into(TargetTable& writer) {
-  std::unique_ptr<RowsCheck> check;
-  std::optional<RowLoader> loader;
-  const auto begin = [&](const rows::Row& first) -> Result<void> {
-    if (options_.create && !attempt_.fits_first) {
-      auto begun = begin_rows_check(session_.store, options_, {}, first);
-      if (!begun || !begun.value()) return again(Retry::fit_first);
-      check = std::move(begun).value();
-    }
-    loader.emplace(session_.store, options_, writer, RowLoader::Columns{changes_.key, ignored_}, check.get(),
-                   unchanged_.get());
-    return writer.set_roles({});
-  };
-  SourcePace pace;
-  const auto load_batch = [&](std::span<const rows::Row> records) -> Result<void> {
-    if (pace.end_wait(!records.empty()) && !attempt_.waits_for_rows) return again(Retry::wait);
-    FLEXI_TRY(loader || records.empty() ? core::ok() : begin(records.front()));
-    for (const auto& input : records) {
-      if (task_.search.skips(input.number)) continue;
-      last_row_ = input.number;
-      auto fits = loader->add(input);
-      if (!fits) return at_row(*content_.rows, std::move(fits).error(), last_row_);
-      if (!fits.value()) return again(Retry::fit_first);
-      if (!task_.search.ends_statement(last_row_)) continue;
-      FLEXI_TRY(writer.flush());
-      FLEXI_TRY(session_.store.finish_writes());
-      task_.search.accept_through(last_row_);
-    }
-    FLEXI_TRY(unchanged_ && unchanged_->is_reading() ? core::ok() : session_.keep_alive(&writer));
-    pace.end_work();
-    return context_.may_continue();
-  };
-  FLEXI_TRY(content_.rows->replay(load_batch));
-  FLEXI_TRY(comparison_.new_rows, content_.rows->wait());
-  if (!loader) return core::ok();
-  filled_ = loader->filled_columns();
-  const auto keeps_numbers = [](auto* column) {
-    return column->rules.type == Type::integer || column->rules.type == Type::uuid;
-  };
-  may_repeat_key_ =
-      loader->may_repeat_key() && !(content_.has_unique_numbers && std::ranges::all_of(key_, keeps_numbers));
-  FLEXI_TRY(loader->has_withheld_rows() ? load_changed_rows(*loader, writer) : core::ok());
-  FLEXI_TRY(writer.flush());
-  FLEXI_TRY(session_.store.finish_writes());
-  if (const auto& refusal = task_.search.error()) return core::with_code({}, *refusal);  // it depends on other rows
-  return session_.dialect.check_load();
-}
-
-Result<void> TableMerge::load_changed_rows(RowLoader& loader, TargetTable& writer) {
-  FLEXI_TRY(const auto is_changed, unchanged_->find_changed());
-  if (std::find(is_changed.begin(), is_changed.end(), true) == is_changed.end()) return core::ok();
-  return content_.rows->replay([&](std::span<const rows::Row> records) -> Result<void> {
-    for (const auto& input : records) {
-      if (!is_changed[input.number]) continue;
-      last_row_ = input.number;
-      if (auto written = loader.write_changed(input); !written)
-        return at_row(*content_.rows, std::move(written).error(), last_row_);
-    }
-    FLEXI_TRY(session_.keep_alive(&writer));
-    return context_.may_continue();
-  });
-}
-
-/// A store can explain only the first row of a transaction.
-core::Error TableMerge::explain_refusal(core::Error error) {
-  const auto is_in_group = [](auto& each) { return each.parent && each.child && each.parent != each.child; };
-  if (std::ranges::none_of(task_.references, is_in_group) && session_.store.roll_back())
-    error = session_.store.explain_refusal(error);
-  return core::with_code({}, std::move(error));
-}
-
-core::Error TableMerge::search_row(core::Error error) {
-  if (error.code != kUnknownRow || !is_refusal_of_row(error)) return error;
-  if (task_.search.is_done()) return at_row(*content_.rows, explain_refusal(std::move(error)), last_row_);
-  task_.search.suspect_through(last_row_, error);
-  return again(Retry::search);
-}
-
-Result<void> TableMerge::check_unique(const std::string& loaded) {
-  if (key_.empty() || !may_repeat_key_) return core::ok();
-  FLEXI_TRY(const auto repeated, session_.find_repeated_key(loaded, key_));
-  if (!repeated) return core::ok();
-  const bool is_enforced = !changes_.is_created && has_primary_key();
-  return repeated_key_error(changes_.key, *repeated, is_enforced);
-}
-
 Result<void> TableMerge::count_old_rows() {
   if (is_hidden_) return core::ok();
   FLEXI_TRY(attempt_.is_trial ? core::ok() : session_.dialect.exclude_writers(options_.table));
@@ -285,7 +143,8 @@ Result<void> TableMerge::count_old_rows() {
     return core::ok();
   }
   FLEXI_TRY(comparison_.old_rows, unchanged_ ? unchanged_->stored_rows() : session_.count(own_rows()));
-  if (!content_.is_partial || comparison_.old_rows == content_.survey.rows) return core::ok();
+  if (!content_.is_partial || !content_.survey.is_counted || comparison_.old_rows == content_.survey.rows)
+    return core::ok();
   return core::unavailable("somebody else has written it meanwhile");
 }
 
@@ -300,11 +159,20 @@ void TableMerge::choose_columns() {
   }
 }
 
+const TargetColumn* TableMerge::choose_version() {
+  const auto* column = column_of(content_.version_field);
+  if (!column || !has_name(filled_, column->name) || has_name(ignored_, column->name)) return nullptr;
+  if (rows::holds_dates(column->rules.type) || rows::holds_numbers(column->rules.type)) return column;
+  if (comparison_.old_rows > 0 && column->has_decided_type())
+    changes_.remarks.push_back(unordered_version(column->name));
+  return nullptr;
+}
+
 /// A table without a unique index may have a key twice, for example after a repeated `copy`.
 Result<void> TableMerge::find_key_problem() {
   if (key_.empty() || has_primary_key()) return core::ok();
   auto rows = own_rows();
-  if (!counts_rows()) {
+  if (!counts_rows() || partition().is_set()) {
     auto is_staged = content_.survey.condition.empty() ? "true" : content_.survey.condition;
     for (const auto* column : key_) is_staged += " AND " + session_.dialect.matches(session_.store.quote(column->name));
     rows = "(SELECT t.* FROM " + staging().name + " AS s JOIN " + sql_name() + " AS t ON " + is_staged + ") AS own";
@@ -325,6 +193,10 @@ Result<void> TableMerge::compare() {
   const bool matches_rows = !key_.empty() && !comparison_.key_problem;
   TableDiff::Tables tables{.table = sql_name(), .staged = staging().name, .key = matches_rows ? key_ : Key()};
   tables.condition = content_.survey.condition;
+  tables.partition = is_in_partition();
+  tables.source_keys = content_.source_keys ? key_staging().name : "";
+  tables.stamp = has_name(ignored_, staging().stamp_column) ? nullptr : column_of(content_.stamp_field);
+  tables.version = matches_rows ? choose_version() : nullptr;
   for (const auto& name : comparison_.columns) {
     const auto* column = has_name(ignored_, name) ? nullptr : table_.find(name);
     if (column && (!column->is_generated || column->is_identity)) tables.columns.push_back(column);
@@ -338,9 +210,11 @@ Result<void> TableMerge::compare() {
   FLEXI_TRY(with_lookups([&] { return count_changes(std::move(tables)); }));
   if (!content_.parent_key.empty()) {
     FLEXI_TRY(comparison_.orphans, diff_->limit_deletes(staging_name(0), content_.parent_key));
+  } else if (content_.source_keys) {
+    FLEXI_TRY(comparison_.orphans, diff_->count_gone());
   }
   comparison_.text_key = staged_key().text_columns();
-  return matches_rows || comparison_.old_rows == 0 ? core::ok() : find_erased_column();
+  return matches_rows || comparison_.old_rows == changes_.unchanged ? core::ok() : find_erased_column();
 }
 
 StagedKey TableMerge::staged_key() const {
@@ -362,11 +236,11 @@ Result<void> TableMerge::count_changes(TableDiff::Tables tables) {
     tables.candidates = *others;
   }
   diff_.emplace(session_, std::move(tables));
-  FLEXI_TRY(diff_->compare(comparison_.new_rows, changes_));
+  FLEXI_TRY(diff_->compare(comparison_));
   if (!unchanged_ || !may_repeat_key_) return core::ok();
   // A row has been counted twice if a staged row repeats the key of a skipped one.
   FLEXI_TRY(const auto gone, diff_->count_gone());
-  if (gone + changes_.updated + changes_.unchanged != comparison_.old_rows) return again(Retry::stage_all);
+  if (gone + comparison_.matched_rows() != comparison_.old_rows) return again(Retry::stage_all);
   return core::ok();
 }
 
@@ -436,6 +310,13 @@ Result<void> TableMerge::check_written_rows() {
                         ") of written rows: make the same change in a --step, or choose another --key");
 }
 
+Result<void> TableMerge::save_states(const SyncState& state) {
+  if (!partition().is_set()) return session_.save_state(task_.state_row, state, stored_.table);
+  const auto next = stored_.after({content_.survey.state, state, changes_.is_created});
+  FLEXI_TRY(session_.save_state(task_.state_row, next.table, stored_.table));
+  return session_.save_state(partition_row(), next.own, stored_.own);
+}
+
 Result<void> TableMerge::finish() {
   if (is_skipped_) return core::ok();
   FLEXI_TRY(with_lookups([this] { return check_written_rows(); }));
@@ -443,7 +324,7 @@ Result<void> TableMerge::finish() {
   made_text_ = changes_.made_text;
   if (!changes_.is_created) std::ranges::copy(content_.survey.state.made_text, std::back_inserter(made_text_));
   state.made_text = made_text_ = recoverable_columns(table_, made_text_);
-  FLEXI_TRY(session_.save_state(task_.state_row, state));
+  FLEXI_TRY(save_states(state));
   FLEXI_TRY(session_.dialect.advance_sequences(options_.table, filled_));
   FLEXI_TRY(session_.store.finish_writes());
   return core::ok();

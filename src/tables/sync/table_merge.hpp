@@ -72,35 +72,48 @@ class TableMerge {
 
  private:
   std::string sql_name() const { return session_.store.names_of(options_.table).sql; }
-  std::string own_rows() const { return own_rows_of(sql_name(), content_.survey.condition); }
+  const Partition& partition() const { return content_.survey.partition; }
+  std::string is_in_partition() const { return session_.condition_of(partition(), table_); }
+  std::string is_own() const { return both_conditions(content_.survey.condition, is_in_partition()); }
+  std::string own_rows() const { return own_rows_of(sql_name(), is_own()); }
+  StateRow partition_row() const;
+  /// Null: there is no such field or column.
+  const TargetColumn* column_of(const std::string& field) const;
   static std::string staging_name(std::size_t index) { return "flexiconnect_staged_" + std::to_string(index); }
-  Staging staging() const { return {.name = staging_name(task_.index), .key = changes_.key}; }
+  Staging staging() const;
+  Staging key_staging() const { return {.name = staging().name + "_keys", .key = changes_.key}; }
   bool deletes_rows() const { return content_.mode == LoadMode::merge; }
   /// A run by a cursor does not count a large table.
-  bool counts_rows() const { return !content_.is_partial || content_.survey.is_counted; }
+  bool counts_rows() const { return !content_.is_partial || content_.survey.is_counted || content_.source_keys; }
   bool has_primary_key() const;
-  bool can_load_in_place() const;
-  bool can_skip_unchanged() const;
 
   core::Error again(Retry retry);
   core::Result<void> alter();
   core::Result<bool> approve(const ColumnChanges& planned);
   core::Result<void> find_key();
-  core::Result<void> load_in_place();
-  core::Result<std::unique_ptr<TargetTable>> open_writer();
-  core::Result<void> stage();
-  core::Result<void> load_into(TargetTable& writer);
-  core::Result<void> load_changed_rows(RowLoader& loader, TargetTable& writer);
-  core::Result<void> with_lookups(const std::function<core::Result<void>()>& work);
-  core::Result<void> check_written_rows();
-  core::Error explain_refusal(core::Error error);
-  core::Error search_row(core::Error error);
-  core::Result<void> check_unique(const std::string& loaded);
   core::Result<void> count_old_rows();
   void choose_columns();
+  const TargetColumn* choose_version();
   core::Result<void> find_key_problem();
   core::Result<void> count_changes(TableDiff::Tables tables);
   core::Result<void> find_erased_column();
+  core::Result<void> with_lookups(const std::function<core::Result<void>()>& work);
+  core::Result<void> check_written_rows();
+  core::Result<void> save_states(const SyncState& state);
+
+  // In table_staging.cpp, with load().
+  bool can_load_in_place() const;
+  bool can_skip_unchanged() const;
+  core::Result<void> load_in_place();
+  core::Result<std::unique_ptr<TargetTable>> open_writer();
+  core::Result<void> stage();
+  core::Result<void> stage_source_keys();
+  core::Result<void> load_into(TargetTable& writer);
+  core::Result<void> load_changed_rows(RowLoader& loader, TargetTable& writer);
+  core::Error explain_refusal(core::Error error);
+  core::Error search_row(core::Error error);
+  core::Result<void> check_unique(const std::string& loaded);
+  core::Result<void> check_partition();
 
   MergeSession& session_;
   const Task task_;
@@ -112,6 +125,7 @@ class TableMerge {
   const LoadContext& context_;
   const core::Diagnostics diagnostics_;
   WriteOptions options_;
+  PartitionStates stored_;  ///< as lock() has found them
   TableDefinition table_;
   Names made_text_;  ///< as the state has them
   Names primary_key_, filled_, ignored_;

@@ -132,7 +132,7 @@ class History:
             assert refusal(self.folder, *self.command)
         if isinstance(self.destination, Table) and self.mode != "keyless":
             newest = max(self.rows.values(), key=lambda row: row["at"])
-            self.publish(newest | {"id": self.dice.choice([newest["id"], None])})
+            self.publish(newest | {"id": self.dice.choice([newest["id"], None]), "name": "other"})
             assert "key" in refusal(self.folder, *self.command)
         assert self.stored() == before
         self.publish()
@@ -186,6 +186,6 @@ def test_history_does_not_matter(request, tmp_path, source, destination, mode):
         history.change_rows()
         getattr(history, event)()
         history.run()
-    if isinstance(history.destination, Table) and mode != "keyless":
+    if isinstance(history.destination, Table):
         quiet = history.run()
         assert quiet.counts[:3] == (0, 0, 0) and (mode != "cursor" or quiet["read"] == 1)

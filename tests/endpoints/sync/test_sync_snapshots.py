@@ -223,3 +223,19 @@ def test_a_large_table_is_read_in_ranges_of_one_moment(tmp_path, source, target,
     assert sync(*command).table["read"] == 18_000
     assert len(source.proxy.on_request.seen) > 2 and target.sql(digest) == before
     assert sync(*command).counts[1] == 180 and target.sql(digest) == source.sql(digest)
+
+
+@BETWEEN_POSTGRES
+def test_a_commit_whose_answer_is_lost_is_not_repeated(tmp_path, source, target):
+    source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+    sync(tmp_path, source.far(), target.far())
+    source.sql("INSERT INTO t VALUES (2)")
+
+    def cut_after_commit():
+        if len(rows(target)) == 2 and len(rows(source)) == 2:
+            source.sql("INSERT INTO t VALUES (3)")
+            target.proxy.cut()
+
+    target.proxy.on_answer = cut_after_commit
+    assert sync(tmp_path, source.far(), target.far()).counts == (1, 0, 0, 1)
+    assert (len(rows(source)), len(rows(target))) == (3, 2)

@@ -31,10 +31,10 @@ def test_only_the_changed_rows_are_staged(db, tmp_path):
     assert rows(db, table="seen") == [(0,), (1,), (3,)]
 
 
-@pytest.mark.parametrize("twin", ["1,1", "1,2"])
-def test_the_key_of_an_unchanged_row_may_not_repeat(db, tmp_path, twin):
+def test_the_key_of_an_unchanged_row_repeats_only_in_an_equal_row(db, tmp_path):
     sync(tmp_path, csv_file(tmp_path, "id,n", "1,1"), db.address("t"), "--key=id")
-    assert "repeats the key" in refusal(tmp_path, csv_file(tmp_path, "id,n", "1,1", twin), db.address("t"))
+    assert "repeats the key" in refusal(tmp_path, csv_file(tmp_path, "id,n", "1,1", "1,2"), db.address("t"))
+    assert sync(tmp_path, csv_file(tmp_path, "id,n", "1,1", "1,1"), db.address("t")).counts == (0, 0, 0, 1)
 
 
 def test_a_field_of_a_later_row_is_compared_in_all_rows(db, tmp_path):

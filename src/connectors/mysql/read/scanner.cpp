@@ -73,6 +73,12 @@ Result<void> Scanner::join_snapshot(std::unique_ptr<Connection> connection, std:
   return core::ok();
 }
 
+void Scanner::omit(std::span<const std::string> names) {
+  if (!options_.query.empty()) return;
+  std::erase_if(table_.columns, [names](const Column& column) { return std::ranges::count(names, column.name) > 0; });
+  if (std::ranges::find_first_of(table_.key, names) != table_.key.end()) table_.key.clear();
+}
+
 Result<void> Scanner::prepare_from() {
   // Without a LIMIT, a derived table loses its order. A second one is a syntax error.
   const auto limited = options_.query + "\nLIMIT 18446744073709551614";

@@ -34,7 +34,9 @@ class Scanner final : public tables::RowScan {
   /// @param described none: it describes the rows itself
   core::Result<void> join_snapshot(std::unique_ptr<Connection> connection, std::function<bool()> interrupted,
                                    const std::optional<Table>& described);
-  /// After that, also if it has failed.
+  /// After that: leaves out these columns of a table, and a key that has one of them.
+  void omit(std::span<const std::string> names);
+  /// After join_snapshot(), also if it has failed.
   std::unique_ptr<Connection> take_connection() { return std::move(connection_); }
   /// These enclose each poll. The session's isolation level may have changed in between.
   core::Result<void> borrow_connection() { return pool_->borrow(connection_); }

@@ -103,8 +103,8 @@ class MysqlMerge final : public tables::MergeDialect {
     return owners_[table];
   }
 
-  Result<void> begin_merge(const std::string& table, const tables::StateRow&) override {
-    FLEXI_TRY(lock_definition(*session_, table));
+  Result<void> begin_merge(const std::string& table, const tables::StateRow&, tables::Patience patience) override {
+    FLEXI_TRY(lock_definition(*session_, table, patience == tables::Patience::unlimited));
     // A hash join, for a table that has no index on the key.
     has_join_settings_ = session_->connection().is_mariadb();
     if (!has_join_settings_) return core::ok();
@@ -138,6 +138,17 @@ class MysqlMerge final : public tables::MergeDialect {
     if (is_text) return "NOT (CAST(t." + name + " AS BINARY) <=> CAST(s." + name + " AS BINARY))";
     return "NOT (t." + name + " <=> s." + name + ")";
   }
+
+  /// The server groups long values by their beginning, and prints a FLOAT with only six digits.
+  tables::Names row_identity(const tables::Key& columns) const override {
+    tables::Names digests;
+    for (const auto* column : columns) {
+      const auto value = quoted_name(column->name) + (column->rules.type == rows::Type::real ? " + 0e0" : "");
+      digests.push_back("ifnull(sha2(" + value + ", 256), '-')");
+    }
+    return {"unhex(sha2(concat(" + tables::comma_separated(digests) + "), 256))"};
+  }
+
   std::string assignment(const std::string& name) const override { return "t." + name + " = s." + name; }
 
   std::string create_temporary(const std::string& name) override {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/rows/row_schema.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "connectors/postgres/column_types.hpp"
@@ -90,6 +91,22 @@ void RowSchema::read_key(const pg::Rows& rows) {
     for (const auto name = rows.text(row, 1); auto& column : schema_.columns)
       if (column.name == name) column.number = rows.integer(row, 2);
   }
+}
+
+void RowSchema::omit(std::span<const std::string> names) {
+  if (names.empty()) return;
+  const auto whole = std::exchange(*this, {});
+  schema_ = whole.schema_;
+  schema_.columns.clear();
+  if (std::ranges::find_first_of(schema_.key, names) != schema_.key.end()) schema_.key.clear();
+  for (std::size_t i = 0; i < whole.described_.size(); ++i) {
+    if (std::ranges::count(names, whole.described_[i].name) > 0) continue;
+    if (std::ranges::count(whole.json_columns_, i) > 0) json_columns_.push_back(described_.size());
+    described_.push_back(whole.described_[i]);
+    schema_.columns.push_back(whole.schema_.columns[i]);
+    value_types_.push_back(whole.value_types_[i]);
+  }
+  text_ = schema_.str();
 }
 
 std::string_view RowSchema::text(std::string_view json_nulls) {

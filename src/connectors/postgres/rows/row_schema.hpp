@@ -28,6 +28,9 @@ class RowSchema {
   core::Result<void> read(std::vector<pg::ResultColumn> described, std::span<const pg::Rows> answers,
                           const TableAddress& address);
 
+  /// Leaves out these columns, and a key that has one of them.
+  void omit(std::span<const std::string> names);
+
   const std::vector<pg::ResultColumn>& described() const { return described_; }
   /// Its key is unique and never NULL.
   const rows::Schema& schema() const { return schema_; }

@@ -12,6 +12,7 @@
 #include "connectors/postgres/source_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/error_codes.hpp"
+#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -143,7 +144,9 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
   Result<void> scan(std::size_t table, core::Intake& intake) override {
     const auto& described = *plan_->described[table];
     const auto work = [&](RowScanner& scanner) -> Result<void> {
-      scanner.use_schema(described.schema);
+      auto selected = described.schema;
+      selected.omit(tables::partial_read_of(intake).omitted_columns);
+      scanner.use_schema(std::move(selected));
       FLEXI_TRY(const auto bytes, lock(scanner, described, intake.diagnostics()));
       scanner.set_epilogue(std::string("; ") + kUnlock);
       return tables::read_in_snapshot(scanner, intake, cheap_order(scanner, bytes));
@@ -179,9 +182,15 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
                                    const core::Diagnostics& diagnostics) {
     auto& connection = *scanner.table().connection;
     std::vector<pg::ResultColumn> columns;
+    const auto& known = scanner.row_schema().described();
+    std::vector<std::string> names;
+    for (const auto& column : known) names.push_back(pg::quoted_name(column.name));
+    // The role may lack the privilege for an omitted column.
+    const bool omits_columns = known.size() < described.schema.described().size();
+    const auto selected = omits_columns ? RowScanner::list(names) : "*";
     const auto attempt = [&](const std::string& prologue) {
       const auto sql =
-          prologue + "; " + scanner.own_settings() + "; SELECT * FROM " + scanner.from() +
+          prologue + "; " + scanner.own_settings() + "; SELECT " + selected + " FROM " + scanner.from() +
           " AS t LIMIT 0; SET LOCAL row_security = DEFAULT; " + select_migrated(scanner.address(), described);
       return connection.run(sql, RowScanner::kSilence, &columns);
     };
@@ -190,10 +199,10 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
       checked = attempt("ROLLBACK TO unlocked");
       if (checked) diagnostics.report(hidden_rows_warning(scanner.address()));
     }
-    if (!checked) return scanner.explain(std::move(checked).error());
+    const bool has_lost_column = !checked && omits_columns && connection.state() == "42703";
+    if (!checked && !has_lost_column) return scanner.explain(std::move(checked).error());
     // A column that was added since does not concern the snapshot.
-    const auto& known = described.schema.described();
-    const bool has_columns = std::ranges::mismatch(known, columns).in1 == known.end();
+    const bool has_columns = checked && std::ranges::mismatch(known, columns).in1 == known.end();
     if (has_columns && checked.value().text(0, 0) == "f")
       return static_cast<std::int64_t>(std::strtoll(std::string(checked.value().text(0, 1)).c_str(), nullptr, 10));
     const auto error = core::unavailable("it was truncated or altered after the snapshot began");

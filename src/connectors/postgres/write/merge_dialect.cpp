@@ -128,11 +128,14 @@ class PostgresMerge final : public tables::MergeDialect {
     return defer({"SET LOCAL statement_timeout = 0", "SET LOCAL lock_timeout = '10s'"});
   }
 
-  Result<void> begin_merge(const std::string&, const tables::StateRow& row) override {
+  Result<void> begin_merge(const std::string&, const tables::StateRow& row, tables::Patience patience) override {
     parts_.writes.advances_sequences = true;
     const auto key = "hashtext('flexiconnect sync'), hashtext(" + quoted_literal(row.table + row.name) + ")";
-    return defer({"SET LOCAL jit = off", "SET LOCAL work_mem = '64MB'", "SELECT pg_advisory_xact_lock(" + key + ")",
-                  "SELECT FROM pg_class LIMIT 0"});
+    const bool is_patient = patience == tables::Patience::unlimited;
+    if (is_patient) parts_.session.queue("SET LOCAL lock_timeout = 0");
+    FLEXI_TRY(defer({"SET LOCAL jit = off", "SET LOCAL work_mem = '64MB'", "SET LOCAL extra_float_digits = 3",
+                     "SELECT pg_advisory_xact_lock(" + key + ")", "SELECT FROM pg_class LIMIT 0"}));
+    return is_patient ? allow_long_query() : core::ok();
   }
 
   Result<void> exclude_writers(const std::string& table) override {
@@ -206,6 +209,12 @@ class PostgresMerge final : public tables::MergeDialect {
     if (column.base_type == "text" || column.base_type == "character varying") return is_distinct + " COLLATE \"C\"";
     if (column.base_type == "numeric") return is_distinct + " OR scale(t." + name + ") <> scale(s." + name + ")";
     return "record_image_ne(ROW(t." + name + "), ROW(s." + name + "))";
+  }
+
+  tables::Names row_identity(const tables::Key& columns) const override {
+    tables::Names names;
+    for (const auto* column : columns) names.push_back(pg::quoted_name(column->name));
+    return {"sha256(textsend(ROW(" + tables::comma_separated(names) + ")::text))"};
   }
 
   std::string create_temporary(const std::string& name) override {

@@ -21,6 +21,8 @@ namespace {
 /// The scan gains on the source, because the table also has the rows that the source has deleted.
 constexpr std::size_t kSourceRowsPerStep = 128, kScannedRowsPerStep = 132, kFirstScannedRows = 8'192;
 
+constexpr std::string_view kBinaryFalse{"\0\0\0\1\0", 5};
+
 /// A digest of the transaction that has written a row.
 constexpr const char* kRowVersion = "hashint4(age(xmin))";
 
@@ -45,6 +47,11 @@ class HashedRows final : public tables::UnchangedRows {
     auto selected = std::string("ctid, ") + kRowVersion;
     for (const auto& cell : first.cells) {
       const auto& column = *cell.column;
+      if (column.name == staging_.stamp_column) {
+        fields_.push_back({.name = column.name, .column = &column, .is_stamp = true});
+        selected += ", " + pg::quoted_name(column.name) + " IS NULL";
+        continue;
+      }
       const auto own = encoders[column.name];
       fields_.push_back({column.name, &column, own ? own : binary_encoder_of(kTextType)});
       selected += ", " + pg::quoted_name(column.name) + (own ? "" : "::text");
@@ -98,6 +105,7 @@ class HashedRows final : public tables::UnchangedRows {
     std::string name;
     const tables::TargetColumn* column = nullptr;
     BinaryEncoder encode = nullptr;
+    bool is_stamp = false;  ///< it only matters whether it is NULL
   };
 
   std::string others() const { return staging_.name + "_others"; }
@@ -149,7 +157,8 @@ class HashedRows final : public tables::UnchangedRows {
     for (std::size_t i = 0; i < fields_.size(); ++i) {
       const auto& cell = row.cells[i];
       if (cell.column != fields_[i].column || cell.value.kind == tables::Value::Kind::bytes) return false;
-      if (!append_binary_cell(row_, cell_of(cell.value), fields_[i].encode)) return false;
+      if (fields_[i].is_stamp) row_.append(kBinaryFalse);
+      else if (!append_binary_cell(row_, cell_of(cell.value), fields_[i].encode)) return false;
     }
     return true;
   }

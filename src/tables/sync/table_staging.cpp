@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of TableMerge that loads the rows, into the table itself or into temporary tables.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/error_codes.hpp"
+#include "tables/sync/repeated_key.hpp"
+#include "tables/sync/row_error.hpp"
+#include "tables/sync/row_loader.hpp"
+#include "tables/sync/source_pace.hpp"
+#include "tables/sync/table_merge.hpp"
+
+namespace flexi::tables {
+
+using core::Result;
+
+bool TableMerge::can_load_in_place() const {
+  const auto concerns_it = [this](auto& each) { return each.parent == task_.index || each.child == task_.index; };
+  if (attempt_.is_trial || attempt_.stages_all || std::ranges::any_of(task_.references, concerns_it)) return false;
+  if (std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
+  if (!is_own().empty()) return false;
+  // Only staged rows show that a trigger of the user's changes their key, for example to lower case.
+  const bool is_unknown = content_.survey.state.run == 0 && !changes_.is_created;
+  if (is_unknown && std::ranges::any_of(key_, [](auto* column) { return column->rules.type == Type::text; }))
+    return false;
+  const auto was_filled = [this](const TargetColumn& column) {
+    return has_name(content_.survey.state.columns, column.name);
+  };
+  if (content_.survey.rows == 0) return true;
+  const bool may_be_equal = content_.rows->size() == content_.survey.rows;
+  return key_.empty() && !may_be_equal && std::ranges::all_of(table_.columns, was_filled);
+}
+
+Result<void> TableMerge::load() {
+  if (is_skipped_) {
+    FLEXI_TRY(const auto rows, content_.rows->wait());
+    changes_.inserted = table_.exists() ? 0 : rows;
+    return core::ok();
+  }
+  is_in_place_ = can_load_in_place();
+  return is_in_place_ ? load_in_place() : stage();
+}
+
+/// Other runs may bring far fewer rows than the table has.
+bool TableMerge::can_skip_unchanged() const {
+  if (!deletes_rows() || attempt_.stages_all || task_.search.error() || !ignored_.empty()) return false;
+  return !key_.empty() && has_primary_key() && !partition().is_set();
+}
+
+/// A row that has been found to be refused goes to the table itself, so that the server's words name that table.
+Result<std::unique_ptr<TargetTable>> TableMerge::open_writer() {
+  if (task_.search.is_done() && std::ranges::none_of(table_.columns, &TargetColumn::is_generated))
+    return session_.store.open(options_.table, nullptr);
+  return session_.dialect.open_staging(options_.table, staging());
+}
+
+Result<void> TableMerge::stage() {
+  for (;;) {
+    FLEXI_TRY(const auto writer, open_writer());
+    if (can_skip_unchanged()) unchanged_ = session_.dialect.find_unchanged(options_.table, staging(), content_.survey);
+    const auto loaded = load_into(*writer);
+    if (loaded) break;
+    if (loaded.error().code != kStageAgain) return search_row(loaded.error());
+  }
+  FLEXI_TRY(key_.empty() ? core::ok() : session_.dialect.index_staging(staging()));
+  if (unchanged_ && !unchanged_->has_skipped_rows()) unchanged_.reset();
+  FLEXI_TRY(check_unique(staging().name));
+  FLEXI_TRY(check_partition());
+  return content_.source_keys ? stage_source_keys() : core::ok();
+}
+
+Result<void> TableMerge::stage_source_keys() {
+  FLEXI_TRY(const auto writer, session_.dialect.open_staging(options_.table, key_staging()));
+  RowLoader loader(session_.store, options_, *writer, {.key = changes_.key}, nullptr, nullptr);
+  FLEXI_TRY(writer->set_roles({}));
+  FLEXI_TRY(content_.source_keys->replay([&](std::span<const rows::Row> keys) -> Result<void> {
+    for (const auto& key : keys) {
+      FLEXI_TRY(loader.add(key));
+    }
+    FLEXI_TRY(session_.keep_alive(writer.get()));
+    return context_.may_continue();
+  }));
+  FLEXI_TRY(writer->flush());
+  FLEXI_TRY(session_.store.finish_writes());
+  FLEXI_TRY(session_.dialect.check_load());
+  return session_.dialect.index_staging(key_staging());
+}
+
+/// Otherwise the next run would not find these rows.
+Result<void> TableMerge::check_partition() {
+  const auto* column = column_of(partition().column);
+  if (!column || has_name(ignored_, column->name)) return core::ok();
+  FLEXI_TRY(const auto count, session_.count(own_rows_of(staging().name, is_in_partition())));
+  if (count != comparison_.new_rows) return partition().respelled_value();
+  return core::ok();
+}
+
+Result<void> TableMerge::load_in_place() {
+  constexpr std::int64_t kRowsWorthLaterKey = 10'000;
+  FLEXI_TRY(count_old_rows());
+  if (comparison_.old_rows > 0 && !key_.empty()) return again(Retry::stage_all);
+  if (comparison_.old_rows > 0) {
+    FLEXI_TRY(session_.replacing.watch_keys(options_.table, /*loses_keys=*/true));
+    FLEXI_TRY(session_.replacing.delete_all_rows(sql_name()));
+  }
+  std::string add_key;
+  if (changes_.is_created && !key_.empty() && content_.rows->size() >= kRowsWorthLaterKey) {
+    FLEXI_TRY(add_key, session_.dialect.defer_key(options_.table));
+  }
+  FLEXI_TRY(const auto writer, session_.store.open(options_.table, nullptr));
+  auto loaded = load_into(*writer);
+  if (loaded && !add_key.empty()) loaded = session_.execute(add_key);
+  if (!loaded && !key_.empty() && is_refusal_of_row(loaded.error())) return again(Retry::stage_all);
+  if (!loaded) return search_row(loaded.error());
+  changes_.inserted = comparison_.new_rows;
+  return has_primary_key() ? core::ok() : check_unique(sql_name());
+}
+
+Result<void> TableMerge::load_into(TargetTable& writer) {
+  std::unique_ptr<RowsCheck> check;
+  std::optional<RowLoader> loader;
+  const auto begin = [&](const rows::Row& first) -> Result<void> {
+    if (options_.create && !attempt_.fits_first) {
+      auto begun = begin_rows_check(session_.store, options_, {}, first);
+      if (!begun || !begun.value()) return again(Retry::fit_first);
+      check = std::move(begun).value();
+    }
+    loader.emplace(session_.store, options_, writer, RowLoader::Columns{changes_.key, ignored_}, check.get(),
+                   unchanged_.get());
+    return writer.set_roles({});
+  };
+  SourcePace pace;
+  const auto load_batch = [&](std::span<const rows::Row> records) -> Result<void> {
+    if (pace.end_wait(!records.empty()) && !attempt_.waits_for_rows) return again(Retry::wait);
+    FLEXI_TRY(loader || records.empty() ? core::ok() : begin(records.front()));
+    for (const auto& input : records) {
+      if (task_.search.skips(input.number)) continue;
+      last_row_ = input.number;
+      auto fits = loader->add(input);
+      if (!fits) return at_row(*content_.rows, std::move(fits).error(), last_row_);
+      if (!fits.value()) return again(Retry::fit_first);
+      if (!task_.search.ends_statement(last_row_)) continue;
+      FLEXI_TRY(writer.flush());
+      FLEXI_TRY(session_.store.finish_writes());
+      task_.search.accept_through(last_row_);
+    }
+    FLEXI_TRY(unchanged_ && unchanged_->is_reading() ? core::ok() : session_.keep_alive(&writer));
+    pace.end_work();
+    return context_.may_continue();
+  };
+  FLEXI_TRY(content_.rows->replay(load_batch));
+  FLEXI_TRY(comparison_.new_rows, content_.rows->wait());
+  if (!loader) return core::ok();
+  filled_ = loader->filled_columns();
+  const auto keeps_numbers = [](auto* column) {
+    return column->rules.type == Type::integer || column->rules.type == Type::uuid;
+  };
+  may_repeat_key_ =
+      loader->may_repeat_key() && !(content_.has_unique_numbers && std::ranges::all_of(key_, keeps_numbers));
+  FLEXI_TRY(loader->has_withheld_rows() ? load_changed_rows(*loader, writer) : core::ok());
+  FLEXI_TRY(writer.flush());
+  FLEXI_TRY(session_.store.finish_writes());
+  if (const auto& refusal = task_.search.error()) return core::with_code({}, *refusal);  // it depends on other rows
+  return session_.dialect.check_load();
+}
+
+Result<void> TableMerge::load_changed_rows(RowLoader& loader, TargetTable& writer) {
+  FLEXI_TRY(const auto is_changed, unchanged_->find_changed());
+  if (std::find(is_changed.begin(), is_changed.end(), true) == is_changed.end()) return core::ok();
+  return content_.rows->replay([&](std::span<const rows::Row> records) -> Result<void> {
+    for (const auto& input : records) {
+      if (!is_changed[input.number]) continue;
+      last_row_ = input.number;
+      if (auto written = loader.write_changed(input); !written)
+        return at_row(*content_.rows, std::move(written).error(), last_row_);
+    }
+    FLEXI_TRY(session_.keep_alive(&writer));
+    return context_.may_continue();
+  });
+}
+
+/// A store can explain only the first row of a transaction.
+core::Error TableMerge::explain_refusal(core::Error error) {
+  const auto is_in_group = [](auto& each) { return each.parent && each.child && each.parent != each.child; };
+  if (std::ranges::none_of(task_.references, is_in_group) && session_.store.roll_back())
+    error = session_.store.explain_refusal(error);
+  return core::with_code({}, std::move(error));
+}
+
+core::Error TableMerge::search_row(core::Error error) {
+  if (error.code != kUnknownRow || !is_refusal_of_row(error)) return error;
+  if (task_.search.is_done()) return at_row(*content_.rows, explain_refusal(std::move(error)), last_row_);
+  task_.search.suspect_through(last_row_, error);
+  return again(Retry::search);
+}
+
+Result<void> TableMerge::check_unique(const std::string& loaded) {
+  if (key_.empty() || !may_repeat_key_) return core::ok();
+  FLEXI_TRY(const auto repeated, session_.find_repeated_key(loaded, key_));
+  if (!repeated) return core::ok();
+  const bool is_enforced = !changes_.is_created && has_primary_key();
+  return repeated_key_error(changes_.key, *repeated, is_enforced);
+}
+
+}  // namespace flexi::tables

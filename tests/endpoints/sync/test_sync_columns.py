@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`--exclude-column`, `--loaded-at`, and the time of a table's last success."""
+
+import datetime
+import json
+import re
+import uuid
+
+import pytest
+from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from mysql_mirror_support import binlog_server  # noqa: F401
+from sql_databases import open_database
+from sync_servers import source  # noqa: F401
+from syncing import csv_file, db, dwh, refusal, rows, sync  # noqa: F401
+
+
+def moment(value):
+    time = datetime.datetime.fromisoformat(str(value))
+    return time if time.tzinfo else time.replace(tzinfo=datetime.UTC)
+
+
+def test_an_exclusion_erases_the_column_and_is_dropped_only_by_force(request, db, tmp_path):
+    out = open_database(request, "sqlite", "out")
+    for name in ("t", "unused"):
+        db.sql(f"CREATE TABLE {name} (id integer PRIMARY KEY, pin varchar(9), v integer)")
+    db.sql("INSERT INTO t VALUES (1, 'secret', 2)")
+    command = [tmp_path, db.address(), out.address(), "--cursor=id"]
+    sync(*command, "--include=t")
+    for typo in ("t.pim", "u.pin", "*.pim"):
+        assert "matches no column" in refusal(*command, f"--exclude-column={typo}")
+    sync(*command, "--exclude-column=*.pin")
+    assert rows(out, "name", "pragma_table_info('unused')") == [("id",), ("v",)]
+    assert 'excluded "pin"' in refusal(*command)
+    assert rows(out) == [(1, None, 2)]
+    sync(*command, "--force")
+    assert rows(out) == [(1, "secret", 2)]
+
+
+def test_a_grant_on_the_other_columns_is_enough(request, source, tmp_path):
+    user, out = f"u{uuid.uuid4().hex[:8]}", open_database(request, "sqlite", "out")
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, pin text, v int); INSERT INTO t VALUES (1, 'a', 2), (3, 'b', 4)")
+    source.sql(f"CREATE USER {user} {'PASSWORD' if source.engine == 'postgres' else 'IDENTIFIED BY'} 'x'")
+    source.sql(f"GRANT SELECT (id, v) ON t TO {user}")
+    address = re.sub("//[^/]*@", f"//{user}:x@", source.address())
+    command = [tmp_path, address, out.address(), "--exclude-column=t.pin", "--cursor=v", "--deletes"]
+    assert sync(*command).table["key"] == ["id"]
+    source.sql("DELETE FROM t WHERE id = 1")
+    assert not sync(*command).table["full_read"]
+    assert rows(out) == [(3, 4)]
+
+
+@pytest.mark.parametrize("flags", [[], ["--step=set $.id = $.id"]])
+@pytest.mark.parametrize("destination", ["out.csv", "out.jsonl", "out.db"])
+def test_a_field_of_a_file_is_excluded_in_any_case(tmp_path, destination, flags):
+    name = csv_file(tmp_path, '{"id":1,"pin":"secret"}', '{"PIN":"secret","id":2,"v":"shown"}', name="t.jsonl")
+    assert "no row of t has" in refusal(tmp_path, name, destination, "--exclude-column=pim", *flags)
+    sync(tmp_path, name, destination, "--exclude-column=t.pin", *flags)
+    content = (tmp_path / destination).read_bytes()
+    assert b"shown" in content and b"secret" not in content
+
+
+def test_a_flag_adds_to_the_exclusions_of_a_job(tmp_path):
+    csv_file(tmp_path, "a,b,c", "1,2,3")
+    settings = ["[actions.j]", "sync = true", 'from = ["t.csv"]', 'to = ["out.csv"]', 'exclude_columns = ["a"]']
+    csv_file(tmp_path, *settings, name="flexiconnect.toml")
+    sync(tmp_path, "j", "--exclude-column=b")
+    assert (tmp_path / "out.csv").read_text().split() == ["c", "3"]
+
+
+def test_only_written_rows_get_a_new_time(dwh):
+    def times():
+        selected = "CAST(loaded AS text)" if "duckdb" in dwh.engine else "loaded"
+        return [moment(time) for _, time in rows(dwh, f"id, {selected}")]
+
+    dwh.load("id,v|1,1|2,2", "--key=id")
+    began = datetime.datetime.now(datetime.UTC)
+    assert dwh.load("id,v|1,1|2,2", "--loaded-at=loaded").counts == (0, 2, 0, 0)
+    first = times()
+    assert began <= first[0] == first[1] <= datetime.datetime.now(datetime.UTC)
+    assert dwh.load("id,v|1,1|2,5|3,3", "--loaded-at=loaded").counts == (1, 1, 0, 1)
+    assert first[0] == times()[0] < times()[1] == times()[2]
+    assert 'already has the column "v"' in dwh.refuse("id,v|1,1", "--loaded-at=v")
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    ["out.db", "out.csv", "out.xlsx", "out/?format=jsonl --partition=p=1", "out/?format=csv --keep --key=id"],
+)
+def test_the_time_alone_changes_no_table_or_file(tmp_path, arguments):
+    command = [tmp_path, csv_file(tmp_path, "id,v", "1,a"), *arguments.split(), "--loaded-at=loaded"]
+    sync(*command)
+    assert sync(*command).counts == (0, 0, 0, 1)
+    csv_file(tmp_path, "id,v", "1,b")
+    assert sync(*command)["unchanged"] == 0
+
+
+def test_the_last_success_can_be_queried(dwh):
+    def last_success():
+        query = "SELECT state FROM flexiconnect_syncs WHERE name = 't'"
+        if dwh.engine.startswith("adbc"):
+            query = "SELECT sync_state FROM flexiconnect_loads WHERE table_name = 't'"
+        return max(moment(json.loads(state)["synced_at"]) for (state,) in dwh.sql(query))
+
+    dwh.load("id,v|1,a", "--key=id")
+    first = last_success()
+    dwh.refuse("id,v|1,a|1,b")
+    assert last_success() == first
+    dwh.load("id,v|1,a")
+    assert first < last_success() <= datetime.datetime.now(datetime.UTC)
