@@ -27,3 +27,22 @@ def folder_of(package, *options):
                 return None
             new.rename(folder)
     return folder
+
+
+def venv_of(*packages):
+    """A virtual environment with each "name==version", created once in the user's cache; None: they can't be had."""
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests"
+    folder = cache / "+".join(packages).replace("==", "-")
+    folder.mkdir(parents=True, exist_ok=True)
+    venv = folder / "venv"
+    with (folder / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "installed").exists():  # a marker, because a virtual environment cannot be renamed
+            subprocess.run(["/usr/bin/python3", "-m", "venv", "--clear", "--without-pip", venv], check=True)
+            pip = ["/usr/bin/python3", "-m", "pip", f"--python={venv}/bin/python", "--disable-pip-version-check"]
+            try:
+                subprocess.run([*pip, "install", "--quiet", *packages], timeout=3 * INSTALL_SECONDS, check=True)
+            except subprocess.SubprocessError:
+                return None
+            (folder / "installed").touch()
+    return venv

@@ -77,7 +77,7 @@ class Transcript:
             ) from None
 
     def save(self, paragraph, block):
-        name = re.search(r"`(\w+\.(?:toml|sh|py|cnf))`", paragraph)[1]
+        name = re.search(r"`((?:\w+/)*\w+\.(?:toml|sh|py|cnf|sql|yml))`", paragraph)[1]
         with (self.folder / name).open("a" if "to the end of" in paragraph else "w") as file:
             file.write(self.adapted(block))
 
