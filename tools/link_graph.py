@@ -5,7 +5,7 @@ import collections
 import re
 from pathlib import Path
 
-COMMAND = re.compile(r"\b(flexi_library|target_sources|target_link_libraries)\((flexi_\w+)([^)]*)\)")
+COMMAND = re.compile(r"\b(flexi_library|target_link_libraries)\((flexi_\w+)([^)]*)\)")
 
 
 def includes_of(file: Path) -> list[str]:

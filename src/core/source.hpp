@@ -13,6 +13,7 @@
 #include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/result.hpp"
+#include "core/table_progress.hpp"
 
 namespace flexi::core {
 
@@ -51,14 +52,6 @@ struct Origin {
   bool has_cells = false;
   /// Not empty: the value is a packed row (rows/row.hpp) with these fields. Only while Intake::takes_packed_rows().
   std::string_view names{};
-};
-
-/// How far a change source has read one of its tables. The counts are those of this run.
-struct TableProgress {
-  enum class State { waiting, copying, following, failing };
-  std::string name;
-  State state = State::waiting;
-  std::uint64_t copied_rows = 0, estimated_rows = 0, changes = 0;
 };
 
 /// Whether a new run would continue at a checkpoint, even if the data has changed by then.

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/source.hpp"
 #include "engine/sync.hpp"
 #include "rows/row_parser.hpp"
 #include "runtime/config/typed_values.hpp"

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/diagnostics.hpp"
+#include "core/source.hpp"
 #include "rows/row_parser.hpp"
 #include "rows/row_renderer.hpp"
 #include "rows/schema.hpp"

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/source.hpp"
+#include "core/flow_fwd.hpp"
 
 namespace flexi::formats {
 

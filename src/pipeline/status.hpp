@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "core/disk_space.hpp"
+#include "core/flow_fwd.hpp"
 #include "core/journal.hpp"
-#include "core/source.hpp"
+#include "core/table_progress.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 
 namespace flexi::pipeline {

@@ -7,8 +7,8 @@
 
 #include "core/call_context.hpp"
 #include "core/diagnostics.hpp"
+#include "core/flow_fwd.hpp"
 #include "core/reply.hpp"
-#include "core/source.hpp"
 #include "expressions/row_changes.hpp"
 
 namespace flexi::steps {

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "core/diagnostics.hpp"
+#include "core/source.hpp"
 #include "drivers/endpoint/path_pattern.hpp"
 #include "expressions/json_parser.hpp"
 #include "runtime/text/murmur.hpp"

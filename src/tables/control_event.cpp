@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/destination.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::tables {

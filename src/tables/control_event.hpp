@@ -10,7 +10,7 @@
 
 #include <string>
 
-#include "core/destination.hpp"
+#include "core/flow_fwd.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::tables {

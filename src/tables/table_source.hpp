@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/source.hpp"
+#include "core/flow_fwd.hpp"
 #include "tables/read/cursor_time.hpp"
 #include "tables/schema.hpp"
 

@@ -6,7 +6,10 @@
 #include <cctype>
 #include <iomanip>
 #include <iostream>
+#include <map>
 #include <optional>
+#include <set>
+#include <span>
 
 #include "apps/cli/commands.hpp"
 #include "apps/cli/help.hpp"
@@ -98,17 +101,50 @@ void print_connector(const Connector& connector) {
   }
 }
 
-void print_connector_page(const Connector& connector) {
+std::string option_row(const runtime::SettingInfo& option) {
+  return "| `" + option.key + "` | " + (option.value.empty() ? "" : "`" + option.value + "`") + " | " + option.doc +
+         " |\n";
+}
+
+/// The option_row() of the options that several connectors have, by name. Of several meanings, the most common one.
+std::map<std::string, std::string> shared_options(std::span<const Connector* const> listed) {
+  std::map<std::string, std::map<std::string, std::set<const Connector*>>> users;
+  for (const auto* connector : listed)
+    for (const auto& role : roles_of(*connector))
+      for (const auto& option : role.options) users[option.key][option_row(option)].insert(connector);
+  std::map<std::string, std::string> shared;
+  for (const auto& [name, meanings] : users) {
+    const auto common = std::ranges::max_element(meanings, {}, [](auto& meaning) { return meaning.second.size(); });
+    if (common->second.size() > 1) shared[name] = common->first;
+  }
+  return shared;
+}
+
+void print_connector_section(const Connector& connector, const std::map<std::string, std::string>& shared) {
   std::cout << "\n## " << connector.schemes.front() << "\n\n"
             << connector.summary << ": `" << connector.example << "`\n\n"
             << "See its [guarantees](connector-guarantees.md#" << connector.schemes.front() << ")."
             << (connector.source ? " " : "") << copy_support(connector) << "\n";
   for (const auto& [role, options] : roles_of(connector)) {
-    std::cout << "\n| " << role << " option | default | meaning |\n|---|---|---|\n";
-    for (const auto& option : options)
-      std::cout << "| `" << option.key << "` | " << (option.value.empty() ? "" : "`" + option.value + "`") << " | "
-                << option.doc << " |\n";
+    std::string own_rows, shared_names;
+    for (const auto& option : options) {
+      const bool is_shared = shared.contains(option.key) && shared.at(option.key) == option_row(option);
+      if (is_shared) shared_names += (shared_names.empty() ? "`" : ", `") + option.key + "`";
+      else own_rows += option_row(option);
+    }
+    if (!shared_names.empty())
+      std::cout << "\nA " << role << " has the [shared options](#shared-options) " << shared_names << ".\n";
+    if (!own_rows.empty()) std::cout << "\n| " << role << " option | default | meaning |\n|---|---|---|\n" << own_rows;
   }
+}
+
+void print_connectors_page(std::span<const Connector* const> listed) {
+  std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make "
+               "reference` generates this page from the program.\n";
+  const auto shared = shared_options(listed);
+  for (const auto* connector : listed) print_connector_section(*connector, shared);
+  if (!shared.empty()) std::cout << "\n## Shared options\n\n| option | default | meaning |\n|---|---|---|\n";
+  for (const auto& option : shared) std::cout << option.second;
 }
 
 void add_connector_json(runtime::JsonWriter& json, const Connector& connector) {
@@ -159,10 +195,7 @@ int show_connectors(const ConnectorsOptions& options) {
     for (const auto* connector : chosen) add_connector_json(json, *connector);
     std::cout << json.end_array().take() << "\n";
   } else if (options.page) {
-    std::cout << "# Connector options\n\nOptions follow an address, as in `file:orders.csv?format=csv&skip=2`. `make "
-                 "reference` generates this page from the "
-                 "program.\n";
-    for (const auto* connector : chosen) print_connector_page(*connector);
+    print_connectors_page(chosen);
   } else if (!options.name.empty()) {
     print_connector(*chosen.front());
   } else {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/source.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "engine/sync.hpp"
 #include "rows/schema.hpp"

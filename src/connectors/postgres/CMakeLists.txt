@@ -4,31 +4,26 @@ flexi_library(flexi_connector_postgres
           write/mirror_table.cpp write/row.cpp write/row_catalog.cpp write/row_table.cpp write/session.cpp
           write/store.cpp write/created_column.cpp write/insert_loss_detector.cpp write/mirror.cpp write/options.cpp
           write/pending_changes.cpp write/refusal.cpp write/statements.cpp write/trigger_policy.cpp
-          write/value_limits.cpp
-          migrations/ddl_session.cpp migrations/detach_partition.cpp migrations/migrator.cpp
-          migrations/table_migration.cpp migrations/table_objects.cpp migrations/table_registry.cpp
-          column_types.cpp database_reader.cpp definition.cpp integer_cursor.cpp outbox.cpp postgres.cpp progress.cpp
-          shared_connection.cpp shared_listener.cpp source.cpp source_connection.cpp table.cpp
-          rows/row_scanner.cpp rows/row_schema.cpp rows/single_read.cpp rows/time_cursor.cpp
-          rows/server_clock.cpp rows/snapshot_catalog.cpp rows/snapshot_session.cpp
-          changes/capture.cpp changes/catalog.cpp changes/change_source.cpp changes/debezium_table.cpp
-          changes/debezium_type.cpp changes/event_writer.cpp write/cell_columns.cpp changes/migration_watch.cpp
-          changes/pgoutput.cpp changes/position.cpp changes/publication_guard.cpp changes/replication_connection.cpp
-          changes/sequences.cpp changes/slots.cpp changes/snapshot.cpp changes/stream.cpp changes/table_choice.cpp
-          changes/table_state.cpp changes/transaction_reader.cpp changes/snapshot_source.cpp
-          changes/snapshot_reader.cpp migrations/table_groups.cpp
+          write/value_limits.cpp migrations/ddl_session.cpp migrations/detach_partition.cpp migrations/migrator.cpp
+          migrations/table_migration.cpp migrations/table_objects.cpp migrations/table_registry.cpp column_types.cpp
+          database_reader.cpp definition.cpp integer_cursor.cpp outbox.cpp postgres.cpp progress.cpp
+          shared_connection.cpp shared_listener.cpp source.cpp source_connection.cpp table.cpp rows/row_scanner.cpp
+          rows/row_schema.cpp rows/single_read.cpp rows/time_cursor.cpp rows/server_clock.cpp rows/snapshot_catalog.cpp
+          rows/snapshot_session.cpp changes/capture.cpp changes/catalog.cpp changes/change_source.cpp
+          changes/debezium_table.cpp changes/debezium_type.cpp changes/event_writer.cpp write/cell_columns.cpp
+          changes/migration_watch.cpp changes/pgoutput.cpp changes/position.cpp changes/publication_guard.cpp
+          changes/replication_connection.cpp changes/sequences.cpp changes/slots.cpp changes/snapshot.cpp
+          changes/stream.cpp changes/table_choice.cpp changes/table_state.cpp changes/transaction_reader.cpp
+          changes/snapshot_source.cpp changes/snapshot_reader.cpp migrations/table_groups.cpp write/references.cpp
+          migrations/generated_keys.cpp migrations/index_builder.cpp migrations/settlement.cpp
+          migrations/translation.cpp migrations/widening.cpp uncopied_objects.cpp foreign_keys.cpp native_script.cpp
+          migrations/enum_types.cpp migrations/case_conversions.cpp changes/early_connections.cpp write/binary_copy.cpp
+          write/binary_values.cpp migrations/generated_columns.cpp migrations/dependent_views.cpp write/stall_guard.cpp
+          rows/row_json.cpp write/merge_dialect.cpp write/unchanged_rows.cpp write/publications.cpp
+          application_catalog.cpp migrations/suspensions.cpp write/cut_over_store.cpp
   LINKS flexi_table_sync flexi_changes flexi_endpoint flexi_content flexi_postgres flexi_tables)
-target_sources(flexi_connector_postgres PRIVATE write/references.cpp)
-target_sources(flexi_connector_postgres PRIVATE migrations/generated_keys.cpp migrations/index_builder.cpp
-  migrations/settlement.cpp migrations/translation.cpp migrations/widening.cpp uncopied_objects.cpp foreign_keys.cpp native_script.cpp
-  migrations/enum_types.cpp migrations/case_conversions.cpp changes/early_connections.cpp
-  write/binary_copy.cpp write/binary_values.cpp)
 flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp write/binary_values_test.cpp LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)
-target_sources(flexi_connector_postgres PRIVATE migrations/generated_columns.cpp migrations/dependent_views.cpp)
-target_sources(flexi_connector_postgres PRIVATE write/stall_guard.cpp rows/row_json.cpp)
-target_sources(flexi_connector_postgres PRIVATE write/merge_dialect.cpp write/unchanged_rows.cpp write/publications.cpp)
-target_sources(flexi_connector_postgres PRIVATE application_catalog.cpp migrations/suspensions.cpp write/cut_over_store.cpp)
 flexi_library(flexi_postgres_objects SOURCES schema/objects.cpp LINKS flexi_postgres)
 target_link_libraries(flexi_connector_postgres PUBLIC flexi_postgres_objects)
 flexi_library(flexi_postgres_schema_move

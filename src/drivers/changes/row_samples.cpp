@@ -5,6 +5,7 @@
 #include <sstream>
 #include <unordered_set>
 
+#include "core/destination.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
 #include "runtime/text/murmur.hpp"

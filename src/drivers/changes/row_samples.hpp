@@ -23,8 +23,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/destination.hpp"
 #include "core/diagnostics.hpp"
+#include "core/flow_fwd.hpp"
 #include "core/result.hpp"
 #include "drivers/changes/change_event.hpp"
 

@@ -6,6 +6,7 @@
 #include <memory>
 #include <random>
 
+#include "core/destination.hpp"
 #include "core/diagnostics.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 find_path(MARIADB_INCLUDE_DIR mariadb/mysql.h REQUIRED)
-flexi_library(flexi_mysql SOURCES connection.cpp sql_text.cpp LINKS flexi_runtime)
+flexi_library(flexi_mysql
+  SOURCES connection.cpp sql_text.cpp side_session.cpp
+  LINKS flexi_runtime)
 target_include_directories(flexi_mysql SYSTEM PRIVATE ${MARIADB_INCLUDE_DIR}/mariadb)
-target_sources(flexi_mysql PRIVATE side_session.cpp)

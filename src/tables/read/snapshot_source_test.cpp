@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "core/error_codes.hpp"
+#include "core/source.hpp"
 #include "runtime/async/silence_limit.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "core/source.hpp"
 #include "tables/structure/enum_cast.hpp"
 #include "tables/structure/omission_notice.hpp"
 

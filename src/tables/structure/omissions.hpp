@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/source.hpp"
+#include "core/flow_fwd.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::tables {

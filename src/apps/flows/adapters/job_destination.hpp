@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/destination.hpp"
+#include "core/flow_fwd.hpp"
 #include "pipeline/status.hpp"
 #include "services/broker/custom_action_options.hpp"
 

@@ -4,12 +4,6 @@ flexi_library(flexi_mysql_binlog
   SOURCES binlog/binary_json.cpp binlog/event.cpp binlog/gtid.cpp binlog/inflate.cpp binlog/row_reader.cpp binlog/sql_tokens.cpp
           binlog/statement.cpp binlog/table_map.cpp binlog/value_text.cpp
   LINKS flexi_formats PRIVATE_LINKS ZLIB::ZLIB)
-target_sources(flexi_connector_mysql PRIVATE
-  capture.cpp cascades.cpp change_source.cpp charsets.cpp event_writer.cpp follower.cpp log_stream.cpp logged_table.cpp migration.cpp position.cpp
-  read_view.cpp row_changes.cpp schema_changes.cpp server.cpp snapshot.cpp table_choice.cpp transaction_reader.cpp single_snapshot.cpp
-  snapshot_reader.cpp
-  amazon_rds.cpp cascade_facts.cpp cascade_writer.cpp)
 target_link_libraries(flexi_connector_mysql PUBLIC flexi_mysql_binlog)
 flexi_fuzz(binlog_fuzz SOURCES binlog_fuzz.cpp LINKS flexi_mysql_binlog)
 flexi_test(binlog_test SOURCES binlog_test.cpp LINKS flexi_connector_mysql)
-target_sources(flexi_connector_mysql PRIVATE debezium_events.cpp)
