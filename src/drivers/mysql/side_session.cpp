@@ -64,6 +64,19 @@ Rows rows_or_none(Connection& connection, const std::string& sql) {
   return rows ? std::move(rows).value() : Rows();
 }
 
+/// While a session runs a trigger or a routine, the server lists it under the definer, and hides it from its own user.
+bool runs_as_definer(Connection& connection, const SessionId& session) {
+  constexpr unsigned kAccessDenied = 1045, kPrivilegeNeeded = 1227;
+  const auto listed = "SELECT count(*) FROM information_schema.processlist WHERE id = " + session.id +
+                      " AND command <> 'Sleep' AND BINARY user <> BINARY substring_index(user(), '@', 1)";
+  const auto rows = rows_or_none(connection, std::string(kSelectSessionId) + ", (" + listed + ")");
+  if (rows.empty() || rows[0][1] != session.server) return false;
+  if (rows[0][2] != "0") return true;
+  const std::string explain = connection.is_mariadb() ? "SHOW EXPLAIN FOR " : "EXPLAIN FOR CONNECTION ";
+  if (connection.query(explain + session.id)) return false;
+  return connection.error_number() == kAccessDenied || connection.error_number() == kPrivilegeNeeded;
+}
+
 std::string describe_holder(Connection& connection, const std::string& id) {
   if (id.empty() || id.find_first_not_of("0123456789") != id.npos) return {};
   const auto rows = rows_or_none(connection, "SELECT user FROM information_schema.processlist WHERE id = " + id);
@@ -122,6 +135,8 @@ runtime::ServerActivity find_activity(const Login& login, const SessionId& sessi
   const bool is_unreachable = !opened && opened.error().kind != core::ErrorKind::overloaded;
   if (is_unreachable) return ServerActivity::absent;
   if (!opened || session.id.empty()) return ServerActivity::unknown;
+  // After a restart, the id may be that of a stranger, so this is no proof of work.
+  if (runs_as_definer(*opened.value(), session)) return ServerActivity::unknown;
   const auto found = find_session(std::move(opened), session);
   if (!found) return ServerActivity::absent;
   if (found->waits_for_table()) return ServerActivity::unknown;
