@@ -66,11 +66,12 @@ class DistantServer:
             was_answered.set()
             self.on_answer()
 
+        for each in (client, server):  # before cut() can close it
+            each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with self.lock:
             self.connections += 1
             self.sockets += [client, server]
         for source, target, note in ((client, server, note_request), (server, client, note_answer)):
-            source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             under_way = queue.Queue(64)
             threading.Thread(target=self.receive, args=(source, under_way), daemon=True).start()
             threading.Thread(target=self.deliver, args=(under_way, target, note), daemon=True).start()
