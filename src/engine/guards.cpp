@@ -75,6 +75,16 @@ Result<void> refuse_erased_values(const ComparedTable& table, const tables::Sync
   return foreign_rows_error(last, source, "erase values of " + tables::comma_separated(changes.missing));
 }
 
+Result<void> refuse_unordered_versions(const ComparedTable& table, const tables::SyncChanges& changes) {
+  const auto& column = table.comparison.unordered_version;
+  // An API usually shows the present rows, in whichever form its cursor has.
+  if (column.empty() || !table.run.has_files || table.options.is_forced) return core::ok();
+  if (changes.updated == 0 && !tables::has_name(changes.widened, column)) return core::ok();
+  return core::conflict("not all values in \"" + column +
+                        "\" are times or numbers, so older rows could replace newer "
+                        "ones. Correct them, or add --force to let these rows win");
+}
+
 }  // namespace
 
 Result<void> approve_survey(const TableRun& run, tables::TableSink::Traits sink, const SyncOptions& options) {
@@ -99,6 +109,7 @@ Result<Decision> decide(const ComparedTable& table) {
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
   FLEXI_TRY(decide_deletes(table, decision));
+  FLEXI_TRY(refuse_unordered_versions(table, changes));
   FLEXI_TRY(refuse_erased_values(table, changes));
   FLEXI_TRY(refuse_hazards(table.comparison.hazards, table.options));
   if (changes.escaped_cells > 0)

@@ -85,7 +85,8 @@ Result<TableContent> content_of(const TableRun& run, tables::TableSink::Traits s
                        .version_field = run.version_field};
   const auto& last = run.survey.state;
   const bool continues = last.origin.is_same(run.state.origin) || (options.is_forced && !run.keeps_rows());
-  if (continues) content.own_columns = last.columns;
+  const bool is_new_partition = options.partition.is_set() && run.survey.rows == 0;
+  if (continues || is_new_partition) content.own_columns = last.columns;
   if (sink.matches_rows) {
     FLEXI_TRY(content.key, choose_key(run, sink, options));
   }

@@ -10,7 +10,9 @@
 
 #include "core/bytes.hpp"
 #include "rows/row_parser.hpp"
+#include "rows/spelled_numbers.hpp"
 #include "rows/stored_times.hpp"
+#include "runtime/text/cell_values.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/similar_name.hpp"
 #include "tables/sync/repeated_key.hpp"
@@ -49,6 +51,12 @@ struct Candidate {
     return candidate;
   }
 };
+
+/// A cell that a column of times or numbers takes for NULL.
+bool is_gap(std::string_view text, const rows::Row& row) {
+  if (text.empty() || !row.is_csv_row) return text.empty();
+  return rows::is_gap_word(text) || core::Headers{row.cell_format}.find("null") == text;
+}
 
 std::optional<long double> version_number(const std::string& text) {
   char* end = nullptr;
@@ -116,6 +124,7 @@ class KeyContest {
       core::append_sized(candidate.identity, *value);
     }
     candidate.version = value_of(precedence_.version_field).value_or("");
+    if (is_gap(candidate.version, row)) candidate.version.clear();
     if (precedence_.keeps_versions) candidate.identity += candidate.version;
     // An absent field equals NULL, and the order of the fields does not matter.
     for (const auto& field : parser_.members())
@@ -176,6 +185,26 @@ class KeyContest {
 };
 
 }  // namespace
+
+Result<bool> check_versions(const rows::RowSpool& rows, const std::string& field) {
+  rows::RowParser parser;
+  bool has_field = false, has_version = false;
+  std::string problem;
+  FLEXI_TRY(rows.for_each_row([&](const rows::Row& row) -> Result<void> {
+    const auto* found = parser.parse(row) ? tables::find_name(parser.members(), field, &JsonMember::name) : nullptr;
+    has_field |= found != nullptr;
+    if (!found || found->kind == JsonMember::Kind::null || is_gap(found->text, row)) return core::ok();
+    if (found->text.find_first_of("0123456789") != found->text.npos) has_version = true;
+    else if (problem.empty())
+      problem =
+          rows.place_of(row.location, row.number) + ": " +
+          runtime::cell_problem(field, found->text,
+                                "is no time or number, as --cursor needs (correct it, or add ?null= to the source)");
+    if (has_version && !problem.empty()) return core::invalid_argument(problem);
+    return core::ok();
+  }));
+  return has_field;
+}
 
 Result<std::int64_t> remove_superseded_rows(rows::RowSpool& rows, const Precedence& precedence) {
   FLEXI_TRY(const auto is_superseded, KeyContest(rows, precedence).run());

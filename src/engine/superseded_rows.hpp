@@ -23,6 +23,10 @@ struct Precedence {
   std::span<const std::int64_t> page_starts{};  ///< how many rows precede each page. Empty: the rows are of files
 };
 
+/// @return whether a row has the field; or invalid_argument for a word among its times or numbers, which would make
+///   its column text
+core::Result<bool> check_versions(const rows::RowSpool& rows, const std::string& field);
+
 /// Nobody else may be using the rows.
 /// @return how many it has removed; or invalid_argument, with the places of two rows that are in conflict
 core::Result<std::int64_t> remove_superseded_rows(rows::RowSpool& rows, const Precedence& precedence);

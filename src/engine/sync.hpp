@@ -57,6 +57,8 @@ struct SyncInput {
   std::string cursor{};
   std::string settings{};        ///< a digest of all else that decides its rows
   std::string rules = kNoRules;  ///< a digest of its query, filters, masks and steps
+
+  bool has_files() const { return kind == Kind::files || kind == Kind::pipe; }
 };
 
 struct SyncJob {

@@ -11,6 +11,7 @@
 #include "engine/result_checks.hpp"
 #include "engine/retries.hpp"
 #include "engine/spool_intake.hpp"
+#include "engine/superseded_rows.hpp"
 #include "engine/unrelated_input.hpp"
 #include "rows/engine.hpp"
 #include "rows/sample_row.hpp"
@@ -84,7 +85,7 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
       .complete = std::bind_front(&TableRead::complete, this)};
   wanted.state.excluded = input_.excluded;
   wanted.state.synced_at = began_at_;
-  wanted.has_files = input_.kind == SyncInput::Kind::files || input_.kind == SyncInput::Kind::pipe;
+  wanted.has_files = input_.has_files();
   // A database has only the present version of a row, and children follow the parent that was read.
   if (input_.kind != SyncInput::Kind::database && !api_tables_.has_children()) wanted.version_field = input_.cursor;
   wanted.state.key_types = types_of_key(schema_, survey_.state.key);
@@ -234,6 +235,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
                            core::conflict("the source no longer has a row at or after " + survey_.state.position));
   FLEXI_TRY(result_.read > 0 && rows.size() == 0 ? check_empty_result(*observer.diagnostics) : core::ok());
   FLEXI_TRY(input_.kind == SyncInput::Kind::database ? core::ok() : check_input());
+  FLEXI_TRY(check_file_cursor());
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
   FLEXI_TRY(check_exclusions(intake.removed_fields()));
@@ -287,6 +289,17 @@ Result<void> TableRead::check_input() {
   if (result_.read > 0 || survey_.rows == 0 || job_.options.is_forced || keeps_rows_) return core::ok();
   return core::conflict(input_.origin.name + " has no rows, which would empty " + name +
                         ". To allow that, add --force");
+}
+
+/// With a misspelt one, older rows would win.
+Result<void> TableRead::check_file_cursor() {
+  if (!input_.has_files() || input_.cursor.empty() || spool_.size() == 0) return core::ok();
+  FLEXI_TRY(const bool has_cursor, check_versions(spool_, input_.cursor));
+  if (has_cursor) return core::ok();
+  if (job_.inputs.size() == 1)
+    return core::invalid_argument("--cursor: " + input_.name + " has no column " + input_.cursor);
+  result_.changes.remarks.push_back("it has no column " + input_.cursor);
+  return core::ok();
 }
 
 /// Several files may fill one table, so its forms hold for any source that does not replace it by force.

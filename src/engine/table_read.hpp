@@ -83,6 +83,7 @@ class TableRead final : private core::InputObserver {
   core::Result<void> begin_api();
   core::Result<void> finish_api();
   core::Result<void> check_input();
+  core::Result<void> check_file_cursor();
   rows::ColumnSpellings::Scope spelling_scope() const;
   core::Result<void> keep_guesses(const SpoolIntake& intake);
   core::Result<void> finish_columns(rows::SampleRow& sample);

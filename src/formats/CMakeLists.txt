@@ -24,7 +24,8 @@ flexi_library(flexi_objects SOURCES objects/manifest.cpp objects/object_layout.c
   objects/partition_fields.cpp objects/object_tables.cpp objects/table_name.cpp LINKS flexi_formats)
 flexi_library(flexi_file_sinks SOURCES sinks/encoded_files.cpp sinks/file_sink.cpp sinks/workbook_sink.cpp
   sinks/added_files.cpp sinks/file_state.cpp sinks/kept_files.cpp sinks/replaced_files.cpp sinks/row_versions.cpp
-  sinks/rows_digest.cpp sinks/stored_rows.cpp
+  sinks/rows_digest.cpp
+          sinks/shared_columns.cpp sinks/stored_rows.cpp
   LINKS flexi_objects flexi_table_sync)
 target_compile_definitions(flexi_file_sinks PRIVATE FLEXI_VERSION="${PROJECT_VERSION}")
 find_package(simdjson CONFIG REQUIRED)

@@ -56,7 +56,8 @@ void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column) c
   const auto add = [&](std::string_view cause, std::string_view remedy) {
     notes.add(cause, column,
               {"column-is-text"_code, problem(column),
-               std::string(remedy) + ". Then drop the table, and load all its rows again"});
+               std::string(remedy) + ". `sync` restores the type once all values fit. After `copy`, drop the table, "
+                                     "and load all its rows again"});
   };
   if (!boolean_word(first_text_).empty())
     add("boolean", "For booleans, add ?types=" + std::string(column) + ":boolean");

@@ -88,8 +88,11 @@ PartitionStates PartitionStates::after(const Run& run) const {
       run.after.has_other_rows || run.after.adds_partition || !whole.origin.is_same(run.after.origin);
   whole.synced_at = run.after.synced_at;
   // A new partition continues from these.
-  for (const auto list : {&SyncState::made_text, &SyncState::spellings, &SyncState::masks, &SyncState::excluded})
+  for (const auto list :
+       {&SyncState::made_text, &SyncState::spellings, &SyncState::masks, &SyncState::excluded, &SyncState::missing})
     whole.*list = run.after.*list;
+  for (const auto& column : run.after.columns)
+    if (!has_name(whole.columns, column)) whole.columns.push_back(column);
   if (!run.after.key.empty()) whole.key = run.after.key;
   whole.position.clear();
   return next;

@@ -74,11 +74,6 @@ struct TableContent {
   std::string version_field{};  ///< a stored row stays if it has a higher time or number there
 };
 
-/// The remark on a TableContent::version_field whose column has another type.
-inline std::string unordered_version(const std::string& column) {
-  return column + " is no time or number, so older rows may have replaced newer ones";
-}
-
 /// Staged rows beside their table.
 struct Comparison {
   /// Without `deleted` and `kept`. `missing` has only the columns that the table loses.
@@ -91,6 +86,8 @@ struct Comparison {
   Names columns{};         ///< that are written
   Names absent_columns{};  ///< those of them that the rows lack
   Names text_key{};        ///< the columns of the key that hold text
+  /// The column of TableContent::version_field, if it holds neither times nor numbers, so that no row was superseded.
+  std::string unordered_version{};
   /// Why the key does not match the old rows, which are all replaced instead. Its choice is how to correct that.
   std::optional<Hazard> key_problem{};
   std::vector<Hazard> hazards{};

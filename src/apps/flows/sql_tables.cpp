@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/flows/endpoints.hpp"
+#include "runtime/config/references.hpp"
 #include "tables/sync/sql_sink.hpp"
 
 namespace flexi::apps {
@@ -21,10 +22,13 @@ OpenedTable as_sql_table(std::unique_ptr<core::Destination> destination) {
 
 /// The databases that tell spellings apart have the table at the end of their path.
 OpenedTable open_spelled_table(const std::string& url, const std::string& spelling) {
-  if (spelling.empty()) return open_sql_table(url);
   FLEXI_TRY(auto to, drivers::Endpoint::parse(url));
+  // The name of an address such as ${DWH} has no options, and would be the same for all tables.
+  const bool hides_table = !to.option("table").empty() && runtime::has_references(to.name);
+  if (spelling.empty() && !hides_table) return open_sql_table(url);
+  std::erase_if(to.options, [](auto& option) { return option.first == "shared"; });
   to.path.replace(to.path.size() - std::min(spelling.size(), to.path.size()), to.path.npos, spelling);
-  to.name += " (" + spelling + ")";
+  to.name += " (" + (hides_table ? to.option("table") : spelling) + ")";
   FLEXI_TRY(auto destination, connector_of(to)->destination(to));
   return as_sql_table(std::move(destination));
 }

@@ -114,6 +114,11 @@ class FileDestination {
       layout.is_partition = !layout.is_partition;
       files.list_overlapping = std::bind_front(list_file_sets, bucket_, layout, layout.is_partition ? "*=*/" : "");
     }
+    if (!partition_folder_.empty() && objects_.encoding.format == "parquet") {
+      const formats::FileSetLayout all{
+          .folder = layout.folder, .pattern = "*=*/" + layout.pattern, .file = "partitions", .has_other_writers = true};
+      files.open_partitions = std::bind_front(open_file_set, bucket_, all);
+    }
     if (!template_) return files;
     FLEXI_TRY(const auto target, template_->compile());
     files.encoding.file_of_row = [target, folder_size, suffix](const core::Entry& row) -> Result<std::string> {

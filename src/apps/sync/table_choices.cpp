@@ -27,6 +27,12 @@ bool may_have_column(const SourcePart& part, const std::string& name) {
   return columns.empty() || tables::find_similar_name(columns, name, &rows::Column::name) != nullptr;
 }
 
+/// By the first rows of a file.
+bool may_have_field(const SourcePart& part, const std::string& name) {
+  const auto fields = fields_of_tables({.parts = {part}}).names;
+  return fields.empty() || tables::find_name(fields, name, std::identity()) != nullptr;
+}
+
 /// Whether the step has the name as `$.name =`, or after `AS` or `to`.
 bool may_make_field(const std::string& step, const std::string& name) {
   const auto tokens = expressions::tokenize(step);
@@ -75,9 +81,12 @@ class TableChoices {
     });
   }
 
-  Result<void> apply_cursors(const tables::Names& given) {
-    return for_each_choice("--cursor", given, [](SourcePart& part, const std::string& column, bool) {
+  Result<void> apply_cursors(const services::broker::CustomActionOptions& action) {
+    return for_each_choice("--cursor", action.job.cursor, [&](SourcePart& part, const std::string& column, bool) {
       part.input.cursor = column == "none" ? "" : column;
+      // The engine checks a single file.
+      if (column != "none" && part.input.has_files() && source_.parts.size() > 1)
+        return may_gain_column(part, column, action) || may_have_field(part, column);
       return column == "none" || may_have_column(part, column);
     });
   }
@@ -225,7 +234,7 @@ Result<void> apply_table_choices(SourceParts& source, const services::broker::Cu
                                  const std::string& alias) {
   TableChoices choices(source, action.job, alias);
   FLEXI_TRY(choices.apply_keys(action.job.key, action));
-  FLEXI_TRY(choices.apply_cursors(action.job.cursor));
+  FLEXI_TRY(choices.apply_cursors(action));
   FLEXI_TRY(choices.apply_rules(action.masks, action.where));
   return choices.apply_steps(action.job.tables);
 }

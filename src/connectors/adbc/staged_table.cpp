@@ -36,7 +36,7 @@ std::string StagedTable::when_superseded() {
   if (!column || !column->is_given || column->was_empty) return {};
   const auto type = column->type.family();
   if (!column->keeps_values() || !(rows::holds_dates(type) || rows::holds_numbers(type))) {
-    version_remark_ = tables::unordered_version(column->type.name);
+    unordered_version_ = column->type.name;
     return {};
   }
   const Placeholders sides{{"old", old_value(*column, StoredType::of(column->type, vendor_))},
@@ -117,7 +117,7 @@ Result<void> StagedTable::compare(tables::Comparison& comparison) {
     if (is_elsewhere && is_updated) comparison.moved += *count;
   }
   changes.inserted = staged_.count - changes.updated - changes.unchanged - changes.superseded;
-  if (!version_remark_.empty()) changes.remarks.push_back(version_remark_);
+  comparison.unordered_version = unordered_version_;
   return core::ok();
 }
 

@@ -60,7 +60,7 @@ class StagedTable {
   const StagedRows& staged_;
   const tables::TableContent& content_;
   tables::Names identity_;  ///< for tables::unequal_rows()
-  std::string version_remark_;
+  std::string unordered_version_;
   tables::StagedKey key_;
   Placeholders parts_;
   Session::Texts additions_;  ///< statements for the new columns

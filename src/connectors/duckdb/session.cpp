@@ -163,11 +163,13 @@ Result<std::unique_ptr<Session>> Session::open(const std::string& path, Mode mod
   const auto file = std::filesystem::weakly_canonical(path, failed);
   if (failed || (mode == Mode::read && !exists(file, failed))) return core::not_found("there is no such file");
   for (const auto deadline = std::chrono::steady_clock::now() + 2s;; std::this_thread::sleep_for(20ms)) {
+    const bool was_empty = std::filesystem::file_size(file, failed) == 0 || failed;
     auto session = std::make_unique<Session>();
     const auto attached = session->attach(file, mode);
     if (attached) return session;
-    if (attached.error().kind != core::ErrorKind::unavailable || std::chrono::steady_clock::now() > deadline)
-      return attached.error();
+    // Another process creates a file before it locks it and writes its header.
+    const bool may_pass = attached.error().kind == core::ErrorKind::unavailable || was_empty;
+    if (!may_pass || std::chrono::steady_clock::now() > deadline) return attached.error();
   }
 }
 

@@ -17,6 +17,7 @@
 #include "connectors/file/file_names.hpp"
 #include "connectors/file/staged_path.hpp"
 #include "connectors/file/whole_file.hpp"
+#include "core/error_codes.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
 #include "runtime/folder_sync.hpp"
 
@@ -89,7 +90,7 @@ class LocalFileSet final : public formats::FileSet {
     const auto is_own = [](auto&) { return true; };
     auto opened = StagedPath::open(folder() + layout_.file, layout_.file.empty() ? layout_.pattern : "", is_own);
     if (!opened && opened.error().kind == core::ErrorKind::conflict)
-      return core::unavailable("another run is writing it");
+      return core::with_code(formats::kFilesLocked, core::unavailable("another run is writing it"));
     if (!opened) return drivers::lasting_error(opened.error().message);
     path_ = std::move(opened).value();
     return core::ok();
@@ -175,6 +176,8 @@ class LocalFileSet final : public formats::FileSet {
       const auto target = is_main ? path_->staged() : std::filesystem::path(folder() + name);
       if (!is_main) copy_permissions(target, waiting_path(name));
       if (std::rename(waiting_path(name).c_str(), target.c_str()) != 0) return write_failure(folder() + name);
+      const bool is_nested = name.find('/') != name.npos;
+      if (is_nested && !runtime::sync_folder(target.parent_path())) return write_failure(folder() + name);
       FLEXI_TRY(is_main ? path_->publish() : core::ok());
     }
     const bool is_synced = written_.size() == written_.count(layout_.file);

@@ -171,6 +171,7 @@ class ObjectSet final : public formats::FileSet {
       takes_conditions_ = response.status != 400 && response.status != 403 && response.status != 501;
       const bool has_changed = response.status == 404 || response.status == 409 || response.status == 412;
       if (takes_conditions_ && !has_changed) return response;
+      if (has_changed && layout_.has_other_writers) return core::unavailable("another sync has written it meanwhile");
     }
     FLEXI_TRY(check_own_state());
     return bucket_.send(*client_, std::move(call));

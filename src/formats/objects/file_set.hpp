@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/result.hpp"
@@ -11,12 +12,16 @@
 
 namespace flexi::formats {
 
+/// Error::code of FileSet::begin() while another run has the files.
+inline constexpr std::string_view kFilesLocked = "files-locked";
+
 /// Which files hold one table.
 struct FileSetLayout {
-  std::string folder{};       ///< empty, or with its last slash
-  std::string pattern{};      ///< below it, as for fnmatch()
-  std::string file{};         ///< the only one that is written; empty: they are many
-  bool is_partition = false;  ///< the folder is one of several in that of its table
+  std::string folder{};            ///< empty, or with its last slash
+  std::string pattern{};           ///< below it, as for fnmatch()
+  std::string file{};              ///< the only one that is written; empty: they are many
+  bool is_partition = false;       ///< the folder is one of several in that of its table
+  bool has_other_writers = false;  ///< with states of their own, so a file is replaced only as it was listed
 
   /// Where the state is stored if it cannot be outside the folder, and where 0.5.0 has always stored it. A state in
   /// this place is the valid one, because it is removed before any file changes.

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "formats/sinks/shared_columns.hpp"
 #include "formats/sinks/staged_files.hpp"
 
 namespace flexi::formats {
@@ -41,6 +42,7 @@ class FileTransaction final : public tables::SinkTransaction {
  public:
   struct Member {
     const TableFiles& table;
+    std::unique_ptr<SharedColumns> shared_columns;  ///< or null
     std::unique_ptr<StagedFiles> files;
     bool removes_partitions = false;
     tables::Comparison comparison{};
@@ -50,6 +52,7 @@ class FileTransaction final : public tables::SinkTransaction {
   Result<Outcome> stage(bool) override {
     for (auto& member : members) {
       FLEXI_TRY(member.comparison, about(member, member.files->stage()));
+      if (member.shared_columns) member.shared_columns->add_changes(member.comparison);
     }
     return Outcome::done;
   }
@@ -59,11 +62,13 @@ class FileTransaction final : public tables::SinkTransaction {
 
   Result<Outcome> publish(std::span<tables::Decision> decisions) override {
     for (std::size_t i = 0; i < members.size(); ++i) {
+      FLEXI_TRY(members[i].shared_columns ? about(members[i], members[i].shared_columns->lock()) : core::ok());
       FLEXI_TRY(about(members[i], members[i].files->write(decisions[i].state)));
     }
     may_have_published_ = true;
     for (auto& member : members) {
       FLEXI_TRY(about(member, member.files->publish()));
+      FLEXI_TRY(member.shared_columns ? about(member, member.shared_columns->align()) : core::ok());
       FLEXI_TRY(member.removes_partitions ? about(member, remove_partitions(member.table)) : core::ok());
     }
     return Outcome::done;
@@ -133,9 +138,12 @@ class FileSink final : public tables::TableSink {
     auto transaction = std::make_unique<FileTransaction>();
     for (std::size_t i = 0; i < group.size(); ++i) {
       const auto& table = tables_[group[i]];
-      StagedFiles::Task task{table, contents[i], context, attempted_[group[i]]};
+      auto shared = table.open_partitions ? std::make_unique<SharedColumns>(table, context) : nullptr;
+      FLEXI_TRY(const auto* written, shared ? shared->inherit() : &table);
+      StagedFiles::Task task{*written, contents[i], context, attempted_[group[i]]};
       task.context.diagnostics = context.diagnostics.about(table.name);
-      transaction->members.push_back({table, (keeps_rows_ ? stage_added_files : stage_replaced_files)(task),
+      transaction->members.push_back({table, std::move(shared),
+                                      (keeps_rows_ ? stage_added_files : stage_replaced_files)(task),
                                       has_partitions_[group[i]]});
     }
     return std::unique_ptr<tables::SinkTransaction>(std::move(transaction));

@@ -84,6 +84,18 @@ Result<KeptFiles::Encoded> KeptFiles::adopt(rows::RowSpool& rows, const Names& f
   return encoded;
 }
 
+Result<void> KeptFiles::align() {
+  const auto odd = std::ranges::find_if(all_, [this](const File& file) { return file.columns != columns_; });
+  if (odd == all_.end()) return core::ok();
+  rows::SpoolFile spool_file;
+  rows::RowSpool rows(spool_file);
+  FLEXI_TRY(for_each_row(*odd, std::bind_front(&rows::RowSpool::append, &rows)));
+  FLEXI_TRY(rows.flush());
+  rows.close();
+  FLEXI_TRY(adopt(rows, {}));
+  return core::ok();
+}
+
 Result<void> KeptFiles::widen_to_old_rows(const Names& fields) {
   Names header;
   const auto extend = [&header](const Names& names) {

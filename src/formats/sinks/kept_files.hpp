@@ -40,7 +40,9 @@ class KeptFiles {
 
   /// Encodes the rows of a run with the columns of the old files, and plans to give those any further ones.
   core::Result<Encoded> adopt(rows::RowSpool& rows, const tables::Names& former_columns);
-  /// After adopt().
+  /// Instead of that: plans to give all files the columns that hold the rows of each.
+  core::Result<void> align();
+  /// After either.
   const FileColumns& columns() const { return columns_; }
   tables::Names widened_columns() const;
 

@@ -163,8 +163,7 @@ const TargetColumn* TableMerge::choose_version() {
   const auto* column = column_of(content_.version_field);
   if (!column || !has_name(filled_, column->name) || has_name(ignored_, column->name)) return nullptr;
   if (rows::holds_dates(column->rules.type) || rows::holds_numbers(column->rules.type)) return column;
-  if (comparison_.old_rows > 0 && column->has_decided_type())
-    changes_.remarks.push_back(unordered_version(column->name));
+  if (column->has_decided_type()) comparison_.unordered_version = column->name;
   return nullptr;
 }
 

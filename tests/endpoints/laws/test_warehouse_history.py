@@ -65,7 +65,7 @@ class Warehouse:
         stored = rows(self.database, table="v" if self.has_view else f"({query}) AS v")
         for tenant in self.tenants:
             tenant.check([row for row in stored if row[4] == tenant.name])
-        assert "x" not in rows(self.database)[0]
+        assert "x" not in rows(self.database, "* EXCLUDE loaded" if "duckdb" in self.engine else "*")[0]
         return results
 
     def rest(self):

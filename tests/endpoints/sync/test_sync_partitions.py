@@ -2,6 +2,7 @@
 """A run with `--partition` owns the rows that have its value, and no others."""
 
 import contextlib
+import io
 import json
 
 import pytest
@@ -128,3 +129,42 @@ def test_partitions_in_a_bucket(tmp_path, bucket):
     assert bucket.get("t/p=b/snapshot.csv").split() == [b"id,p", b"1,b"]
     sync(*command, "--force")
     assert list(bucket.list("t/")) == ["t/snapshot.csv"]
+
+
+def test_a_new_partition_reports_a_missing_column(dwh):
+    dwh.load("id,n|1,5", "--partition=d=1")
+    assert "missing n" in dwh.refuse("id|1", "--partition=d=2", "--strict", name="u.csv")
+
+
+@pytest.mark.parametrize("flags", [[], ["--keep", "--key=id"]])
+@pytest.mark.parametrize("store", ["folder", "bucket"])
+@pytest.mark.extended_unless(store=["folder"])
+def test_parquet_partitions_share_their_columns(request, tmp_path, store, flags):
+    install_duckdb(BINARY)
+    load_pyarrow()
+    import pyarrow.parquet
+
+    server = store == "bucket" and request.getfixturevalue("bucket")
+
+    def command(day, *lines):
+        lake = server.url("t/") + "&format=parquet" if server else "t/?format=parquet"
+        return tmp_path, csv_file(tmp_path, *lines, name=f"{day}.csv"), lake, f"--partition=d={day}", *flags
+
+    def stored():
+        files = [io.BytesIO(server.get(key)) for key in server.list("t/")] if server else tmp_path.glob("t/*/*")
+        whole = pyarrow.concat_tables(pyarrow.parquet.ParquetFile(file).read() for file in files)  # needs one schema
+        return sorted(tuple(row.values()) for row in whole.to_pylist())
+
+    sync(*command(0, "id,p"))
+    sync(*command(1, "id,p", "1,10"))
+    sync(*command(2, "id,p", "2,10.75"))
+    assert stored() == [(1, 10), (2, 10.75)]
+    assert "to text in all partitions" in refusal(*command(3, "id,p", "3,tbc"))
+    with syncing(*command(3, "id,q", "3,a")) as one, syncing(*command(4, "id,p", "4,0.125")) as other:
+        assert [json.loads(run.communicate(timeout=120)[0])["error"] for run in (one, other)] == ["", ""]
+    sync(*command(1, "id,p", "1,11"))
+    assert sync(*command(1, "id,p", "1,11")).counts == (0, 0, 0, 1)
+    assert stored() == [(1, 11, None), (2, 10.75, None), (3, None, "a"), (4, 0.125, None)]
+    name = ".t.partitions.flexiconnect-sync"
+    state = json.loads(server.get(name) if server else (tmp_path / name).read_bytes())
+    assert "d=1/snapshot.parquet" in state["stored"]["files"]

@@ -211,7 +211,8 @@ def test_replacing_rows_erases_no_column_of_the_users(db, tmp_path):
     load(tmp_path, db, "code|a")
     load(tmp_path, db, "code|b")
     db.sql("UPDATE t SET note = 'mine'")
-    assert 'would erase the column "note"' in refuse(tmp_path, db, "code|b")
+    assert 'would erase the column "note"' in refuse(tmp_path, db, "code|c")
+    assert load(tmp_path, db, "code|b").counts == (0, 0, 0, 1)
     load(tmp_path, db, "code|b", "--key=code")
     load(tmp_path, db, "code|b|c")
     assert rows(db) == [("b", "mine"), ("c", None)]

@@ -69,3 +69,14 @@ def test_an_equal_table_without_a_key_is_not_written(dwh):
     if dwh.engine != "adbc_clickhouse":
         dwh.sql("UPDATE t SET b = 5 WHERE b = 1")
         assert dwh.load("a,b|y,|,2|x,1").counts == (3, 0, 3, 0)
+
+
+def test_a_cursor_that_cannot_order_the_rows_is_refused(dwh, tmp_path):
+    dwh.load("id,seen,v|1,2026-01-05,new", "--key=id")
+    old = "id,seen,v|1,2026-01-01,old"
+    assert "has no column sen" in dwh.refuse(old, "--cursor=sen")
+    csv_file(tmp_path, "id", "1", name="u.csv")
+    assert "no table has sen" in refusal(tmp_path, "*.csv", dwh.address(), "--cursor=sen")
+    assert 't.csv:3: column "seen": "unknown"' in dwh.refuse(f"{old}|2,unknown,x", "--cursor=seen", "--keep")
+    assert "older rows could" in dwh.refuse(f"{old}|2,2026-Q1,x", "--cursor=seen")
+    assert dwh.texts("id, v") == ["1 new"]
