@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "runtime/text/cell_values.hpp"
 #include "tables/similar_name.hpp"
 
 namespace flexi::engine {
@@ -12,6 +13,13 @@ using runtime::JsonMember;
 
 bool is_same_field(std::string_view one, std::string_view other) {
   return tables::with_underscores(runtime::folded(one)) == tables::with_underscores(runtime::folded(other));
+}
+
+std::string with_iso_date(std::string_view text, const rows::Row& row) {
+  const auto order = core::Headers{row.cell_format}.find("dates");
+  if (!order) return std::string(text);
+  const auto date = runtime::read_date(text, {.dates = std::string(*order)});
+  return date ? date.value().value_or(std::string(text)) : std::string(text);
 }
 
 void remove_columns(rows::Schema& schema, const tables::Names& names) {

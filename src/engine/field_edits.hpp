@@ -19,6 +19,8 @@ namespace flexi::engine {
 
 /// Whether two names differ at most in case, spaces and hyphens.
 bool is_same_field(std::string_view one, std::string_view other);
+/// A date in ISO 8601 if its file has the option `dates`, and any other value as it is.
+std::string with_iso_date(std::string_view text, const rows::Row& row);
 /// Also a key that has one of them.
 void remove_columns(rows::Schema& schema, const tables::Names& names);
 

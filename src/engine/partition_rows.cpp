@@ -14,9 +14,10 @@ using runtime::JsonMember;
 namespace {
 
 /// A workbook or a data frame may give a day as its midnight.
-bool spells_value(const JsonMember& field, const std::string& value) {
-  if (field.kind == JsonMember::Kind::null || !field.text.starts_with(value)) return false;
-  const auto rest = field.text.substr(value.size());
+bool spells_value(const JsonMember& field, const rows::Row& row, const std::string& value) {
+  const auto text = with_iso_date(field.text, row);
+  if (field.kind == JsonMember::Kind::null || !text.starts_with(value)) return false;
+  const auto rest = text.substr(value.size());
   return rest.empty() || rest == "T00:00:00" || rest == " 00:00:00";
 }
 
@@ -44,7 +45,7 @@ Result<bool> PartitionRows::check_values(const rows::RowSpool& rows) {
   std::optional<std::uint64_t> without_column;
   FLEXI_TRY(rows.for_each_row([&](const rows::Row& row) -> Result<void> {
     const auto* field = find_field(row);
-    if (field && !spells_value(*field, partition_.value)) return stray_row(row.number, field->text);
+    if (field && !spells_value(*field, row, partition_.value)) return stray_row(row.number, field->text);
     if (field) has_column = true;
     else without_column = row.number;
     if (has_column && without_column) return stray_row(*without_column, "null");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/bytes.hpp"
+#include "engine/field_edits.hpp"
 #include "rows/row_parser.hpp"
 #include "rows/spelled_numbers.hpp"
 #include "rows/stored_times.hpp"
@@ -123,7 +124,7 @@ class KeyContest {
       if (!value || (value->empty() && precedence_.key.size() == 1)) return core::ok();
       core::append_sized(candidate.identity, *value);
     }
-    candidate.version = value_of(precedence_.version_field).value_or("");
+    candidate.version = with_iso_date(value_of(precedence_.version_field).value_or(""), row);
     if (is_gap(candidate.version, row)) candidate.version.clear();
     if (precedence_.keeps_versions) candidate.identity += candidate.version;
     // An absent field equals NULL, and the order of the fields does not matter.

@@ -24,15 +24,12 @@ Result<const TableFiles*> SharedColumns::inherit() {
   FLEXI_TRY(const auto all, files_->list());
   FLEXI_TRY(const auto own, partition_.open()->list());
   auto& encoding = partition_.encoding;
-  if (stored.kept && all.size() > own.size()) {
-    FLEXI_TRY(encoding.types, container_format(encoding.options.format, {})->make_table(encoding.options));
-    encoding.types->inherit(stored.kept->columns.types);
-  }
+  FLEXI_TRY(encoding.types, container_format(encoding.options.format, {})->make_table(encoding.options));
+  if (stored.kept && all.size() > own.size()) encoding.types->inherit(stored.kept->columns.types);
   return &partition_;
 }
 
 void SharedColumns::add_changes(tables::Comparison& comparison) const {
-  if (!partition_.encoding.types) return;
   for (const auto& change : partition_.encoding.types->changes()) {
     comparison.changes.widened.push_back(change.column);
     if (change.to == rows::DataType{.kind = rows::Kind::text}.str())

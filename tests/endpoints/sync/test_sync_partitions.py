@@ -112,7 +112,8 @@ def test_a_folder_gets_a_subfolder_for_each_partition(tmp_path):
     lake = "t/?format=parquet"
     sync(tmp_path, csv_file(tmp_path, "id", "1"), lake, "--partition=p=a/b")
     sync(tmp_path, csv_file(tmp_path, "id,p", "1,c", "2,c"), lake, "--partition=p=c")
-    assert "--force" in refusal(tmp_path, "t.csv", lake)
+    assert sync(tmp_path, csv_file(tmp_path, "id", "1"), lake, "--partition=p=a/b").counts == (0, 0, 0, 1)
+    assert "--force" in refusal(tmp_path, csv_file(tmp_path, "id,p", "1,c", "2,c"), lake)
     assert stored() == [(1, "a/b"), (1, "c"), (2, "c")]
     assert list((tmp_path / "t").rglob(".*")) == []
     sync(tmp_path, "t.csv", lake, "--force")

@@ -80,3 +80,12 @@ def test_a_cursor_that_cannot_order_the_rows_is_refused(dwh, tmp_path):
     assert 't.csv:3: column "seen": "unknown"' in dwh.refuse(f"{old}|2,unknown,x", "--cursor=seen", "--keep")
     assert "older rows could" in dwh.refuse(f"{old}|2,2026-Q1,x", "--cursor=seen")
     assert dwh.texts("id, v") == ["1 new"]
+
+
+@pytest.mark.parametrize("dwh", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("options", ["", "?dates=dmy"])
+def test_local_dates_are_compared_as_dates(dwh, tmp_path, options):
+    csv_file(tmp_path, "id;day;seen;v", "1;31.01.2026;24.03.2026 09:30;new", name="in1.csv")
+    csv_file(tmp_path, "id;day;seen;v", "1;31.01.2026;25.02.2026 09:30;old", name="in2.csv")
+    sync(tmp_path, f"in*.csv{options}", dwh.address("t"), "--key=id", "--cursor=seen", "--partition=day=2026-01-31")
+    assert dwh.texts("v") == ["new"]
