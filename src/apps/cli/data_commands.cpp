@@ -108,7 +108,8 @@ void report_accounts(const stores::sqlite::RestoredAccounts& accounts) {
               << "Users have the passwords and rights that they had at the backup, even those removed since.\n";
   if (!accounts.key_names.empty())
     std::cerr << "These API keys work, even if they were revoked after the backup: "
-              << printable(in_words(accounts.key_names)) << "\nTo revoke one, run `flexiconnect keys revoke NAME`.\n";
+              << printable(in_words(accounts.key_names))
+              << "\nTo revoke one, run `flexiconnect keys revoke NAME` with the same --data-dir or --config.\n";
 }
 
 }  // namespace
