@@ -14,6 +14,7 @@ flexi_library(flexi_table_structure
           structure/omissions.cpp structure/structure.cpp structure/structure_feed.cpp structure/table_plan.cpp
           structure/enum_cast.cpp structure/dialect.cpp structure/value_range.cpp structure/foreign_key.cpp
           structure/terms.cpp structure/term_functions.cpp structure/term_parser.cpp structure/clock_default.cpp catalog.cpp
+          structure/rule_shape.cpp
   LINKS flexi_endpoint flexi_tables)
 flexi_fuzz(structure_fuzz SOURCES structure/structure_fuzz.cpp LINKS flexi_table_structure)
 flexi_library(flexi_verify

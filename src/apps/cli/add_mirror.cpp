@@ -226,7 +226,10 @@ core::Result<int> run_mirror_command(const Settings& settings, MirrorOptions opt
     return core::invalid_argument("--whole-schema needs two whole PostgreSQL databases, without --schema or create=no. "
                                   "For other mirrors, run the SQL file that --once and --drain write");
   if (!options.cut_over.is_wanted) {
-    MirrorWitness witness{printing_diagnostic_log(settings.silence_warnings)};
+    const bool completes_schema = options.whole_schema && (options.arguments.once || options.request.drain);
+    const auto& silenced = settings.silence_warnings;
+    MirrorWitness witness{
+        printing_diagnostic_log(completes_schema ? with_resolved_warnings(silenced, addresses) : silenced)};
     return run_mirror(settings, options, limit, witness);
   }
   if (options.dry_run) return core::invalid_argument("a cut-over has no --dry-run: run verify --strict instead");

@@ -10,6 +10,7 @@
 #include "apps/cli/mirror_commands.hpp"
 #include "apps/cli/warnings.hpp"
 #include "apps/client/exchange.hpp"
+#include "apps/cut_over/whole_schema.hpp"
 #include "apps/flows/admin/table_progress.hpp"
 
 namespace flexi::apps::cli {
@@ -18,8 +19,9 @@ namespace {
 
 class CutOverReport {
  public:
-  CutOverReport(const Settings& settings, const RunLimit& limit)
-      : limit_(limit), log_(printing_diagnostic_log(settings.silence_warnings)) {}
+  CutOverReport(const Settings& settings, const MirrorAddresses& addresses, const RunLimit& limit)
+      : limit_(limit), accepted_(settings.silence_warnings),
+        log_(printing_diagnostic_log(with_resolved_warnings(accepted_, addresses))) {}
 
   core::Diagnostics diagnostics() const { return core::Diagnostics(log_); }
 
@@ -39,7 +41,7 @@ class CutOverReport {
     verdict_ = verdict;
     for (const auto& table : verdict.tables)
       if (is_unequal(table) && !limit_.result().is_wanted()) print_table_verdict(table);
-    findings_ = without_silenced(std::move(findings), log_->silenced());
+    findings_ = without_silenced(std::move(findings), accepted_);
     print_findings(findings_, "finding");
     return findings_;
   }
@@ -88,6 +90,7 @@ class CutOverReport {
   }
 
   const RunLimit& limit_;
+  const std::vector<std::string> accepted_;  ///< the codes that the user has silenced
   const std::shared_ptr<runtime::DiagnosticLog> log_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   Copied copied_;
@@ -114,7 +117,7 @@ core::Result<int> CutOverCommand::run(const Settings& settings, const MirrorArgu
   FLEXI_TRY(const auto addresses, MirrorAddresses::of(arguments));
   if (!rules.resolve_subset(settings.data_dir, addresses).empty())
     return core::invalid_argument("a subset lacks rows, so it cannot be cut over: to copy all rows, use --no-rules");
-  CutOverReport report(settings, limit);
+  CutOverReport report(settings, addresses, limit);
   CutOverRequest request{addresses, settings.data_dir, arguments.once, limits, report.diagnostics()};
   request.silenced = settings.silence_warnings;
   request.catch_up = [&] { return report.catch_up(run_mirror); };

@@ -77,9 +77,9 @@ Result<void> drop_kept_keys(const MirrorAddresses& addresses, const tables::Move
     if (seal || key.removal.empty()) continue;
     const auto dropped = destination.execute({&key.removal, 1});  // otherwise it is a finding
     if (dropped)
-      review.notes.push_back({"foreign-key-kept"_code,
-                              "dropped the foreign key from " + key.table + " to " + key.parent +
-                                  ", because the source no longer has that table"});
+      review.notes.push_back({"table-left"_code,
+                              "the source no longer has the table " + key.table +
+                                  ", so the mirror keeps it without its foreign key to " + key.parent});
   }
   return core::ok();
 }
@@ -90,6 +90,11 @@ bool can_move_schema(const MirrorAddresses& addresses) {
   if (!has_same_schemas(addresses)) return false;
   const auto to = drivers::Endpoint::parse(addresses.destination);
   return runtime::parse_switch(to.value().option("create")).value_or(false);
+}
+
+std::vector<std::string> with_resolved_warnings(std::vector<std::string> silenced, const MirrorAddresses& addresses) {
+  if (can_move_schema(addresses)) silenced.emplace_back("column-kept"_code->name);
+  return silenced;
 }
 
 Result<Review> review_catalogs(const MirrorAddresses& addresses, const tables::MovedTables& moved,
@@ -108,6 +113,7 @@ Result<void> WholeSchema::open_move() {
   auto options = move_options(addresses_, originals);
   options.silenced = options_.silenced;
   options.is_whole = options_.purpose != Purpose::snapshot;
+  options.is_staging = options_.purpose == Purpose::staging;
   options.is_cancelled = options_.is_cancelled;
   FLEXI_TRY(auto destination, MirrorDestination::of(addresses_));
   FLEXI_TRY(options.has_seals, destination.has_seals());

@@ -16,6 +16,9 @@ namespace flexi::apps {
 /// Whether both are whole PostgreSQL databases, and the mirror creates its tables in the source's schemas.
 bool can_move_schema(const MirrorAddresses& addresses);
 
+/// Adds the codes of the mirror's warnings whose causes WholeSchema::complete() removes, or else returns as findings.
+std::vector<std::string> with_resolved_warnings(std::vector<std::string> silenced, const MirrorAddresses& addresses);
+
 /// All that `verify` finds in the two catalogs.
 core::Result<tables::Review> review_catalogs(const MirrorAddresses& addresses, const tables::MovedTables& moved,
                                              tables::MirrorState state);

@@ -6,86 +6,42 @@
 
 #include "runtime/config/typed_values.hpp"
 #include "tables/cut_over/moved_tables.hpp"
-#include "tables/structure/structure.hpp"
+#include "tables/structure/rule_shape.hpp"
 
 namespace flexi::tables {
 
 namespace {
 
-struct RuleShape {
-  Rule rule;
-  std::set<std::string> columns{};  ///< in lower case
-
-  void add_columns(const DdlTokens& expression, const Schema& table) {
-    for (DdlCursor sql(expression); !sql.empty();) {
-      const bool is_type = sql.accept("::");
-      const auto& token = sql.take();
-      if (is_type || sql.is("(") || token.kind == DdlToken::Kind::string) continue;
-      if (find_in_any_case(table, token.text)) columns.insert(runtime::in_lower_case(token.text));
-    }
-  }
-
-  bool is_validated() const { return !rule.written.ends_with(" NOT VALID"); }
-  std::string column_list() const { return "(" + listed({columns.begin(), columns.end()}) + ")"; }
-};
-
-std::vector<RuleShape> shapes_of(const Schema& table) {
-  using enum Rule::Kind;
-  auto rules = Structure::of(table).rules;
-  if (!table.key.empty()) rules.push_back({.kind = unique, .columns = table.key});
-  for (const auto& column : table.columns)
-    if (!column.generated.empty()) rules.push_back({.kind = computed, .columns = {column.name}});
-  std::vector<RuleShape> shapes;
-  for (const auto& rule : rules) {
-    auto& shape = shapes.emplace_back(RuleShape{rule});
-    if (rule.kind == check) shape.add_columns(rule.expression, table);
-    else
-      for (const auto& name : rule.columns) shape.columns.insert(runtime::in_lower_case(name));
-    for (const auto& part : rule.parts) shape.add_columns(part.expression, table);
-  }
-  return shapes;
+std::string column_list_of(const RuleShape& shape) {
+  return "(" + listed({shape.columns.begin(), shape.columns.end()}) + ")";
 }
 
-bool has_same_parent(const Rule::Reference& own, const Rule::Reference& wanted) {
-  const auto name = runtime::in_lower_case(own.table);
-  return name == runtime::in_lower_case(wanted.table) ||
-         name == runtime::in_lower_case(display_name(wanted.schema, wanted.table));
-}
-
-/// Those whose whole values an index compares, in lower case.
-std::set<std::string> whole_columns(const RuleShape& shape) {
-  if (shape.rule.parts.empty()) return shape.columns;
+/// The columns that ignore case only in the source, in lower case. In MySQL nearly all do, whether or not the
+/// application relies on it, so only SQLite's explicit NOCASE counts.
+std::set<std::string> columns_losing_nocase(const Schema& source, const Schema& mirror) {
   std::set<std::string> names;
-  for (const auto& part : shape.rule.parts)
-    if (part.expression.size() == 1 && part.prefix_length.empty() && !part.ignores_case)
-      names.insert(runtime::in_lower_case(part.expression.front().text));
+  if (source.engine != "sqlite" || mirror.engine != "postgresql") return names;
+  const auto structure = Structure::of(source);
+  for (const auto& column : source.columns) {
+    const auto* own = find_in_any_case(mirror, column.name);
+    if (!own || own->type != Type::text || !structure.has(Rule::Kind::ignores_case, column.name)) continue;
+    if (!own->native_type.ends_with("citext") && own->native_type.find(" COLLATE ") == std::string::npos)
+      names.insert(runtime::in_lower_case(column.name));
+  }
   return names;
 }
 
-/// Rows that differ in (a, b) also differ in (a, b, c).
-bool is_stricter_key(const RuleShape& own, const RuleShape& wanted) {
-  if (own.rule.kind != Rule::Kind::unique || !own.rule.expression.empty() || own.columns.empty()) return false;
-  return whole_columns(own) == own.columns && std::ranges::includes(whole_columns(wanted), own.columns);
+bool compares_any_of(const RuleShape& key, const std::set<std::string>& names) {
+  return std::ranges::any_of(whole_columns(key), [&names](auto& name) { return names.contains(name); });
 }
 
-bool satisfies(const RuleShape& own, const RuleShape& wanted) {
-  using Kind = Rule::Kind;
-  const auto kind = own.rule.kind;
-  const bool has_same_columns = own.columns == wanted.columns;
-  switch (wanted.rule.kind) {
-    case Kind::unique:
-      if (is_stricter_key(own, wanted)) return true;
-      return kind == Kind::unique && has_same_columns &&
-             (own.rule.expression.empty() || !wanted.rule.expression.empty());
-    case Kind::index: return (kind == Kind::index || kind == Kind::unique) && has_same_columns;
-    case Kind::foreign_key:
-      return kind == Kind::foreign_key && has_same_columns && has_same_parent(own.rule.parent, wanted.rule.parent);
-    case Kind::default_value: return (kind == Kind::default_value || kind == Kind::identity) && has_same_columns;
-    case Kind::other:
-      if (wanted.rule.name.empty()) return kind == Kind::other && has_same_columns;
-      return runtime::in_lower_case(own.rule.name) == runtime::in_lower_case(wanted.rule.name);
-    default: return kind == wanted.rule.kind && has_same_columns;
-  }
+/// Whether the mirror accepts 'A' beside 'a', which this key of the source refuses.
+bool is_weakened_key(const RuleShape& wanted, const std::vector<RuleShape>& present,
+                     const std::set<std::string>& nocase) {
+  if (wanted.rule.kind != Rule::Kind::unique || !compares_any_of(wanted, nocase)) return false;
+  return std::ranges::none_of(present, [&](auto& own) {
+    return satisfies(own, wanted) && !compares_any_of(own, nocase);
+  });
 }
 
 /// A key implies NOT NULL, and a boolean or enum type the list of values that another engine checks.
@@ -101,7 +57,7 @@ bool is_implied(const RuleShape& wanted, const Schema& source, const Schema& mir
 void add_missing(const RuleShape& shape, MissingRules& missing) {
   using Kind = Rule::Kind;
   const auto& rule = shape.rule;
-  const auto columns = shape.column_list();
+  const auto columns = column_list_of(shape);
   switch (rule.kind) {
     case Kind::required: return missing.constraints.push_back("NOT NULL " + columns);
     case Kind::unique: return missing.constraints.push_back("UNIQUE " + columns);
@@ -121,12 +77,16 @@ void add_missing(const RuleShape& shape, MissingRules& missing) {
 MissingRules MissingRules::of(const Schema& source, const Schema& mirror) {
   MissingRules missing;
   auto present = shapes_of(mirror);
+  const auto nocase = columns_losing_nocase(source, mirror);
   for (const auto& wanted : shapes_of(source)) {
     const auto found = std::ranges::find_if(present, [&wanted](auto& own) { return satisfies(own, wanted); });
     if (found == present.end()) {
       if (!is_implied(wanted, source, mirror)) add_missing(wanted, missing);
       continue;
     }
+    if (is_weakened_key(wanted, present, nocase))
+      missing.constraints.push_back("UNIQUE " + column_list_of(wanted) +
+                                    " with NOCASE (use the type citext, or a unique index on lower())");
     if (wanted.is_validated() && !found->is_validated())
       missing.constraints.push_back("validation of " + found->rule.name);
     if (wanted.rule.kind == Rule::Kind::check) present.erase(found);  // a column may have several

@@ -10,6 +10,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/structure/dialect.hpp"
+#include "tables/structure/rule_shape.hpp"
 
 namespace flexi::tables {
 
@@ -73,7 +74,16 @@ class TablePlanner {
     return table_ + (name.empty() ? "" : "." + name);
   }
 
+  /// Whether the user has added one, as a cut-over would judge. A statement does not tell the user's rules from ours.
+  bool has_equivalent(const Rule& rule) const {
+    const bool is_unnamed_clause = rule.kind == Kind::other && rule.name.empty();
+    if (!dialect_.has_native_objects || is_unnamed_clause) return false;
+    const auto wanted = RuleShape::of(rule, pair_.source);
+    return std::ranges::any_of(shapes_of(pair_.mirror), [&wanted](auto& own) { return satisfies(own, wanted); });
+  }
+
   void omit(const char* kind, const Rule& rule) {
+    if (has_equivalent(rule)) return;
     plan_.omissions.push_back({kind, subject_of(rule), as_sql_comment(rule.written)});
   }
 

@@ -235,6 +235,31 @@ def test_a_dropped_table_does_not_restrict_its_parent(between, source, target):
     assert mirror.target.sql("SELECT count(*) FROM c") == [(2,)]
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "remedy",
+    ["CREATE EXTENSION citext; ALTER TABLE t ALTER email TYPE citext", "CREATE UNIQUE INDEX ON t (lower(email))"],
+    ids=["citext", "index"],
+)
+def test_a_unique_key_must_still_ignore_case(between, remedy):
+    mirror = between("sqlite")
+    mirror.source.sql("CREATE TABLE t (id int PRIMARY KEY, email text COLLATE NOCASE UNIQUE, s text COLLATE NOCASE)")
+    assert "t lacks the source's UNIQUE (email) with NOCASE" in cut_over(mirror, "--once", status=1)
+    mirror.target.sql(remedy)
+    cut_over(mirror, "--once")
+
+
+@pytest.mark.extended
+def test_an_added_equivalent_is_not_asked_for_again(between):
+    mirror = between("sqlite")
+    mirror.source.sql("CREATE TABLE t (id int PRIMARY KEY, d int AS (id * 2) STORED, s text CHECK (s GLOB '[a-c]*'))")
+    assert command(mirror, "--once").count("add an equivalent") == 2
+    mirror.target.sql("ALTER TABLE t DROP d, ADD d bigint GENERATED ALWAYS AS (id * 2) STORED")
+    assert command(mirror, "--once").count("add an equivalent") == 1
+    mirror.target.sql("ALTER TABLE t ADD CHECK (s ~ '^[a-c]')")
+    assert not re.findall("add an equivalent|not-copied", cut_over(mirror, "--once"))
+
+
 def test_the_materialized_views_of_an_application_get_the_rows_of_any_source(between):
     mirror = between("sqlite")
     mirror.source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")

@@ -13,7 +13,7 @@ import pytest
 from change_support import Database, logical_server, start_logical_server  # noqa: F401, I001  first: it extends the import path
 from mirror_support import Mirror
 from mirroring import run
-from test_cut_over import command, cut_over
+from test_cut_over import CUT_OVER, command, cut_over
 from test_findings import findings
 from waiting import eventually
 
@@ -188,6 +188,107 @@ def test_a_dropped_child_table_leaves_its_parent(move):
     cut_over(move)
     assert move.target.sql("TABLE t ORDER BY id") == move.source.sql("TABLE t ORDER BY id")
     assert move.target.sql("SELECT id FROM old") == [(3,)]
+
+
+@pytest.mark.extended
+def test_a_dropped_child_table_needs_no_repair(move):
+    move.source.sql("CREATE TABLE old (PRIMARY KEY (id)) INHERITS (t)")
+    command(move, "--drain")
+    move.source.sql("DROP TABLE old; ALTER TABLE t RENAME TO u; ALTER TABLE u ADD x int")
+    assert "INHERIT" not in cut_over(move)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("flags", [NIGHTLY, CUT_OVER], ids=["nightly", "cut-over"])
+def test_a_run_does_not_warn_of_what_it_then_drops(move, flags):
+    move.source.sql("CREATE TABLE k (id int PRIMARY KEY REFERENCES t); INSERT INTO k VALUES (1)")
+    command(move, "--once" if flags == NIGHTLY else "--drain")
+    move.source.sql("DROP TABLE k; ALTER TABLE t DROP n; DELETE FROM t WHERE id = 1")
+    said = command(move, *flags)
+    assert not re.findall("column-kept|VALIDATE|foreign-key-kept", said)
+    assert "without its foreign key to t" in said
+    assert findings(move, status=0) == ""
+
+
+@pytest.mark.extended
+def test_a_dropped_partition_is_empty_and_named(move):
+    move.source.sql("""CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id);
+        CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); INSERT INTO p VALUES (1)""")
+    command(move, "--drain")
+    move.source.sql("DROP TABLE p1")
+    assert "tables that the source has dropped: p1" in cut_over(move)
+    assert move.target.sql("TABLE p1") == []
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("successor", "finding"),
+    [
+        ("TABLE app.k (id int PRIMARY KEY)", "in the search path: public.k (drop or rename"),
+        ("VIEW k AS TABLE t", "views: k (the mirror has kept a dropped table of that name: drop"),
+    ],
+    ids=["table", "view"],
+)
+def test_a_dropped_table_must_make_way_for_its_successor(move, successor, finding):
+    move.source.sql("CREATE SCHEMA app; CREATE TABLE k (id int PRIMARY KEY); CREATE TABLE app.t (id int PRIMARY KEY)")
+    move.source.sql("INSERT INTO app.t VALUES (1)")
+    command(move, "--drain")
+    move.source.sql(f"DROP TABLE k, app.t; CREATE {successor}")
+    assert finding in cut_over(move, status=1)
+    move.target.sql("DROP TABLE k")
+    assert "tables that the source has dropped: app.t" in cut_over(move)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("migration", "finding"),
+    [
+        ("ALTER TABLE t ADD n2 int DEFAULT 1, DROP n; ALTER TABLE t RENAME n2 TO n", "columns in another order: t"),
+        ("ALTER TYPE mood RENAME VALUE 'up' TO 'high'", "mood has ('up', 'high') instead of ('high')"),
+    ],
+    ids=["order", "labels"],
+)
+def test_what_the_mirror_cannot_alter_stops_a_cut_over_until_it_is_copied_again(move, migration, finding):
+    move.source.sql("""CREATE TYPE mood AS ENUM ('up'); ALTER TABLE t ADD m mood; CREATE VIEW v AS SELECT id FROM t;
+        CREATE TABLE k (id int PRIMARY KEY REFERENCES t)""")
+    command(move, "--drain")
+    move.source.sql(migration)
+    assert finding in command(move, "--drain", "--whole-schema")
+    assert finding in cut_over(move, status=1)
+    move.target.sql("DROP TABLE t CASCADE; DROP TYPE mood")
+    command(move, "--drain", "--no-wait", "--snapshot=t")
+    cut_over(move)
+    check_dumps(move)
+
+
+@pytest.mark.extended
+def test_the_schema_public_gets_its_owner_and_follows_its_grants(move):
+    move.source.sql(f"ALTER SCHEMA public OWNER TO {move.source.owner}")
+    for change in ("GRANT ALL ON SCHEMA public TO PUBLIC", "REVOKE CREATE ON SCHEMA public FROM PUBLIC"):
+        move.source.sql(change)
+        command(move, *NIGHTLY)
+        check_dumps(move)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("is_superuser", [False, True])
+def test_the_schema_public_stays_closed_beside_a_dropped_table(move, is_superuser):
+    if is_superuser:
+        move.target.as_admin(f"ALTER DATABASE {move.target.name} OWNER TO CURRENT_USER")
+        move.target_url = move.target.url()
+    move.source.sql("REVOKE ALL ON SCHEMA public FROM PUBLIC; CREATE TABLE k (id serial PRIMARY KEY)")
+    command(move, "--drain")
+    move.source.sql("DROP TABLE k")
+    cut_over(move)
+    assert move.target.as_reader("SELECT has_schema_privilege('public', 'USAGE')") == [(False,)]
+    move.target.sql("CREATE TABLE later AS TABLE t")
+
+
+@pytest.mark.extended
+def test_an_open_schema_public_with_a_table_of_the_user_is_a_finding(move):
+    move.source.sql("REVOKE ALL ON SCHEMA public FROM PUBLIC")
+    move.target.sql("CREATE TABLE mine (id int)")
+    assert "only the mirror has: GRANT USAGE ON SCHEMA public TO PUBLIC" in cut_over(move, "--once", status=1)
 
 
 @pytest.mark.extended

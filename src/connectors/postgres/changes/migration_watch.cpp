@@ -144,6 +144,7 @@ Result<void> MigrationWatch::advance() {
 
   ControlEvent event{.kind = ControlEvent::Kind::settled,
                      .definition = {.engine = "postgresql", .origin = capture_.origin}};
+  FLEXI_TRY(needs_settling_ ? add_existing_tables(capture_, event.definition) : core::ok());
   const auto earlier = std::exchange(sent_sequences_, {});
   for (auto& object : reading.sequences) {
     const auto [text, is_first] = sent_sequences_.insert(object.name + " " + object.definition);

@@ -2,6 +2,7 @@
 #include "connectors/postgres/changes/sequences.hpp"
 
 #include "connectors/postgres/definition.hpp"
+#include "connectors/postgres/existing_tables.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -33,7 +34,17 @@ FROM pg_sequence s JOIN pg_class c ON c.oid = seqrelid JOIN pg_namespace n ON n.
 LEFT JOIN pg_depend ON classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('a', 'i', 'e')
 LEFT JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid WHERE relpersistence <> 't' ORDER BY c.oid)";
 
+constexpr const char* kSelectExistingTables = R"(
+SELECT array_agg(oid ORDER BY oid)::text FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'v', 'm', 'f')
+AND relpersistence <> 't' HAVING count(*) BETWEEN 1 AND 10000)";
+
 }  // namespace
+
+core::Result<void> add_existing_tables(Capture& capture, rows::Schema& settled) {
+  FLEXI_TRY(const auto found, capture.catalog.ask(kSelectExistingTables));
+  if (found.size() > 0) settled.objects.push_back({kExistingTablesKind, "", std::string(found.text(0, 0))});
+  return core::ok();
+}
 
 core::Result<std::vector<rows::NativeObject>> read_sequences(Capture& capture) {
   FLEXI_TRY(const auto rows, capture.catalog.ask(kSelectSequences, {oid_array(capture.tables)}));

@@ -12,4 +12,7 @@ namespace flexi::connectors::postgres {
 /// of setval) and `unreadable`
 core::Result<std::vector<rows::NativeObject>> read_sequences(Capture& capture);
 
+/// Adds the object of kExistingTablesKind, unless it would make the event large.
+core::Result<void> add_existing_tables(Capture& capture, rows::Schema& settled);
+
 }  // namespace flexi::connectors::postgres

@@ -41,6 +41,7 @@ Result<tables::ControlEvent> read_settled_event(Capture& capture) {
                              .definition = {.engine = "postgresql", .origin = capture.origin}};
   FLEXI_TRY(capture.catalog.run("SAVEPOINT settled; SET LOCAL search_path = ''"));
   FLEXI_TRY(event.definition.objects, read_sequences(capture));
+  FLEXI_TRY(add_existing_tables(capture, event.definition));
   FLEXI_TRY(capture.catalog.run("ROLLBACK TO settled; RELEASE settled"));
   return event;
 }

@@ -289,6 +289,7 @@ Result<void> Migrator::define(const ControlEvent& event) {
       return drivers::lasting_error(
           table.name +
           " was dropped or renamed on the mirror. Changes wait until it is back; --restart copies all tables again");
+    FLEXI_TRY(stored.empty() ? core::ok() : registry_.unsettle_all());  // the foreign keys to it were dropped too
     FLEXI_TRY(registry_.forget(table.name));
     FLEXI_TRY(follow_rename(table, wanted));
     FLEXI_TRY(actual, session_.describe(table.name));

@@ -92,6 +92,9 @@ class Migrator {
   };
   using NextKeys = std::map<std::string, std::uint64_t>;
   core::Result<void> settle(const rows::Schema& settled);
+  /// Those that the source has dropped stay as they are.
+  /// @return each MirroredTable::name
+  core::Result<std::set<std::string>> settle_dropped_tables(const rows::Schema& settled);
   /// Of the tables that exist and are from this source.
   core::Result<std::vector<MirroredTable>> select_own(const rows::Schema& settled, const std::string& condition);
   core::Result<NextKeys> follow_statements(const rows::Schema& settled);

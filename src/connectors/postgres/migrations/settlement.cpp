@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "connectors/postgres/existing_tables.hpp"
 #include "connectors/postgres/migrations/generated_keys.hpp"
 #include "connectors/postgres/migrations/migrator.hpp"
 #include "connectors/postgres/migrations/table_groups.hpp"
@@ -49,6 +51,12 @@ Result<void> add_parent_columns(DdlSession& session, const std::string& child, c
                               column.native_type));
   }
   return core::ok();
+}
+
+/// For the registry: the source has dropped the table.
+std::string dropped_condition(const rows::NativeObject& existing_tables) {
+  return R"(substring(definition FROM '[[]"id","","([0-9]+)["]')::oid <> ALL()" +
+         quoted_literal(existing_tables.definition) + "::oid[])";
 }
 
 }  // namespace
@@ -186,11 +194,26 @@ Result<void> Migrator::create_missing(Unsettled& unsettled, const ObjectKind& ki
   return core::ok();
 }
 
+Result<std::set<std::string>> Migrator::settle_dropped_tables(const Schema& settled) {
+  std::set<std::string> names;
+  const auto* existing = find_object(settled, kExistingTablesKind);
+  if (!existing) return names;
+  FLEXI_TRY(auto dropped, select_own(settled, dropped_condition(*existing)));
+  for (auto& table : dropped) {
+    names.insert(table.name);
+    if (table.is_settled) continue;
+    table.is_settled = true;
+    FLEXI_TRY(registry_.store(table));
+  }
+  return names;
+}
+
 Result<void> Migrator::settle(const Schema& settled) {
   const bool is_native = settled.engine == "postgresql";
   const bool has_sequences = is_native && context_.table.empty() && !context_.has_own_schema();
   FLEXI_TRY(auto next_keys, follow_statements(settled));
   FLEXI_TRY(is_native ? core::ok() : plan_objects(settled));
+  FLEXI_TRY(const auto dropped, settle_dropped_tables(settled));
   FLEXI_TRY(auto found, select_own(settled, "NOT is_settled"));
   FLEXI_TRY(auto described, describe_mirrors(session_, found));
   std::vector<Unsettled> unsettled;
@@ -213,7 +236,7 @@ Result<void> Migrator::settle(const Schema& settled) {
       FLEXI_TRY(create_missing(each, kind));
     }
   }
-  FLEXI_TRY(context_.has_restored ? core::ok() : suspensions().restore(context_.action));
+  FLEXI_TRY(context_.has_restored ? core::ok() : suspensions().restore(context_.action, dropped));
   context_.has_restored = true;
   std::vector<MirroredTable> entries;
   for (auto& [table, actual, omissions] : unsettled) {

@@ -48,7 +48,8 @@ SELECT format('%I of %s', name, relation), format(' WHERE (relation::oid, kind, 
                    CASE WHEN relkind = 'r' OR NOT was_valid THEN ' NOT VALID' END,
                    format('; COMMENT ON CONSTRAINT %I ON %s IS ', name, relation) || quote_literal(comment)) END,
   CASE WHEN was_valid AND (k.oid IS NOT NULL OR definition IS NOT NULL)
-       THEN format('ALTER TABLE %s VALIDATE CONSTRAINT %I', relation, name) END, definition IS NULL
+       THEN format('ALTER TABLE %s VALIDATE CONSTRAINT %I', relation, name) END, definition IS NULL,
+  (SELECT nspname::text FROM pg_namespace WHERE oid = relnamespace), relname::text
 FROM own JOIN pg_class c ON c.oid = relation LEFT JOIN pg_constraint k ON (conrelid, conname, contype) = (c.oid, name, 'f')
 ORDER BY 1)";
 
@@ -59,6 +60,7 @@ struct Suspensions::Entry {
   std::string where;                 ///< selects its row
   std::string creation, validation;  ///< empty: it needs none
   bool is_recorded_in_place;
+  std::string table;  ///< as MirroredTable::name
 };
 
 Result<bool> Suspensions::has_table() {
@@ -95,7 +97,8 @@ Result<std::vector<Suspensions::Entry>> Suspensions::select(const std::string& a
   FLEXI_TRY(const auto rows, session_.ask(own + kSelectSuspendedEntries, {pg::text(action + " of ")}));
   for (int row = 0; row < rows.size(); ++row) {
     const auto cell = [&](int column) { return std::string(rows.text(row, column)); };
-    entries.push_back({cell(0), cell(1), cell(2), cell(3), rows.integer(row, 4) != 0});
+    entries.push_back({cell(0), cell(1), cell(2), cell(3), rows.integer(row, 4) != 0,
+                       pg::quoted_name(cell(5)) + "." + pg::quoted_name(cell(6))});
   }
   return entries;
 }
@@ -114,7 +117,7 @@ Result<void> Suspensions::reinstate(const std::string& action) {
   return core::ok();
 }
 
-Result<void> Suspensions::restore(const std::string& action) {
+Result<void> Suspensions::restore(const std::string& action, const std::set<std::string>& dropped) {
   FLEXI_TRY(const auto entries, select(action));
   for (const auto& entry : entries) {
     FLEXI_TRY(auto reason, put_back(entry));
@@ -123,6 +126,10 @@ Result<void> Suspensions::restore(const std::string& action) {
       FLEXI_TRY(reason, session_.attempt(entry.validation + "; DELETE FROM " + table_ + entry.where));
     }
     if (reason.empty()) continue;
+    if (dropped.contains(entry.table)) {
+      FLEXI_TRY(session_.run("DELETE FROM " + table_ + entry.where));
+      continue;
+    }
     session_.findings.push_back({"definition-incomplete"_code, entry.subject + " is not restored (" + reason + ")",
                                  "Remove the cause, and run: " + (validates ? entry.validation : entry.creation)});
   }

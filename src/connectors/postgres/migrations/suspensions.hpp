@@ -12,6 +12,7 @@
 // Recovery: the rows belong to tables, so any later mirror of those restores them.
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,7 +34,8 @@ class Suspensions {
   /// Puts the objects of the action's tables back, if possible without reading any rows.
   core::Result<void> reinstate(const std::string& action);
   /// Also validates the keys, and warns of each that fails.
-  core::Result<void> restore(const std::string& action);
+  /// @param dropped the MirroredTable::name of those that the source has dropped, whose keys need not hold
+  core::Result<void> restore(const std::string& action, const std::set<std::string>& dropped = {});
   /// Their quoted names, by MirroredTable::name.
   core::Result<std::map<std::string, std::vector<std::string>>> dropped_keys();
 

@@ -126,6 +126,14 @@ std::optional<rows::NativeObject> native_form(const tables::TablePlan::Object& o
   }
 }
 
+/// Those of an earlier plan must not pass for equivalents of what the new one omits.
+Schema without_own_rules(Schema actual, const Schema& definition) {
+  std::erase_if(actual.objects, [&definition](auto& object) {
+    return is_planned(object) && find_object(definition, object.kind, object.name);
+  });
+  return actual;
+}
+
 }  // namespace
 
 Result<Schema> translate(const Schema& source, const std::pair<std::string, std::string>& name, bool is_renamed,
@@ -182,7 +190,8 @@ Result<tables::Omissions> set_planned_objects(DdlSession& session, Schema& defin
   FLEXI_TRY(const auto source, original_of(definition));
   const bool is_lower = tables::TableStyle::stored_in(definition).lower_case;
   const auto schema = tables::ddl_tokens(table).front().text;
-  const tables::TablePair pair{source, actual, quoted_name, quoted_literal,
+  const auto mirror = without_own_rules(actual, definition);
+  const tables::TablePair pair{source, mirror, quoted_name, quoted_literal,
                                (schema == "public" ? schema : quoted_name(schema)) + "."};
   auto plan = tables::TablePlan::of(pair, neighbours);
   for (const auto& omission : plan.omissions) session.findings.push_back(tables::omission_warning(omission));

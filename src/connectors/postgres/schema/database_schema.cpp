@@ -14,7 +14,8 @@ namespace {
 
 constexpr const char* kSelectDatabaseSettings = R"(
 SELECT datname::text, (SELECT reset_val FROM pg_settings WHERE name = 'search_path'),
-       concat_ws(', ', pg_encoding_to_char(encoding), coalesce(j ->> 'datlocale', j ->> 'daticulocale', datcollate), nullif(datctype, datcollate))
+       concat_ws(', ', pg_encoding_to_char(encoding), coalesce(j ->> 'datlocale', j ->> 'daticulocale', datcollate), nullif(datctype, datcollate)),
+       datdba::regrole::text
 FROM pg_database d, to_jsonb(d) j WHERE datname = current_database())";
 
 // A fingerprint is of the parsed form, which stays the same when the mirror renames a table or column.
@@ -22,7 +23,7 @@ constexpr const char* kSelectObjectDetails = R"(
 SELECT key, CASE WHEN class = 'pg_proc'::regclass THEN 'ROUTINE' WHEN type = 'statistics object' THEN 'STATISTICS' ELSE upper(type) END, schema, identity,
   CASE WHEN number = 0 THEN coalesce(CASE WHEN relkind <> 'i' AND relkind <> 'I' THEN relowner END, proowner,
     (SELECT typowner FROM pg_type WHERE (tableoid, oid) = (class, id)), (SELECT collowner FROM pg_collation WHERE (tableoid, oid) = (class, id)),
-    (SELECT nspowner FROM pg_namespace WHERE (tableoid, oid) = (class, id) AND nspname <> 'public'),
+    (SELECT nspowner FROM pg_namespace WHERE (tableoid, oid) = (class, id)),
     (SELECT stxowner FROM pg_statistic_ext WHERE (tableoid, oid) = (class, id)), (SELECT oprowner FROM pg_operator WHERE (tableoid, oid) = (class, id)),
     (SELECT cfgowner FROM pg_ts_config WHERE (tableoid, oid) = (class, id)), (SELECT dictowner FROM pg_ts_dict WHERE (tableoid, oid) = (class, id)))::regrole::text END,
   CASE number WHEN 0 THEN (SELECT concat(nullif(nspname, 'public') || '.', relname) FROM pg_namespace WHERE oid = relnamespace)
@@ -44,7 +45,6 @@ SELECT concat_ws('/', classid, objid, objsubid), concat_ws('/', refclassid, refo
        deptype IN ('a', 'i') AND refclassid IN ('pg_class'::regclass, 'pg_type'::regclass)
 FROM pg_depend WHERE objid >= 16384 AND refobjid >= 16384 AND (classid, objid) <> (refclassid, refobjid))";
 
-// Whether everybody may create objects in the schema `public` differs between versions.
 constexpr const char* kSelectGrants = R"(
 WITH acls(class, id, target, acl, owner) AS (
   SELECT tableoid, oid, CASE relkind WHEN 'S' THEN ' ON SEQUENCE ' ELSE ' ON TABLE ' END || oid::regclass, relacl, relowner FROM pg_class WHERE oid >= 16384 UNION ALL
@@ -57,7 +57,7 @@ defaults AS (
          defaclnamespace = 0 AND defaclobjtype IN ('f', 'T') AS is_public FROM pg_default_acl)
 SELECT key, privilege, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), bool_or(is_grantable), creator::regrole::text, nullif(home, 0)::regnamespace::text, is_withheld FROM (
   SELECT concat(class, '/', id, '/0'), privilege_type || target, grantee, is_grantable, NULL::oid, 0::oid, false FROM acls, aclexplode(acl)
-  WHERE grantee <> owner AND NOT (grantee = 0 AND privilege_type || target = 'CREATE ON SCHEMA public') UNION ALL
+  WHERE grantee <> owner UNION ALL
   SELECT '', privilege_type || target, grantee, is_grantable, defaclrole, defaclnamespace, false FROM defaults, aclexplode(defaclacl)
   WHERE grantee <> defaclrole AND NOT (grantee = 0 AND is_public) UNION ALL
   SELECT '', 'ALL' || target, 0::oid, false, defaclrole, defaclnamespace, true FROM defaults WHERE is_public AND NOT EXISTS (SELECT FROM aclexplode(defaclacl) WHERE grantee = 0)
@@ -94,6 +94,7 @@ Result<DatabaseSchema> DatabaseSchema::read(SchemaSession& session) {
   schema.name = database.text(0, 0);
   schema.search_path = database.text(0, 1);
   schema.locale = database.text(0, 2);
+  schema.owner = database.text(0, 3);
   schema.version = session.connection().major_version();
   FLEXI_TRY(const auto superusers, session.texts("SELECT oid::regrole::text FROM pg_roles WHERE rolsuper"));
   schema.superusers = {superusers.begin(), superusers.end()};

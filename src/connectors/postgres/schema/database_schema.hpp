@@ -11,6 +11,11 @@
 
 namespace flexi::connectors::postgres {
 
+/// The one object that a new database already has.
+inline constexpr const char* kPublicSchemaKey = "schemas: public";
+/// Its owner since version 15, which stands for the owner of the database.
+inline constexpr const char* kDatabaseOwnerRole = "pg_database_owner";
+
 /// One privilege of a role other than the owner. Roles are quoted.
 struct Grant {
   const SchemaObject* subject = nullptr;  ///< null: it is a default privilege
@@ -41,6 +46,7 @@ class DatabaseSchema {
 
   std::string name, search_path;
   std::string locale;  ///< with the encoding, as in "UTF8, en_US.UTF-8"
+  std::string owner;   ///< quoted
   int version = 0;
   std::vector<SchemaObject> objects;
   std::vector<Grant> grants;

@@ -39,16 +39,11 @@ Result<ObjectSet> find_unprotected(SchemaPair& pair) {
   return found;
 }
 
-/// A new database lets everybody use the schema `public`. That is safe to revoke if it holds only what we have copied,
-/// and no other owner relies on it.
-bool should_close_public_schema(const SchemaPair& pair) {
-  const auto is_open = [](const Grant& grant) { return grant.statement() == "GRANT USAGE ON SCHEMA public TO PUBLIC"; };
-  const auto* schema = pair.destination.find("schemas: public");
-  if (!schema || !pair.is_mirrors(*schema) || !pair.source.find(schema->key())) return false;
-  if (std::ranges::any_of(pair.source.grants, is_open) || pair.options.has_seals) return false;
-  return std::ranges::all_of(pair.destination.objects, [&pair](const SchemaObject& present) {
-    return present.owner.empty() || (present.owner == pair.roles.current() && pair.source.find(present.key()));
-  });
+bool is_on_public_schema(const Grant& grant) { return grant.subject && grant.subject->key() == kPublicSchemaKey; }
+
+/// Whether the user has let a certain role into `public`, as the owners of the moved objects may need.
+bool is_admission(const SchemaPair& pair, const Grant& grant) {
+  return is_on_public_schema(grant) && grant.grantee != "PUBLIC" && !is_our_grant(pair, grant);
 }
 
 /// In one round trip, unless one is refused.
@@ -83,8 +78,7 @@ GrantDifferences GrantDifferences::of(const SchemaPair& pair) {
     // The source's owner had every privilege, and the user's default privileges change no object that has moved.
     const bool is_harmless =
         grant.subject ? is_owned_by(pair.source.find(grant.subject->key()), grant.grantee) : !is_our_grant(pair, grant);
-    const bool is_for_mirror =
-        grant.grantee == pair.roles.current() || (grant.subject && grant.subject->key() == "schemas: public");
+    const bool is_for_mirror = grant.grantee == pair.roles.current() || is_admission(pair, grant);
     if (!is_harmless && !is_for_mirror) differences.extra.push_back(grant);
   }
   for (const auto& [sql, grant] : wanted)
@@ -96,12 +90,15 @@ GrantDifferences GrantDifferences::of(const SchemaPair& pair) {
 std::string grant_obstacle(const SchemaPair& pair, const Grant& missing) {
   for (const auto& role : {missing.grantee, missing.creator})
     if (!role.empty() && !pair.roles.exists(role)) return "the role " + role + " is missing";
+  if (const auto* schema = is_on_public_schema(missing) ? pair.destination.find(kPublicSchemaKey) : nullptr)
+    return pair.roles.is_usable(schema->owner) ? "" : "have the owner of that schema run this";
   if (missing.subject || pair.roles.is_usable(missing.creator)) return {};
   return pair.roles.current() + " is no member of " + missing.creator;
 }
 
 bool is_our_grant(const SchemaPair& pair, const Grant& extra) {
   if (pair.options.has_seals) return false;
+  if (is_on_public_schema(extra) && extra.grantee == "PUBLIC" && pair.is_mirrors(*extra.subject)) return true;
   return pair.created.entries.contains(extra.statement());
 }
 
@@ -122,9 +119,6 @@ Result<void> revoke_grants(SchemaPair& pair, const std::set<std::string>& new_ob
 
 Result<void> give_grants(SchemaPair& pair, Refusals& refusals) {
   const auto differences = GrantDifferences::of(pair);
-  if (should_close_public_schema(pair)) {
-    FLEXI_TRY(pair.session.attempt("REVOKE USAGE ON SCHEMA public FROM PUBLIC"));
-  }
   FLEXI_TRY(const auto unprotected, find_unprotected(pair));
   std::vector<std::string> statements;
   for (const auto& grant : differences.missing) {

@@ -18,7 +18,7 @@ struct GrantDifferences {
 
 /// Why a missing grant cannot be given, as far as that is known without trying.
 std::string grant_obstacle(const SchemaPair& pair, const Grant& missing);
-/// Whether we have given it.
+/// Whether we have given it, or it has come with a new database that holds only our copies.
 bool is_our_grant(const SchemaPair& pair, const Grant& extra);
 
 /// Revokes our grants that the source lacks.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/schema/kept_parts.hpp"
 
+#include <algorithm>
 #include <string>
 
 #include "connectors/postgres/definition.hpp"
 #include "connectors/postgres/migrations/kept_column.hpp"
 #include "connectors/postgres/migrations/table_registry.hpp"
+#include "tables/structure/ddl_tokens.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -23,7 +25,34 @@ Result<bool> drop_users_of(const SchemaObject& column, ObjectWriter& writer) {
   return true;
 }
 
+std::string unquoted_last_name(const std::string& sql) {
+  const auto tokens = tables::ddl_tokens(sql, "postgresql");
+  return tokens.empty() ? "" : tokens.back().text;
+}
+
 }  // namespace
+
+bool is_kept_table(const SchemaPair& pair, const SchemaObject& present) {
+  if (present.kind != "tables" || pair.source.find(present.key()) || !pair.mirrored.contains(present.plain_name))
+    return false;
+  const auto& origin = pair.mirrored.at(present.plain_name).origin;  // other sources may write this database too
+  return std::ranges::any_of(pair.mirrored, [&](auto& entry) {
+    return entry.second.origin == origin && pair.options.tables.contains(entry.first);
+  });
+}
+
+bool may_hide_relation(const SchemaPair& pair, const SchemaObject& kept_table) {
+  const auto path = tables::ddl_tokens(pair.source.search_path, "postgresql");
+  const auto schema = unquoted_last_name(kept_table.schema);
+  const bool is_searched = std::ranges::any_of(path, [&](const tables::DdlToken& entry) {
+    return entry.text == schema || (entry.text == "$user" && pair.roles.exists(kept_table.schema));
+  });
+  const auto name = kept_table.identity.substr(kept_table.schema.size());
+  return is_searched && std::ranges::any_of(pair.source.objects, [&](const SchemaObject& wanted) {
+           const bool is_relation = wanted.keyword.ends_with("TABLE") || wanted.keyword.ends_with("VIEW");
+           return is_relation && wanted.schema != kept_table.schema && wanted.identity == wanted.schema + name;
+         });
+}
 
 bool is_kept_column(const SchemaPair& pair, const SchemaObject& present) {
   if (present.kind != "columns" || pair.source.find(present.key())) return false;

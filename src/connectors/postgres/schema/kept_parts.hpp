@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A mirror keeps what its source drops. Two such parts change the results of the application's queries: a column, which
-// `SELECT *` and the table's row type include, and a child table, whose rows its parent shows.
+// A mirror keeps what its source drops. Such parts can change the results of the application's queries: a column, which
+// `SELECT *` and the table's row type include, a child table, whose rows its parent shows, and a table whose name
+// another relation has taken.
 
 #include "connectors/postgres/schema/object_writer.hpp"
 
@@ -10,6 +11,10 @@ namespace flexi::connectors::postgres {
 
 /// Whether it is a column of a selected table that came from the source, and that the source has dropped.
 bool is_kept_column(const SchemaPair& pair, const SchemaObject& present);
+/// Whether it is a table that came from the source, and that the source has dropped.
+bool is_kept_table(const SchemaPair& pair, const SchemaObject& present);
+/// Whether it is in the search path, and the source has a relation of that name in another schema.
+bool may_hide_relation(const SchemaPair& pair, const SchemaObject& kept_table);
 /// The selected tables that it inherits from, if it is a table that the source lacks.
 ObjectList parents_of_extra_child(const SchemaPair& pair, const SchemaObject& present);
 

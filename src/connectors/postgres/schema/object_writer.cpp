@@ -228,7 +228,8 @@ Result<void> ObjectWriter::write_owners() {
     const auto owner = pair_.roles.counterpart(wanted.owner);
     if (!present || present->owner == owner || !pair_.roles.is_usable(owner) || pair_.is_excluded(wanted)) continue;
     const bool is_recorded = pair_.created.entries.contains(wanted.key());
-    const bool is_unassigned = present->owner == pair_.roles.current() && (is_recorded || pair_.is_mirrors(*present));
+    const bool has_first_owner = present->owner == pair_.roles.current() || present->owner == kDatabaseOwnerRole;
+    const bool is_unassigned = has_first_owner && (is_recorded || pair_.is_mirrors(*present));
     if (!is_unassigned && !pair_.is_ours(*present)) continue;
     FLEXI_TRY(const auto sql, owner_statements(pair_.session, *present, owner));
     FLEXI_TRY(pair_.session.attempt(sql));  // a review finds what remains

@@ -49,6 +49,23 @@ std::string comparable_locale(const std::string& locale) {
   return plain;
 }
 
+/// In the table's order.
+std::vector<std::string> shared_columns(const SchemaObject& table, const DatabaseSchema& other_side) {
+  std::map<int, std::string> by_number;
+  for (const auto* part : table.dependents)
+    if (part->kind == "columns" && part->subject == &table && other_side.find(part->key()))
+      by_number.emplace(std::stoi(part->id.substr(part->id.rfind('/') + 1)), part->plain_name);
+  std::vector<std::string> names;
+  for (const auto& [number, name] : by_number) names.push_back(name);
+  return names;
+}
+
+/// Empty: it is no enum type.
+std::string enum_label_list(const SchemaObject& object) {
+  const auto start = "CREATE TYPE " + object.identity + " AS ENUM ";
+  return object.definition.starts_with(start) ? object.definition.substr(start.size()) : "";
+}
+
 class SchemaReview {
  public:
   SchemaReview(SchemaPair& pair, const Refusals& refusals, Outlook outlook)
@@ -60,11 +77,13 @@ class SchemaReview {
       if (!present) check_missing(wanted);
       if (pair_.is_excluded(wanted)) continue;
       FLEXI_TRY(present ? check_definition(wanted, *present) : core::ok());
+      if (present) check_unalterable(wanted, *present);
       FLEXI_TRY(check_owner(wanted, present));
     }
     for (const auto& present : pair_.destination.objects) {
       check_extra(present);
       check_kept(present);
+      check_kept_table(present);
     }
     check_grants();
     check_locale();
@@ -73,6 +92,8 @@ class SchemaReview {
 
  private:
   bool is_forecast() const { return outlook_ == Outlook::complete; }
+  /// Whether this command has yet to run the mirror, which may still rename and migrate tables.
+  bool precedes_migrations() const { return is_forecast() && pair_.options.is_whole; }
   std::string reason_for(const std::string& key, const std::string& otherwise) const {
     return refusals_.contains(key) ? refusals_.at(key) : otherwise;
   }
@@ -85,11 +106,34 @@ class SchemaReview {
       if (!wanted.subject) notes_.add("not-copied"_code, wanted.kind + " that need an excluded table", wanted.name);
       return;
     }
-    const auto reason = reason_for(wanted.key(), pair_.obstacle(wanted));
+    auto reason = reason_for(wanted.key(), pair_.obstacle(wanted));
+    if (has_name_of_kept_table(wanted))
+      reason = "the mirror has kept a dropped table of that name: drop or rename that table";
     const bool is_resumed = outlook_ == Outlook::resume && pair_.created.is_pending(wanted.key());
     if (reason.empty() && (is_forecast() || is_resumed)) return;
     const auto code = pair_.options.is_whole && pair_.is_moved(wanted) ? "not-created"_code : "not-copied"_code;
     findings_.add(code_unless_setting(wanted, code), "the mirror lacks " + wanted.kind, wanted.name, reason);
+  }
+
+  bool has_name_of_kept_table(const SchemaObject& wanted) const {
+    if (precedes_migrations() || !(wanted.keyword.ends_with("VIEW") || wanted.kind == "types")) return false;
+    const auto* table = pair_.destination.find("tables: " + wanted.name);
+    return table && is_kept_table(pair_, *table);
+  }
+
+  /// PostgreSQL can neither move a column nor drop a label, so a migration may leave these differences.
+  void check_unalterable(const SchemaObject& wanted, const SchemaObject& present) {
+    if (precedes_migrations() || (wanted.kind != "tables" && wanted.kind != "types")) return;
+    auto& group = pair_.is_mirrors(present) && !pair_.options.is_staging ? findings_ : notes_;
+    const std::string remedy = " from the mirror, and copy each table again with --snapshot TABLE or --once";
+    if (pair_.moved_table(wanted) == &wanted &&
+        shared_columns(wanted, pair_.destination) != shared_columns(present, pair_.source))
+      group.add("definition-differs"_code, "these tables have their columns in another order", wanted.name,
+                "If the application relies on it, as in INSERT without column names, drop these tables" + remedy);
+    if (pair_.is_column_type(wanted) && enum_label_list(wanted) != enum_label_list(present))
+      group.add("definition-differs"_code, "these enum types have other labels",
+                wanted.name + " has " + enum_label_list(present) + " instead of " + enum_label_list(wanted),
+                "If that matters, drop these types and their tables" + remedy);
   }
 
   Result<void> check_definition(const SchemaObject& wanted, const SchemaObject& present) {
@@ -100,7 +144,7 @@ class SchemaReview {
     const bool follows_table = handling == Handling::compared || wanted.kind == "constraints of domains";
     if (is_forecast() && (follows_table || pair_.is_ours(present))) return core::ok();
     // A migration that the mirror has yet to apply, such as a renamed column, also changes what uses the table.
-    if (is_forecast() && pair_.options.is_whole && awaits_migration(wanted)) return core::ok();
+    if (precedes_migrations() && awaits_migration(wanted)) return core::ok();
     FLEXI_TRY(const auto likeness, pair_.compare(wanted, present));
     const auto code = code_unless_setting(wanted, "definition-differs"_code);
     if (likeness == Equivalence::different)
@@ -141,6 +185,16 @@ class SchemaReview {
     if (!will_be_detached && !parents_of_extra_child(pair_, present).empty())
       findings_.add("definition-differs"_code, "only the mirror has these child tables", present.name,
                     "their parents show their rows until you run ALTER TABLE … NO INHERIT");
+  }
+
+  void check_kept_table(const SchemaObject& present) {
+    if (precedes_migrations() || !is_kept_table(pair_, present)) return;
+    if (may_hide_relation(pair_, present))
+      findings_.add("table-kept"_code, "these dropped tables may hide others of the same names in the search path",
+                    present.identity, "drop or rename them in the mirror");
+    else
+      notes_.add("table-left"_code, "the mirror still has tables that the source has dropped", present.name,
+                 "drop them when you no longer need them");
   }
 
   /// It is only a note, because many moves change the locale on purpose.

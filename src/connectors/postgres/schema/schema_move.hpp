@@ -31,6 +31,7 @@ struct SchemaMoveOptions {
   std::set<std::string> tables{};       ///< the display_name() of each selected table
   std::vector<std::string> silenced{};  ///< what these codes cover is left as it is
   bool is_whole = false;                ///< otherwise it only keeps existing objects out of the mirror's way
+  bool is_staging = false;              ///< no application is about to move
   bool has_seals = false;               ///< an application may be using the existing objects, so they stay
   std::function<bool()> is_cancelled{};
 

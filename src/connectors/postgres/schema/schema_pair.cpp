@@ -39,6 +39,7 @@ Result<SchemaPair> SchemaPair::open(const SchemaMoveOptions& options, Access acc
   for (const auto& entry : entries) pair.mirrored.emplace(tables::display_name(entry.schema, entry.table), entry);
   pair.find_excluded();
   pair.choose_successor();
+  pair.resolve_public_owner();
   return pair;
 }
 
@@ -89,6 +90,28 @@ void SchemaPair::choose_successor() {
   if (!can_keep_owner) roles.set_successor(only_owner_, successor);
 }
 
+/// The built-in owner of `public` differs between versions, and is not copied. But the owner of the source's database
+/// needs the schema itself if another role owns this database.
+void SchemaPair::resolve_public_owner() {
+  const auto wanted = std::ranges::find(source.objects, std::string(kPublicSchemaKey), &SchemaObject::key);
+  if (wanted == source.objects.end()) return;
+  if (wanted->owner == kDatabaseOwnerRole) {
+    const auto* present = destination.find(kPublicSchemaKey);
+    const auto role = roles.counterpart(source.owner);
+    const bool is_handed_over = role != destination.owner && roles.is_usable(role) && present && is_mirrors(*present);
+    wanted->owner = is_handed_over ? source.owner : "";
+  }
+  if (source.superusers.contains(wanted->owner)) wanted->owner.clear();
+}
+
+bool SchemaPair::has_only_copies(const SchemaObject& present_schema) const {
+  return std::ranges::all_of(destination.objects, [&](const SchemaObject& present) {
+    if (present.schema != present_schema.identity || present.owner.empty() || source.find(present.key())) return true;
+    if (present.kind == "tables") return !is_adopted(outermost(present));
+    return is_ours(present) || is_mirrors(present);
+  });
+}
+
 bool SchemaPair::is_moved(const SchemaObject& wanted) const {
   if (is_excluded(wanted)) return false;
   if (created.is_pending(wanted.key())) return true;
@@ -128,6 +151,8 @@ bool SchemaPair::is_adopted(const SchemaObject& table) const {
 
 bool SchemaPair::is_mirrors(const SchemaObject& present) const {
   if (present.kind == "tables") return moved_table(present) && !is_adopted(*moved_table(present));
+  if (present.key() == kPublicSchemaKey)
+    return !has_adopted_tables_ && !options.has_seals && roles.is_usable(present.owner) && has_only_copies(present);
   return !has_adopted_tables_ && (present.kind == "schemas" || present.kind == "sequences" || present.kind == "types");
 }
 

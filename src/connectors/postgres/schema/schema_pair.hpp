@@ -36,7 +36,8 @@ class SchemaPair {
   bool needs_its_owner(const SchemaObject& wanted) const;
   /// Whether we have created it, and may change it.
   bool is_ours(const SchemaObject& present) const;
-  /// Whether it is a table, schema, sequence or type that the mirror has created.
+  /// Whether it is a table, schema, sequence or type that the mirror has created. The schema `public` counts if we may
+  /// alter it, and nothing of the user's relies on it.
   bool is_mirrors(const SchemaObject& present) const;
   /// Whether the mirror keeps this type, because a selected table uses it.
   bool is_column_type(const SchemaObject& wanted) const;
@@ -55,6 +56,8 @@ class SchemaPair {
   bool has_same_column_types(const SchemaObject& wanted_table) const;
   void find_excluded();
   void choose_successor();
+  void resolve_public_owner();
+  bool has_only_copies(const SchemaObject& present_schema) const;
 
   ObjectSet excluded_;
   std::string only_owner_;  ///< of the source's selected tables; empty: they have several
