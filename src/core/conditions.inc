@@ -117,7 +117,7 @@ FLEXI_CONDITION("debezium-lossy", warning, per_problem,
   "A setting of Debezium has changed times or intervals in its events.",
   "Set `time.precision.mode=adaptive` and `interval.handling.mode=string` there.")
 FLEXI_CONDITION("definition-differs", note, per_problem,
-  "A view, routine, trigger, policy or constraint has another definition in the mirror, or a trigger or policy exists only there. It fails `verify --strict` and a cut-over.",
+  "A view, routine, trigger, policy, constraint or enum has another definition in the mirror, the columns have another order, or a trigger or policy exists only there. It fails `verify --strict` and a cut-over.",
   "Repeat the source's change on the mirror.")
 FLEXI_CONDITION("definition-hidden", note, per_problem,
   "MySQL hides a definition from one of the two users, so it is not compared.",
@@ -498,11 +498,11 @@ FLEXI_CONDITION("table-dropped", warning, per_problem,
   "A table that a flow had filled no longer exists. The table that `create=yes` makes in its place lacks the earlier rows.",
   "To read them again, use `copy --restart` or `sources reset`. `sync` does so by itself.")
 FLEXI_CONDITION("table-kept", warning, per_problem,
-  "The source has replaced a table, and the mirror keeps the former one under another name.",
+  "The source has replaced a table, and the mirror keeps the former one. It fails a cut-over if that table may hide another in the search path.",
   "Drop it when you no longer need it.")
 FLEXI_CONDITION("table-left", note, per_problem,
-  "The source no longer has a table that `sync` has written, so its copy is no longer updated.",
-  "Drop the copy and delete its row from `flexiconnect_syncs`, or remove its folder.")
+  "The source no longer has a table that `sync` or a mirror has written, so its copy is no longer updated.",
+  "Drop the copy, or remove its folder. After `sync`, also delete its row from `flexiconnect_syncs`.")
 FLEXI_CONDITION("table-left-empty", note, per_problem,
   "A table is empty, while a mirror has filled one of the same name in another schema. It fails `verify --strict` and a cut-over.",
   "If the application uses the empty table, add `--schema`.")

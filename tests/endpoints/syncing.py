@@ -76,7 +76,10 @@ def db(request):
         "postgres",
         "sqlite",
         "adbc_sqlite",
-        *(pytest.param(name, marks=pytest.mark.extended) for name in ["mysql", "duckdb", "adbc_postgres", "adbc_duckdb"]),
+        *(
+            pytest.param(name, marks=pytest.mark.extended)
+            for name in ["mysql", "duckdb", "adbc_postgres", "adbc_duckdb"]
+        ),
         pytest.param("adbc_clickhouse", marks=pytest.mark.slow),
     ]
 )

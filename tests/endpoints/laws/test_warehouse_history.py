@@ -48,7 +48,9 @@ class Warehouse:
     def __init__(self, request, source, destination, dice):
         self.folder, self.dice, self.engine = request.getfixturevalue("tmp_path"), dice, destination
         self.database, self.has_view = open_database(request, destination, "dwh"), False
-        self.tenants = [Tenant(name, open_database(request, source, name), source, self.database, dice) for name in MODES]
+        self.tenants = [
+            Tenant(name, open_database(request, source, name), source, self.database, dice) for name in MODES
+        ]
 
     def night(self, event):
         self.dice.shuffle(self.tenants)

@@ -97,7 +97,9 @@ def test_the_key_of_several_tables_takes_the_column_of_a_step(request, tmp_path)
 def test_the_states_of_a_partition_keep_their_form(dwh):
     dwh.load("id,v,pin|1,a,7", "--key=id", "--partition=Region=eu", "--exclude-column=pin")
     states = {name: json.loads(state) for name, state in rows(dwh, "name, state", "flexiconnect_syncs")}
-    assert states["t"].items() >= {"run": 1, "partition_column": "region", "shared_run": 0, "has_other_rows": True}.items()
+    assert (
+        states["t"].items() >= {"run": 1, "partition_column": "region", "shared_run": 0, "has_other_rows": True}.items()
+    )
     assert states["t/region=eu"].items() >= {"run": 1, "adds_partition": True, "excluded": ["pin"]}.items()
 
 
