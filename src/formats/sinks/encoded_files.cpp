@@ -5,9 +5,8 @@
 #include <chrono>
 
 #include "formats/container_formats.hpp"
+#include "formats/line_format.hpp"
 #include "formats/objects/partition_fields.hpp"
-#include "rows/field_map.hpp"
-#include "rows/row_parser.hpp"
 #include "rows/row_renderer.hpp"
 #include "rows/sample_row.hpp"
 #include "rows/spool_set.hpp"
@@ -36,16 +35,8 @@ Result<void> EncodedFiles::for_each_row(const rows::VisitRow& visit) {
 }
 
 Result<void> EncodedFiles::find_columns() {
-  rows::RowParser parser;
-  rows::FieldMap<bool> known;
-  const auto add_fields = [&](const rows::Row& row) -> Result<void> {
-    if (!parser.parse(row)) return core::ok();
-    known.begin_row();
-    for (const auto& field : parser.members()) {
-      if (known.find(field.name)) continue;
-      known.add(field.name, true);
-      options_.known_columns.emplace_back(field.name);
-    }
+  const auto add_fields = [this](const rows::Row& row) -> Result<void> {
+    fields_.add(row, options_.known_columns);
     return core::ok();
   };
   FLEXI_TRY(rows_.visit_first([&](auto records) { return add_fields(records.front()); }));
@@ -59,15 +50,40 @@ Result<void> EncodedFiles::encode(const tables::Names& former_columns) {
 }
 
 Result<void> EncodedFiles::encode_all(const tables::Names& former_columns) {
-  // A binary format needs no header before its rows, so one file is encoded while the source is read.
-  const bool is_streamed = !encoding_.file_of_row && container_format(options_.format, encoding_.file);
-  FLEXI_TRY(is_streamed ? encode_rows() : core::ok());
+  // One file is encoded while the source is read.
+  if (!encoding_.file_of_row) {
+    const bool needs_columns = columns().empty() && !container_format(options_.format, encoding_.file);
+    FLEXI_TRY(needs_columns ? encode_with_first_columns() : encode_rows());
+  }
   FLEXI_TRY(columns().empty() ? find_columns() : core::ok());
   FLEXI_TRY(row_count_, rows_.wait());
   if (row_count_ == 0 && columns().empty()) options_.known_columns = former_columns;
   if (encoding_.file_of_row) return encode_partitions();
-  if (row_count_ == 0) return encode_empty();
-  return is_streamed ? core::ok() : encode_rows();
+  return row_count_ == 0 ? encode_empty() : core::ok();
+}
+
+/// The first batch usually has all columns. If a later row adds one, a CSV file is encoded again.
+Result<void> EncodedFiles::encode_with_first_columns() {
+  FLEXI_TRY(rows_.visit_first([this](std::span<const rows::Row> records) -> Result<void> {
+    for (const auto& row : encoding_.has_uniform_rows ? records.first(1) : records)
+      fields_.add(row, options_.known_columns);
+    return core::ok();
+  }));
+  const auto first_count = columns().size();
+  FLEXI_TRY(const auto encoder, options_.make_encoder(encoding_.file));
+  const auto lacks_column = [&] { return is_table(encoder.format) && columns().size() > first_count; };
+  auto encoded = encode_file(encoding_.file, [&](FileWriter& writer, RowsDigest& digest) -> Result<void> {
+    FLEXI_TRY(for_each_row([&](const rows::Row& row) -> Result<void> {
+      if (!encoding_.has_uniform_rows) fields_.add(row, options_.known_columns);
+      if (lacks_column()) return core::cancelled("a row has another column");
+      digest.add(row);
+      return writer.add(row);
+    }));
+    return writer.finish();
+  });
+  if (!lacks_column() && (encoded || first_count > 0)) return encoded;
+  FLEXI_TRY(find_columns());
+  return encode_rows();
 }
 
 Result<void> EncodedFiles::encode_rows() {

@@ -12,6 +12,7 @@
 #include "formats/objects/file_set.hpp"
 #include "formats/sinks/file_state.hpp"
 #include "formats/sinks/rows_digest.hpp"
+#include "rows/seen_fields.hpp"
 #include "runtime/temporary_file.hpp"
 #include "tables/table_sink.hpp"
 
@@ -60,6 +61,7 @@ class EncodedFiles {
   core::Result<void> for_each_row(const rows::VisitRow& visit);
   core::Result<void> find_columns();
   core::Result<void> encode_all(const tables::Names& former_columns);
+  core::Result<void> encode_with_first_columns();
   core::Result<void> encode_rows();
   core::Result<void> encode_empty();
   core::Result<void> encode_partitions();
@@ -70,6 +72,7 @@ class EncodedFiles {
   rows::RowSpool& rows_;
   const tables::LoadContext& context_;
   std::shared_ptr<FileTable> shared_types_;
+  rows::SeenFields fields_;
   runtime::ExtentFile bytes_;
   std::map<std::string, File> files_;
   std::string digest_context_;
