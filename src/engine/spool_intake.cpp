@@ -116,7 +116,15 @@ void SpoolIntake::add_input(const rows::Row& row, std::int64_t position) {
 
 void SpoolIntake::add_output(const rows::Row& row) {
   if (before_spool_) before_spool_->observe(row);
-  if (output_editor_) parts_.spool.add(edit(*output_editor_, row));
+  if (output_editor_) add_to_spool(edit(*output_editor_, row));
+  else add_to_spool(row);
+}
+
+/// Whether a row is packed depends on the earlier ones. Only a file has the same order, and so the same digest, in each
+/// run.
+void SpoolIntake::add_to_spool(const rows::Row& row) {
+  const bool is_text_of_file = !row.is_packed() && row.location.line != 0 && !row.message;
+  if (is_text_of_file) parts_.spool.add(packer_.pack(row));
   else parts_.spool.add(row);
 }
 

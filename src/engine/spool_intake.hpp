@@ -13,6 +13,7 @@
 #include "core/steps.hpp"
 #include "engine/field_edits.hpp"
 #include "rows/column_spellings.hpp"
+#include "rows/json_packer.hpp"
 #include "rows/row_spool.hpp"
 #include "tables/read/partial_read.hpp"
 #include "tables/table_source.hpp"
@@ -85,6 +86,7 @@ class SpoolIntake final
   rows::Row edit(FieldEditor& editor, const rows::Row& row);
   void add_input(const rows::Row& row, std::int64_t position);
   void add_output(const rows::Row& row);
+  void add_to_spool(const rows::Row& row);
   core::Result<void> pass_inputs();
   core::Result<void> set_inputs_aside();
   core::Result<void> release_inputs();
@@ -104,6 +106,7 @@ class SpoolIntake final
   std::int64_t read_ = 0, unpushed_ = 0, filtered_ = 0;
   std::int64_t finished_ = 0;  ///< the rows that have passed the steps
   std::int64_t produced_ = 0;  ///< the rows that the steps have made of those
+  rows::JsonPacker packer_;
   std::vector<std::int64_t> page_inputs_, page_outputs_;
   // Rows wait while later ones may decide how they are read.
   std::optional<rows::ColumnSpellings> before_steps_, before_spool_;

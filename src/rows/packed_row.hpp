@@ -59,4 +59,13 @@ inline std::vector<std::string_view> unpack_names(std::string_view packed) {
   return names;
 }
 
+/// It follows the packed names if the row's JSON has a space after each colon and comma, as Python writes it.
+inline constexpr char kSpacedNames = ' ';
+
+struct LabelStyle {
+  bool is_first = false, is_spaced = false;
+};
+/// The JSON before a field's value, from the brace or the comma.
+std::string json_label(std::string_view name, LabelStyle style);
+
 }  // namespace flexi::rows

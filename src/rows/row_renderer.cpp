@@ -2,7 +2,6 @@
 #include "rows/row_renderer.hpp"
 
 #include <atomic>
-#include <functional>
 
 namespace flexi::rows {
 
@@ -32,7 +31,7 @@ void count_json_rows(std::uint64_t count) { json_rows.fetch_add(count, std::memo
 std::string_view RowRenderer::render(const Row& row) {
   if (row.names != rendered_names_) {
     rendered_names_ = row.names;
-    writer_ = RowWriter::of(unpack_names(row.names), std::identity(), RowEncoding::json);
+    writer_ = RowWriter::rendering(row.names);
   }
   count_json_rows(1);
   writer_.begin_row();

@@ -28,6 +28,8 @@ class RowWriter {
     for (const auto& column : columns) names.emplace_back(std::invoke(name_of, column));
     return {names, encoding};
   }
+  /// Writes the JSON of packed rows that have these Row::names.
+  static RowWriter rendering(std::string_view packed_names);
 
   bool is_packed() const { return !names_.empty(); }
   /// Row::names
@@ -130,6 +132,7 @@ class RowWriter {
     return json.front() == 'n' ? PackedKind::null : PackedKind::scalar;
   }
 
+  void add_label(std::string label);
   bool add_checked_text(std::string_view text);
   void insert_long_length();
 
