@@ -57,7 +57,7 @@ bool append_number_parameter(runtime::ByteBuffer& out, std::string_view sql) {
 
 bool append_decimal_parameter(runtime::ByteBuffer& out, std::string_view sql) {
   append_length_encoded(out, sql);
-  return std::ranges::all_of(sql, [](char c) { return (c >= '0' && c <= '9') || c == '.' || c == '-'; });
+  return !runtime::has_byte(sql, [](auto bytes) { return (bytes < '-') | (bytes > '9') | (bytes == '/'); });
 }
 
 bool append_string_parameter(runtime::ByteBuffer& out, std::string_view sql) {

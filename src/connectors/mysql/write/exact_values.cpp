@@ -155,7 +155,9 @@ Result<void> append_number(std::string& sql, std::string_view number, const Colu
   const auto usual = column.family == Family::bit || column.data_type == std::string_view("year")
                          ? std::nullopt
                          : runtime::PlainNumber::of(number);
-  if (usual && std::cmp_less_equal(usual->scale, column.scale) && (usual->scale == 0 || number.back() != '0')) {
+  if (usual && std::cmp_less_equal(usual->scale, column.scale)) {
+    if (usual->scale > 0) number = number.substr(0, number.find_last_not_of('0') + 1);
+    if (number.back() == '.') number.remove_suffix(1);
     sql += number;
     return core::ok();
   }

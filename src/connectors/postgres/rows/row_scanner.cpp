@@ -28,11 +28,16 @@ std::string as_utc_text(const std::string& column) {
          " AT TIME ZONE 'UTC')::text || '+00' ELSE " + column + "::text END";
 }
 
+/// Of what the server prints for a number, all but NaN, the infinities and -0.
+bool is_json_as_printed(std::string_view number) { return !number.empty() && number.back() <= '9' && number != "-0"; }
+
 void add_value(rows::RowWriter& writer, const TupleCell& cell, ValueType type) {
   if (cell.kind != TupleCell::Kind::text) {
     writer.add_null();
   } else if (type.kind == ValueType::Kind::text && !type.is_array) {
     writer.add_text(cell.text);
+  } else if (type.kind == ValueType::Kind::number && !type.is_array && is_json_as_printed(cell.text)) {
+    writer.add_scalar(cell.text);
   } else {
     append_json_value(writer.begin_value(), cell.text, type);
     writer.end_value();

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/write/binary_values.hpp"
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <charconv>
 #include <cmath>
 #include <cstddef>
 #include <optional>
 #include <type_traits>
+#include <utility>
 
 #include "runtime/values/date_time.hpp"
+#include "runtime/values/plain_number.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -71,9 +76,17 @@ template <class Number>
   return std::is_integral_v<Number> || std::isnormal(number) || text.find_first_not_of("0.") == text.npos;
 }
 
+template <class Integer>
+[[gnu::flatten]] bool encode_integer(ByteBuffer& out, std::string_view text) {
+  const auto plain = runtime::PlainNumber::of(text);
+  if (!plain) return encode_number<Integer>(out, text);
+  append_fixed_field(out, static_cast<Integer>(plain->mantissa()));
+  return plain->scale == 0 && std::in_range<Integer>(plain->mantissa());
+}
+
 /// The number of digits in base 10,000, the power of the first, the sign, the decimal places, and those digits.
 /// Zeros at either end are left out, so that the bytes equal those that the server sends.
-[[gnu::flatten]] bool encode_numeric(ByteBuffer& out, std::string_view text) {
+[[gnu::noinline]] bool encode_any_numeric(ByteBuffer& out, std::string_view text) {
   constexpr std::size_t kMaxLength = 100, kGroup = 4, kNegative = 0x4000;
   const std::size_t sign = text.starts_with('-') ? kNegative : 0;
   if (sign == kNegative) text.remove_prefix(1);
@@ -99,6 +112,26 @@ template <class Number>
     if (digits[i] < 0) return false;
     append_big_endian(out, static_cast<std::uint16_t>(digits[i]));
   }
+  return true;
+}
+
+/// Likewise. Most numbers have so few digits that one word holds them all.
+[[gnu::flatten]] bool encode_numeric(ByteBuffer& out, std::string_view text) {
+  constexpr std::uint64_t kBase = 10'000, kNegative = 0x4000;
+  constexpr std::size_t kMaxLength = 13;  // with the zeros that complete the last digit, that makes at most four
+  const auto plain = text.size() <= kMaxLength ? runtime::PlainNumber::of(text) : std::nullopt;
+  if (!plain) return encode_any_numeric(out, text);
+  const auto scale = static_cast<std::uint64_t>(plain->scale), fraction_digits = (scale + 3) / 4;
+  const auto number = plain->magnitude * static_cast<std::uint64_t>(runtime::kPowersOfTen[4 * fraction_digits - scale]);
+  const auto high = number / (kBase * kBase), low = number % (kBase * kBase);
+  const auto digits = high / kBase << 48 | high % kBase << 32 | low / kBase << 16 | low % kBase;
+  const auto leading = static_cast<std::uint64_t>(digits == 0 ? 0 : std::countl_zero(digits) / 16);
+  const auto count = 4 - leading - static_cast<std::uint64_t>(std::countr_zero(digits) / 16);
+  const auto weight = digits == 0 ? 0 : (3 - leading - fraction_digits) & 0xffff;
+  append_field_length(out, sizeof digits + 2 * count);
+  append_big_endian(out, count << 48 | weight << 32 | (plain->is_negative ? kNegative : 0) << 16 | scale);
+  append_big_endian(out, digits << 16 * leading);
+  out.truncate(out.size() - 2 * (4 - count));
   return true;
 }
 
@@ -140,9 +173,9 @@ bool encode_time(ByteBuffer& out, std::string_view text) {
 BinaryEncoder binary_encoder_of(std::int64_t type_oid) {
   switch (type_oid) {
     case 16: return encode_boolean;
-    case 20: return encode_number<std::int64_t>;
-    case 21: return encode_number<std::int16_t>;
-    case 23: return encode_number<std::int32_t>;
+    case 20: return encode_integer<std::int64_t>;
+    case 21: return encode_integer<std::int16_t>;
+    case 23: return encode_integer<std::int32_t>;
     case 25:                        // text
     case 114:                       // json
     case 1042:                      // char(n)

@@ -6,9 +6,7 @@
 // Invariant: a field stores what the server would have read from the text, whatever its settings. So only the plainest
 // spelling of a valid value is encoded, and the server remains the judge of all others.
 
-#include <algorithm>
-#include <array>
-#include <bit>
+#include <boost/endian/conversion.hpp>
 #include <cstdint>
 #include <string_view>
 
@@ -25,9 +23,8 @@ BinaryEncoder binary_encoder_of(std::int64_t type_oid);
 
 template <class Number>
 void append_big_endian(runtime::ByteBuffer& out, Number number) {
-  auto bytes = std::bit_cast<std::array<char, sizeof number>>(number);
-  if constexpr (std::endian::native == std::endian::little) std::ranges::reverse(bytes);
-  out.append_bits(bytes);
+  boost::endian::native_to_big_inplace(number);
+  out.append_bits(number);
 }
 
 }  // namespace flexi::connectors::postgres

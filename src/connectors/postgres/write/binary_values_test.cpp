@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <initializer_list>
+#include <string>
 
 namespace flexi::connectors::postgres {
 namespace {
@@ -25,6 +26,21 @@ TEST(BinaryValuesTest, LeavesDoubtfulNumbersToTheServer) {
   expect_only_first_encoded(1700, "-1.50", {"1e5", "1.5e3", "1.2.3", "--1", "-", ".", "NaN", "1.-5"});
   expect_only_first_encoded(2950, "00000000-0000-0000-0000-00000000000F",
                             {"00000000-0000-0000-0000-00000000000g", "000000000000000000000000000000000000"});
+}
+
+TEST(BinaryValuesTest, LeadingZerosDoNotChangeANumeric) {
+  const auto encoded = [](const std::string& text) {
+    runtime::ByteBuffer out;
+    EXPECT_TRUE(binary_encoder_of(1700)(out, text)) << text;
+    return std::string(out.view());
+  };
+  for (const std::string whole : {"0", "7", "9999", "10000", "100000001", "99999999999", "1000000000000"}) {
+    for (const auto* fraction : {"", ".0", ".9", ".0001", ".12340", ".00000000", ".00000000001"}) {
+      const auto number = whole + fraction;
+      EXPECT_EQ(encoded(number), encoded("0" + number)) << number;
+      EXPECT_EQ(encoded("-" + number), encoded("-0" + number)) << number;
+    }
+  }
 }
 
 TEST(BinaryValuesTest, LeavesDoubtfulTimesToTheServer) {

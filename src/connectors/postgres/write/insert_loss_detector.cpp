@@ -71,14 +71,18 @@ core::Result<void> InsertLossDetector::prepare(pg::BlockingConnection& connectio
   return core::ok();
 }
 
-void InsertLossDetector::note(const Row& row) {
+void InsertLossDetector::note(const Row& row, bool advances_sequences) {
   if (row.columns != row_columns_) {
     row_columns_ = row.columns;
     row_states_.clear();
-    for (const auto* column : row.columns) row_states_.push_back(&states_[column->name]);
+    for (std::size_t i = 0; i < row.columns.size(); ++i) {
+      auto& state = states_[row.columns[i]->name];
+      const bool may_change_values = state.drops_zone || state.drops_members || state.limit;
+      if (may_change_values || (state.may_have_sequence && !advances_sequences)) row_states_.emplace_back(i, &state);
+    }
   }
-  for (std::size_t i = 0; i < row.columns.size(); ++i) {
-    auto& state = *row_states_[i];
+  for (const auto& [i, watched] : row_states_) {
+    auto& state = *watched;
     const auto& cell = row.cells[i];
     if (!cell || state.is_reported || state.finding) continue;
     const auto& column = *row.columns[i];
@@ -112,10 +116,6 @@ void InsertLossDetector::discard() {
 
 bool InsertLossDetector::has_unchecked_numbers() const {
   return std::ranges::any_of(states_, [](const auto& entry) { return entry.second.highest > 0; });
-}
-
-void InsertLossDetector::forget_numbers() {
-  for (auto& [name, state] : states_) state.highest = 0;
 }
 
 void InsertLossDetector::report(pg::BlockingConnection& connection, const TableAddress& address,

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "connectors/postgres/write/row.hpp"
@@ -23,7 +24,8 @@ class InsertLossDetector {
 
   /// After each Table::describe().
   core::Result<void> prepare(pg::BlockingConnection& connection, const Table& table);
-  void note(const Row& row);
+  /// @param advances_sequences the writer does that itself
+  void note(const Row& row, bool advances_sequences);
   /// Not for views and parent tables, whose triggers store their rows elsewhere.
   bool watches_dropped_rows(const Table& table) const {
     return !is_known_to_drop_rows_ && table.stores_rows() && !table.has_children;
@@ -33,8 +35,6 @@ class InsertLossDetector {
   void discard();
   /// Whether report() would run a query.
   bool has_unchecked_numbers() const;
-  /// For a writer that advances the sequences itself.
-  void forget_numbers();
   /// The noted rows are committed.
   void report(pg::BlockingConnection& connection, const TableAddress& address, const core::Diagnostics& diagnostics);
 
@@ -56,8 +56,8 @@ class InsertLossDetector {
   bool has_dropped_row_ = false, is_known_to_drop_rows_ = false;
   std::int64_t table_oid_ = 0;
   std::map<std::string, ColumnState> states_;
-  std::vector<const Column*> row_columns_;  ///< of the last row
-  std::vector<ColumnState*> row_states_;    ///< one for each of those
+  std::vector<const Column*> row_columns_;                        ///< of the last row
+  std::vector<std::pair<std::size_t, ColumnState*>> row_states_;  ///< the positions of those that may lose something
 };
 
 }  // namespace flexi::connectors::postgres

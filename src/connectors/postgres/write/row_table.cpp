@@ -52,7 +52,7 @@ class RowTable final : public BatchedTable {
     }
     row.has_own_id = target().id && given.cells.back().value.kind != tables::Value::Kind::identifier;
     if (!has_rows_) begin_writes();
-    writes_.losses.note(row);
+    writes_.losses.note(row, writes_.advances_sequences);
     return add(change_, takes_copy ? PendingChanges::Operation::copy : PendingChanges::Operation::upsert);
   }
 

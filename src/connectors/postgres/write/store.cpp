@@ -378,7 +378,6 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
 
   /// The report ignores a failure of its queries.
   Result<void> report_losses_in_transaction() {
-    if (row_writes_.advances_sequences) row_writes_.losses.forget_numbers();
     const bool has_queries = row_writes_.losses.has_unchecked_numbers();
     if (has_queries) {
       FLEXI_TRY(run_long("SAVEPOINT losses"));

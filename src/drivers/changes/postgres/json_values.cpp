@@ -137,13 +137,18 @@ void split_copy_line(std::string_view line, Tuple& cells, std::string& buffer) {
     begin = tab + 1;
   });
   end_cell(line.data() + line.size());
-  if (line.find('\\') == line.npos) return;
 
   buffer.clear();
-  buffer.reserve(line.size());  // so that the views stay valid
-  for (auto& cell : cells) {
-    if (cell.text == "\\N") cell = TupleCell();
-    else if (cell.text.find('\\') != line.npos) cell.text = append_without_escapes(buffer, cell.text);
+  auto cell = cells.begin();
+  for (auto escape = line.find('\\'); escape != line.npos; ++cell) {
+    while (cell->text.end() <= line.begin() + escape) ++cell;
+    escape = line.find('\\', static_cast<std::size_t>(cell->text.end() - line.begin()));
+    if (cell->text == "\\N") {
+      *cell = TupleCell();
+    } else {
+      buffer.reserve(line.size());  // so that the views stay valid
+      cell->text = append_without_escapes(buffer, cell->text);
+    }
   }
 }
 
