@@ -225,6 +225,13 @@ Result<void> Session::checkpoint_above(std::uintmax_t log_bytes) {
   return halve_cache_above(kMaxWrittenBytes);
 }
 
+/// DuckDB's own estimate of a transaction leaves out the lengths of its texts.
+Result<void> Session::skip_log_if_large() {
+  constexpr std::size_t kMinBytes = 16 << 20;
+  if (appended_bytes_ < kMinBytes) return core::ok();
+  return execute("SET checkpoint_threshold = '1B'; SET auto_checkpoint_skip_wal_threshold = 0");
+}
+
 Result<Session::Memory> Session::memory() {
   FLEXI_TRY(const auto sums, query("SELECT sum(memory_usage_bytes) AS total, sum(memory_usage_bytes) FILTER "
                                    "(tag IN ('BASE_TABLE', 'OVERFLOW_STRINGS')) AS cached FROM duckdb_memory()"));

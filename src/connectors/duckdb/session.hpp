@@ -82,6 +82,10 @@ class Session {
   std::uint64_t turn() const { return turn_; }
   /// Outside of a transaction: compresses the write-ahead log into the file, on several threads, if it is that large.
   core::Result<void> checkpoint_above(std::uintmax_t log_bytes);
+  /// Within a transaction: if it is large, its commit compresses its rows into the file, and does not first write them
+  /// to the log. That halves the memory for large values. It lasts until the file is closed.
+  core::Result<void> skip_log_if_large();
+  void count_appended(std::size_t bytes) { appended_bytes_ += bytes; }
   struct Memory {
     std::int64_t total_bytes = 0, cached_bytes = 0;  ///< the latter are blocks of the file
   };
@@ -97,6 +101,7 @@ class Session {
   std::string path_;  ///< empty: it is not attached
   Mode mode_ = Mode::read;
   std::uint64_t turn_ = 0;
+  std::size_t appended_bytes_ = 0;
   duck::Owned<duck::Connection> connection_;
   runtime::BackgroundJob background_;
 };

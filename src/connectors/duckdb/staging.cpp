@@ -166,13 +166,13 @@ StagedRows::Layout StagedRows::layout_of(std::span<const std::size_t> marked) co
 
 Result<void> StagedRows::send(Session& session, const std::string& statement, std::span<const std::size_t> marked) {
   FLEXI_TRY(session.finish_background());
-  end_columns();
+  end_columns(session);
   return append(session.connection(), statement, layout_of(marked));
 }
 
 Result<void> StagedRows::send_in_background(Session& session, const std::string& statement,
                                             std::span<const std::size_t> marked) {
-  end_columns();
+  end_columns(session);
   const auto layout = layout_of(marked);
   const auto rows = std::make_shared<StagedRows>(table_, parser_);
   rows->values_.swap(values_);
@@ -187,7 +187,8 @@ Result<void> StagedRows::send_in_background(Session& session, const std::string&
   });
 }
 
-void StagedRows::end_columns() {
+void StagedRows::end_columns(Session& session) {
+  session.count_appended(text_bytes_ + size() * used_.size() * sizeof(std::int64_t));
   for (const auto column : used_) values_[column]->end(size());
 }
 
@@ -197,7 +198,7 @@ Result<void> StagedRows::load(Session& session, std::span<const std::size_t> mar
   for (std::size_t i = 0; i < layout.names.size(); ++i)
     definitions += (i == 0 ? "" : ", ") + layout.names[i] + " " + sql_type(layout.types[i]);
   FLEXI_TRY(session.execute(std::string("CREATE OR REPLACE TEMP TABLE ") + kTable + " (" + definitions + ")"));
-  end_columns();
+  end_columns(session);
   return append(session.connection(), std::string("INSERT INTO ") + kTable + " SELECT * FROM", layout);
 }
 

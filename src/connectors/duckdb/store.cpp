@@ -136,7 +136,10 @@ class DuckdbStore final
     is_replacing_ = true;
     return core::ok();
   }
-  Result<void> end_replacing() override { return outcome_.check(); }
+  Result<void> end_replacing() override {
+    FLEXI_TRY(outcome_.check());
+    return keeps_open_ ? core::ok() : session_->skip_log_if_large();
+  }
 
   Result<tables::WriterCursors> load_cursors(const std::string& prefix) override {
     FLEXI_TRY(known_.has_cursors ? core::ok() : session_->execute(kCreateCursors));
