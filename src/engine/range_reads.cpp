@@ -22,8 +22,11 @@ class RangeReader final : private core::InputObserver {
   void read(std::size_t range) {
     if (has_failed_) return;
     auto spool = std::make_unique<rows::RowSpool>(reads_.file);
-    const auto add_progress = [this, reported = std::int64_t{0}](std::int64_t count) mutable {
+    const auto add_progress = [this, range, &spool, reported = std::int64_t{0}](std::int64_t count) mutable {
       reads_.intake.on_progress(read_ += count - std::exchange(reported, count));
+      // The destination need not wait for the end of the earliest range.
+      const std::lock_guard lock(mutex_);
+      if (range == next_ && !failure_) reads_.intake.spool.take_rows_of(*spool);
     };
     SpoolIntake intake({.spool = *spool,
                         .source_name = reads_.intake.source_name,
