@@ -58,8 +58,12 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
       intake.report_progress(position.rows, std::max(plan.estimated_rows, position.rows + 1));
   };
   const auto condition = row_condition_of(intake);
-  FLEXI_TRY(plan.order.empty() ? read_unordered(scanner, name, position, condition, add_row)
-                               : scanner.resume(position, condition, plan.order, add_row));
+  if (plan.order.empty()) {
+    FLEXI_TRY(may_resume(intake) ? read_unordered(scanner, name, position, condition, add_row)
+                                 : scanner.scan(condition, {}, 0, add_row));
+  } else {
+    FLEXI_TRY(scanner.resume(position, condition, plan.order, add_row));
+  }
   if (intake.stopping()) return core::ok();
   (void)scanner.end();  // all rows are read, even if the server has closed the connection since
   position.is_complete = true;

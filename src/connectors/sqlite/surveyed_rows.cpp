@@ -55,7 +55,7 @@ void SurveyedRows::observe(std::string_view block) {
   for (auto unread = block; !unread.empty();) {
     take_from_block(unread, row);
     relation_.observe(row);
-    if (file_) hashes.append_bits(row_hash(row));
+    if (file_) hashes.append_bits(has_hashes_ ? row_hash(row) : 0);
   }
   if (file_ && !block.empty()) keep(block, hashes.view());
 }
@@ -71,7 +71,7 @@ void SurveyedRows::keep(std::string_view values, std::string_view hashes) {
 Result<void> SurveyedRows::for_each(const Visit& visit) const {
   if (!file_)
     return for_each_row(snapshot_, select_ + " WHERE " + condition_, [&](auto row) {
-      return visit(row, row_hash(row));
+      return visit(row, has_hashes_ ? row_hash(row) : 0);
     });
   std::vector<Value> row(width_);
   std::string values, hashes;

@@ -25,6 +25,8 @@ class SurveyedRows {
   /// @param condition selects the rows of the second pass
   SurveyedRows(Session& snapshot, Relation& relation, std::string condition);
 
+  /// Before survey(): each hash is then 0.
+  void omit_hashes() { has_hashes_ = false; }
   /// @return the number of all rows
   core::Result<std::uint64_t> survey();
   core::Result<void> for_each(const Visit& visit) const;
@@ -40,6 +42,7 @@ class SurveyedRows {
   Session& snapshot_;
   Relation& relation_;
   const std::string select_, condition_;
+  bool has_hashes_ = true;
   std::size_t width_ = 0;
   std::uintmax_t spare_bytes_ = 0;
   std::optional<runtime::ExtentFile> file_;  ///< none: the rows are not kept

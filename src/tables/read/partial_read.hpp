@@ -23,6 +23,9 @@ inline PartialRead partial_read_of(core::Intake& intake) {
   return partial ? *partial : PartialRead();
 }
 
+/// `sync` starts an interrupted read again, so it needs no checksum of the rows so far.
+inline bool may_resume(core::Intake& intake) { return dynamic_cast<PartialRead*>(&intake) == nullptr; }
+
 inline std::string row_condition_of(core::Intake& intake) { return partial_read_of(intake).condition; }
 
 }  // namespace flexi::tables
