@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Times one copy by FlexiConnect or by mq-bridge."""
 
+import contextlib
 import dataclasses
 import json
 import os
@@ -39,6 +40,7 @@ class Run:
     cpu_seconds: float
     peak_mib: float
     state_mib: float = 0
+    temporary_mib: float = 0
 
 
 @dataclasses.dataclass
@@ -85,6 +87,16 @@ def peak_mib(pid: int) -> float:
     return int(found.group(1)) / 1024 if found else 0
 
 
+def temporary_mib(pid: int) -> float:
+    """Of its open files that have no name, and of those to which DuckDB spills."""
+    blocks = 0
+    with contextlib.suppress(OSError):  # it has closed one, or ended
+        for file in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+            status = file.stat()
+            blocks += status.st_blocks if status.st_nlink == 0 or file.readlink().parent.suffix == ".tmp" else 0
+    return blocks * 512 / MIB
+
+
 def children_cpu_seconds() -> float:
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime
@@ -97,16 +109,18 @@ def watch(
     log: pathlib.Path,
     *,
     ends: bool,
+    watches_disk: bool = False,
 ) -> Run:
     """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that
     does not end by itself is then stopped."""
-    cpu_before, peak = children_cpu_seconds(), 0.0
+    cpu_before, peak, disk = children_cpu_seconds(), 0.0, 0.0
     ended = os.pidfd_open(process.pid)
     try:
         while True:
             running = process.poll() is None
             if running:
                 peak = max(peak, peak_mib(process.pid))
+                disk = max(disk, temporary_mib(process.pid) if watches_disk else 0)
             if complete() if complete else process.returncode == 0:
                 break
             if process.returncode or time.monotonic() - start > TIMEOUT_SECONDS:
@@ -124,7 +138,7 @@ def watch(
         os.close(ended)
         process.kill()
         process.wait()
-    return Run(seconds, children_cpu_seconds() - cpu_before, peak)
+    return Run(seconds, children_cpu_seconds() - cpu_before, peak, temporary_mib=disk)
 
 
 @dataclasses.dataclass
@@ -147,14 +161,14 @@ class Runner:
         shutil.rmtree(data)
         return run
 
-    def sync(self, arguments: list[str]) -> Run:
+    def sync(self, arguments: list[str], *, watches_disk: bool = False) -> Run:
         log = self.folder / "sync.log"
         os.sync()
         start = time.monotonic()
         with log.open("wb") as output:
             command = [str(self.binary), "sync", *arguments]
             process = subprocess.Popen(command, stdout=output, stderr=output, cwd=self.folder, env=environment())
-        return watch(process, start, None, log, ends=True)
+        return watch(process, start, None, log, ends=True, watches_disk=watches_disk)
 
     def peer(self, source: dict[str, Any], destination: dict[str, Any], complete: Callable[[], bool]) -> Run:
         """Starting Python and initialising the library count neither as time nor as CPU time."""

@@ -6,9 +6,9 @@ Every figure is the median of rounds, because absolute figures drift with the ma
 """
 import argparse, os, pathlib, sys, tempfile
 
-import captures, cluster, copies, debezium_changes, distant_tables, embedded, go_rpc, keys, log_batches, logins, logs_mongodb, mails, many_flows, matrix, mirrors, page, parallelism, roles, smtp_port, sync, transports, users, warehouses, xlsx
+import captures, cluster, copies, debezium_changes, distant_tables, embedded, footprint, go_rpc, keys, log_batches, logins, logs_mongodb, mails, many_flows, matrix, mirrors, page, parallelism, roles, smtp_port, sync, transports, users, warehouses, xlsx
 
-PARTS = {"matrix": matrix.measure, "sync_matrix": matrix.measure_sync, "sync": sync.measure, "distant_tables": distant_tables.measure, "xlsx": xlsx.measure, "warehouses": warehouses.measure, **copies.PARTS, "captures": captures.measure, "debezium": debezium_changes.measure, "mirrors": mirrors.measure, "cluster": cluster.measure, "parallelism": parallelism.measure, "many_flows": many_flows.measure,
+PARTS = {"matrix": matrix.measure, "sync_matrix": matrix.measure_sync, "sync": sync.measure, "footprint": footprint.measure, "distant_tables": distant_tables.measure, "xlsx": xlsx.measure, "warehouses": warehouses.measure, **copies.PARTS, "captures": captures.measure, "debezium": debezium_changes.measure, "mirrors": mirrors.measure, "cluster": cluster.measure, "parallelism": parallelism.measure, "many_flows": many_flows.measure,
          "embedded": embedded.measure, "log_batches": log_batches.measure, "transports": transports.measure, "go_rpc": go_rpc.measure, "rabbitmq": transports.measure_rabbitmq, "logins": logins.measure,
          "keys": keys.measure, "roles": roles.measure, "postgresql": users.measure, "mongodb": logs_mongodb.measure, "mails": mails.measure, "smtp_port": smtp_port.measure}
 
