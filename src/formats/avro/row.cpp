@@ -4,8 +4,10 @@
 namespace flexi::formats::avro {
 
 core::Result<Row> RowParser::parse(const rows::Row& record) {
-  const bool is_unpacked = record.is_packed() && fields_.parse(record);
-  const auto* value = is_unpacked ? tree_.assemble(fields_.members()) : tree_.parse(record.value);
+  // A field that is stored as JSON text keeps the escapes that its JSON file had.
+  const bool was_json = record.schema.empty() && !record.is_csv_row;
+  const bool is_unpacked = record.is_packed() && !was_json && fields_.parse(record);
+  const auto* value = is_unpacked ? tree_.assemble(fields_.members()) : tree_.parse(renderer_.json(record));
   if (!value)
     return core::invalid_argument("the message can't be written as Avro: it " + std::string(JsonTree::kRefusal));
   FLEXI_TRY(converter_.begin_row(record));

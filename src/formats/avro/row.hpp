@@ -10,6 +10,7 @@
 #include "formats/file_writer.hpp"
 #include "rows/inference.hpp"
 #include "rows/row_parser.hpp"
+#include "rows/row_renderer.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/values/converter.hpp"
 
@@ -30,6 +31,7 @@ class RowParser {
 
  private:
   rows::RowParser fields_;
+  rows::RowRenderer renderer_;
   JsonTree tree_;
   tables::Converter converter_;
 };
