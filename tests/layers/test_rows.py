@@ -23,6 +23,7 @@ PLANNERS = {
     "formats/table_layout.hpp": "assigns fields to those plans, for Parquet and ADBC",
     "tables/write/rows_plan.hpp": "likewise, for a SQL table",
     "tables/structure/table_plan.cpp": "a mirror's defaults, indexes and constraints",
+    # test_a_derived_schema_holds_every_json_value needs its unions.
     "formats/avro/scalar_types.hpp": "Avro keeps mixed values in unions, which no column type describes",
     "connectors/opensearch/field_profile.hpp": "the mapping of an index, which sync does not write",
 }
