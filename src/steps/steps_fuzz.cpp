@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "core/source.hpp"
 #include "expressions/json_parser.hpp"
 #include "expressions/template.hpp"
 #include "runtime/text/json.hpp"

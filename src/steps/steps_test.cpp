@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "core/source.hpp"
 #include "formats/fields/grok.hpp"
 #include "steps/chain.hpp"
 
