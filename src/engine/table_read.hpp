@@ -69,9 +69,6 @@ class TableRead final : private core::InputObserver {
   std::size_t spooled_bytes() const { return spool_.stored_bytes(); }
 
  private:
-  void plan_cursor(TableRun& wanted);
-  std::string reason_for_full_read(const std::string& settings) const;
-  void find_horizon();
   bool has_unique_numbers() const;
   /// In any partition of the table.
   bool may_have_rows() const { return survey_.rows > 0 || (survey_.exists && job_.options.partition.is_set()); }
@@ -79,11 +76,7 @@ class TableRead final : private core::InputObserver {
   /// @return false: it is read in one piece
   core::Result<bool> read_in_ranges(const SpoolIntake& whole);
   core::Result<void> drain(SpoolIntake& intake, const SyncObserver& observer);
-  std::string lasting_api_obstacle() const;
-  core::Result<void> begin_api();
-  core::Result<void> finish_api();
   core::Result<void> check_input();
-  core::Result<void> check_file_cursor();
   rows::ColumnSpellings::Scope spelling_scope() const;
   core::Result<void> keep_guesses(const SpoolIntake& intake);
   core::Result<void> finish_columns(rows::SampleRow& sample);
@@ -91,6 +84,15 @@ class TableRead final : private core::InputObserver {
   void suggest_partition(const tables::SyncChanges& changes) const;
   rows::SampleRow sample_row();
   void complete(tables::SyncState& state);
+
+  // In table_cursor.cpp.
+  void plan_cursor(TableRun& wanted);
+  std::string reason_for_full_read(const std::string& settings) const;
+  void find_horizon();
+  std::string lasting_api_obstacle() const;
+  core::Result<void> begin_api();
+  core::Result<void> finish_api();
+  core::Result<void> check_file_cursor();
 
   // In table_privacy.cpp.
   core::Result<void> exclude_columns();
