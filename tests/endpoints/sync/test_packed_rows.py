@@ -74,7 +74,7 @@ def test_duckdb_holds_large_values_less_than_three_times(tmp_path):
     with (tmp_path / "in.jsonl").open("w") as file:
         file.writelines(json.dumps({"id": number, "body": "x" * (1 << 20)}) + "\n" for number in range(count))
     command = [BINARY, "sync", "in.jsonl", "out.duckdb", "--key=id"]
-    with subprocess.Popen(command, cwd=tmp_path, env=clean_environment()) as process:
+    with subprocess.Popen(command, cwd=tmp_path, env=clean_environment({})) as process:
         _, status, usage = os.wait4(process.pid, 0)
     assert status == 0
     assert usage.ru_maxrss >> 10 < 3 * count
