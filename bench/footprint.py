@@ -66,8 +66,8 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 def measure(folder: pathlib.Path, build: pathlib.Path, _rounds: int, _seconds: int) -> None:
     print("### Memory and temporary disk of `sync`\n")
-    for flags in ([], ["--large-values", "--count=600"]):
-        report(folder, parse([str(build / "flexiconnect"), "--again", *flags]))
+    for flags in (["--again"], ["--again", "--large-values", "--count=600"]):
+        report(folder, parse([str(build / "flexiconnect"), *flags]))
 
 
 if __name__ == "__main__":
