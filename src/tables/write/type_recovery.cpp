@@ -125,12 +125,13 @@ class TypeRecovery {
 
   Result<bool> fit_stored_texts(Alteration::ColumnChange& change, const rows::DataType& type) {
     StoredTexts texts(change, type, store_.traits().storage, plan_.fitter().converter().cells());
-    bool all_fit = true;
+    bool all_fit = true, has_values = false;
     FLEXI_TRY(store_.scan_texts(options_.table, change.wanted.name, [&](std::string_view text) {
+      has_values = true;
       all_fit = all_fit && texts.take(text);
       return all_fit;
     }));
-    return all_fit;
+    return all_fit && has_values;  // a data frame declares doubles for a column without values
   }
 
   Result<void> recover(Alteration::ColumnChange& change, const rows::DataType& type) {
