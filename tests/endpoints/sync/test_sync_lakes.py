@@ -66,9 +66,12 @@ def writings(store, prefix=""):
     """For each file of rows, what changes whenever it is written."""
 
     def stamp(key):
+        if hasattr(store, "client"):  # a real server, whose times have only seconds
+            head = store.client.head_object(Bucket="lake", Key=key)
+            return head["LastModified"], head["ETag"]
         return store.objects[key].modified if hasattr(store, "objects") else (store.path / key).stat().st_mtime_ns
 
-    return {key: stamp(key) for key in store.list(prefix) if "flexiconnect" not in key}
+    return {key: stamp(key) for key in store.list(prefix) if "flexiconnect" not in key and key != ".ready"}
 
 
 def stored(store, prefix="lake/t/"):
