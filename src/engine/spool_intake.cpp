@@ -32,6 +32,7 @@ rows::RowSpool::Rewrite respelling_by(rows::ColumnSpellings& spellings) {
 }  // namespace
 
 SpoolIntake::SpoolIntake(Parts parts) : parts_(std::move(parts)) {
+  may_resume = false;  // an interrupted read of a database starts again
   omitted_columns = parts_.before_steps.removed;
   if (!omitted_columns.empty()) input_editor_.emplace(parts_.before_steps);
   if (parts_.after_steps.added) output_editor_.emplace(parts_.after_steps);

@@ -59,8 +59,8 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
   };
   const auto condition = row_condition_of(intake);
   if (plan.order.empty()) {
-    FLEXI_TRY(may_resume(intake) ? read_unordered(scanner, name, position, condition, add_row)
-                                 : scanner.scan(condition, {}, 0, add_row));
+    FLEXI_TRY(partial_read_of(intake).may_resume ? read_unordered(scanner, name, position, condition, add_row)
+                                                 : scanner.scan(condition, {}, 0, add_row));
   } else {
     FLEXI_TRY(scanner.resume(position, condition, plan.order, add_row));
   }

@@ -29,7 +29,7 @@ Result<std::string> read_snapshot(Session& snapshot, const Address& address, con
   auto position = ScanPosition::parse(intake.checkpoint());
   FLEXI_TRY(auto relation, Relation::open(snapshot, address, options));
   SurveyedRows rows(snapshot, relation, tables::row_condition_of(intake));
-  if (!tables::may_resume(intake)) rows.omit_hashes();
+  if (!tables::partial_read_of(intake).may_resume) rows.omit_hashes();
   FLEXI_TRY(const auto total, rows.survey());
 
   const auto changed =

@@ -16,15 +16,13 @@ struct PartialRead {
   std::string condition = kAllRows;            ///< the SQL that selects the rows of a single read
   bool prefers_order = false;                  ///< by the key, where that is cheap
   std::vector<std::string> omitted_columns{};  ///< the Intake drops them, so a source need not select them
+  bool may_resume = true;                      ///< otherwise it needs no checksum of the rows so far
 };
 
 inline PartialRead partial_read_of(core::Intake& intake) {
   const auto* partial = dynamic_cast<PartialRead*>(&intake);
   return partial ? *partial : PartialRead();
 }
-
-/// `sync` starts an interrupted read again, so it needs no checksum of the rows so far.
-inline bool may_resume(core::Intake& intake) { return dynamic_cast<PartialRead*>(&intake) == nullptr; }
 
 inline std::string row_condition_of(core::Intake& intake) { return partial_read_of(intake).condition; }
 
