@@ -88,12 +88,14 @@ def peak_mib(pid: int) -> float:
 
 
 def temporary_mib(pid: int) -> float:
-    """Of its open files that have no name, and of those to which DuckDB spills."""
+    """Of its open files that have no name or a hidden one, and of those to which DuckDB spills."""
     blocks = 0
     with contextlib.suppress(OSError):  # it has closed one, or ended
         for file in pathlib.Path(f"/proc/{pid}/fd").iterdir():
             status = file.stat()
-            blocks += status.st_blocks if status.st_nlink == 0 or file.readlink().parent.suffix == ".tmp" else 0
+            path = file.readlink()
+            is_temporary = status.st_nlink == 0 or path.name.startswith(".") or path.parent.suffix == ".tmp"
+            blocks += status.st_blocks if is_temporary else 0
     return blocks * 512 / MIB
 
 

@@ -35,7 +35,8 @@ def pass_table(folder: pathlib.Path, options: argparse.Namespace) -> list[list[A
             for night in ["", ", again"] if target.is_database and options.again else [""]:
                 run = runner.sync(addresses + ["--key=id"] * target.is_database, watches_disk=True)
                 title = f"{source.title} → {target.title}{night}"
-                rows.append([title, f"{options.count:,}", run.peak_mib, run.temporary_mib / text_mib])
+                output_mib = target.path("target").stat().st_size / MIB if isinstance(target, ends.Format) else 0
+                rows.append([title, f"{options.count:,}", run.peak_mib, (run.temporary_mib - output_mib) / text_mib])
     given, written = (
         ends.duckdb_run(select_checksum(columns, f"read_csv('{csv.path(name)}', all_varchar = true)"))
         for name in ("source", "target")

@@ -19,9 +19,10 @@ inline constexpr const char* kTypesNotTaken = "option types applies only to Parq
 struct EncodeOptions {
   std::string format{}, delimiter{}, columns{}, codec{}, types{}, cast{}, sheet{};
   bool header = true, escape_formulas = true, bom = false;
-  // These two are no options, but for a caller that has all rows.
+  // These three are no options, but for a caller that has all rows.
   std::vector<std::string> known_columns{};  ///< of CSV, unless `columns` names them
   bool quotes_empty_text = false;
+  std::string scratch_folder{};  ///< FileSet::scratch_folder()
 
   void describe(runtime::OptionVisitor& v);
   /// The encoder for a new file in a text format.

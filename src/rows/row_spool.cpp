@@ -99,6 +99,7 @@ Result<void> RowSpool::rewrite_from(std::size_t first_block, const Rewrite& rewr
   lock.unlock();
   for (Buffers buffers; const auto& block : old) {
     FLEXI_TRY(const auto batch, read(block, buffers));
+    file_.extents.release(block.extent);
     for (const auto& row : batch)
       if (const auto rewritten = rewrite(row)) add(*rewritten);
     FLEXI_TRY(flush());
@@ -109,6 +110,19 @@ Result<void> RowSpool::rewrite_from(std::size_t first_block, const Rewrite& rewr
 Result<void> RowSpool::for_each_row(const VisitRow& visit) const {
   for (Buffers buffers; const auto& block : blocks_) {
     FLEXI_TRY(const auto batch, read(block, buffers));
+    for (const auto& row : batch) {
+      FLEXI_TRY(visit(row));
+    }
+  }
+  return core::ok();
+}
+
+Result<void> RowSpool::drain(const VisitRow& visit) {
+  const auto blocks = blocks_;
+  clear();
+  for (Buffers buffers; const auto& block : blocks) {
+    FLEXI_TRY(const auto batch, read(block, buffers));
+    file_.extents.release(block.extent);
     for (const auto& row : batch) {
       FLEXI_TRY(visit(row));
     }
@@ -139,6 +153,12 @@ std::int64_t RowSpool::size() const {
 std::size_t RowSpool::stored_bytes() const {
   const std::lock_guard lock(mutex_);
   return stored_bytes_;
+}
+
+bool RowSpool::is_replay_behind() const {
+  constexpr std::size_t kEnoughBlocks = 8;
+  const std::lock_guard lock(mutex_);
+  return replayed_ && blocks_.size() > *replayed_ + kEnoughBlocks;
 }
 
 std::optional<core::Error> RowSpool::failure() const {
@@ -200,8 +220,18 @@ Result<void> RowSpool::visit_first(const VisitRows& visit) {
 }
 
 Result<void> RowSpool::replay(const VisitRows& visit) {
+  auto outcome = replay_blocks(visit);
+  const std::lock_guard lock(mutex_);
+  replayed_.reset();
+  return outcome;
+}
+
+Result<void> RowSpool::replay_blocks(const VisitRows& visit) {
   Buffers buffers;
   for (std::size_t index = 0;;) {
+    std::unique_lock lock(mutex_);
+    replayed_ = index;
+    lock.unlock();
     bool is_end = false;
     FLEXI_TRY(const auto block, find_block(index, is_end));
     if (is_end) return core::ok();

@@ -56,6 +56,8 @@ class RowSpool {
   core::Result<void> release(const Rewrite& rewrite = nullptr);
   /// Of the flushed rows, including held ones.
   core::Result<void> for_each_row(const VisitRow& visit) const;
+  /// Likewise, but removes them, and frees their space as it goes.
+  core::Result<void> drain(const VisitRow& visit);
   /// Before anybody else reads.
   core::Result<void> rewrite(const Rewrite& rewrite) { return rewrite_from(0, rewrite); }
   void clear();
@@ -67,6 +69,8 @@ class RowSpool {
   std::int64_t size() const;
   /// What they take in the file.
   std::size_t stored_bytes() const;
+  /// Whether replay() is running, and has megabytes of rows yet to visit.
+  bool is_replay_behind() const;
   /// None: the read has succeeded, or not ended.
   std::optional<core::Error> failure() const;
   /// "orders.csv:17", "line 17" or "row 16".
@@ -97,6 +101,7 @@ class RowSpool {
   /// @return none if it is not there yet, or `is_end`
   core::Result<std::optional<Block>> find_block(std::size_t index, bool& is_end);
   core::Result<std::span<const Row>> read(const Block& block, Buffers& buffers) const;
+  core::Result<void> replay_blocks(const VisitRows& visit);
   core::Result<void> rewrite_from(std::size_t first_block, const Rewrite& rewrite);
 
   SpoolFile& file_;
@@ -105,9 +110,10 @@ class RowSpool {
   const RowForm* last_form_ = nullptr;
   std::uint64_t open_texts_ = 0;  ///< the rows of `open_` that are not packed
 
-  mutable std::mutex mutex_;  ///< the next six
+  mutable std::mutex mutex_;  ///< the next seven
   std::vector<Block> blocks_;
   std::optional<std::size_t> first_held_;
+  std::optional<std::size_t> replayed_;  ///< the block that replay() has reached
   std::uint64_t rows_ = 0;
   std::size_t stored_bytes_ = 0;
   std::optional<core::Result<void>> outcome_;

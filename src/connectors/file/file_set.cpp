@@ -82,6 +82,8 @@ class LocalFileSet final : public formats::FileSet {
     return std::optional<std::string>();
   }
 
+  std::string scratch_folder() const override { return folder(); }
+
   Result<void> begin() override {
     const bool is_folder = layout_.pattern.find('*') != std::string::npos;
     const auto created =

@@ -55,6 +55,8 @@ class FileSet {
   virtual std::string version_of(const std::string& name) const = 0;
   virtual core::Result<void> read(const std::string& name, const ByteSink& sink) = 0;
   virtual core::Result<std::optional<std::string>> read_state() = 0;
+  /// On whose disk new content should wait. Then write() reads its Content only once. Empty: the files are remote.
+  virtual std::string scratch_folder() const { return {}; }
 
   /// Keeps other runs out, if the store has locks.
   virtual core::Result<void> begin() { return core::ok(); }

@@ -50,7 +50,7 @@ core::Result<void> EncodedGroups::compress(std::size_t number, std::unique_ptr<G
   FLEXI_TRY(collect(replaces && extents_[number].size == 0 ? 0 : max_encoders() - 1));
   metadata_.resize(std::max(metadata_.size(), number + 1));
   extents_.resize(metadata_.size());
-  extents_[number] = {};
+  file_.release(std::exchange(extents_[number], {}));
   auto work = [this, number, group = std::move(group), slot = std::make_unique<EncoderSlot>()]() mutable {
     const auto held = std::move(slot);  // the future keeps the captures
     runtime::use_shared_arena();
@@ -94,6 +94,7 @@ core::Result<void> EncodedGroups::write_file(const GroupTypes& types, std::span<
       FLEXI_TRY(file_.read({extent.offset + done, std::min(kPieceBytes, extent.size - done)}, piece));
       FLEXI_TRY(sink(piece));
     }
+    file_.release(extent);
   }
   auto columns = *types;
   std::erase_if(columns, [](auto& column) { return column.kind == Kind::null; });

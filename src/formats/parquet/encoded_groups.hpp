@@ -21,11 +21,13 @@ namespace flexi::formats::parquet {
 /// Lifetime/threads: one thread at a time; the destructor waits for the others
 class EncodedGroups {
  public:
-  explicit EncodedGroups(Codec codec) : codec_(codec) {}
+  /// @param scratch_folder as in EncodeOptions
+  EncodedGroups(Codec codec, const std::string& scratch_folder) : codec_(codec), file_(scratch_folder) {}
 
   /// Adds or replaces a group. It waits for a free thread.
   /// @return the failure of an earlier group, after which the file must be discarded
   core::Result<void> compress(std::size_t number, std::unique_ptr<GroupEncoder> group);
+  /// Once.
   /// @param types those of every group
   core::Result<void> write_file(const GroupTypes& types, std::span<const KeyValue> key_values, const ByteSink& sink);
 

@@ -61,7 +61,8 @@ Codec page_codec(std::string_view name) {
 
 class ParquetTable final : public FileTable, public std::enable_shared_from_this<ParquetTable> {
  public:
-  explicit ParquetTable(LayoutRules rules) : rules_(std::move(rules)), layout_(std::in_place, rules_) {}
+  ParquetTable(LayoutRules rules, std::string scratch_folder)
+      : rules_(std::move(rules)), layout_(std::in_place, rules_), scratch_folder_(std::move(scratch_folder)) {}
 
   void inherit(std::string_view schema) override {
     auto types = rows::parse_storable_fields(schema);
@@ -78,17 +79,20 @@ class ParquetTable final : public FileTable, public std::enable_shared_from_this
   std::optional<core::Diagnostic> loss() const override { return layout_->loss(); }
 
   TableLayout& layout() { return *layout_; }
+  const std::string& scratch_folder() const { return scratch_folder_; }
 
  private:
   LayoutRules rules_;
   std::optional<TableLayout> layout_;
+  const std::string scratch_folder_;
   std::vector<Field> row_;
 };
 
 class ParquetWriter final : public FileWriter {
  public:
   ParquetWriter(std::shared_ptr<ParquetTable> table, std::string_view codec, ByteSink sink)
-      : sink_(std::move(sink)), table_(std::move(table)), layout_(table_->layout()), encoded_(page_codec(codec)) {}
+      : sink_(std::move(sink)), table_(std::move(table)), layout_(table_->layout()),
+        encoded_(page_codec(codec), table_->scratch_folder()) {}
 
   void offer_replay(const Replay& replay) override { replay_ = replay; }
 
@@ -232,7 +236,7 @@ core::Result<std::shared_ptr<FileTable>> make_table(const EncodeOptions& options
           "three also with _ns), list(T), map(K,V) and struct(NAME:T,...)");
     rules.fixed = std::move(*types);
   }
-  return std::shared_ptr<FileTable>(std::make_shared<ParquetTable>(std::move(rules)));
+  return std::shared_ptr<FileTable>(std::make_shared<ParquetTable>(std::move(rules), options.scratch_folder));
 }
 
 }  // namespace flexi::formats::parquet

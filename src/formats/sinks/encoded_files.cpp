@@ -21,6 +21,13 @@ constexpr std::size_t kMaxPartitions = 100'000;
 
 }  // namespace
 
+EncodedFiles::EncodedFiles(const FileEncoding& encoding, rows::RowSpool& rows, const tables::LoadContext& context,
+                           const std::string& scratch_folder)
+    : encoding_(encoding), options_(encoding.options), rows_(rows), context_(context), shared_types_(encoding.types),
+      bytes_(scratch_folder) {
+  options_.scratch_folder = scratch_folder;
+}
+
 Result<void> EncodedFiles::for_each_row(const rows::VisitRow& visit) {
   return rows_.replay([&](std::span<const rows::Row> records) -> Result<void> {
     for (const auto& row : records) {
@@ -166,6 +173,7 @@ Result<void> EncodedFiles::encode_partitions() {
 }
 
 Result<void> EncodedFiles::encode_file(const std::string& name, const Fill& fill) {
+  for (const auto extent : files_[name].extents) bytes_.release(extent);
   auto& file = files_[name] = {.digest = RowsDigest(encoding_.order, encoding_.stamp_field)};
   const auto keep = [this, &extents = file.extents](std::string_view bytes) -> Result<void> {
     if (bytes.empty()) return core::ok();
@@ -186,10 +194,11 @@ tables::Names EncodedFiles::names() const {
   return all;
 }
 
-FileSet::Content EncodedFiles::content_of(const std::string& name) const {
+FileSet::Content EncodedFiles::content_of(const std::string& name) {
   return [this, &file = files_.at(name)](const ByteSink& sink) -> Result<void> {
     for (std::string piece; const auto extent : file.extents) {
       FLEXI_TRY(bytes_.read(extent, piece));
+      if (!options_.scratch_folder.empty()) bytes_.release(extent);
       FLEXI_TRY(sink(piece));
     }
     return core::ok();

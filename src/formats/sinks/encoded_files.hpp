@@ -30,19 +30,19 @@ struct FileEncoding {
   std::string stamp_field{};           ///< as in tables::TableContent
 };
 
-/// Encodes all rows of a table in the temporary folder, so that a bad one is found before any file is replaced. All
-/// files have the same columns and types.
+/// Encodes all rows of a table in temporary files, so that a bad one is found before any file is replaced. All files
+/// have the same columns and types.
 /// Lifetime/threads: one thread; the arguments of the constructor outlive it
 class EncodedFiles {
  public:
-  EncodedFiles(const FileEncoding& encoding, rows::RowSpool& rows, const tables::LoadContext& context)
-      : encoding_(encoding), options_(encoding.options), rows_(rows), context_(context), shared_types_(encoding.types) {
-  }
+  /// @param scratch_folder as in FileSet
+  EncodedFiles(const FileEncoding& encoding, rows::RowSpool& rows, const tables::LoadContext& context,
+               const std::string& scratch_folder = {});
 
   /// @param former_columns for a result that has neither rows nor known columns
   core::Result<void> encode(const tables::Names& former_columns);
-  /// Valid while this object is.
-  FileSet::Content content_of(const std::string& name) const;
+  /// Valid while this object is. With a scratch folder, reading it frees its space.
+  FileSet::Content content_of(const std::string& name);
   /// Without a version.
   FileRecord record_of(const std::string& name) const;
 

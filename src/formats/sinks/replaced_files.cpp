@@ -80,7 +80,7 @@ class ReplacedFiles final : public StagedFiles {
 
   const Task task_;
   const std::unique_ptr<FileSet> files_ = task_.table.open();
-  EncodedFiles encoded_{task_.table.encoding, *task_.content.rows, task_.context};
+  EncodedFiles encoded_{task_.table.encoding, *task_.content.rows, task_.context, files_->scratch_folder()};
   Names present_, removed_;
   FileState claim_, final_;
 };
