@@ -12,6 +12,7 @@ namespace flexi::core {
 
 struct Origin;
 struct SourcePlan;
+class InputObserver;
 class Intake;
 class Source;
 

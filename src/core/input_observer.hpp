@@ -28,31 +28,13 @@ class InputObserver {
   virtual void observe_page(std::size_t /*total*/) {}
 };
 
-/// A capability of an Intake.
-class ObservedIntake {
- public:
-  /// @param observer outlives the source's run
-  void set_input_observer(InputObserver* observer) { observer_ = observer; }
-  /// Null: there is none.
-  InputObserver* input_observer() const { return observer_; }
-
- private:
-  InputObserver* observer_ = nullptr;
-};
-
-/// Null: it has none.
-inline InputObserver* observer_of(Intake& intake) {
-  const auto* observed = dynamic_cast<ObservedIntake*>(&intake);
-  return observed ? observed->input_observer() : nullptr;
-}
-
 /// @param header none: the file needs none
 inline void report_header(Intake& intake, std::string_view file, const std::optional<FileHeader>& header) {
-  if (auto* observer = observer_of(intake); observer && header) observer->observe_header(file, *header);
+  if (auto* observer = intake.input_observer(); observer && header) observer->observe_header(file, *header);
 }
 
 inline void report_page(Intake& intake, std::size_t total) {
-  if (auto* observer = observer_of(intake)) observer->observe_page(total);
+  if (auto* observer = intake.input_observer()) observer->observe_page(total);
 }
 
 }  // namespace flexi::core

@@ -13,6 +13,7 @@
 #include "core/diagnostics.hpp"
 #include "core/record.hpp"
 #include "core/result.hpp"
+#include "core/scan_request.hpp"
 #include "core/table_progress.hpp"
 
 namespace flexi::core {
@@ -53,6 +54,8 @@ struct Origin {
   /// Not empty: the value is a packed row (rows/row.hpp) with these fields. Only while Intake::takes_packed_rows().
   std::string_view names{};
 };
+
+class InputObserver;
 
 /// Whether a new run would continue at a checkpoint, even if the data has changed by then.
 enum class Resumable { no, yes };
@@ -110,6 +113,10 @@ class Intake : public Reporter {
   virtual bool takes_cells() const { return false; }
   /// Whether it needs neither the JSON of rows nor their ids. It does not change during a run.
   virtual bool takes_packed_rows() const { return false; }
+  /// It does not change during a run.
+  virtual ScanRequest scan_request() const { return {}; }
+  /// Null: there is none.
+  virtual InputObserver* input_observer() const { return nullptr; }
 
   /// `only`: outside a cluster. In one, the `first` has the stored checkpoint, and a source with a consumer group also
   /// runs in every other process.

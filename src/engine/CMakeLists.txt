@@ -6,4 +6,5 @@ flexi_library(flexi_engine
           spool_intake.cpp superseded_rows.cpp sync.cpp sync_key.cpp table_cursor.cpp table_deletes.cpp table_names.cpp
           table_privacy.cpp table_read.cpp unrelated_input.cpp
   LINKS flexi_table_sync flexi_formats flexi_expressions PRIVATE_LINKS flexi_verify)
-flexi_test(engine_test SOURCES superseded_rows_test.cpp sync_test.cpp unrelated_input_test.cpp LINKS flexi_engine)
+flexi_test(engine_test SOURCES range_turns_test.cpp superseded_rows_test.cpp sync_test.cpp unrelated_input_test.cpp
+           LINKS flexi_engine)

@@ -22,12 +22,11 @@ using expressions::Value;
 namespace {
 
 /// Takes the pages of one child request.
-class RequestIntake final : public core::Intake, public core::ObservedIntake, private core::InputObserver {
+class RequestIntake final : public core::Intake, private core::InputObserver {
  public:
   using Visit = std::function<Result<void>(std::string_view item)>;
   RequestIntake(core::Intake& table, Visit visit) : table_(table), visit_(std::move(visit)) {
     report_to(table.diagnostics());
-    set_input_observer(this);
   }
 
   int pages() const { return pages_; }
@@ -55,6 +54,7 @@ class RequestIntake final : public core::Intake, public core::ObservedIntake, pr
   bool wait_committed(std::uint64_t, std::chrono::milliseconds) override { return true; }
   bool flush(std::chrono::milliseconds) override { return true; }
   std::string checkpoint() const override { return checkpoint_; }
+  core::InputObserver* input_observer() const override { return observer_; }
   bool needs_dedup_keys() const override { return false; }
   bool sleep(std::chrono::milliseconds time) override { return table_.sleep(time); }
   bool stopping() const override { return !visited_ || table_.stopping(); }
@@ -70,6 +70,7 @@ class RequestIntake final : public core::Intake, public core::ObservedIntake, pr
     core::report_page(table_, 0);
   }
 
+  core::InputObserver* const observer_ = this;
   core::Intake& table_;
   int pages_ = 0;
   const Visit visit_;

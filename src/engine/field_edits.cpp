@@ -12,7 +12,7 @@ using core::Result;
 using runtime::JsonMember;
 
 bool is_same_field(std::string_view one, std::string_view other) {
-  return tables::with_underscores(runtime::folded(one)) == tables::with_underscores(runtime::folded(other));
+  return tables::loose_name(one) == tables::loose_name(other);
 }
 
 std::string with_iso_date(std::string_view text, const rows::Row& row) {

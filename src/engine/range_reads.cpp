@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "engine/parallel.hpp"
+#include "engine/range_turns.hpp"
 
 namespace flexi::engine {
 
@@ -20,7 +21,18 @@ class RangeReader final : private core::InputObserver {
   explicit RangeReader(const RangeReads& reads) : reads_(reads), finished_(reads.conditions.size()) {}
 
   void read(std::size_t range) {
-    if (has_failed_) return;
+    turns_.begin(range);
+    if (!has_failed_) read_range(range);
+    turns_.end();
+  }
+
+  Result<std::int64_t> result() const {
+    if (failure_) return *failure_;
+    return read_.load();
+  }
+
+ private:
+  void read_range(std::size_t range) {
     auto spool = std::make_unique<rows::RowSpool>(reads_.file);
     const auto add_progress = [this, range, &spool, reported = std::int64_t{0}](std::int64_t count) mutable {
       reads_.intake.on_progress(read_ += count - std::exchange(reported, count));
@@ -34,10 +46,10 @@ class RangeReader final : private core::InputObserver {
                         .on_progress = add_progress,
                         .on_notice = reads_.intake.on_notice,
                         .before_steps = reads_.intake.before_steps,
-                        .after_steps = reads_.intake.after_steps});
-    intake.condition = reads_.conditions[range];
+                        .after_steps = reads_.intake.after_steps,
+                        .condition = reads_.conditions[range],
+                        .observer = reads_.observer ? static_cast<core::InputObserver*>(this) : nullptr});
     intake.report_to(reads_.diagnostics);
-    if (reads_.observer) intake.set_input_observer(this);
     auto outcome = intake.read(reads_.scan);
     spool->discard_open_batch();
 
@@ -52,12 +64,6 @@ class RangeReader final : private core::InputObserver {
     }
   }
 
-  Result<std::int64_t> result() const {
-    if (failure_) return *failure_;
-    return read_.load();
-  }
-
- private:
   void observe_record(const core::Record& record, const core::Origin& origin) override {
     const std::lock_guard lock(mutex_);
     reads_.observer->observe_record(record, origin);
@@ -65,6 +71,7 @@ class RangeReader final : private core::InputObserver {
   void observe_header(std::string_view, const core::FileHeader&) override {}
 
   const RangeReads& reads_;
+  RangeTurns turns_{[this] { return reads_.intake.spool.is_replay_behind(); }};
   std::atomic<std::int64_t> read_ = 0;
   std::atomic<bool> has_failed_ = false;
   std::mutex mutex_;                                       ///< the next three, and the observer

@@ -32,10 +32,16 @@ rows::RowSpool::Rewrite respelling_by(rows::ColumnSpellings& spellings) {
 }  // namespace
 
 SpoolIntake::SpoolIntake(Parts parts) : parts_(std::move(parts)) {
-  may_resume = false;  // an interrupted read of a database starts again
-  omitted_columns = parts_.before_steps.removed;
-  if (!omitted_columns.empty()) input_editor_.emplace(parts_.before_steps);
+  if (!parts_.before_steps.removed.empty()) input_editor_.emplace(parts_.before_steps);
   if (parts_.after_steps.added) output_editor_.emplace(parts_.after_steps);
+}
+
+/// An interrupted read of a database starts again.
+core::ScanRequest SpoolIntake::scan_request() const {
+  return {.condition = parts_.condition,
+          .prefers_order = parts_.prefers_order,
+          .omitted_columns = parts_.before_steps.removed,
+          .may_resume = false};
 }
 
 rows::Row SpoolIntake::edit(FieldEditor& editor, const rows::Row& row) {
@@ -84,8 +90,17 @@ void SpoolIntake::rewind() {
   is_drained_ = false;
 }
 
+/// A source leaves out only the empty lines, because it does not know that its lines are rows.
+bool SpoolIntake::is_blank_between_objects(std::string_view value, const core::Origin& origin) {
+  if (origin.location.line == 0 || !origin.names.empty() || value.empty()) return false;
+  if (follows_object_ && value.find_first_not_of(" \t\r") == value.npos) return true;
+  follows_object_ = value.front() == '{';
+  return false;
+}
+
 bool SpoolIntake::add(const core::Record& record, const core::Origin& origin) {
-  if (auto* observer = input_observer()) observer->observe_record(record, origin);
+  if (is_blank_between_objects(record.value_bytes(), origin)) return !failure_;
+  if (parts_.observer) parts_.observer->observe_record(record, origin);
   if (!origin.defect.empty())
     fail_at(origin.location, read_ + unpushed_, core::invalid_argument(std::string(origin.defect)));
   const rows::RowMessage message{.record = record, .file = origin.file};
@@ -158,12 +173,11 @@ Result<void> SpoolIntake::set_inputs_aside() {
 
 Result<void> SpoolIntake::release_inputs() {
   const auto respell = respelling_by(*before_steps_);
-  FLEXI_TRY(waiting_inputs_.for_each_row([&](const rows::Row& row) -> Result<void> {
+  FLEXI_TRY(waiting_inputs_.drain([&](const rows::Row& row) -> Result<void> {
     add_input(respell ? respell(row).value_or(row) : row, finished_ + std::ssize(inputs_));
     const bool is_full = inputs_.size() == kMaxBatchRecords || inputs_.bytes().size() >= kMaxBatchBytes;
     return is_full ? run_steps() : core::ok();
   }));
-  waiting_inputs_.clear();
   return run_steps();
 }
 

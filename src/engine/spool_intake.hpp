@@ -10,23 +10,19 @@
 
 #include "core/batch.hpp"
 #include "core/input_observer.hpp"
+#include "core/scan_request.hpp"
 #include "core/steps.hpp"
 #include "engine/field_edits.hpp"
 #include "rows/column_spellings.hpp"
 #include "rows/json_packer.hpp"
 #include "rows/row_spool.hpp"
-#include "tables/read/partial_read.hpp"
 #include "tables/table_source.hpp"
 
 namespace flexi::engine {
 
 /// Drains a source through its steps into a spool. The first bad record ends the read.
 /// Lifetime/threads: the source's thread
-class SpoolIntake final
-    : public core::Intake,
-      public core::ObservedIntake,
-      public tables::PartialRead,
-      private core::Steps::Sink {
+class SpoolIntake final : public core::Intake, private core::Steps::Sink {
  public:
   struct Parts {
     rows::RowSpool& spool;
@@ -36,6 +32,9 @@ class SpoolIntake final
     std::function<void(std::int64_t read)> on_progress = [](auto) {};
     std::function<void(std::string_view)> on_notice = [](auto) {};
     FieldEdits before_steps{}, after_steps{};
+    std::string condition = core::kAllRows;  ///< these two as in core::ScanRequest
+    bool prefers_order = false;
+    core::InputObserver* observer = nullptr;
   };
 
   explicit SpoolIntake(Parts parts);
@@ -70,6 +69,8 @@ class SpoolIntake final
   bool flush(std::chrono::milliseconds) override { return true; }
   std::string checkpoint() const override { return checkpoint_; }
   bool takes_packed_rows() const override { return !parts_.steps; }
+  core::ScanRequest scan_request() const override;
+  core::InputObserver* input_observer() const override { return parts_.observer; }
   bool needs_dedup_keys() const override { return false; }
   bool sleep(std::chrono::milliseconds time) override;
   bool stopping() const override { return failure_ || is_drained_ || parts_.is_cancelled(); }
@@ -84,6 +85,7 @@ class SpoolIntake final
   static constexpr std::size_t kMaxBatchRecords = 4'096, kMaxBatchBytes = 1 << 20;
 
   rows::Row edit(FieldEditor& editor, const rows::Row& row);
+  bool is_blank_between_objects(std::string_view value, const core::Origin& origin);
   void add_input(const rows::Row& row, std::int64_t position);
   void add_output(const rows::Row& row);
   void add_to_spool(const rows::Row& row);
@@ -113,7 +115,7 @@ class SpoolIntake final
   rows::SpoolFile waiting_file_;
   rows::RowSpool waiting_inputs_{waiting_file_};
   std::optional<FieldEditor> input_editor_, output_editor_;
-  bool is_drained_ = false;
+  bool is_drained_ = false, follows_object_ = false;
   std::optional<core::Error> failure_;
 };
 

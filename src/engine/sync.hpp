@@ -69,6 +69,7 @@ struct SyncJob {
   /// Takes the place of `source`, if that is an API.
   std::function<core::Result<std::shared_ptr<ApiScan>>()> open_api{};
   SyncOptions options{};
+  bool shares_file = false;             ///< the sink writes the file that the source reads
   std::chrono::milliseconds overlap{};  ///< 0: it depends on the source
   std::size_t jobs = 4;                 ///< how many tables or ranges are read at once, and how many groups written
   std::function<core::Result<std::unique_ptr<core::Steps>>(const Names&, const core::Diagnostics&)> compile_steps{};

@@ -51,8 +51,8 @@ Result<void> TableRead::read_all_keys(const SyncObserver& observer) {
                       .source_name = input_.origin.name,
                       .is_cancelled = observer.is_cancelled,
                       .on_notice = observer.notice,
-                      .before_steps = others});
-  if (!input_.condition.empty()) intake.condition = input_.condition;
+                      .before_steps = others,
+                      .condition = input_.condition.empty() ? core::kAllRows : input_.condition});
   intake.report_to(core::Diagnostics(observer.diagnostics));
   FLEXI_TRY(intake.read(*source_));
   FLEXI_TRY(check_whole_source(*observer.diagnostics));

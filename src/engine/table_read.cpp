@@ -111,6 +111,9 @@ Result<void> TableRead::read(const SyncObserver& observer) {
     FLEXI_TRY(steps, job_.compile_steps(input_.steps, diagnostics));
   }
   auto& rows = api_tables_.has_children(table_) ? api_tables_.parent_rows(table_) : spool_;
+  if (cursor_) find_horizon();
+  auto condition = cursor_ ? cursor_->condition() : std::string(core::kAllRows);
+  if (!input_.condition.empty()) condition += " AND " + input_.condition;
   SpoolIntake intake({.spool = rows,
                       .steps = steps.get(),
                       .source_name = input_.origin.name,
@@ -118,17 +121,13 @@ Result<void> TableRead::read(const SyncObserver& observer) {
                       .on_progress = [&](std::int64_t count) { observer.progress(input_.name, count, false); },
                       .on_notice = observer.notice,
                       .before_steps = exclusions(),
-                      .after_steps = stamp()});
+                      .after_steps = stamp(),
+                      .condition = std::move(condition),
+                      .prefers_order = steps || !job_.sink->traits().matches_rows,
+                      .observer = this});
   intake.report_to(core::Diagnostics(item_paths_).about(input_.origin.name));
   if (input_.spellings) intake.respell(spelling_scope());
-  intake.set_input_observer(this);
   intake_ = &intake;
-  if (cursor_) {
-    find_horizon();
-    intake.condition = cursor_->condition();
-  }
-  if (!input_.condition.empty()) intake.condition += " AND " + input_.condition;
-  intake.prefers_order = steps || !job_.sink->traits().matches_rows;
   FLEXI_TRY(begin_api());
   FLEXI_TRY(const bool is_read, read_in_ranges(intake));
   FLEXI_TRY(is_read ? core::ok() : drain(intake, observer));
@@ -151,10 +150,10 @@ Result<void> TableRead::read(const SyncObserver& observer) {
 }
 
 Result<bool> TableRead::read_in_ranges(const SpoolIntake& whole) {
-  if (job_.jobs == 1 || result_.is_partial || whole.prefers_order) return false;
+  if (job_.jobs == 1 || result_.is_partial || whole.parts().prefers_order) return false;
   FLEXI_TRY(auto conditions, source_->split());
   if (conditions.empty()) return false;
-  for (auto& condition : conditions) condition += " AND " + whole.condition;
+  for (auto& condition : conditions) condition += " AND " + whole.parts().condition;
   RangeReads reads{*source_,      std::move(conditions),
                    whole.parts(), file_,
                    job_.jobs,     core::Diagnostics(observer_.diagnostics)};

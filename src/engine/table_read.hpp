@@ -53,7 +53,7 @@ class TableRead final : private core::InputObserver {
   void plan_deletes(TableRun& wanted, const TableRun& first);
   /// Whether run() and revise() must end before the sink writes, because they use it or rewrite the rows.
   bool precedes_write() const {
-    return source_keys_ || !listing_key().empty() || all_keys_ || job_.options.partition.is_set();
+    return source_keys_ || !listing_key().empty() || all_keys_ || job_.options.partition.is_set() || job_.shares_file;
   }
   /// Ends the rows with its outcome.
   void run(const std::stop_token& stop);

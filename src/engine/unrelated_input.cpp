@@ -12,9 +12,6 @@ namespace flexi::engine {
 
 namespace {
 
-/// As a table matches a field to a column.
-std::string comparable_name(std::string_view name) { return tables::with_underscores(runtime::folded(name)); }
-
 bool is_name_character(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
 /// Whether `word` occurs other than within a longer name, and `accepts` the text after it.
@@ -84,7 +81,7 @@ class OldRowComparison {
     columns.add_record(parser_, {.value = row});
     if (columns.has_text) std::erase_if(files_, [](const InputFile& file) { return file.columns.has_text; });
     for (const auto& name : columns.names)
-      if (old_.names.insert(name).second) remove_files_with(comparable_name(name));
+      if (old_.names.insert(name).second) remove_files_with(tables::loose_name(name));
     // If some files have matched, the old content may have the rows of one file after those of another.
     return !files_.empty() && (row_count_ < kMaxUnrelatedRows || files_.size() < first_count_);
   }
@@ -95,7 +92,7 @@ class OldRowComparison {
  private:
   void remove_files_with(const std::string& name) {
     std::erase_if(files_, [&name](const InputFile& file) {
-      return std::ranges::find(file.columns.names, name, comparable_name) != file.columns.names.end();
+      return std::ranges::find(file.columns.names, name, tables::loose_name) != file.columns.names.end();
     });
   }
 

@@ -121,6 +121,7 @@ struct SourceSpec {
   bool may_retain = false;                               ///< Source::retained_bytes() is worth asking
   bool resumes = true;                                   ///< false: a preview, which may ignore its checkpoint
   std::function<void(core::Intake&)> before_run{};       ///< on the source's thread
+  std::shared_ptr<core::InputObserver> input_observer{};
   /// An earlier checkpoint gives the same records again, so they need not be written (unwritten_batches.hpp). Only for
   /// a flow in a local journal that has no steps, retains nothing, and is neither searched nor configured again;
   /// or, with `is_divisible`, for parts without steps or retention in a shared journal.

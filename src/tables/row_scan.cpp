@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tables/read/partial_read.hpp"
+#include "core/source.hpp"
 
 namespace flexi::tables {
 
@@ -57,10 +57,10 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
     if (plan.estimated_rows > 0 && position.rows % kRowsPerReport == 0)
       intake.report_progress(position.rows, std::max(plan.estimated_rows, position.rows + 1));
   };
-  const auto condition = row_condition_of(intake);
+  const auto condition = intake.scan_request().condition;
   if (plan.order.empty()) {
-    FLEXI_TRY(partial_read_of(intake).may_resume ? read_unordered(scanner, name, position, condition, add_row)
-                                                 : scanner.scan(condition, {}, 0, add_row));
+    FLEXI_TRY(intake.scan_request().may_resume ? read_unordered(scanner, name, position, condition, add_row)
+                                               : scanner.scan(condition, {}, 0, add_row));
   } else {
     FLEXI_TRY(scanner.resume(position, condition, plan.order, add_row));
   }
@@ -73,7 +73,7 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
 }
 
 Result<void> read_in_snapshot(RowScan& scanner, core::Intake& intake, const RowScan::Order& cheap_order) {
-  const auto wanted = partial_read_of(intake);
+  const auto wanted = intake.scan_request();
   ScanPosition position;
   const auto add_row = [&] { scanner.add_row(intake, position); };
   return scanner.scan(wanted.condition, wanted.prefers_order ? cheap_order : RowScan::Order(), 0, add_row);

@@ -16,13 +16,14 @@ inline std::string with_underscores(std::string name) {
   return name;
 }
 
+/// The same for names that differ only in case, spaces and hyphens.
+inline std::string loose_name(std::string_view name) { return with_underscores(runtime::folded(name)); }
+
 /// The only column whose name differs from `name` at most in case, spaces and hyphens. Null: none does, or several.
 template <class Columns, class NameOf>
 const typename Columns::value_type* find_similar_name(const Columns& columns, std::string_view name, NameOf name_of) {
-  const auto wanted = with_underscores(runtime::folded(name));
-  const auto matches = [&](const auto& column) {
-    return with_underscores(runtime::folded(std::invoke(name_of, column))) == wanted;
-  };
+  const auto wanted = loose_name(name);
+  const auto matches = [&](const auto& column) { return loose_name(std::invoke(name_of, column)) == wanted; };
   if (std::ranges::count_if(columns, matches) != 1) return nullptr;
   return &*std::ranges::find_if(columns, matches);
 }

@@ -45,7 +45,7 @@ class TableScan {
   /// SQL conditions that divide a large table, in the order of its rows. run() can then be called for several at once.
   /// Empty: it is read in one piece.
   virtual core::Result<std::vector<std::string>> split() { return std::vector<std::string>(); }
-  /// Passes on the rows after Intake::checkpoint(), as far as they meet PartialRead::condition.
+  /// Passes on the rows after Intake::checkpoint(), as far as they meet Intake::scan_request().
   virtual core::Result<void> run(core::Intake& intake) = 0;
 };
 

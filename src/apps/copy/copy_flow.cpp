@@ -55,11 +55,7 @@ void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record, const 
     source.on_failure = notices_of_file_failures(observer);
   source.describe_position = nullptr;  // never shown, and each poll of the status would decode the checkpoint
   source.may_retain = false;           // only a server reports that, and asking takes a connection
-  if (request.input_observer)
-    source.before_run = [watcher = request.input_observer, earlier = source.before_run](core::Intake& intake) {
-      dynamic_cast<core::ObservedIntake&>(intake).set_input_observer(watcher.get());
-      if (earlier) earlier(intake);
-    };
+  source.input_observer = request.input_observer;
   if (!request.subset.empty()) read_only_subset(source, addresses.from(), request.subset);
   if (!request.peek) return;
   source.resumes = false;

@@ -42,9 +42,8 @@ core::Result<void> check_key_of_new_table(const tables::ReplaceableTable& table,
   if (options.upsert.empty() || options.is_mirror()) return core::ok();
   const auto fields = first_fields(addresses);
   if (fields.empty()) return core::ok();
-  const auto normalized = [](const std::string& name) { return tables::with_underscores(runtime::folded(name)); };
   for (const auto& name : runtime::parse_list(options.upsert)) {
-    if (name == options.id || std::ranges::count(fields, normalized(name), normalized) > 0) continue;
+    if (name == options.id || std::ranges::count(fields, tables::loose_name(name), tables::loose_name) > 0) continue;
     return core::invalid_argument(table.address_name() + ": the option upsert names the field \"" + name +
                                   "\", which the source does not have" + tables::known_columns(name, fields));
   }

@@ -5,9 +5,9 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "connectors/adbc/relation.hpp"
+#include "core/scan_request.hpp"
 #include "rows/exact_types.hpp"
 #include "runtime/text/murmur.hpp"
-#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -91,7 +91,7 @@ Result<OldTable> OldTable::of(Session& session, LoadLog& log, const TableName& n
 
 std::string partition_condition(const tables::Partition& partition, const LoadColumns& columns, const Vendor& vendor,
                                 const std::string& row) {
-  if (!partition.is_set()) return tables::kAllRows;
+  if (!partition.is_set()) return core::kAllRows;
   const auto* column = column_of_field(columns, partition.column);
   if (!column) return tables::kNoRowsCondition;
   const auto escaped = boost::replace_all_copy(partition.value, "'", vendor.has_backslash_escapes ? "\\'" : "''");

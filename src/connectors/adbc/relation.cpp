@@ -9,6 +9,7 @@
 #include "connectors/adbc/arrow_json.hpp"
 #include "formats/record_parser.hpp"
 #include "rows/parsed_schemas.hpp"
+#include "tables/partition.hpp"
 #include "tables/sync_state.hpp"
 
 namespace flexi::connectors::adbc {
@@ -16,8 +17,6 @@ namespace flexi::connectors::adbc {
 using core::Result;
 
 namespace {
-
-constexpr const char* kNoRows = "1 = 0";
 
 core::Error unreadable_column(const ArrowField& field, const std::string& problem) {
   return core::invalid_argument("the column \"" + field.type.name + "\" " + problem + ": convert it in a --query");
@@ -96,7 +95,7 @@ Result<std::vector<ArrowField>> Relation::selected_fields() const {
     fields = result.children;
     return batch.length == 0;
   };
-  auto read = session_->read(statement({.condition = kNoRows}), keep);
+  auto read = session_->read(statement({.condition = tables::kNoRowsCondition}), keep);
   if (!read && !query_.empty() && !session_->vendor().nests_any_query) read = session_->read(query_, keep);
   if (!read) return read.error();
   return fields;
@@ -172,7 +171,7 @@ std::string Relation::in_own_dialect(std::string condition) const {
 
 std::string Relation::statement(const Selection& selection) const {
   const auto& vendor = session_->vendor();
-  if (!query_.empty() && !vendor.nests_any_query && selection.condition == tables::kAllRows) return query_;
+  if (!query_.empty() && !vendor.nests_any_query && selection.condition == core::kAllRows) return query_;
   const auto rest = columns_ + " FROM " + from_ + " WHERE " + in_own_dialect(selection.condition);
   if (selection.limit == 0) return "SELECT " + rest;
   return fill(vendor.first_rows, {{"rest", rest}, {"count", std::to_string(selection.limit)}});

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "connectors/adbc/catalog.hpp"
+#include "core/scan_request.hpp"
 #include "rows/row.hpp"
-#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::adbc {
 
@@ -18,8 +18,8 @@ namespace flexi::connectors::adbc {
 class Relation {
  public:
   struct Selection {
-    std::string condition = tables::kAllRows;  ///< of tables::ChangedRows
-    std::size_t limit = 0;                     ///< a hint; 0: none
+    std::string condition = core::kAllRows;  ///< of tables::ChangedRows
+    std::size_t limit = 0;                   ///< a hint; 0: none
     rows::RowEncoding encoding = rows::RowEncoding::json;
     bool omits_nulls = false;  ///< only JSON can
   };

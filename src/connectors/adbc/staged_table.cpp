@@ -6,6 +6,7 @@
 
 #include "connectors/adbc/old_table.hpp"
 #include "runtime/values/numbers.hpp"
+#include "tables/sync/text_times.hpp"
 #include "tables/sync/unequal_rows.hpp"
 
 namespace flexi::connectors::adbc {
@@ -42,7 +43,7 @@ std::string StagedTable::when_superseded() {
   const Placeholders sides{{"old", old_value(*column, StoredType::of(column->type, vendor_))},
                            {"new", "s." + vendor_.column(column->type.name)}};
   const bool has_times_as_text = rows::holds_dates(type) && !vendor_.as_tagged.empty();
-  const std::string is_newer = has_times_as_text ? "julianday({old}) > julianday({new})" : "{old} > {new}";
+  const auto is_newer = has_times_as_text ? tables::is_later_text_time("{old}", "{new}") : "{old} > {new}";
   return fill("WHEN " + is_newer + " OR ({new} IS NULL AND {old} IS NOT NULL) THEN 2 ", sides);
 }
 

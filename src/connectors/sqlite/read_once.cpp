@@ -5,7 +5,7 @@
 #include "connectors/sqlite/positions.hpp"
 #include "connectors/sqlite/sources.hpp"
 #include "connectors/sqlite/surveyed_rows.hpp"
-#include "tables/read/partial_read.hpp"
+#include "core/source.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -28,8 +28,8 @@ Result<std::string> read_snapshot(Session& snapshot, const Address& address, con
                                   core::Intake& intake) {
   auto position = ScanPosition::parse(intake.checkpoint());
   FLEXI_TRY(auto relation, Relation::open(snapshot, address, options));
-  SurveyedRows rows(snapshot, relation, tables::row_condition_of(intake));
-  if (!tables::partial_read_of(intake).may_resume) rows.omit_hashes();
+  SurveyedRows rows(snapshot, relation, intake.scan_request().condition);
+  if (!intake.scan_request().may_resume) rows.omit_hashes();
   FLEXI_TRY(const auto total, rows.survey());
 
   const auto changed =

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "connectors/sqlite/row_block.hpp"
+#include "core/scan_request.hpp"
 #include "runtime/async/background_job.hpp"
-#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -19,9 +19,9 @@ SurveyedRows::SurveyedRows(Session& snapshot, Relation& relation, std::string co
   constexpr std::uintmax_t kMaxFileBytes = std::uintmax_t{2} << 30, kShareOfFreeSpace = 16;
   std::error_code unknown;
   const auto space = std::filesystem::space(runtime::temporary_folder(), unknown);
-  if (unknown || condition_ != tables::kAllRows) return;
+  if (unknown || condition_ != core::kAllRows) return;
   spare_bytes_ = std::min(space.available / kShareOfFreeSpace, kMaxFileBytes);
-  file_.emplace();
+  kept_ = std::make_unique<Kept>();
 }
 
 Result<std::uint64_t> SurveyedRows::survey() {
@@ -55,36 +55,32 @@ void SurveyedRows::observe(std::string_view block) {
   for (auto unread = block; !unread.empty();) {
     take_from_block(unread, row);
     relation_.observe(row);
-    if (file_) hashes.append_bits(has_hashes_ ? row_hash(row) : 0);
+    if (kept_ && has_hashes_) hashes.append_bits(row_hash(row));
   }
-  if (file_ && !block.empty()) keep(block, hashes.view());
+  if (!kept_ || block.empty()) return;
+  auto& writer = kept_->writer;
+  writer.begin_row();
+  for (const auto bytes : {hashes.view(), block}) writer.add_valid_text(bytes);
+  kept_->blocks.add({.value = writer.end_row(), .names = writer.names()});
+  if (!kept_->blocks.flush() || kept_->blocks.stored_bytes() > spare_bytes_) kept_.reset();
 }
 
-void SurveyedRows::keep(std::string_view values, std::string_view hashes) {
-  if (values.size() + hashes.size() > spare_bytes_) return file_.reset();
-  spare_bytes_ -= values.size() + hashes.size();
-  const auto of_values = file_->append(values), of_hashes = file_->append(hashes);
-  if (!of_values || !of_hashes) return file_.reset();
-  blocks_.push_back({of_values.value(), of_hashes.value()});
-}
-
-Result<void> SurveyedRows::for_each(const Visit& visit) const {
-  if (!file_)
+Result<void> SurveyedRows::for_each(const Visit& visit) {
+  if (!kept_)
     return for_each_row(snapshot_, select_ + " WHERE " + condition_, [&](auto row) {
       return visit(row, has_hashes_ ? row_hash(row) : 0);
     });
   std::vector<Value> row(width_);
-  std::string values, hashes;
-  for (const auto& block : blocks_) {
-    FLEXI_TRY(file_->read(block.values, values));
-    FLEXI_TRY(file_->read(block.hashes, hashes));
-    std::string_view unread = values;
-    for (std::size_t at = 0; at < hashes.size(); at += sizeof(std::uint64_t)) {
+  return kept_->blocks.drain([&](const rows::Row& block) -> Result<void> {
+    const char* at = block.value.data();
+    const auto hashes = rows::PackedValue::take_from(at).bytes;
+    auto unread = rows::PackedValue::take_from(at).bytes;
+    for (std::size_t offset = 0; !unread.empty(); offset += sizeof(std::uint64_t)) {
       take_from_block(unread, row);
-      FLEXI_TRY(visit(row, runtime::load_bits<std::uint64_t>(&hashes[at])));
+      FLEXI_TRY(visit(row, has_hashes_ ? runtime::load_bits<std::uint64_t>(&hashes[offset]) : 0));
     }
-  }
-  return core::ok();
+    return core::ok();
+  });
 }
 
 }  // namespace flexi::connectors::sqlite

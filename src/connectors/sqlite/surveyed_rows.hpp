@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "connectors/sqlite/sources.hpp"
-#include "runtime/temporary_file.hpp"
+#include "rows/row_spool.hpp"
+#include "rows/row_writer.hpp"
 
 namespace flexi::connectors::sqlite {
 
-/// Passes over a relation twice: for its types, and for its rows. The second pass reads a temporary file, which is
-/// several times quicker than SQLite. With a condition, or without ample room for that file, it repeats the query.
+/// Passes over a relation twice: for its types, and for its rows. The second pass reads a spool, which is several
+/// times quicker than SQLite. With a condition, or without ample room for that spool, it repeats the query.
 /// Lifetime/threads: one thread; the arguments of the constructor outlive it
 class SurveyedRows {
  public:
@@ -29,15 +30,18 @@ class SurveyedRows {
   void omit_hashes() { has_hashes_ = false; }
   /// @return the number of all rows
   core::Result<std::uint64_t> survey();
-  core::Result<void> for_each(const Visit& visit) const;
+  /// Once.
+  core::Result<void> for_each(const Visit& visit);
 
  private:
-  struct Block {
-    runtime::ExtentFile::Extent values, hashes;
+  /// A row of this spool has a whole block, and the hashes of its rows if those are needed.
+  struct Kept {
+    rows::SpoolFile file{};
+    rows::RowSpool blocks{file};
+    rows::RowWriter writer{std::array<std::string, 2>{"hashes", "block"}, rows::RowEncoding::packed};
   };
 
   void observe(std::string_view block);
-  void keep(std::string_view values, std::string_view hashes);
 
   Session& snapshot_;
   Relation& relation_;
@@ -45,8 +49,7 @@ class SurveyedRows {
   bool has_hashes_ = true;
   std::size_t width_ = 0;
   std::uintmax_t spare_bytes_ = 0;
-  std::optional<runtime::ExtentFile> file_;  ///< none: the rows are not kept
-  std::vector<Block> blocks_;
+  std::unique_ptr<Kept> kept_;  ///< null: the rows are not kept
 };
 
 }  // namespace flexi::connectors::sqlite

@@ -25,11 +25,7 @@ namespace flexi::pipeline {
 /// Runs one source, again after each failure. It gives the records their ids, forms batches and hands them to the
 /// flow's writer.
 /// Lifetime/threads: any thread; the destructor stops it
-class SourceReader final
-    : public core::Intake,
-      public LagMeter,
-      public core::LocatingIntake,
-      public core::ObservedIntake {
+class SourceReader final : public core::Intake, public LagMeter, public core::LocatingIntake {
  public:
   /// @param write_through FlowSpec::write_through
   /// @param lease         null outside a cluster
@@ -59,6 +55,7 @@ class SourceReader final
   bool needs_dedup_keys() const override { return write_through_ || row_.digest_ids_left > 0; }
   bool needs_control_events() const override { return spec_.needs_control_events; }
   bool takes_cells() const override;
+  core::InputObserver* input_observer() const override { return spec_.input_observer.get(); }
   Member member() const override;
   bool sleep(std::chrono::milliseconds time) override;
   bool stopping() const override { return stopping_ || complete_ || is_suspended_; }

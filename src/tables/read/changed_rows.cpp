@@ -5,10 +5,10 @@
 #include <charconv>
 #include <limits>
 
+#include "core/scan_request.hpp"
 #include "rows/engine.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/values/date_time.hpp"
-#include "tables/read/partial_read.hpp"
 #include "tables/structure/dialect.hpp"
 
 namespace flexi::tables {
@@ -61,7 +61,7 @@ std::string ChangedRows::condition() const {
     bound = apply(dialect.comparable_time, "'" + text + "'");
     value = apply(dialect.comparable_time, value);
   } else {
-    return kAllRows;
+    return core::kAllRows;
   }
   return "(" + value + " >= " + bound + " OR " + value + " IS NULL)";
 }

@@ -12,13 +12,6 @@ namespace flexi::tables {
 
 using core::Result;
 
-namespace {
-
-/// The same for all names that TableDefinition::find_similar() may match.
-std::string loose_name(std::string_view name) { return with_underscores(runtime::folded(name)); }
-
-}  // namespace
-
 RowsPlan::RowsPlan(TableStore& store, const WriteOptions& options, RoleNames roles, core::Diagnostics diagnostics)
     : store_(store), options_(options), roles_(std::move(roles)), fitter_(store, options, std::move(diagnostics)) {}
 

@@ -53,6 +53,13 @@ def test_json_lines_keep_their_bytes(tmp_path, separators):
     assert (tmp_path / "out.jsonl").read_text() == text
 
 
+def test_a_line_of_spaces_between_rows_is_no_row(tmp_path):
+    (tmp_path / "in.jsonl").write_text('{"a":1}\n  \n\t\n{"a":2}\n ')
+    run(tmp_path, "sync", "in.jsonl", "out.db")
+    run(tmp_path, "sync", "out.db", "out.csv")
+    assert (tmp_path / "out.csv").read_text() == "a\n1\n2\n"
+
+
 def test_json_text_in_avro_keeps_its_escapes(tmp_path):
     text = '{"value":1e9999}\n{"value":"\\u00e9"}\n'
     (tmp_path / "in.jsonl").write_text(text)

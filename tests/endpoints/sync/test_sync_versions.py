@@ -89,3 +89,9 @@ def test_local_dates_are_compared_as_dates(dwh, tmp_path, options):
     csv_file(tmp_path, "id;day;seen;v", "1;31.01.2026;25.02.2026 09:30;old", name="in2.csv")
     sync(tmp_path, f"in*.csv{options}", dwh.address("t"), "--key=id", "--cursor=seen", "--partition=day=2026-01-31")
     assert dwh.texts("v") == ["new"]
+
+
+def test_a_microsecond_decides_which_row_is_newer(dwh):
+    dwh.load("id,seen,v|1,2026-03-01 09:00:00.000002,new", "--key=id", "--cursor=seen", "--keep")
+    assert dwh.load("id,seen,v|1,2026-03-01 09:00:00.000001,old", "--cursor=seen", "--keep")["superseded"] == 1
+    assert dwh.texts("v") == ["new"]

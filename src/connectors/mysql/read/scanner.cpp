@@ -6,10 +6,10 @@
 
 #include "connectors/mysql/lossy_text.hpp"
 #include "core/bytes.hpp"
+#include "core/scan_request.hpp"
 #include "drivers/wire/content.hpp"
 #include "rows/parsed_schemas.hpp"
 #include "runtime/text/murmur.hpp"
-#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -143,7 +143,7 @@ Result<void> Scanner::scan(const std::string& condition, const Order& order, std
   if (!order.empty()) sql += " ORDER BY" + ordered.substr(1);
   if (limit > 0) sql += " LIMIT " + std::to_string(limit);
   const auto is_plain = [](const Column& column) { return select_expression(column) == quoted_name(column.name); };
-  const bool is_whole = order.empty() && condition == tables::kAllRows;
+  const bool is_whole = order.empty() && condition == core::kAllRows;
   if (!options_.query.empty() && is_whole && lossy.empty() && std::ranges::all_of(table_.columns, is_plain))
     sql = options_.query;
   const auto handle = [&](std::span<const Cell> row) {

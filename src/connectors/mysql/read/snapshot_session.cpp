@@ -7,9 +7,9 @@
 #include "connectors/mysql/read/scanner.hpp"
 #include "connectors/mysql/read/server_clock.hpp"
 #include "core/error_codes.hpp"
+#include "core/source.hpp"
 #include "drivers/mysql/side_session.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
-#include "tables/read/partial_read.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -106,7 +106,7 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
   Result<void> scan(std::size_t table, core::Intake& intake) override {
     // InnoDB stores rows in the order of their key.
     const auto read = [&intake](Scanner& scanner) {
-      scanner.omit(tables::partial_read_of(intake).omitted_columns);
+      scanner.omit(intake.scan_request().omitted_columns);
       return tables::read_in_snapshot(scanner, intake, scanner.key_order());
     };
     intake_ = &intake;

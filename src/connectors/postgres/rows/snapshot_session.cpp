@@ -12,7 +12,7 @@
 #include "connectors/postgres/source_connection.hpp"
 #include "connectors/postgres/suggestions.hpp"
 #include "core/error_codes.hpp"
-#include "tables/read/partial_read.hpp"
+#include "core/source.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -145,7 +145,7 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     const auto& described = *plan_->described[table];
     const auto work = [&](RowScanner& scanner) -> Result<void> {
       auto selected = described.schema;
-      selected.omit(tables::partial_read_of(intake).omitted_columns);
+      selected.omit(intake.scan_request().omitted_columns);
       scanner.use_schema(std::move(selected));
       FLEXI_TRY(const auto bytes, lock(scanner, described, intake.diagnostics()));
       scanner.set_epilogue(std::string("; ") + kUnlock);
