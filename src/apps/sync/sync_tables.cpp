@@ -106,6 +106,12 @@ Result<std::string> address_of_table(std::string url, const std::string& name, c
 
 }  // namespace
 
+Result<bool> is_same_file(const std::string& from, const std::string& to) {
+  FLEXI_TRY(const auto destination, Endpoint::parse(to));
+  if (!connector_of(destination)->addressing.path_is_file) return false;
+  return is_same_database(from, destination);
+}
+
 Result<void> leave_out_own_schema(SourceParts& source, const std::string& url) {
   FLEXI_TRY(const auto to, Endpoint::parse(url));
   const auto is_in_it = [schema = to.option("schema")](const SourcePart& part) { return part.schema.schema == schema; };

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "connectors/duckdb/unchanged_rows.hpp"
+
 namespace flexi::connectors::duckdb {
 
 using core::Result;
@@ -14,6 +16,8 @@ bool draws_numbers(const Column& column) { return column.default_sql.starts_with
 class DuckdbMerge final : public tables::MergeDialect {
  public:
   explicit DuckdbMerge(MergeParts parts) : parts_(std::move(parts)) {}
+
+  bool rewrites_assigned_columns() const override { return true; }
 
   Result<tables::StateRow> find_state(const std::string& name) override {
     FLEXI_TRY(const auto* table, parts_.find_table(name));
@@ -44,7 +48,16 @@ class DuckdbMerge final : public tables::MergeDialect {
     return make_target_table(*parts_.session, name, std::move(staged), parts_.may_round, parts_.outcome);
   }
 
-  Result<void> check_load() override { return parts_.outcome.check(); }
+  std::unique_ptr<tables::UnchangedRows> find_unchanged(const std::string& name, const tables::Staging& staging,
+                                                        const tables::SyncSurvey& survey) override {
+    const auto table = parts_.find_table(name);
+    if (!table || survey.rows == 0) return nullptr;
+    return make_unchanged_rows(*parts_.session, *table.value(), staging, parts_.may_round);
+  }
+
+  tables::LoadOutcome end_load() override {
+    return parts_.outcome.widenings.empty() ? tables::LoadOutcome::complete : tables::LoadOutcome::begin_again;
+  }
 
   /// A sequence advances only by drawing its numbers.
   Result<void> advance_sequences(const std::string& name, const tables::Names& columns) override {

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/duckdb/session.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 #include <utility>
 
 #include "formats/parquet/vector_reader.hpp"
 #include "runtime/async/slow_call.hpp"
+#include "tables/write/table_store.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -30,6 +35,7 @@ struct OpenFile {
 struct OpenFiles {
   std::mutex mutex;
   std::map<std::string, OpenFile> by_path;
+  std::set<std::string> unlimited;  ///< the paths whose loads have exceeded a MemoryLimit
 };
 
 OpenFiles& open_files() {
@@ -57,16 +63,33 @@ core::Error error_of(const char* message) {
   return core::unavailable(line);
 }
 
+/// A failed commit gives only the words of its cause.
+bool is_out_of_memory(const core::Error& error) {
+  const auto is_mentioned = [&error](const char* words) { return error.message.find(words) != std::string::npos; };
+  return error.kind == core::ErrorKind::unavailable &&
+         std::ranges::any_of(std::array{"failed to allocate", "could not allocate", "failed to pin"}, is_mentioned);
+}
+
+/// Those of a killed process. No other can have the database open.
+void remove_spilled_blocks(const std::string& folder) {
+  std::error_code ignored;
+  for (const auto& file : std::filesystem::directory_iterator(folder, ignored))
+    if (file.path().filename().string().starts_with("duckdb_temp_")) std::filesystem::remove(file, ignored);
+  ::rmdir(folder.c_str());
+}
+
 Result<duck::Owned<duck::Database>> open_instance(const std::string& path, Session::Mode mode) {
   duck::Config* config = nullptr;
   if (duck::create_config(&config)) return core::unavailable("DuckDB cannot be configured");
   const duck::Owned<duck::Config> owned_config(config);
+  const auto spill_folder = path + ".tmp";  // its default would begin with the prefix below
   // With one thread, a query gives its rows in the same order when it resumes, and defaults follow the order of rows.
   const std::pair<const char*, const char*> settings[] = {
       {"autoinstall_known_extensions", "false"},
       {"autoload_known_extensions", "false"},
       {"threads", "1"},
       {"async_threads", "0"},
+      {"temp_directory", spill_folder.c_str()},
       {"checkpoint_threshold", "64MiB"},      // the store asks for one earlier
       {"write_buffer_row_group_count", "1"},  // of a long transaction
       {"access_mode", mode == Session::Mode::read ? "READ_ONLY" : "READ_WRITE"}};
@@ -82,6 +105,7 @@ Result<duck::Owned<duck::Database>> open_instance(const std::string& path, Sessi
   // Without the prefix, a path such as a.csv would open a database in memory.
   if (duck::open_ext(("duckdb:" + path).c_str(), &database, config, &message))
     return error_of(duck::Owned<char>(message).get());
+  if (mode == Session::Mode::write) remove_spilled_blocks(spill_folder);
   return duck::Owned<duck::Database>(database);
 }
 
@@ -205,7 +229,13 @@ Session::~Session() {
   auto& file = open_files().by_path[path_];
   if (mode_ == Mode::write) file.has_writer = false;
   --file.sessions;
+  const bool is_last = file.sessions == 0 && file.holds == 0;
+  if (Session side; is_limited_ && !is_last && side.connect(file.database.get()))
+    (void)side.execute("RESET memory_limit");
   close_if_unused(path_);
+  // Closing has left the log if its checkpoint needed more than the limit.
+  std::error_code unknown;
+  if (is_limited_ && is_last && std::filesystem::exists(path_ + ".wal", unknown)) (void)open_instance(path_, mode_);
 }
 
 Result<void> Session::checkpoint_above(std::uintmax_t log_bytes) {
@@ -225,10 +255,36 @@ Result<void> Session::checkpoint_above(std::uintmax_t log_bytes) {
   return halve_cache_above(kMaxWrittenBytes);
 }
 
+Result<void> Session::begin_load() {
+  std::unique_lock lock(open_files().mutex);
+  is_limited_ = !open_files().unlimited.contains(path_);
+  lock.unlock();
+  return update_limit();
+}
+
+Result<void> Session::update_limit() {
+  if (!is_limited_) return core::ok();
+  FLEXI_TRY(const auto pinned, query(MemoryLimit::kSelectPinnedBytes));
+  const auto bytes = load_.limit_bytes(std::strtoull(pinned.at(0).at(0).c_str(), nullptr, 10));
+  return execute("SET memory_limit = '" + std::to_string(bytes) + "B'");
+}
+
+Result<void> Session::count_appended(const MemoryLimit::Batch& batch) {
+  return load_.count(batch) ? update_limit() : core::ok();
+}
+
+core::Error Session::explain(core::Error error) const {
+  if (!is_limited_ || !is_out_of_memory(error)) return error;
+  const std::lock_guard lock(open_files().mutex);
+  open_files().unlimited.insert(path_);
+  return core::with_code(tables::kWriteAgain, std::move(error));
+}
+
 /// DuckDB's own estimate of a transaction leaves out the lengths of its texts.
-Result<void> Session::skip_log_if_large() {
+Result<void> Session::end_load() {
   constexpr std::size_t kMinBytes = 16 << 20;
-  if (appended_bytes_ < kMinBytes) return core::ok();
+  FLEXI_TRY(update_limit());
+  if (load_.appended_bytes() < kMinBytes) return core::ok();
   return execute("SET checkpoint_threshold = '1B'; SET auto_checkpoint_skip_wal_threshold = 0");
 }
 
@@ -259,15 +315,20 @@ Result<void> Session::trim_cache() {
 }
 
 Result<void> Session::run_in_background(std::function<Result<void>(duck::Connection*)> work) {
+  FLEXI_TRY(finish_background());
   return background_.start(std::bind_front(std::move(work), connection()));
 }
 
-Result<void> Session::finish_background() { return background_.finish(); }
+Result<void> Session::finish_background() {
+  auto finished = background_.finish();
+  if (!finished) return explain(std::move(finished).error());
+  return core::ok();
+}
 
 Result<duck::Owned<duck::Rows>> Session::run(const std::string& sql) {
   FLEXI_TRY(finish_background());
   duck::Owned<duck::Rows> rows(new duck::Rows{});
-  if (duck::query(connection(), sql.c_str(), rows.get())) return error_of(duck::result_error(rows.get()));
+  if (duck::query(connection(), sql.c_str(), rows.get())) return explain(error_of(duck::result_error(rows.get())));
   return rows;
 }
 
@@ -305,27 +366,36 @@ Result<Session::Texts> Session::query(const std::string& select) {
   return rows;
 }
 
-Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
+Result<Session::Stream> Session::begin_stream(const std::string& select) {
   // By default, DuckDB prepares more rows than the processor's cache holds.
   FLEXI_TRY(execute("SET streaming_buffer_size = '256KiB'"));
-  // A sort or an aggregate can take long before its first row.
-  const runtime::BlockedCall call({}, [this] { interrupt_query(connection()); });
   duck::Statement* statement = nullptr;
   const bool has_failed = duck::prepare(connection(), select.c_str(), &statement);
-  const duck::Owned<duck::Statement> owned(statement);
+  Stream stream{duck::Owned<duck::Statement>(statement), duck::Owned<duck::Rows>(new duck::Rows{})};
   if (has_failed) return error_of(duck::prepare_error(statement));
-  const duck::Owned<duck::Rows> rows(new duck::Rows{});
-  if (duck::execute_prepared_streaming(statement, rows.get())) return error_of(duck::result_error(rows.get()));
+  if (duck::execute_prepared_streaming(statement, stream.rows.get()))
+    return explain(error_of(duck::result_error(stream.rows.get())));
+  return stream;
+}
+
+Result<duck::Owned<duck::Chunk>> Session::fetch(const Stream& stream) {
+  duck::Owned<duck::Chunk> chunk(duck::fetch_chunk(*stream.rows));
+  if (const char* message = chunk ? nullptr : duck::result_error(stream.rows.get())) return explain(error_of(message));
+  return chunk;
+}
+
+Result<void> Session::stream(const std::string& select, const ChunkHandler& handle) {
   constexpr std::chrono::milliseconds kTrimInterval{100};
-  auto trimmed_at = std::chrono::steady_clock::now();
-  while (const duck::Owned<duck::Chunk> chunk{duck::fetch_chunk(*rows)}) {
-    if (!handle(chunk.get())) return core::ok();
+  // A sort or an aggregate can take long before its first row.
+  const runtime::BlockedCall call({}, [this] { interrupt_query(connection()); });
+  FLEXI_TRY(const auto stream, begin_stream(select));
+  for (auto trimmed_at = std::chrono::steady_clock::now();;) {
+    FLEXI_TRY(const auto chunk, fetch(stream));
+    if (!chunk || !handle(chunk.get())) return core::ok();
     if (std::chrono::steady_clock::now() < trimmed_at + kTrimInterval) continue;
     FLEXI_TRY(trim_cache());
     trimmed_at = std::chrono::steady_clock::now();
   }
-  if (const char* message = duck::result_error(rows.get())) return error_of(message);
-  return core::ok();
 }
 
 }  // namespace flexi::connectors::duckdb

@@ -9,10 +9,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "connectors/duckdb/memory_limit.hpp"
 #include "formats/parquet/duckdb_api.hpp"
 #include "runtime/async/background_job.hpp"
 
@@ -69,6 +71,14 @@ class Session {
   bool can_prepare(const std::string& sql);
   core::Result<Texts> query(const std::string& select);
   core::Result<void> stream(const std::string& select, const ChunkHandler& handle);
+  /// Its result ends with the session's next statement.
+  struct Stream {
+    duck::Owned<duck::Statement> statement;
+    duck::Owned<duck::Rows> rows;
+  };
+  core::Result<Stream> begin_stream(const std::string& select);
+  /// @return null after the last
+  core::Result<duck::Owned<duck::Chunk>> fetch(const Stream& stream);
   /// Requires finish_background().
   duck::Connection* connection() const { return connection_.get(); }
 
@@ -82,10 +92,15 @@ class Session {
   std::uint64_t turn() const { return turn_; }
   /// Outside of a transaction: compresses the write-ahead log into the file, on several threads, if it is that large.
   core::Result<void> checkpoint_above(std::uintmax_t log_bytes);
-  /// Within a transaction: if it is large, its commit compresses its rows into the file, and does not first write them
-  /// to the log. That halves the memory for large values. It lasts until the file is closed.
-  core::Result<void> skip_log_if_large();
-  void count_appended(std::size_t bytes) { appended_bytes_ += bytes; }
+  /// Applies a MemoryLimit from now on. A statement that exceeds it fails with tables::kWriteAgain, and later sessions
+  /// of this file have no limit.
+  core::Result<void> begin_load();
+  core::Result<void> count_appended(const MemoryLimit::Batch& batch);
+  /// Before its commit. If it is large, that compresses its rows into the file, and does not first write them to the
+  /// log, which halves the memory for large values. That lasts until the file is closed.
+  core::Result<void> end_load();
+  /// Of a failed statement.
+  core::Error explain(core::Error error) const;
   struct Memory {
     std::int64_t total_bytes = 0, cached_bytes = 0;  ///< the latter are blocks of the file
   };
@@ -94,6 +109,7 @@ class Session {
  private:
   core::Result<void> attach(const std::string& path, Mode mode);
   core::Result<void> connect(duck::Database* database);
+  core::Result<void> update_limit();
   core::Result<void> trim_cache();
   /// Requires that no other session runs a query.
   core::Result<void> halve_cache_above(std::int64_t bytes);
@@ -101,7 +117,8 @@ class Session {
   std::string path_;  ///< empty: it is not attached
   Mode mode_ = Mode::read;
   std::uint64_t turn_ = 0;
-  std::size_t appended_bytes_ = 0;
+  MemoryLimit load_;
+  bool is_limited_ = false;
   duck::Owned<duck::Connection> connection_;
   runtime::BackgroundJob background_;
 };

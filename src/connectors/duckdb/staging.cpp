@@ -166,13 +166,15 @@ StagedRows::Layout StagedRows::layout_of(std::span<const std::size_t> marked) co
 
 Result<void> StagedRows::send(Session& session, const std::string& statement, std::span<const std::size_t> marked) {
   FLEXI_TRY(session.finish_background());
-  end_columns(session);
-  return append(session.connection(), statement, layout_of(marked));
+  FLEXI_TRY(end_columns(session));
+  auto sent = append(session.connection(), statement, layout_of(marked));
+  if (!sent) return session.explain(std::move(sent).error());
+  return core::ok();
 }
 
 Result<void> StagedRows::send_in_background(Session& session, const std::string& statement,
                                             std::span<const std::size_t> marked) {
-  end_columns(session);
+  FLEXI_TRY(end_columns(session));
   const auto layout = layout_of(marked);
   const auto rows = std::make_shared<StagedRows>(table_, parser_);
   rows->values_.swap(values_);
@@ -187,9 +189,10 @@ Result<void> StagedRows::send_in_background(Session& session, const std::string&
   });
 }
 
-void StagedRows::end_columns(Session& session) {
-  session.count_appended(text_bytes_ + size() * used_.size() * sizeof(std::int64_t));
+Result<void> StagedRows::end_columns(Session& session) {
   for (const auto column : used_) values_[column]->end(size());
+  const auto bytes = text_bytes_ + size() * used_.size() * sizeof(std::int64_t);
+  return session.count_appended({.rows = size(), .columns = used_.size(), .bytes = bytes});
 }
 
 Result<void> StagedRows::load(Session& session, std::span<const std::size_t> marked) {
@@ -198,8 +201,7 @@ Result<void> StagedRows::load(Session& session, std::span<const std::size_t> mar
   for (std::size_t i = 0; i < layout.names.size(); ++i)
     definitions += (i == 0 ? "" : ", ") + layout.names[i] + " " + sql_type(layout.types[i]);
   FLEXI_TRY(session.execute(std::string("CREATE OR REPLACE TEMP TABLE ") + kTable + " (" + definitions + ")"));
-  end_columns(session);
-  return append(session.connection(), std::string("INSERT INTO ") + kTable + " SELECT * FROM", layout);
+  return send(session, std::string("INSERT INTO ") + kTable + " SELECT * FROM", marked);
 }
 
 Result<void> StagedRows::append(duck::Connection* connection, const std::string& statement, const Layout& layout) {

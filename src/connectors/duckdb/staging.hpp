@@ -67,7 +67,7 @@ class StagedRows {
   bool is_sometimes_absent(std::size_t column) const;
   Layout layout_of(std::span<const std::size_t> marked) const;
   /// No row may follow.
-  void end_columns(Session& session);
+  core::Result<void> end_columns(Session& session);
   /// Uses neither the table nor the parser.
   core::Result<void> append(duck::Connection* connection, const std::string& statement, const Layout& layout);
   void fill_chunk(duck::Chunk* chunk, std::size_t first_row, const Layout& layout);

@@ -134,11 +134,11 @@ class DuckdbStore final
   /// It is repeated only once, so all of its tables must have shown which decimals they need.
   Result<void> begin_replacing() override {
     is_replacing_ = true;
-    return core::ok();
+    return keeps_open_ ? core::ok() : session_->begin_load();
   }
   Result<void> end_replacing() override {
     FLEXI_TRY(outcome_.check());
-    return keeps_open_ ? core::ok() : session_->skip_log_if_large();
+    return keeps_open_ ? core::ok() : session_->end_load();
   }
 
   Result<tables::WriterCursors> load_cursors(const std::string& prefix) override {

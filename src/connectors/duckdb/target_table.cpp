@@ -75,7 +75,7 @@ class DuckdbTable final : public tables::TargetTable {
 
   Result<void> flush() override {
     auto sent = will_be_repeated() ? core::ok() : send_all();
-    if (!sent) sent.error().code = tables::kUnknownRow;
+    if (!sent && sent.error().code.empty()) sent.error().code = tables::kUnknownRow;
     deletes_.clear();
     writes_.clear();
     write_of_key_.clear();

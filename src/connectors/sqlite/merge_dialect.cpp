@@ -5,6 +5,7 @@
 
 #include "connectors/sqlite/migration.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "tables/sync/text_times.hpp"
 
 namespace flexi::connectors::sqlite {
 
@@ -54,7 +55,13 @@ class SqliteMerge final : public tables::MergeDialect {
     }
     FLEXI_TRY(session_->execute("DROP TABLE IF EXISTS temp." + staging.name + "; CREATE TEMP TABLE " + staging.name +
                                 " (" + tables::comma_separated(columns) + ")"));
-    return make_target_table(*session_, std::move(table), options_, counts_, staging.name);
+    staging_ = {.name = staging.name};
+    return make_target_table(*session_, std::move(table), options_, counts_, &staging_);
+  }
+
+  tables::LoadOutcome end_load() override {
+    const bool is_outdated = std::exchange(staging_, {}).is_outdated;
+    return is_outdated ? tables::LoadOutcome::stage_again : tables::LoadOutcome::complete;
   }
 
   Result<void> index_staging(const tables::Staging& staging) override {
@@ -84,14 +91,9 @@ class SqliteMerge final : public tables::MergeDialect {
     return values;
   }
 
-  /// Times are stored in several forms, and julianday() has only milliseconds.
   std::string is_newer(const tables::TargetColumn& column, const std::string& name) const override {
     if (!rows::holds_dates(column.rules.type)) return MergeDialect::is_newer(column, name);
-    const auto order_of = [&name](const std::string& row) {
-      const auto value = row + "." + name;
-      return "(coalesce(julianday(" + value + "), " + value + "), CAST(substr(" + value + ", 18) AS REAL))";
-    };
-    return order_of("t") + " > " + order_of("s");
+    return tables::is_later_text_time("t." + name, "s." + name);
   }
 
  private:
@@ -107,6 +109,7 @@ class SqliteMerge final : public tables::MergeDialect {
   const std::unique_ptr<Session>& session_;
   const WriteOptions& options_;
   tables::TableStore::Counts counts_;
+  StagingTable staging_;
 };
 
 }  // namespace

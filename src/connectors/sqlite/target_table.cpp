@@ -24,9 +24,9 @@ namespace {
 class SqliteTable final : public tables::TargetTable {
  public:
   SqliteTable(Session& session, Table table, const WriteOptions& options, tables::TableStore::Counts& counts,
-              const std::string& staging)
-      : session_(session), options_(options), counts_(counts), definition_(definition_of(table)) {
-    if (!staging.empty()) table.name = staging;
+              StagingTable* staging)
+      : session_(session), options_(options), counts_(counts), staging_(staging), definition_(definition_of(table)) {
+    if (staging) table.name = staging->name;
     use(std::move(table));
   }
 
@@ -34,7 +34,7 @@ class SqliteTable final : public tables::TargetTable {
   Result<void> flush() override { return queue_.flush(); }
 
   Result<void> set_roles(const tables::Roles&) override {
-    if (writer_->table().name != definition_.name) return core::ok();  // a staging table has rules of its own
+    if (staging_) return core::ok();  // a staging table has rules of its own
     FLEXI_TRY(may_queue_, takes_any_row(session_, writer_->table()));
     return core::ok();
   }
@@ -46,7 +46,8 @@ class SqliteTable final : public tables::TargetTable {
 
   Result<void> write(const tables::Row& row, tables::Operation operation) override {
     using tables::Operation;
-    FLEXI_TRY(bind(row));
+    FLEXI_TRY(is_outdated() ? core::ok() : bind(row));
+    if (is_outdated()) return core::ok();
     switch (operation) {
       case Operation::remove: return writer_->remove(key_);
       case Operation::upsert:
@@ -85,6 +86,8 @@ class SqliteTable final : public tables::TargetTable {
   }
 
  private:
+  bool is_outdated() const { return staging_ && staging_->is_outdated; }
+
   void use(Table table) {
     writer_.emplace(session_, std::move(table),
                     options_.is_mirror() ? TableWriter::Purpose::mirror : TableWriter::Purpose::rows);
@@ -112,7 +115,7 @@ class SqliteTable final : public tables::TargetTable {
           stored_value(is_time ? readable_time(cell, row) : cell.value, own(cell.column), options_.round);
       if (!value) {
         FLEXI_TRY(const bool is_widened, make_room(cell));
-        if (is_widened) return bind(row);
+        if (is_widened) return is_outdated() ? core::ok() : bind(row);
         return cell.refusal(value.error());
       }
       writer_->set(own(cell.column), value.value());
@@ -141,15 +144,15 @@ class SqliteTable final : public tables::TargetTable {
     FLEXI_TRY(migrate_table(session_, wanted));
     FLEXI_TRY(auto migrated, Table::describe(session_, wanted.name));
     if (migrated.columns[cell.column->index].auto_scale()) return false;
-    if (writer_->table().name != wanted.name)
-      return core::with_code(tables::kStageAgain, core::unavailable("a column has become text"));
-    use(std::move(migrated));
+    if (staging_) staging_->is_outdated = true;
+    else use(std::move(migrated));
     return true;
   }
 
   Session& session_;
   const WriteOptions& options_;
   tables::TableStore::Counts& counts_;
+  StagingTable* const staging_;
   const tables::TableDefinition definition_;
   std::optional<TableWriter> writer_;
   QueuedInserts queue_{session_};
@@ -180,7 +183,7 @@ tables::TableDefinition definition_of(const Table& table) {
 }
 
 std::unique_ptr<tables::TargetTable> make_target_table(Session& session, Table table, const WriteOptions& options,
-                                                       tables::TableStore::Counts& counts, const std::string& staging) {
+                                                       tables::TableStore::Counts& counts, StagingTable* staging) {
   return std::make_unique<SqliteTable>(session, std::move(table), options, counts, staging);
 }
 

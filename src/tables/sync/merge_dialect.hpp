@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/diagnostics.hpp"
@@ -14,8 +13,6 @@
 namespace flexi::tables {
 
 inline constexpr const char* kSyncStateTable = "flexiconnect_syncs";
-/// Error::code of a write that has altered the table, whose staging table is therefore outdated.
-inline constexpr std::string_view kStageAgain = "stage-again";
 
 /// A table's row of `flexiconnect_syncs`.
 struct StateRow {
@@ -33,6 +30,13 @@ struct Staging {
 /// How long a run waits for another one that is writing its table.
 enum class Patience { limited, unlimited };
 
+/// Unless a load is complete, its writer has left out rows that need a wider column.
+enum class LoadOutcome {
+  complete,
+  stage_again,  ///< the table has been altered, so its staging table is outdated
+  begin_again,  ///< the store alters the table once the transaction has ended
+};
+
 /// What `sync` needs of a database, besides its TableStore and ReplacingStore, whose connection it uses.
 /// In its SQL, `t` is the user's table and `s` a temporary one. The defaults are PostgreSQL's, SQLite's and DuckDB's.
 class MergeDialect {
@@ -49,8 +53,10 @@ class MergeDialect {
   /// Reads at once what a survey of these tables asks of the catalog, until end_session().
   virtual core::Result<void> prefetch(const Names& /*tables*/) { return core::ok(); }
 
-  /// Whether a transaction that creates and loads a table can be undone, and keeps nobody out of other tables.
-  virtual bool can_load_while_reading() const { return false; }
+  /// Whether a transaction that creates and loads a table can be undone.
+  virtual bool can_undo_creation() const { return true; }
+  /// Whether an update costs as much for a column that keeps its values as for one that changes.
+  virtual bool rewrites_assigned_columns() const { return false; }
   /// TableSink::other_spellings(), without schemas or quotes.
   virtual core::Result<std::vector<Names>> other_spellings(const Names& /*tables*/) { return std::vector<Names>(); }
   virtual core::Result<StateRow> find_state(const std::string& table) = 0;
@@ -77,6 +83,9 @@ class MergeDialect {
   virtual core::Result<void> exclude_writers(const std::string& /*table*/) { return core::ok(); }
   /// Whether the next statements should find the table's rows by its index, because they concern only a few.
   virtual core::Result<void> prefer_lookups(bool /*prefers*/) { return core::ok(); }
+  /// Whether a statement does only what it says, because the table has no triggers, rules or foreign keys. After
+  /// exclude_writers(). False: that is unknown.
+  virtual core::Result<bool> is_plain(const std::string& /*table*/) { return false; }
 
   /// Removes the primary key of a new table, if building it afterwards is faster.
   /// @return the statement that adds it again, or nothing
@@ -90,8 +99,7 @@ class MergeDialect {
     return nullptr;
   }
   /// After the last row of a table.
-  /// @return kWriteAgain if some were left out
-  virtual core::Result<void> check_load() { return core::ok(); }
+  virtual LoadOutcome end_load() { return LoadOutcome::complete; }
   /// Prepares a filled temporary table for joins by its key.
   virtual core::Result<void> index_staging(const Staging&) { return core::ok(); }
   /// Makes the sequences of these columns continue after their highest values.
@@ -119,6 +127,8 @@ class MergeDialect {
                                   const std::string& assignments) const {
     return "UPDATE " + table + " AS t SET " + assignments + " FROM " + staged + " AS s";
   }
+  /// The query that runs this update of a plain table, and gives the number of its rows as a text.
+  virtual std::string counting(const std::string& update) const { return update; }
   /// Between the columns and the SELECT of an INSERT.
   virtual std::string insert_clause() const { return {}; }
 };

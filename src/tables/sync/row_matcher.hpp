@@ -22,6 +22,13 @@ class RowMatcher {
   /// @param window how many of the table's rows wait in memory
   explicit RowMatcher(std::size_t window = 200'000) : window_(window) {}
 
+  /// Whether more of the table should be added first. Its scan gains on the source, because the table also has the rows
+  /// that the source has deleted.
+  static bool is_scan_behind(std::int64_t stored_rows, std::int64_t source_rows) {
+    constexpr std::int64_t kLeadRows = 8'192, kRowsPerGain = 32;
+    return stored_rows < kLeadRows + source_rows + source_rows / kRowsPerGain;
+  }
+
   // After a failure of the file, these go on, and finish() returns the error.
   /// @param id any number
   void add_stored(std::uint64_t hash, std::uint64_t id);

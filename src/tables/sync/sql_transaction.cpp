@@ -48,8 +48,9 @@ class SqlTransaction final : public SinkTransaction {
         notes_(std::make_shared<HeldNotes>(context.diagnostics, !replaces())),
         context_{context.may_continue, context.approve_columns, core::Diagnostics(notes_)},
         comparisons_(tables_.size()), searches_(tables_.size()) {
-    const auto is_new = [](const TableContent& content) { return !content.survey.exists; };
-    attempt_.fits_first = ddl_commits() && std::ranges::any_of(contents, is_new);
+    // A database that cannot alter a table within a transaction may still create one there.
+    const bool only_creates = contents.size() == 1 && has_new_table() && !replaces();
+    if (!only_creates || !session_.dialect.can_undo_creation()) expect_alterations();
   }
 
   Result<Outcome> stage(bool is_trial) override {
@@ -103,9 +104,17 @@ class SqlTransaction final : public SinkTransaction {
   using Order = std::vector<std::size_t>;
 
   bool replaces() const { return contents_.front().mode == LoadMode::replace; }
-  bool ddl_commits() const { return session_.store.traits().ddl_commits; }
+  bool ddl_commits() const { return attempt_.commits_ddl; }
+  bool has_new_table() const {
+    return std::ranges::any_of(contents_, [](const TableContent& content) { return !content.survey.exists; });
+  }
   const std::string& name_of(std::size_t index) const { return tables_[index]->write_options().table; }
   Order children_first() const { return {order_.rbegin(), order_.rend()}; }
+
+  void expect_alterations() {
+    attempt_.commits_ddl = session_.store.traits().ddl_commits;
+    attempt_.fits_first |= attempt_.commits_ddl && has_new_table();
+  }
 
   Result<Outcome> outcome_of(const Result<void>& phase) {
     if (phase) return Outcome::done;
@@ -113,7 +122,8 @@ class SqlTransaction final : public SinkTransaction {
     if (retry == Retry::none && phase.error().code != kWriteAgain) return phase.error();
     connection_->disconnect();
     if (!ddl_commits()) notes_->discard();
-    if (retry == Retry::none && attempt_.is_trial) return give_up_trial();
+    if ((retry == Retry::none || retry == Retry::widen) && attempt_.is_trial) return give_up_trial();
+    expect_alterations();
     attempt_.fits_first |= retry == Retry::fit_first;
     attempt_.stages_all |= retry == Retry::stage_all;
     attempt_.waits_for_rows |= retry == Retry::wait;
@@ -161,7 +171,7 @@ class SqlTransaction final : public SinkTransaction {
   /// Only a source that is quick from the start is loaded while it is being read.
   Result<void> await_rows() {
     constexpr std::uint64_t kRowsOfFirstSecond = 16'000;
-    if (!session_.dialect.can_load_while_reading() || attempt_.fits_first || contents_.size() > 1)
+    if (!session_.dialect.can_undo_creation() || attempt_.fits_first || contents_.size() > 1)
       attempt_.waits_for_rows = true;
     for (const auto& content : contents_) {
       // Without a key, the number of rows decides whether they are compared.

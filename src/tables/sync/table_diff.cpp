@@ -41,6 +41,13 @@ std::string TableDiff::differs(const TargetColumn& column) const {
   return &column == tables_.stamp ? "(t." + name + " IS NULL)" : "(" + session_.dialect.differs(column, name) + ")";
 }
 
+/// Branches of a CASE that give 1. A chain of ORs would be nested too deeply for a wide table.
+std::string TableDiff::if_any_differs() const {
+  std::string branches;
+  for (const auto* column : tables_.columns) branches += " WHEN " + differs(*column) + " THEN 1";
+  return branches;
+}
+
 std::string TableDiff::select_changed_rows() const {
   auto selected = names_of_key(tables_.columns);
   for (const auto* column : tables_.key)
@@ -55,9 +62,7 @@ std::string TableDiff::select_changed_rows() const {
   fate += std::string(" ELSE ") + kUpdatedRow + " END";
   const auto elsewhere =
       tables_.partition.empty() ? "0" : if_new + "0 WHEN " + tables_.partition + " THEN 0 ELSE 1 END";
-  // A chain of ORs would be nested too deeply for a wide table.
-  auto if_changed = if_new + "1";
-  for (const auto* column : tables_.columns) if_changed += " WHEN " + differs(*column) + " THEN 1";
+  const auto if_changed = if_new + "1" + if_any_differs();
   return "SELECT " + session_.quoted(selected, "s.") + ", " + fate + " AS flexiconnect_fate, " + elsewhere +
          " AS flexiconnect_elsewhere FROM " + tables_.staged + " AS s LEFT JOIN " + tables_.table + " AS t ON " +
          same_key() + " WHERE " + if_changed + " ELSE 0 END = 1";
@@ -98,6 +103,23 @@ Result<void> TableDiff::compare(Comparison& comparison) {
   return core::ok();
 }
 
+Result<void> TableDiff::compare_by_updating(Comparison& comparison) {
+  auto& changes = comparison.changes;
+  const auto is_stored = "EXISTS (SELECT 1 FROM " + tables_.table + " AS t WHERE " + same_key() + ")";
+  FLEXI_TRY(session_.defer(session_.dialect.create_temporary(changed_rows()) + "SELECT s.*, " + kNewRow +
+                           " AS flexiconnect_fate FROM " + tables_.staged + " AS s WHERE NOT " + is_stored));
+  FLEXI_TRY(changes.inserted, session_.count(changed_rows()));
+  Names assignments;
+  for (const auto* column : tables_.columns)
+    assignments.push_back(session_.dialect.assignment(session_.store.quote(column->name)));
+  const auto update = session_.dialect.update_from(tables_.table, tables_.staged, comma_separated(assignments)) +
+                      " WHERE " + same_key() + " AND CASE" + if_any_differs() + " ELSE 0 END = 1";
+  FLEXI_TRY(const auto updated, session_.replacing.run_long(session_.dialect.counting(update)));
+  changes.updated = std::stoll(updated.value_or("0"));
+  changes.unchanged = comparison.new_rows - changes.inserted - changes.updated;
+  return core::ok();
+}
+
 Result<std::int64_t> TableDiff::count_gone() { return session_.count(tables_.table + " AS t WHERE " + is_gone()); }
 
 Result<void> TableDiff::insert_new() {
@@ -125,10 +147,25 @@ Result<bool> TableDiff::must_assign(const TargetColumn& column) {
   return session_.exists(differing);
 }
 
+/// Without those that no row changes, if that saves time.
+Result<Key> TableDiff::columns_to_update() {
+  if (!session_.dialect.rewrites_assigned_columns()) return tables_.columns;
+  Names counts;
+  for (const auto* column : tables_.columns)
+    counts.push_back("count(CASE WHEN " + (column == tables_.stamp ? "true" : differs(*column)) + " THEN 1 END)");
+  FLEXI_TRY(const auto changed,
+            session_.numbers(counts, changed_rows() + " AS s JOIN " + tables_.table + " AS t ON " + same_key()));
+  Key columns;
+  for (std::size_t i = 0; i < changed.size(); ++i)
+    if (changed[i] > 0) columns.push_back(tables_.columns[i]);
+  return columns;
+}
+
 Result<void> TableDiff::update_changed() {
   FLEXI_TRY(session_.dialect.index_staging({.name = changed_rows(), .key = names_of_key(tables_.key)}));
+  FLEXI_TRY(const auto columns, columns_to_update());
   Names assignments;
-  for (const auto* column : tables_.columns) {
+  for (const auto* column : columns) {
     FLEXI_TRY(const bool is_assigned, must_assign(*column));
     if (is_assigned) assignments.push_back(session_.dialect.assignment(session_.store.quote(column->name)));
   }

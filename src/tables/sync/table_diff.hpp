@@ -32,6 +32,9 @@ class TableDiff {
 
   /// Sets the counts of new and matched rows, from `old_rows` and `new_rows`.
   core::Result<void> compare(Comparison& comparison);
+  /// Instead of compare() and update_changed(), which would each fetch the rows' pages. Only for a plain table with a
+  /// key, and without a partition or a version.
+  core::Result<void> compare_by_updating(Comparison& comparison);
   /// Of the rows that the source lacks.
   core::Result<std::int64_t> count_gone();
   core::Result<void> insert_new();
@@ -51,10 +54,12 @@ class TableDiff {
   std::string changed_rows() const { return tables_.staged + "_changed"; }
   std::string is_own() const { return both_conditions(tables_.condition, tables_.partition); }
   std::string same_key() const;
+  std::string if_any_differs() const;
   std::string select_changed_rows() const;
   core::Result<bool> has_equal_rows();
   std::string is_gone() const;
   std::string differs(const TargetColumn& column) const;
+  core::Result<Key> columns_to_update();
   core::Result<bool> must_assign(const TargetColumn& column);
 
   MergeSession& session_;

@@ -72,7 +72,7 @@ Result<void> TableMerge::fit() {
 }
 
 Result<void> TableMerge::alter() {
-  if (!attempt_.fits_first && session_.store.traits().ddl_commits) return again(Retry::fit_first);
+  if (!attempt_.fits_first && attempt_.commits_ddl) return again(Retry::fit_first);
   auto& rows = *content_.rows;
   const auto replay = [&](const rows::VisitRows& visit) -> Result<void> {
     FLEXI_TRY(table_.exists() ? core::ok() : rows.visit_first(visit));
@@ -99,7 +99,7 @@ Result<void> TableMerge::alter() {
 Result<bool> TableMerge::approve(const ColumnChanges& planned) {
   if (!table_.exists()) {
     changes_.is_created = true;
-    is_hidden_ = !session_.store.traits().ddl_commits;
+    is_hidden_ = !attempt_.commits_ddl;
     return !attempt_.is_trial;
   }
   changes_.added = planned.added;
@@ -109,8 +109,7 @@ Result<bool> TableMerge::approve(const ColumnChanges& planned) {
     ignored_ = planned.all;
     return false;
   }
-  if (session_.store.traits().ddl_commits && !attempt_.is_rehearsed && !changes_.drift().empty())
-    return again(Retry::rehearse);
+  if (attempt_.commits_ddl && !attempt_.is_rehearsed && !changes_.drift().empty()) return again(Retry::rehearse);
   return true;
 }
 
@@ -228,14 +227,23 @@ StagedKey TableMerge::staged_key() const {
   return key;
 }
 
+/// No other statement has to precede the update, and a rollback undoes all of its effects.
+Result<bool> TableMerge::can_update_at_once(const TableDiff::Tables& tables) {
+  if (attempt_.is_trial || !looks_up_rows() || comparison_.new_rows == 0) return false;
+  if (deletes_rows() || !content_.parent_key.empty() || partition().is_set() || tables.version) return false;
+  if (tables.key.empty() || std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
+  return session_.dialect.is_plain(options_.table);
+}
+
 Result<void> TableMerge::count_changes(TableDiff::Tables tables) {
+  FLEXI_TRY(is_updated_, can_update_at_once(tables));
   if (unchanged_) {
     FLEXI_TRY(const auto others, unchanged_->list_other_rows(comparison_.columns));
     if (!others) return again(Retry::stage_all);
     tables.candidates = *others;
   }
   diff_.emplace(session_, std::move(tables));
-  FLEXI_TRY(diff_->compare(comparison_));
+  FLEXI_TRY(is_updated_ ? diff_->compare_by_updating(comparison_) : diff_->compare(comparison_));
   if (!unchanged_ || !may_repeat_key_) return core::ok();
   // A row has been counted twice if a staged row repeats the key of a skipped one.
   FLEXI_TRY(const auto gone, diff_->count_gone());
@@ -275,7 +283,8 @@ Result<void> TableMerge::write() {
   const bool inserts_first = std::ranges::any_of(task_.references, is_own);
   const auto insert = [this] { return changes_.inserted > 0 ? diff_->insert_new() : core::ok(); };
   FLEXI_TRY(inserts_first ? insert() : core::ok());
-  FLEXI_TRY(changes_.updated > 0 ? with_lookups([this] { return diff_->update_changed(); }) : core::ok());
+  FLEXI_TRY(changes_.updated > 0 && !is_updated_ ? with_lookups([this] { return diff_->update_changed(); })
+                                                 : core::ok());
   return inserts_first ? core::ok() : insert();
 }
 
@@ -284,20 +293,33 @@ Result<void> TableMerge::delete_remaining() {
 }
 
 /// Without an index, a lookup would scan the table for each row.
-Result<void> TableMerge::with_lookups(const std::function<Result<void>()>& work) {
+bool TableMerge::looks_up_rows() const {
   constexpr std::int64_t kMinRowsPerLookup = 20;
   const bool are_few = comparison_.new_rows * kMinRowsPerLookup < comparison_.old_rows;
-  if (counts_rows() || !are_few || !has_primary_key()) return work();
+  return !counts_rows() && are_few && has_primary_key();
+}
+
+Result<void> TableMerge::with_lookups(const std::function<Result<void>()>& work) {
+  if (!looks_up_rows()) return work();
   FLEXI_TRY(session_.dialect.prefer_lookups(true));
   FLEXI_TRY(work());
   return session_.dialect.prefer_lookups(false);
+}
+
+Result<bool> TableMerge::may_have_changed_keys() {
+  constexpr std::int64_t kRowsWorthAsking = 1'000;
+  const auto written = changes_.inserted + changes_.updated;
+  if (!diff_ || written == 0 || is_updated_) return false;
+  if (written < kRowsWorthAsking || std::ranges::any_of(key_, &TargetColumn::is_generated)) return true;
+  FLEXI_TRY(const bool is_plain, session_.dialect.is_plain(options_.table));
+  return !is_plain;
 }
 
 /// The next run would delete a row whose key has changed, and insert it again.
 Result<void> TableMerge::check_written_rows() {
   const auto expected = decision_->state.rows;
   const bool checks_count = !changes_.is_created && counts_rows() && changes_.inserted + decision_->changes.deleted > 0;
-  const bool checks_keys = diff_ && changes_.inserted + changes_.updated > 0;
+  FLEXI_TRY(const bool checks_keys, may_have_changed_keys());
   if (!checks_count && !checks_keys) return core::ok();
   const auto count = checks_count ? "(SELECT count(*) FROM " + own_rows() + ")" : std::to_string(expected);
   FLEXI_TRY(const auto found, session_.numbers({count, checks_keys ? diff_->count_lost_keys() : "0"}));

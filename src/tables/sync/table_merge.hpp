@@ -26,13 +26,15 @@ enum class Retry {
   rehearse,   ///< it was about to alter a table, where no rollback would undo that
   wait,       ///< the source is slow, and should keep no transaction open
   search,     ///< its RowSearch needs another attempt
+  widen,      ///< the store widens a column before the next transaction
 };
 
 /// How a transaction goes about its tables. The first assumes the usual case, and its Retry says what else to try.
 struct MergeAttempt {
-  bool fits_first = false;  ///< otherwise rows are checked against the columns while they are loaded
-  bool stages_all = false;  ///< otherwise not unchanged rows, nor those of a table that keeps none of its own
-  bool is_trial = false;    ///< it changes nothing
+  bool fits_first = false;   ///< otherwise rows are checked against the columns while they are loaded
+  bool commits_ddl = false;  ///< no rollback undoes what it does to the table's columns
+  bool stages_all = false;   ///< otherwise not unchanged rows, nor those of a table that keeps none of its own
+  bool is_trial = false;     ///< it changes nothing
   bool is_rehearsed = false;
   bool waits_for_rows = false;  ///< otherwise they may be loaded while the source is being read
 };
@@ -86,6 +88,7 @@ class TableMerge {
   /// A run by a cursor does not count a large table.
   bool counts_rows() const { return !content_.is_partial || content_.survey.is_counted || content_.source_keys; }
   bool has_primary_key() const;
+  bool looks_up_rows() const;
 
   core::Error again(Retry retry);
   core::Result<void> alter();
@@ -95,9 +98,11 @@ class TableMerge {
   void choose_columns();
   const TargetColumn* choose_version();
   core::Result<void> find_key_problem();
+  core::Result<bool> can_update_at_once(const TableDiff::Tables& tables);
   core::Result<void> count_changes(TableDiff::Tables tables);
   core::Result<void> find_erased_column();
   core::Result<void> with_lookups(const std::function<core::Result<void>()>& work);
+  core::Result<bool> may_have_changed_keys();
   core::Result<void> check_written_rows();
   core::Result<void> save_states(const SyncState& state);
 
@@ -109,6 +114,8 @@ class TableMerge {
   core::Result<void> stage();
   core::Result<void> stage_source_keys();
   core::Result<void> load_into(TargetTable& writer);
+  /// @return false: the rows must be staged again
+  core::Result<bool> end_load();
   core::Result<void> load_changed_rows(RowLoader& loader, TargetTable& writer);
   core::Error explain_refusal(core::Error error);
   core::Error search_row(core::Error error);
@@ -132,6 +139,7 @@ class TableMerge {
   Key key_;
   bool is_skipped_ = false, is_in_place_ = false, may_repeat_key_ = true;
   bool is_hidden_ = false;                    ///< this transaction has created the table, so no other can see it
+  bool is_updated_ = false;                   ///< compare() has already updated the rows of this plain table
   std::uint64_t last_row_ = 0;                ///< that was given to the writer
   std::unique_ptr<UnchangedRows> unchanged_;  ///< or null
   std::optional<TableDiff> diff_;

@@ -56,12 +56,11 @@ Result<std::unique_ptr<TargetTable>> TableMerge::open_writer() {
 }
 
 Result<void> TableMerge::stage() {
-  for (;;) {
+  for (bool is_staged = false; !is_staged;) {
     FLEXI_TRY(const auto writer, open_writer());
     if (can_skip_unchanged()) unchanged_ = session_.dialect.find_unchanged(options_.table, staging(), content_.survey);
-    const auto loaded = load_into(*writer);
-    if (loaded) break;
-    if (loaded.error().code != kStageAgain) return search_row(loaded.error());
+    if (const auto loaded = load_into(*writer); !loaded) return search_row(loaded.error());
+    FLEXI_TRY(is_staged, end_load());
   }
   FLEXI_TRY(key_.empty() ? core::ok() : session_.dialect.index_staging(staging()));
   if (unchanged_ && !unchanged_->has_skipped_rows()) unchanged_.reset();
@@ -83,8 +82,15 @@ Result<void> TableMerge::stage_source_keys() {
   }));
   FLEXI_TRY(writer->flush());
   FLEXI_TRY(session_.store.finish_writes());
-  FLEXI_TRY(session_.dialect.check_load());
+  FLEXI_TRY(const bool is_staged, end_load());
+  if (!is_staged) return again(Retry::fit_first);
   return session_.dialect.index_staging(key_staging());
+}
+
+Result<bool> TableMerge::end_load() {
+  const auto outcome = session_.dialect.end_load();
+  if (outcome == LoadOutcome::begin_again) return again(Retry::widen);
+  return outcome == LoadOutcome::complete;
 }
 
 /// Otherwise the next run would not find these rows.
@@ -113,6 +119,7 @@ Result<void> TableMerge::load_in_place() {
   if (loaded && !add_key.empty()) loaded = session_.execute(add_key);
   if (!loaded && !key_.empty() && is_refusal_of_row(loaded.error())) return again(Retry::stage_all);
   if (!loaded) return search_row(loaded.error());
+  FLEXI_TRY(end_load());
   changes_.inserted = comparison_.new_rows;
   return has_primary_key() ? core::ok() : check_unique(sql_name());
 }
@@ -162,7 +169,7 @@ Result<void> TableMerge::load_into(TargetTable& writer) {
   FLEXI_TRY(writer.flush());
   FLEXI_TRY(session_.store.finish_writes());
   if (const auto& refusal = task_.search.error()) return core::with_code({}, *refusal);  // it depends on other rows
-  return session_.dialect.check_load();
+  return core::ok();
 }
 
 Result<void> TableMerge::load_changed_rows(RowLoader& loader, TargetTable& writer) {

@@ -97,6 +97,38 @@ def test_a_run_by_an_indexed_cursor_scans_neither_table(tmp_path, source, target
     assert rows(target) == rows(source)
 
 
+@BETWEEN_POSTGRES
+@pytest.mark.parametrize("has_trigger", [False, True])
+def test_a_few_rows_of_a_large_table_are_written_only_if_they_differ(tmp_path, source, target, has_trigger):
+    command = fill_followed_table(tmp_path, source, target, 3_000)
+    if has_trigger:
+        target.sql(
+            "CREATE TRIGGER idle BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"
+        )
+    source.sql("UPDATE t SET version = 3000 + id, note = CASE id WHEN 1 THEN NULL ELSE note END WHERE id <= 3")
+    source.sql("INSERT INTO t VALUES (0, 3004, 'new')")
+    target.sql("UPDATE t SET version = 3003 WHERE id = 3")
+    before = rows(target, "id, xmin::text")
+    trial = sync(*command, "--dry-run").counts
+    assert rows(target, "id, xmin::text") == before
+    counts = sync(*command).counts
+    assert counts == trial and counts[:3] == (1, 2, 0) and counts[3] >= 1
+    assert {key for key, _ in set(rows(target, "id, xmin::text")) - set(before)} == {0, 1, 2}
+    assert rows(target) == rows(source)
+
+
+@BETWEEN_POSTGRES
+@pytest.mark.parametrize("count", [1, 1_000])
+def test_a_trigger_that_changes_keys_of_a_large_table_is_noticed(tmp_path, source, target, count):
+    command = fill_followed_table(tmp_path, source, target, 30_000)
+    target.sql("""
+        CREATE FUNCTION negate() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.id = -NEW.id; RETURN NEW; END';
+        CREATE TRIGGER negate BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION negate()""")
+    source.sql(f"UPDATE t SET version = 30000 + id WHERE id <= {count}")
+    assert "changes the key" in refusal(*command)
+    assert target.sql("SELECT min(id), max(version) FROM t") == [(1, 30_000)]
+
+
 @SAME_ENGINE
 def test_a_large_table_that_is_not_counted_stays_protected(tmp_path, source, target):
     command = fill_followed_table(tmp_path, source, target, 3_000)

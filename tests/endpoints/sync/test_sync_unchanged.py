@@ -5,6 +5,7 @@ import json
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from distant_server import DistantServer, once_at
 from syncing import csv_file, db, refusal, rows, sync, syncing  # noqa: F401
 from waiting import eventually
 
@@ -43,17 +44,32 @@ def test_a_field_of_a_later_row_is_compared_in_all_rows(db, tmp_path):
     assert rows(db) == [(1, None), (2, 2)]
 
 
-def test_a_row_that_is_edited_during_the_run_is_repaired(db, tmp_path):
-    db.sql("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1), (2, 2)")
+@pytest.mark.parametrize("count", [2, 100_000])
+@pytest.mark.extended_unless(count=[2])
+def test_a_row_that_is_edited_during_the_run_is_repaired(db, tmp_path, count):
+    path = csv_file(tmp_path, "id,n", *(f"{n},{n}" for n in range(1, count + 1)))
+    sync(tmp_path, path, db.address("t"), "--key=id")
     with db.connect() as connection, connection.cursor() as editor:
         editor.execute("BEGIN; UPDATE t SET n = 0 WHERE id = 1")
-        with syncing(tmp_path, csv_file(tmp_path, "id,n", "1,1", "2,2"), db.address("t")) as process:
+        with syncing(tmp_path, path, db.address("t")) as process:
             eventually(
                 lambda: db.sql("SELECT 1 FROM pg_locks WHERE relation = 't'::regclass AND NOT granted"), "it waits"
             )
             editor.execute("COMMIT")
             assert json.loads(process.communicate(timeout=60)[0])["updated"] == 1
-    assert rows(db) == [(1, 1), (2, 2)]
+    assert rows(db) == [(n, n) for n in range(1, count + 1)]
+
+
+def test_a_column_that_begins_with_null_does_not_end_the_scan_early(db, tmp_path):
+    db.sql("""
+        CREATE TYPE mood AS ENUM ('calm');
+        CREATE TABLE a (id int PRIMARY KEY, note varchar(9), mood mood);
+        INSERT INTO a SELECT generate_series(1, 9); INSERT INTO a VALUES (10, 'x', 'calm')""")
+    sync(tmp_path, db.address("a"), db.address("t"))
+    with DistantServer(db.address()) as proxy:
+        proxy.on_request = once_at(b"to_regtype", lambda: None)
+        assert sync(tmp_path, db.address("a"), proxy.route(db.address("t"))).counts == (0, 0, 0, 10)
+        assert not proxy.on_request.seen
 
 
 def test_a_table_in_another_order_than_its_source(db, tmp_path):

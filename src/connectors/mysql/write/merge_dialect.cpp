@@ -53,6 +53,7 @@ class MysqlMerge final : public tables::MergeDialect {
   explicit MysqlMerge(MergeParts parts) : parts_(std::move(parts)) {}
 
   bool is_server() const override { return true; }
+  bool can_undo_creation() const override { return false; }
 
   void begin_session() override {
     session_->connection().set_bulk(true);

@@ -33,6 +33,11 @@ WHERE lower(relname) = lower(parts[cardinality(parts)]) AND relname <> parts[car
   AND relkind IN ('r', 'p') AND NOT relispartition
   AND CASE cardinality(parts) WHEN 1 THEN pg_table_is_visible(c.oid) ELSE relnamespace = to_regnamespace(quote_ident(parts[1])) END)";
 
+/// Foreign keys are triggers.
+constexpr const char* kSelectPlainTable = R"(
+SELECT FROM pg_class WHERE oid = $1::text::regclass AND relkind = 'r'
+  AND NOT (relhastriggers OR relhasrules OR relhassubclass OR relrowsecurity))";
+
 /// Staged rows must draw no numbers.
 constexpr const char* kSelectStagedDefaults = R"(
 SELECT string_agg(format('ALTER %I SET DEFAULT %s', attname, pg_get_expr(adbin, adrelid)), ', ')
@@ -85,8 +90,6 @@ class PostgresMerge final : public tables::MergeDialect {
     for (std::size_t i = 0; i < names.size(); ++i) state_rows_[names[i]] = state_row_of(found.value()[i]);
     return parts_.catalog.prefetch(names);
   }
-
-  bool can_load_while_reading() const override { return true; }
 
   Result<std::vector<tables::Names>> other_spellings(const tables::Names& wanted) override {
     FLEXI_TRY(const auto found, parts_.session.ask({kSelectOtherSpellings, {pg::text_array(wanted)}}));
@@ -146,6 +149,15 @@ class PostgresMerge final : public tables::MergeDialect {
   Result<void> prefer_lookups(bool prefers) override {
     const std::string value = prefers ? "off" : "DEFAULT";
     return defer({"SET LOCAL enable_hashjoin = " + value, "SET LOCAL enable_mergejoin = " + value});
+  }
+
+  Result<bool> is_plain(const std::string& table) override {
+    FLEXI_TRY(const auto found, parts_.session.ask({kSelectPlainTable, {pg::text(table)}}));
+    return found.size() > 0;
+  }
+
+  std::string counting(const std::string& update) const override {
+    return "WITH updated AS (" + update + " RETURNING 1) SELECT count(*)::text FROM updated";
   }
 
   Result<std::string> defer_key(const std::string& table) override {

@@ -44,6 +44,14 @@ CreatedType wanted_type(const tables::Alteration::ColumnChange& change, const ta
   return {.copied = postgres_cast_type(change.wanted.native_type), .is_cast = true};
 }
 
+/// @param name without its modifier
+bool is_common_type(std::string_view name) {
+  constexpr std::string_view kNames =
+      ",smallint,integer,bigint,numeric,real,double precision,boolean,text,character varying,character,bytea,uuid,json,"
+      "jsonb,date,timestamp with time zone,timestamp without time zone,";
+  return name.find(',') == name.npos && kNames.find("," + std::string(name) + ",") != kNames.npos;
+}
+
 bool is_citext_cast(const tables::Alteration::ColumnChange& change) {
   return change.is_cast && runtime::in_lower_case(change.copied_type) == "citext";
 }
@@ -251,7 +259,10 @@ Result<std::string> RowCatalog::type_for(const rows::Schema& schema, const rows:
   if (schema.engine != "postgresql" || native.empty()) return widest_postgres_type(column);
   const auto modifier = native.starts_with('"') ? native.npos : native.find('(');
   const auto name = native.substr(0, modifier) + (modifier == native.npos ? "" : native.substr(native.rfind(')') + 1));
-  if (known_types_.contains(name)) return native;
+  // A query would also end a COPY that is running.
+  const auto has_type = [&native](const auto& entry) { return entry.second.declared_type == native; };
+  if (is_common_type(name) || known_types_.contains(name) || std::ranges::any_of(table_.columns, has_type))
+    return native;
   FLEXI_TRY(const auto found,
             run("SELECT FROM pg_type WHERE typtype <> 'p' AND oid = to_regtype(" + quoted_literal(native) + ")"));
   if (found.size() == 0) return widest_postgres_type(column);

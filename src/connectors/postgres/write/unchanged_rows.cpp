@@ -18,8 +18,8 @@ using core::Result;
 
 namespace {
 
-/// The scan gains on the source, because the table also has the rows that the source has deleted.
-constexpr std::size_t kSourceRowsPerStep = 128, kScannedRowsPerStep = 132, kFirstScannedRows = 8'192;
+/// It changes whenever any transaction that has written something ends.
+constexpr const char* kSelectSnapshot = "SELECT txid_current_snapshot()::text";
 
 constexpr std::string_view kBinaryFalse{"\0\0\0\1\0", 5};
 
@@ -60,18 +60,22 @@ class HashedRows final : public tables::UnchangedRows {
     if (!has_fields(survey_.state.columns)) return false;
     // A synchronised scan may begin in the middle of the table.
     session_.queue("SET LOCAL synchronize_seqscans = off");
+    FLEXI_TRY(snapshot_, is_large() ? parts_.store.run_long(kSelectSnapshot) : std::optional<std::string>());
     FLEXI_TRY(session_.begin_scan("COPY (SELECT " + selected + " FROM " + table_ + ") TO STDOUT (FORMAT binary)",
                                   [this](std::string_view stored) { add_stored_row(stored); }));
-    FLEXI_TRY(session_.advance_scan(kFirstScannedRows));
     return true;
   }
 
   Result<void> observe(const tables::Row& row) override {
+    constexpr std::size_t kRowsPerStep = 128;
+    while (session_.is_scanning() && tables::RowMatcher::is_scan_behind(stored_rows_, source_rows_)) {
+      FLEXI_TRY(session_.advance_scan(kRowsPerStep));
+    }
     const bool is_encoded = encode(row);
     if (is_encoded) matcher_.add_source(runtime::murmur64(row_.view(), seed_));
     else matcher_.add_changed();
     ++source_rows_;
-    return source_rows_ % kSourceRowsPerStep == 0 ? session_.advance_scan(kScannedRowsPerStep) : core::ok();
+    return core::ok();
   }
 
   /// On an older server, the StallGuard cannot see the progress of a COPY.
@@ -92,9 +96,7 @@ class HashedRows final : public tables::UnchangedRows {
   std::int64_t stored_rows() const override { return stored_rows_; }
 
   Result<std::optional<std::string>> list_other_rows(const tables::Names& written) override {
-    FLEXI_TRY(const auto version,
-              parts_.store.run_long("SELECT count(*) || ' ' || sum(" + std::string(kRowVersion) + ") FROM " + table_));
-    const bool is_as_scanned = version == std::to_string(stored_rows_) + " " + std::to_string(version_sum_);
+    FLEXI_TRY(const bool is_as_scanned, is_unwritten());
     if (!is_as_scanned || !has_fields(written)) return std::optional<std::string>();
     session_.queue("SET LOCAL random_page_cost = 1");  // the table has just been read, so its pages are cached
     return std::optional(others());
@@ -107,6 +109,20 @@ class HashedRows final : public tables::UnchangedRows {
     BinaryEncoder encode = nullptr;
     bool is_stamp = false;  ///< it only matters whether it is NULL
   };
+
+  /// So that a second scan costs more than two round trips.
+  bool is_large() const { return survey_.rows >= 100'000; }
+
+  /// Since the scan began.
+  Result<bool> is_unwritten() {
+    if (snapshot_) {
+      FLEXI_TRY(const auto snapshot, parts_.store.run_long(kSelectSnapshot));
+      if (snapshot == snapshot_) return true;
+    }
+    FLEXI_TRY(const auto version,
+              parts_.store.run_long("SELECT count(*) || ' ' || sum(" + std::string(kRowVersion) + ") FROM " + table_));
+    return version == std::to_string(stored_rows_) + " " + std::to_string(version_sum_);
+  }
 
   std::string others() const { return staging_.name + "_others"; }
 
@@ -170,11 +186,11 @@ class HashedRows final : public tables::UnchangedRows {
   const tables::SyncSurvey& survey_;
   const std::uint64_t seed_ = std::random_device()();
   std::vector<Field> fields_;
-  std::int64_t stored_rows_ = 0, version_sum_ = 0;
+  std::optional<std::string> snapshot_;  ///< before the scan
+  std::int64_t stored_rows_ = 0, source_rows_ = 0, version_sum_ = 0;
   tables::RowMatcher matcher_;
   std::string ctids_;  ///< of other rows that have not been sent
   runtime::ByteBuffer row_;
-  std::size_t source_rows_ = 0;
 };
 
 }  // namespace
