@@ -17,6 +17,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
+from waiting import eventually
 
 PAIRS = list(itertools.permutations(["postgres", "mysql", "sqlite"], 2))
 TYPES = {
@@ -195,7 +196,10 @@ def test_defaults_give_the_values_of_the_source_and_of_copied_rows(clients, tmp_
             f"INSERT INTO t{n} (id) VALUES (1)"
         ):
             defaults[n] = default
+    second = int(time.time())
     named = move(tmp_path, old, new)
+    # Within one second, a source that stores no fractions has no order either.
+    eventually(lambda: int(time.time()) > second, "the next second begins")
     copied = [n for n in defaults if f"rule{n}" not in named]
     assert set(copied) > set(range(len(USUAL_DEFAULTS))), named
     for client in clients:
