@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Private to this folder's sources. Converts between AMQP messages and records; docs/connectors/amqp.md has the table.
+// Private to this folder's sources. Converts between AMQP messages and records.
 #pragma once
 
 #include <string>

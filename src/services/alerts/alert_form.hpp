@@ -17,7 +17,7 @@ Form form_of(std::string_view name, std::string_view url);
 
 /// "flexiconnect on host: mongodb: … (since 09:30)" in one line.
 std::string sentence_of(const Alert& alert, std::string_view host);
-/// The whole as JSON; the payload of an action, as docs/guides/flows.md has it.
+/// The whole as JSON; the payload of an action, as docs/guides/alerts.md has it.
 std::string to_json(const Alert& alert, std::string_view host);
 std::string payload_of(const Alert& alert, std::string_view host, Form form);
 

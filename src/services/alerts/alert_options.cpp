@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 void AlertOptions::describe(runtime::OptionVisitor& v) {
   v.field("to", to,
           "Recipients of alerts: https://hooks.slack.com/…, mailto:you@example.com, or any destination "
-          "(docs/guides/flows.md)",
+          "(docs/guides/alerts.md)",
           {.never_empty = true, .audience = runtime::kEveryday});
   v.field("form", form, "Format of an alert; auto detects it from the address, and is JSON otherwise",
           {.never_empty = true, .one_of = "auto, slack, teams, discord, ntfy, text, json"});

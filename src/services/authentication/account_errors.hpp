@@ -8,7 +8,7 @@
 
 namespace flexi::services::authentication {
 
-/// Adds the member `code` to an error's response, for clients that must act on it. docs/guides/javascript.md lists the
+/// Adds the member `code` to an error's response, for clients that must act on it. schemas/openapi.yaml lists the
 /// codes.
 /// @param code a constant
 /// @param data a JSON object; empty: there is none
