@@ -84,6 +84,7 @@ class Session {
 
   /// Lets the caller prepare further rows meanwhile. The next statement waits for the work, and fails with its error.
   core::Result<void> run_in_background(std::function<core::Result<void>(duck::Connection*)> work);
+  bool is_busy() const { return background_.is_running(); }
   /// @return that error, once
   core::Result<void> finish_background();
 

@@ -48,7 +48,8 @@ class DuckdbTable final : public tables::TargetTable {
   Result<void> write(const tables::Row& row, Operation operation) override {
     FLEXI_TRY(encode(row));
     if (will_be_repeated()) return core::ok();
-    if (has_only_inserts() && writes_.is_worth_sending()) {
+    // While DuckDB compresses a row group, further rows are collected for one longer statement.
+    if (has_only_inserts() && writes_.is_worth_sending() && (writes_.is_full() || !session_.is_busy())) {
       FLEXI_TRY(writes_.send_in_background(session_, insert_sql(), columns_with_defaults()));
     }
     if (deletes_.is_full() || writes_.is_full()) {

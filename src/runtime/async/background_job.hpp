@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <functional>
 #include <future>
@@ -27,6 +28,10 @@ class BackgroundJob {
     result_ = next_.get_future();
     started_.notify_one();
     return core::ok();
+  }
+
+  bool is_running() const {
+    return result_.valid() && result_.wait_for(std::chrono::seconds(0)) != std::future_status::ready;
   }
 
   /// Waits for the job. Only the first call reports its error or exception.
