@@ -140,7 +140,7 @@ void SpoolIntake::add_output(const rows::Row& row) {
 /// run.
 void SpoolIntake::add_to_spool(const rows::Row& row) {
   const bool is_text_of_file = !row.is_packed() && row.location.line != 0 && !row.message;
-  if (is_text_of_file) parts_.spool.add(packer_.pack(row));
+  if (is_text_of_file) parts_.spool.add(packer_.pack(row), row.value.size());
   else parts_.spool.add(row);
 }
 

@@ -29,26 +29,38 @@ void RowSpool::add(const Row& row) {
   open_texts_ += row.is_packed() ? 0 : 1;
 }
 
+void RowSpool::add(const Row& row, std::size_t text_bytes) {
+  add(row);
+  open_text_bytes_ += text_bytes;
+}
+
 Result<void> RowSpool::append(const Row& row) {
   constexpr std::size_t kBatchBytes = 256 << 10;
   add(row);
   return open_.bytes().size() < kBatchBytes ? core::ok() : flush();
 }
 
-Result<void> RowSpool::flush() {
+Result<runtime::ExtentFile::Extent> RowSpool::compress(std::string_view bytes) {
   constexpr int kAcceleration = 8;
-  const auto bytes = open_.bytes();
-  if (open_.size() == 0) return core::ok();
   if (bytes.size() > LZ4_MAX_INPUT_SIZE) return core::invalid_argument("a row has more than 2 GB");
   const int size = static_cast<int>(bytes.size()), room = LZ4_compressBound(size);
   runtime::ByteBuffer buffer;
   char* const compressed = buffer.room(static_cast<std::size_t>(room));
   const int stored = LZ4_compress_fast(bytes.data(), compressed, size, room, kAcceleration);
-  FLEXI_TRY(const auto extent, file_.extents.append({compressed, static_cast<std::size_t>(stored)}));
+  return file_.extents.append({compressed, static_cast<std::size_t>(stored)});
+}
+
+Result<void> RowSpool::flush() {
+  constexpr std::size_t kUsualPercent = 65;  // of a table's text, with LZ4
+  const auto bytes = open_.bytes();
+  if (open_.size() == 0) return core::ok();
+  const bool compresses = 100 * bytes.size() > kUsualPercent * open_text_bytes_;
+  FLEXI_TRY(const auto extent, compresses ? compress(bytes) : file_.extents.append(bytes));
   count_json_rows(std::exchange(open_texts_, 0));
+  open_text_bytes_ = 0;
 
   const std::lock_guard lock(mutex_);
-  blocks_.push_back({extent, bytes.size(), open_.size(), rows_, open_.forms()});
+  blocks_.push_back({extent, bytes.size(), open_.size(), compresses, rows_, open_.forms()});
   rows_ += open_.size();
   stored_bytes_ += extent.size;
   open_.clear();
@@ -69,6 +81,10 @@ void RowSpool::take_rows_of(RowSpool& other) {
 
 Result<std::span<const Row>> RowSpool::read(const Block& block, Buffers& buffers) const {
   FLEXI_TRY(file_.extents.read(block.extent, buffers.stored));
+  if (!block.is_compressed) {
+    buffers.stored.append(kRowPadding, '\0');
+    return buffers.reader.read({buffers.stored.data(), block.bytes}, block.forms, block.rows, block.first_row);
+  }
   char* const plain = buffers.plain.room(block.bytes + kRowPadding);
   const int size = static_cast<int>(block.bytes);
   if (LZ4_decompress_safe(buffers.stored.data(), plain, static_cast<int>(buffers.stored.size()), size) != size)

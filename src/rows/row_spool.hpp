@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Rows that wait in a temporary file, in batches that are compressed with LZ4. They do not survive the process.
+// Rows that wait in a temporary file, and take less room there than their text. They do not survive the process.
+// A batch is compressed with LZ4, unless packing has already shrunk it that much.
 
 #include <chrono>
 #include <condition_variable>
@@ -42,6 +43,8 @@ class RowSpool {
   // For the thread that adds rows.
   /// To the open batch.
   void add(const Row& row);
+  /// Likewise, for a row that was packed from a text of that size.
+  void add(const Row& row, std::size_t text_bytes);
   const RowBatch& open_batch() const { return open_; }
   /// Moves the open batch to the file. After an error, it can be called again.
   core::Result<void> flush();
@@ -92,6 +95,7 @@ class RowSpool {
   struct Block {
     runtime::ExtentFile::Extent extent{};
     std::size_t bytes = 0, rows = 0;  ///< before it was compressed
+    bool is_compressed = true;
     std::uint64_t first_row = 0;
     RowBatch::Forms forms{};
   };
@@ -101,6 +105,7 @@ class RowSpool {
   /// @return none if it is not there yet, or `is_end`
   core::Result<std::optional<Block>> find_block(std::size_t index, bool& is_end);
   core::Result<std::span<const Row>> read(const Block& block, Buffers& buffers) const;
+  core::Result<runtime::ExtentFile::Extent> compress(std::string_view bytes);
   core::Result<void> replay_blocks(const VisitRows& visit);
   core::Result<void> rewrite_from(std::size_t first_block, const Rewrite& rewrite);
 
@@ -108,7 +113,8 @@ class RowSpool {
   const std::string path_;
   RowBatch open_;
   const RowForm* last_form_ = nullptr;
-  std::uint64_t open_texts_ = 0;  ///< the rows of `open_` that are not packed
+  std::uint64_t open_texts_ = 0;     ///< the rows of `open_` that are not packed
+  std::size_t open_text_bytes_ = 0;  ///< that its rows had before they were packed, as far as that is known
 
   mutable std::mutex mutex_;  ///< the next seven
   std::vector<Block> blocks_;

@@ -55,6 +55,19 @@ TEST(RowSpoolTest, AReaderGetsAllRowsWhileTheyAreAdded) {
   EXPECT_EQ(spool.locate(19'999), "file2:39998");
 }
 
+TEST(RowSpoolTest, OnlyRowsThatPackingHasShrunkStayUncompressed) {
+  const std::string value(1'000, 'v');
+  SpoolFile file;
+  RowSpool spool(file);
+  spool.add({.value = value}, value.size());
+  ASSERT_TRUE(spool.flush());
+  EXPECT_LT(spool.stored_bytes(), value.size() / 2);
+  spool.add({.value = value}, 2 * value.size());
+  spool.close(spool.flush());
+  EXPECT_GT(spool.stored_bytes(), value.size());
+  EXPECT_EQ(replayed(spool).value(), (Texts{"0 " + value + "  :0", "1 " + value + "  :0"}));
+}
+
 TEST(RowSpoolTest, OnlyHeldRowsAreRewritten) {
   SpoolFile file;
   RowSpool spool(file);
