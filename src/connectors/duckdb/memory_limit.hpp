@@ -22,6 +22,8 @@ class MemoryLimit {
 
   /// @return whether the limit should be set again before it is appended
   bool count(const Batch& batch);
+  /// The rows go to a temporary table, and will be compared with the stored ones.
+  void expect_join() { is_joined_ = true; }
   std::size_t appended_bytes() const { return appended_bytes_; }
   std::uint64_t limit_bytes(std::uint64_t pinned_bytes) const;
 
@@ -30,6 +32,7 @@ class MemoryLimit {
 
   std::size_t appended_bytes_ = 0, columns_ = 0, row_bytes_ = 0;
   std::size_t checked_bytes_ = 0, checked_working_bytes_ = 0;  ///< when count() has last returned true
+  bool is_joined_ = false;
 };
 
 }  // namespace flexi::connectors::duckdb

@@ -45,6 +45,7 @@ class DuckdbMerge final : public tables::MergeDialect {
     };
     FLEXI_TRY(parts_.session->execute("CREATE TEMP TABLE " + staging.name + " (" + joined(staged.columns, definition) +
                                       ")"));
+    parts_.session->expect_join();
     return make_target_table(*parts_.session, name, std::move(staged), parts_.may_round, parts_.outcome);
   }
 
@@ -58,6 +59,8 @@ class DuckdbMerge final : public tables::MergeDialect {
   tables::LoadOutcome end_load() override {
     return parts_.outcome.widenings.empty() ? tables::LoadOutcome::complete : tables::LoadOutcome::begin_again;
   }
+
+  Result<void> begin_update() override { return parts_.session->begin_update(); }
 
   /// A sequence advances only by drawing its numbers.
   Result<void> advance_sequences(const std::string& name, const tables::Names& columns) override {

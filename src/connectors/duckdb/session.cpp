@@ -273,6 +273,11 @@ Result<void> Session::count_appended(const MemoryLimit::Batch& batch) {
   return load_.count(batch) ? update_limit() : core::ok();
 }
 
+Result<void> Session::begin_update() {
+  constexpr std::size_t kMaxStagedBytes = 64 << 20;
+  return load_.appended_bytes() > kMaxStagedBytes ? execute("RESET memory_limit") : update_limit();
+}
+
 core::Error Session::explain(core::Error error) const {
   if (!is_limited_ || !is_out_of_memory(error)) return error;
   const std::lock_guard lock(open_files().mutex);

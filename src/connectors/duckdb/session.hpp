@@ -96,7 +96,10 @@ class Session {
   /// Applies a MemoryLimit from now on. A statement that exceeds it fails with tables::kWriteAgain, and later sessions
   /// of this file have no limit.
   core::Result<void> begin_load();
+  void expect_join() { load_.expect_join(); }
   core::Result<void> count_appended(const MemoryLimit::Batch& batch);
+  /// An update cannot spill, so a large one has no limit.
+  core::Result<void> begin_update();
   /// Before its commit. If it is large, that compresses its rows into the file, and does not first write them to the
   /// log, which halves the memory for large values. That lasts until the file is closed.
   core::Result<void> end_load();

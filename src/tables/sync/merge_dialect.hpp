@@ -102,6 +102,8 @@ class MergeDialect {
   virtual LoadOutcome end_load() { return LoadOutcome::complete; }
   /// Prepares a filled temporary table for joins by its key.
   virtual core::Result<void> index_staging(const Staging&) { return core::ok(); }
+  /// Before the statement that updates the changed rows.
+  virtual core::Result<void> begin_update() { return core::ok(); }
   /// Makes the sequences of these columns continue after their highest values.
   virtual core::Result<void> advance_sequences(const std::string& /*table*/, const Names& /*columns*/) {
     return core::ok();

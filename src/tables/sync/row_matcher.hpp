@@ -4,6 +4,7 @@
 // Pairs a table's rows with its source's by their hashes, in whatever order they come. Rows that arrive at about the
 // same time meet in memory. The others wait in the partitions of a temporary file, as in a grace hash join.
 
+#include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -19,14 +20,16 @@ namespace flexi::tables {
 /// Lifetime/threads: one thread
 class RowMatcher {
  public:
+  static constexpr std::int64_t kUsualWindow = 200'000;
+
   /// @param window how many of the table's rows wait in memory
-  explicit RowMatcher(std::size_t window = 200'000) : window_(window) {}
+  explicit RowMatcher(std::size_t window = kUsualWindow) : window_(window) {}
 
   /// Whether more of the table should be added first. Its scan gains on the source, because the table also has the rows
   /// that the source has deleted.
   static bool is_scan_behind(std::int64_t stored_rows, std::int64_t source_rows) {
-    constexpr std::int64_t kLeadRows = 8'192, kRowsPerGain = 32;
-    return stored_rows < kLeadRows + source_rows + source_rows / kRowsPerGain;
+    constexpr std::int64_t kLeadRows = 8'192, kRowsPerGain = 32, kMaxGain = kUsualWindow / 4;
+    return stored_rows < kLeadRows + source_rows + std::min(source_rows / kRowsPerGain, kMaxGain);
   }
 
   // After a failure of the file, these go on, and finish() returns the error.

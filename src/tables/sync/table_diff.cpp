@@ -48,6 +48,15 @@ std::string TableDiff::if_any_differs() const {
   return branches;
 }
 
+/// For columns_to_update(): a digit for each column, which is 1 if it differs.
+std::string TableDiff::select_flags() const {
+  if (!session_.dialect.rewrites_assigned_columns()) return {};
+  Names flags;
+  for (const auto* column : tables_.columns)
+    flags.push_back("CASE WHEN " + differs(*column) + " THEN '1' ELSE '0' END");
+  return ", concat(" + comma_separated(flags) + ") AS flexiconnect_flags";
+}
+
 std::string TableDiff::select_changed_rows() const {
   auto selected = names_of_key(tables_.columns);
   for (const auto* column : tables_.key)
@@ -64,8 +73,8 @@ std::string TableDiff::select_changed_rows() const {
       tables_.partition.empty() ? "0" : if_new + "0 WHEN " + tables_.partition + " THEN 0 ELSE 1 END";
   const auto if_changed = if_new + "1" + if_any_differs();
   return "SELECT " + session_.quoted(selected, "s.") + ", " + fate + " AS flexiconnect_fate, " + elsewhere +
-         " AS flexiconnect_elsewhere FROM " + tables_.staged + " AS s LEFT JOIN " + tables_.table + " AS t ON " +
-         same_key() + " WHERE " + if_changed + " ELSE 0 END = 1";
+         " AS flexiconnect_elsewhere" + select_flags() + " FROM " + tables_.staged + " AS s LEFT JOIN " +
+         tables_.table + " AS t ON " + same_key() + " WHERE " + if_changed + " ELSE 0 END = 1";
 }
 
 Result<bool> TableDiff::has_equal_rows() {
@@ -151,13 +160,12 @@ Result<bool> TableDiff::must_assign(const TargetColumn& column) {
 Result<Key> TableDiff::columns_to_update() {
   if (!session_.dialect.rewrites_assigned_columns()) return tables_.columns;
   Names counts;
-  for (const auto* column : tables_.columns)
-    counts.push_back("count(CASE WHEN " + (column == tables_.stamp ? "true" : differs(*column)) + " THEN 1 END)");
-  FLEXI_TRY(const auto changed,
-            session_.numbers(counts, changed_rows() + " AS s JOIN " + tables_.table + " AS t ON " + same_key()));
+  while (counts.size() < tables_.columns.size())
+    counts.push_back("count(nullif(substr(flexiconnect_flags, " + std::to_string(counts.size() + 1) + ", 1), '0'))");
+  FLEXI_TRY(const auto changed, session_.numbers(counts, changed_rows() + " WHERE " + has_fate(kUpdatedRow)));
   Key columns;
   for (std::size_t i = 0; i < changed.size(); ++i)
-    if (changed[i] > 0) columns.push_back(tables_.columns[i]);
+    if (changed[i] > 0 || tables_.columns[i] == tables_.stamp) columns.push_back(tables_.columns[i]);
   return columns;
 }
 
@@ -169,6 +177,7 @@ Result<void> TableDiff::update_changed() {
     FLEXI_TRY(const bool is_assigned, must_assign(*column));
     if (is_assigned) assignments.push_back(session_.dialect.assignment(session_.store.quote(column->name)));
   }
+  FLEXI_TRY(session_.dialect.begin_update());
   return session_.execute(session_.dialect.update_from(tables_.table, changed_rows(), comma_separated(assignments)) +
                           " WHERE " + has_fate(kUpdatedRow) + " AND " + same_key());
 }

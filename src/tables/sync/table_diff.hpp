@@ -55,6 +55,7 @@ class TableDiff {
   std::string is_own() const { return both_conditions(tables_.condition, tables_.partition); }
   std::string same_key() const;
   std::string if_any_differs() const;
+  std::string select_flags() const;
   std::string select_changed_rows() const;
   core::Result<bool> has_equal_rows();
   std::string is_gone() const;
