@@ -4,7 +4,7 @@
 openapi: 3.1.0
 info:
   title: FlexiConnect
-  version: 0.5.0
+  version: 0.6.0
   summary: One message, any transport, stored once.
   description: |
     **Envelope.** Every JSON response is `{"error": bool, "message": string, "data": any}`. `data` is omitted if there is none.

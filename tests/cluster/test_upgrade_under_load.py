@@ -17,7 +17,7 @@ RELEASED = os.environ.get("FLEXI_RELEASED_BINARY")
 
 def released_format():
     version = subprocess.check_output([RELEASED, "--version"], text=True).split()[-1]
-    return {"0.2.0": 1, "0.3.0": 2, "0.4.0": 2}[version]
+    return {"0.2.0": 1, "0.3.0": 2, "0.4.0": 2, "0.5.0": 2}[version]
 
 
 @pytest.mark.skipif(

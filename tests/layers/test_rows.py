@@ -32,8 +32,8 @@ SPOOLS = {
     "rows/spool_set.hpp": "several of those in one temporary file",
     "tables/verify/sorter.hpp": "the sorted digests of verify",
 }
-ENGINE_FOLDERS = ("engine/", "tables/sync/")
-SINK_FOLDERS = (*ENGINE_FOLDERS, "formats/sinks/", "connectors/adbc/")
+ENGINE_FOLDERS = ("engine/", "tables/sync/", "rows/", "core/scan_request", "core/input_observer")
+SINK_FOLDERS = ("engine/", "tables/sync/", "formats/sinks/", "connectors/adbc/")
 
 
 @pytest.mark.parametrize(
