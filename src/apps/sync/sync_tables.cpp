@@ -106,9 +106,10 @@ Result<std::string> address_of_table(std::string url, const std::string& name, c
 
 }  // namespace
 
-Result<bool> is_same_file(const std::string& from, const std::string& to) {
+Result<bool> may_share_file(const std::string& from, const std::string& to) {
   FLEXI_TRY(const auto destination, Endpoint::parse(to));
   if (!connector_of(destination)->addressing.path_is_file) return false;
+  if (from.starts_with("adbc:")) return true;  // only its driver knows which file it opens
   return is_same_database(from, destination);
 }
 
