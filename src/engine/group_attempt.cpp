@@ -104,7 +104,9 @@ void GroupAttempt::read() {
   if (prepared_) {
     read_tables();
     const bool is_complete = !read_failure();
-    if (is_complete) on_read_();
+    // If a list of keys shows that the cursor has missed rows, they are read from the same snapshot.
+    const auto lists_keys = [](const TableRun& run) { return run.source_keys != nullptr; };
+    if (is_complete && std::ranges::none_of(runs_, lists_keys)) on_read_();
     for (std::size_t i = 0; is_complete && precedes_write() && i < reads_.size(); ++i)
       reads_[i].revise(runs_[i], runs_.front());
     if (precedes_write()) set_ready_.set_value();

@@ -79,6 +79,7 @@ Result<TableContent> content_of(const TableRun& run, tables::TableSink::Traits s
                        .mode = run.keeps_rows() ? tables::LoadMode::keep : tables::LoadMode::merge,
                        .survey = run.survey,
                        .is_partial = run.is_partial,
+                       .is_probe = run.is_probe,
                        .parent_key = run.parent_key,
                        .source_keys = run.source_keys,
                        .stamp_field = options.stamp_field,

@@ -27,34 +27,55 @@ std::string KeyReader::read(const rows::Row& row) {
   return json + '}';
 }
 
-/// Keys that are lost can only turn the answer into "no".
 void KeyProbe::add(rows::Row row) {
   const auto key = reader_.read(row);
   if (key.empty()) return;
   row.value = key;
   row.names = {};
-  if (!keys_.append(row)) keys_.discard_open_batch();
+  if (keys_.append(row)) return;
+  keys_.discard_open_batch();
+  has_lost_keys_ = true;
 }
 
-bool KeyProbe::covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
-                            const SyncObserver& observer) {
-  (void)keys_.flush();
-  auto& sink = *job.sink;
-  auto key = reader_.key();
-  if (survey.state.adds_partition) {
-    rows::SampleRow none;
-    if (!PartitionRows(job).apply(keys_, none)) return false;
-    key = survey.state.key;
-  }
+Result<void> KeyProbe::add_all(const rows::RowSpool& rows) {
+  return rows.for_each_row([this](const rows::Row& row) -> Result<void> {
+    add(row);
+    return core::ok();
+  });
+}
+
+std::optional<TableRun> KeyProbe::compare(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                                          const Names& key, const SyncObserver& observer) {
+  if (rows::SampleRow none; survey.state.adds_partition && !PartitionRows(job).apply(keys_, none)) return std::nullopt;
   keys_.close();
-  if (!sink.traits().matches_rows || keys_.size() < survey.rows) return false;
-  TableRun run{.rows = &keys_, .survey = survey, .key = key, .is_partial = true, .absent = AbsentRows::keep};
+  auto& sink = *job.sink;
+  if (!sink.traits().matches_rows) return std::nullopt;
+  TableRun run{
+      .rows = &keys_, .survey = survey, .key = key, .is_partial = true, .is_probe = true, .absent = AbsentRows::keep};
   const auto may_continue = [&observer]() -> Result<void> {
     if (observer.is_cancelled()) return core::cancelled("the run was interrupted");
     return core::ok();
   };
   const auto changes = merge_tables({sink, {table}, may_continue}, {&run, 1}, {.is_forced = true, .is_dry_run = true});
-  return changes && run.matched_rows == survey.rows;
+  if (!changes) return std::nullopt;
+  return run;
+}
+
+bool KeyProbe::covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                            const SyncObserver& observer) {
+  (void)keys_.flush();
+  if (keys_.size() < survey.rows) return false;
+  const auto run =
+      compare(job, table, survey, survey.state.adds_partition ? survey.state.key : reader_.key(), observer);
+  return run && run->matched_rows == survey.rows;
+}
+
+bool KeyProbe::agrees_with_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                                 const SyncObserver& observer) {
+  if (!keys_.flush() || has_lost_keys_) return false;
+  if (keys_.size() == 0) return true;
+  const auto run = compare(job, table, survey, survey.state.key, observer);
+  return run && run->changes && run->changes->updated == 0;
 }
 
 }  // namespace flexi::engine

@@ -4,6 +4,7 @@
 // What the engine decides by the keys of rows, before a destination writes them.
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,22 +29,31 @@ class KeyReader {
   rows::RowParser parser_;
 };
 
-/// Collects keys, and asks a table whether it has any others.
+/// Collects some fields of rows, and compares them with a table. That is a dry run, so the destination compares them as
+/// it stores them. It answers one question, and with false if the destination cannot tell.
 /// Lifetime/threads: one thread
 class KeyProbe {
  public:
   explicit KeyProbe(Names key) : reader_(std::move(key)) {}
 
   void add(rows::Row row);
-  /// Once. It is a dry run, so the destination compares the keys as it stores them.
-  /// @return false also if the destination cannot tell
+  core::Result<void> add_all(const rows::RowSpool& rows);
+  /// Whether the table has no other keys.
   bool covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                     const SyncObserver& observer);
+  /// Whether each row that the last run's key matches has the same values in the other fields.
+  bool agrees_with_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                         const SyncObserver& observer);
 
  private:
+  /// @param key of the table
+  std::optional<TableRun> compare(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                                  const Names& key, const SyncObserver& observer);
+
   KeyReader reader_;
   rows::SpoolFile file_;
   rows::RowSpool keys_{file_};
+  bool has_lost_keys_ = false;
 };
 
 }  // namespace flexi::engine

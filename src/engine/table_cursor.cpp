@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The part of TableRead that plans and checks the cursor of a database, an API or files.
 #include <algorithm>
+#include <functional>
 
 #include "engine/result_checks.hpp"
 #include "engine/superseded_rows.hpp"
@@ -107,6 +108,31 @@ void TableRead::find_horizon() {
   overlap_ = kBlindOverlap;
   result_.changes.remarks.push_back("the cursor overlaps by " + runtime::to_text(overlap_) +
                                     ", because the server does not show its transactions");
+}
+
+Names TableRead::unmatched_key_columns() const {
+  if (!result_.is_partial || all_keys_ || job_.sink->traits().keeps_versions) return {};
+  const auto is_among = [](const Names& names, const std::string& column) {
+    return std::ranges::any_of(names, std::bind_front(is_same_field, column));
+  };
+  Names columns;
+  for (const auto& column : schema_.key)
+    if (is_among(survey_.state.columns, column) && !is_among(survey_.state.key, column)) columns.push_back(column);
+  return columns;
+}
+
+/// A changed row may match a stored one that the source tells apart from it. Only a full read would meet both.
+Result<void> TableRead::check_source_key() {
+  const auto unmatched = unmatched_key_columns();
+  if (unmatched.empty()) return core::ok();
+  auto fields = without_added_column(survey_.state.key);
+  fields.insert(fields.end(), unmatched.begin(), unmatched.end());
+  KeyProbe keys(fields);
+  FLEXI_TRY(keys.add_all(spool_));
+  const auto turn = sink_.take_turn();
+  if (keys.agrees_with_table(job_, table_, survey_, observer_)) return core::ok();
+  return core::with_code(kPositionLost, core::conflict("a row has other values in the source's key (" +
+                                                       tables::comma_separated(schema_.key) + ")"));
 }
 
 /// With a misspelt one, older rows would win.

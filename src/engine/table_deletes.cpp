@@ -118,10 +118,7 @@ Result<bool> TableRead::needs_second_listing(const rows::RowSpool& rows) {
   if (has_shrunk_) return true;
   if (keeps_rows_ || survey_.rows == 0) return false;
   KeyProbe keys(listing_key());
-  FLEXI_TRY(rows.for_each_row([&keys](const rows::Row& row) -> Result<void> {
-    keys.add(row);
-    return core::ok();
-  }));
+  FLEXI_TRY(keys.add_all(rows));
   return !covers_table(keys);
 }
 

@@ -142,6 +142,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   FLEXI_TRY(result_.read > 0 && rows.size() == 0 ? check_empty_result(*observer.diagnostics) : core::ok());
   FLEXI_TRY(input_.kind == SyncInput::Kind::database ? core::ok() : check_input());
   FLEXI_TRY(check_file_cursor());
+  FLEXI_TRY(check_source_key());
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
   FLEXI_TRY(check_exclusions(intake.removed_fields()));

@@ -53,7 +53,8 @@ class TableRead final : private core::InputObserver {
   void plan_deletes(TableRun& wanted, const TableRun& first);
   /// Whether run() and revise() must end before the sink writes, because they use it or rewrite the rows.
   bool precedes_write() const {
-    return source_keys_ || !listing_key().empty() || all_keys_ || job_.options.partition.is_set() || job_.shares_file;
+    const bool asks_sink = source_keys_ || !listing_key().empty() || !unmatched_key_columns().empty();
+    return asks_sink || all_keys_ || job_.options.partition.is_set() || job_.shares_file;
   }
   /// Ends the rows with its outcome.
   void run(const std::stop_token& stop);
@@ -89,6 +90,9 @@ class TableRead final : private core::InputObserver {
   void plan_cursor(TableRun& wanted);
   std::string reason_for_full_read(const std::string& settings) const;
   void find_horizon();
+  /// In a run by cursor, the copied columns of the source's key that the table's key lacks.
+  Names unmatched_key_columns() const;
+  core::Result<void> check_source_key();
   std::string lasting_api_obstacle() const;
   core::Result<void> begin_api();
   core::Result<void> finish_api();

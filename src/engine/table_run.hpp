@@ -38,6 +38,7 @@ struct TableRun {
   Names source_key{};
   bool has_unique_numbers = false;  ///< in `source_key`, as in tables::TableContent
   bool is_partial = false;          ///< the rows are only those that have changed
+  bool is_probe = false;            ///< as in tables::TableContent
   tables::SyncState state{};        ///< the origin and the settings
   /// Adds the masks and the position, once all rows are read.
   std::function<void(tables::SyncState&)> complete = [](auto&) {};

@@ -63,6 +63,7 @@ struct TableContent {
   SyncSurvey survey{};
   Names key{};                      ///< of fields or columns
   bool is_partial = false;          ///< the rows are only those that have changed
+  bool is_probe = false;            ///< of a trial: the rows have only some columns, and only those are compared
   bool has_unique_numbers = false;  ///< the source guarantees that its key is integers or UUIDs, and does not repeat
   Names own_columns{};              ///< are written even if the rows lack them
   /// Of a child table whose parent keeps rows: the key of the transaction's first table, whose values begin its own

@@ -78,6 +78,7 @@ void StagedTable::add_column(const LoadColumn& column) {
   if (!column.old_type) additions_.push_back(sql("ALTER TABLE {table} ADD ") + name + " " + stored.sql);
   const bool is_stamp = &column == column_of_field(staged_.columns, content_.stamp_field);
   identity_.push_back(is_stamp ? "CASE WHEN " + name + " IS NULL THEN 1 ELSE 0 END" : comparable(name));
+  if (content_.is_probe && !column.is_given) return;
   if (is_stamp) return extend("difference", "WHEN " + old + " IS NULL THEN 1", " ");
   if (!tables::has_name(staged_.key, column.type.name))
     return extend("difference", "WHEN " + (column.keeps_values() ? fill(vendor_.differs, sides) : "1 = 1") + " THEN 1",

@@ -6,7 +6,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
-from syncing import db, rows, sync  # noqa: F401
+from syncing import db, dwh, refusal, rows, sync  # noqa: F401
 
 
 @pytest.fixture
@@ -59,6 +59,28 @@ def test_a_source_that_has_gone_back_is_read_in_full(db, out, tmp_path, cursor):
     assert "no longer has a row at or after" in sync(*command).table["remarks"][0]
     assert rows(out, "id, v") == [(1, "new"), (2, "new"), (3, "old")]
     assert not sync(*command).table["full_read"]
+
+
+@pytest.mark.parametrize("flags", [[], pytest.param(["--key=id"], marks=pytest.mark.extended)])
+def test_rows_that_the_source_tells_apart_never_become_one(request, dwh, tmp_path, flags):
+    shop = open_database(request, "sqlite", "shop")
+    command = [tmp_path, shop.address(), dwh.address(), "--cursor=rev", *flags]
+    for key in ("id", "region, id"):
+        shop.sql("DROP TABLE IF EXISTS t")
+        shop.sql(f"CREATE TABLE t (id integer, region text, rev integer, PRIMARY KEY ({key}))")
+        shop.sql("INSERT INTO t VALUES (1, 'eu', 1), (2, 'eu', 2)")
+        sync(*command)
+    shop.sql("UPDATE t SET rev = 3 WHERE id = 2")
+    shop.sql("INSERT INTO t VALUES (3, 'us', 4)")
+    night = sync(*command)
+    assert (night["read"], night.counts) == (2, (1, 1, 0, 0))
+    shop.sql("INSERT INTO t VALUES (1, 'us', 5)")
+    if flags or not dwh.engine.startswith("adbc"):  # a warehouse's table has no primary key, and takes the source's
+        assert "repeats the key" in refusal(*command)
+        assert dwh.texts("id, region") == ["1 eu", "2 eu", "3 us"]
+        dwh.sql("DROP TABLE t")
+    sync(*command[:4])
+    assert dwh.texts("id, region") == ["1 eu", "1 us", "2 eu", "3 us"]
 
 
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)

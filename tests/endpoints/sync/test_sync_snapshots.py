@@ -47,6 +47,17 @@ def test_all_tables_show_one_moment(tmp_path, source, target, jobs):
     assert [rows(target, table=name) for name in TABLES] == [[(1, 1), (2, 2)]] * len(TABLES)
 
 
+@SAME_ENGINE
+def test_rows_that_a_cursor_has_missed_show_the_same_moment(tmp_path, source, target):
+    create_tables(source)
+    flags = ["--cursor=v", "--deletes"]
+    sync(tmp_path, source.far(), target.address(), *flags)
+    source.sql("INSERT INTO f VALUES (0, 0)")
+    before_reading(source, "a", lambda: [source.sql(f"INSERT INTO {name} VALUES (3, 3)") for name in TABLES])
+    assert RENEWED not in sync_all(tmp_path, source, target, *flags)
+    assert (rows(target, "id", "e"), rows(target, "id", "f")) == ([(1,), (2,)], [(0,), (1,), (2,)])
+
+
 @pytest.mark.parametrize("target", ["postgres"], indirect=True)
 @pytest.mark.parametrize("journal", ["wal", "delete"])
 def test_the_tables_of_a_busy_sqlite_file_show_one_moment(tmp_path, target, journal):
