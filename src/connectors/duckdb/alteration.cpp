@@ -51,6 +51,14 @@ Result<std::string> lossless_type(Session& session, const Table& table, const Co
   return would_change ? std::string("VARCHAR") : wanted;
 }
 
+/// ALTER also converts the rows that have been deleted, so only a query may fail for a text that it cannot read.
+Result<std::string> parse_texts_sql(Session& session, const Table& table, const Column& column,
+                                    const std::string& type) {
+  const auto value = quoted_name(column.name);
+  FLEXI_TRY(session.query("SELECT count(" + value + "::" + type + ") FROM " + table.name.sql()));
+  return cast_by_text(value, type);
+}
+
 std::string comment_of(std::optional<tables::InferredColumn> inferred, const std::string& type) {
   if (!inferred) return {};
   if (type == "DOUBLE") inferred->type.is_rewritten = true;  // it keeps no trailing zeros
@@ -93,8 +101,8 @@ Result<Table> wanted_table(Session& session, const Table& present, const tables:
     if (!existing) {
       table.columns.push_back({.name = change.wanted.name});
     } else if (change.parses_texts) {
-      // Unlike TRY_CAST, it fails for a text that it cannot read.
-      table.columns[change.existing->index].conversion = quoted_name(existing->name) + "::" + type.declared;
+      FLEXI_TRY(table.columns[change.existing->index].conversion,
+                parse_texts_sql(session, present, *existing, type.declared));
     } else if (alteration.is_sync && type.declared == "VARCHAR" && rows::holds_dates(existing->type.family())) {
       table.columns[change.existing->index].conversion = iso_times_sql(quoted_name(existing->name));
     } else if (existing->type.children.empty() || !existing->is_copied()) {

@@ -68,6 +68,12 @@ def test_a_corrected_file_gives_the_table_of_a_first_run(request, db, tmp_path, 
     assert load(tmp_path, db, columns, "--strict").counts == (0, 0, 0, 3)
 
 
+def test_deleting_the_row_with_the_word_restores_the_type(db, tmp_path):
+    load(tmp_path, db, {"n": [9, 100, "tbc"]})
+    assert "column-restored" in codes(load(tmp_path, db, {"n": [9, 100]}))
+    assert numbers(db, "n") == [9, 100]
+
+
 def test_a_declared_type_returns_too(db, tmp_path):
     arrow, price = parquet(), decimal.Decimal("1.50")
     for night in [(9, price), ("tbc", "tbc"), (100, price)]:
