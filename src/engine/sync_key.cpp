@@ -5,6 +5,7 @@
 #include <set>
 
 #include "engine/field_edits.hpp"
+#include "rows/broken_json.hpp"
 #include "rows/row_parser.hpp"
 #include "tables/known_names.hpp"
 
@@ -18,13 +19,15 @@ namespace {
 /// The fields of the first rows, as if they were columns.
 Result<TableDefinition> first_fields(rows::RowSpool& rows) {
   constexpr std::size_t kMaxRows = 100;
+  constexpr auto kNoFields = "it is not a row with named fields (for CSV, add ?format=csv to the source)";
   std::set<std::string> names;
   rows::RowParser parser;
   const auto collect = [&](std::span<const rows::Row> records) -> Result<void> {
     for (const auto& input : records.first(std::min(records.size(), kMaxRows))) {
-      if (!parser.parse(input))
-        return core::invalid_argument(rows.locate(input.number) +
-                                      ": it is not a row with named fields (for CSV, add ?format=csv to the source)");
+      if (!parser.parse(input)) {
+        const auto error = rows::unless_broken_json(input, core::invalid_argument(kNoFields));
+        return core::invalid_argument(rows.locate(input.number) + ": " + error.message);
+      }
       for (const auto& field : parser.members()) names.emplace(field.name);
     }
     return core::ok();

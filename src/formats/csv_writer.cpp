@@ -5,6 +5,7 @@
 #include <cstring>
 #include <span>
 
+#include "rows/broken_json.hpp"
 #include "rows/row_parser.hpp"
 #include "rows/short_text.hpp"
 #include "runtime/text/byte_buffer.hpp"
@@ -142,7 +143,8 @@ std::string CsvWriter::header() {
 
 Result<void> CsvWriter::append(std::string& out, const rows::Row& row) {
   thread_local rows::RowParser parser;
-  if (!parser.parse(row)) return core::invalid_argument("a message for a table must be a JSON object");
+  if (!parser.parse(row))
+    return rows::unless_broken_json(row, core::invalid_argument("a message for a table must be a JSON object"));
   const auto members = parser.members();
   if (names.empty())
     for (const auto& member : members)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "rows/broken_json.hpp"
 #include "rows/engine.hpp"
 #include "rows/short_text.hpp"
 #include "rows/value_fit.hpp"
@@ -70,10 +71,11 @@ TableLayout::Column& TableLayout::column_named(const std::string& name) {
 
 Result<void> TableLayout::add(const rows::Row& row, std::vector<rows::Field>& fields) {
   const auto* object = tokens_.parse(row);
-  if (!object || object->is != rows::Token::Is::object)
-    return core::invalid_argument("a message for " + noun_ + " must be a JSON object" +
-                                  (row.value.size() > rows::JsonTokens::kMaxTokens ? " of at most 1,000,000 values"
-                                                                                   : ""));
+  if (!object || object->is != rows::Token::Is::object) {
+    const auto* limit = row.value.size() > rows::JsonTokens::kMaxTokens ? " of at most 1,000,000 values" : "";
+    const auto problem = "a message for " + noun_ + " must be a JSON object" + limit;
+    return rows::unless_broken_json(row, core::invalid_argument(problem));
+  }
   FLEXI_TRY(adopt_conventions(row));
   const auto known = columns_.size();
   if (auto assigned = assign_columns(*object, row.is_csv_row, fields); !assigned) {

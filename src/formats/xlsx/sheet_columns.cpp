@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "formats/xlsx/cell_text.hpp"
+#include "rows/broken_json.hpp"
 #include "runtime/text/cell_format.hpp"
 
 namespace flexi::formats::xlsx {
@@ -33,7 +34,8 @@ WrittenCell cell_in(const SheetColumns::Column& column, const runtime::JsonMembe
 }  // namespace
 
 Result<void> SheetColumns::parse(const rows::Row& record) {
-  if (!parser_.parse(record)) return core::invalid_argument("a message for a table must be a JSON object");
+  if (!parser_.parse(record))
+    return rows::unless_broken_json(record, core::invalid_argument("a message for a table must be a JSON object"));
   indexes_.begin_row();
   return core::ok();
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "drivers/wire/content.hpp"
+#include "rows/broken_json.hpp"
 #include "runtime/text/json.hpp"
 #include "tables/write/fit_to_rows.hpp"
 #include "tables/write/repeated_columns.hpp"
@@ -107,7 +108,7 @@ Value MessageRow::payload_value(const core::Record& record) {
 }
 
 Result<void> MessageRow::add_fields(const rows::Row& input) {
-  if (!parser_.parse(input) || parser_.members().empty()) return not_a_row();
+  if (!parser_.parse(input) || parser_.members().empty()) return rows::unless_broken_json(input, not_a_row());
   if (slots_version_ != parser_.names_version()) {
     FLEXI_TRY(match_columns());
   }

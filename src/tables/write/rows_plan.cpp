@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "drivers/endpoint/suggestion.hpp"
+#include "rows/broken_json.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/similar_name.hpp"
 #include "tables/write/column_names.hpp"
@@ -21,7 +22,7 @@ Result<std::size_t> RowsPlan::cover(std::span<const rows::Row> records) {
   const auto distinct = separations();
   for (std::size_t i = 0; i < records.size(); ++i) {
     const bool is_row = parser_.parse(records[i]) && !parser_.members().empty();
-    if (!is_row && i == 0) return not_a_row();
+    if (!is_row && i == 0) return rows::unless_broken_json(records[i], not_a_row());
     if (!is_row) continue;  // it is rejected in its turn
     if (is_known_row(records[i], parser_.members(), parser_.names_version())) continue;
     const auto added = add_row(records[i], parser_.members());
@@ -49,7 +50,7 @@ Result<void> RowsPlan::cover_all(const WholeContent& content) {
   const auto covered = content.replay([&](std::span<const rows::Row> records) -> Result<void> {
     for (const auto& input : records) {
       const bool is_row = parser_.parse(input) && !parser_.members().empty();
-      if (!is_row) return content.at_row(not_a_row(), input.number);
+      if (!is_row) return content.at_row(rows::unless_broken_json(input, not_a_row()), input.number);
       if (is_known_row(input, parser_.members(), parser_.names_version())) continue;
       watched_version_ = parser_.names_version();
       if (auto added = add_row(input, parser_.members()); !added) return content.at_row(added.error(), input.number);

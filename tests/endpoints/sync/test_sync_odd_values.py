@@ -8,7 +8,7 @@ from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from parquet_support import load_pyarrow
 from sql_databases import ENGINES, open_database
-from syncing import csv_file, db, rows, sync  # noqa: F401
+from syncing import csv_file, db, refusal, rows, sync  # noqa: F401
 
 
 @pytest.mark.parametrize("engine", [*ENGINES, *ADBC_ENDS])
@@ -48,3 +48,10 @@ def test_a_bare_exponent_is_a_number_only_among_fractions(tmp_path, db):
 def test_the_word_that_makes_a_column_text_is_named(tmp_path, before):
     said = run(tmp_path, "sync", csv_file(tmp_path, "n", *before, "tbd"), "t.db").stderr
     assert '"tbd" has made it a text column' in said
+
+
+@pytest.mark.parametrize("output", ["t.db", "t.csv", "t.parquet", "t.xlsx"])
+@pytest.mark.parametrize("line", [2, 500])
+def test_a_line_that_was_cut_off_is_called_so(tmp_path, output, line):
+    source = csv_file(tmp_path, *(f'{{"id":{n}}}' for n in range(1, line)), '{"id":', '{"id":0}', name="t.jsonl")
+    assert f"t.jsonl:{line}: it is not a valid JSON object" in refusal(tmp_path, source, output)
