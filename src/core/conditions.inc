@@ -462,7 +462,7 @@ FLEXI_CONDITION("steps-lack-value", warning, per_problem,
   "An update omits an unchanged large value that a mirror's steps need.",
   "Give the source table `REPLICA IDENTITY FULL`.")
 FLEXI_CONDITION("steps-need-snapshot", warning, per_problem,
-  "A mirror has rows that version 0.3.0 or other steps wrote, and that its steps would mask or remove.",
+  "A mirror has rows that an older release or other steps wrote, and that its steps would mask or remove.",
   "Copy its tables again.")
 FLEXI_CONDITION("steps-not-mirrored", warning, per_problem,
   "A mirror's steps cannot be applied to all its keys, updates or deletes, so it may keep rows or values that they exclude.",
