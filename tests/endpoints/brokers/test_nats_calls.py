@@ -106,11 +106,15 @@ def test_a_program_of_any_language_is_a_service(nats: Nats, tmp_path: pathlib.Pa
             result = {"message": "resized", "data": {"width": asked[-1]["params"]["width"] // 2}}
             await message.respond(json.dumps({"id": asked[-1]["id"], "result": result}).encode())
 
-        await connection.subscribe("resizer", cb=resize)
+        subscription = await connection.subscribe("resizer", cb=resize)
         await connection.flush()
         listening.set()
         while not over.is_set():
             await asyncio.sleep(0.05)
+        # The server may notice a closed connection only after it has passed on the next request.
+        await subscription.unsubscribe()
+        for _ping in range(2):  # nats-py's first ping overtakes the commands that it has buffered
+            await connection.flush()
 
     listening = threading.Event()
     service = threading.Thread(target=nats.ask, args=[serve])
