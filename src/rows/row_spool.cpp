@@ -54,7 +54,7 @@ Result<void> RowSpool::flush() {
   constexpr std::size_t kUsualPercent = 65;  // of a table's text, with LZ4
   const auto bytes = open_.bytes();
   if (open_.size() == 0) return core::ok();
-  const bool compresses = 100 * bytes.size() > kUsualPercent * open_text_bytes_;
+  const bool compresses = file_.compresses && 100 * bytes.size() > kUsualPercent * open_text_bytes_;
   FLEXI_TRY(const auto extent, compresses ? compress(bytes) : file_.extents.append(bytes));
   count_json_rows(std::exchange(open_texts_, 0));
   open_text_bytes_ = 0;

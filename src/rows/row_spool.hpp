@@ -25,6 +25,7 @@ namespace flexi::rows {
 /// What any number of spools share.
 /// Lifetime/threads: any thread
 struct SpoolFile {
+  bool compresses = true;
   runtime::ExtentFile extents{};
   std::mutex forms_mutex{};
   std::set<RowForm> forms{};

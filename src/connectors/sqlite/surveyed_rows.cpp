@@ -25,6 +25,8 @@ SurveyedRows::SurveyedRows(Session& snapshot, Relation& relation, std::string co
 }
 
 Result<std::uint64_t> SurveyedRows::survey() {
+  // Only a flow needs hashes. It has no spool of its own, and compression would cost it a tenth of its time.
+  if (kept_) kept_->file.compresses = !has_hashes_;
   FLEXI_TRY(auto statement, snapshot_.prepare(select_));
   width_ = statement.columns().size();
   runtime::ByteBuffer open, full;
