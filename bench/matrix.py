@@ -30,7 +30,7 @@ FILES = {
 NAMES = [*FILES, "postgres", "mariadb"]
 ROUTES = [f"{source}-{target}" for source in NAMES for target in NAMES if source != target or source == "postgres"]
 ROUTES += ["sparse-postgres"]  # which is no plain route
-HEAD = ["copy", "rows", "per second", "ratio", "CPU µs each", "peak MiB"]
+HEAD = ["route", "rows", "per second", "ratio", "CPU µs each", "peak MiB"]
 
 
 @contextlib.contextmanager
@@ -132,12 +132,12 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
-    print("### Tables between files and databases\n")
+    print("### The same tables through `copy`\n")
     run_routes(folder, parse([str(build / "flexiconnect"), f"--rounds={rounds}"]))
 
 
 def measure_sync(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
-    print("### The same tables through `sync`\n")
+    print("### `sync` between files and databases\n")
     run_routes(folder, parse([str(build / "flexiconnect"), "--sync", f"--rounds={rounds}"]))
 
 

@@ -47,13 +47,12 @@ class Results:
         if missing := [part for part in parts if not (self.folder / part).exists()]:
             sys.exit(f"{page} is unchanged, because these parts have no result: {' '.join(missing)}")
         texts, image = {part: (self.folder / part).read_text() for part in parts}, page.with_suffix(".svg")
-        matrix = texts.pop("matrix")
+        matrix, copy_matrix = texts.pop("sync_matrix"), texts.pop("matrix")
         image.write_text(chart.draw(chart.ratios_in("".join(texts.values()))))
         page.with_name(HEAT_MAP).write_text(heat_map.draw(heat_map.ratios_in(matrix)))
         title, _, routes = matrix.partition("\n\n")
-        tables = f"{title}\n\n![The ratio of each route to its fastest peer]({HEAT_MAP})\n\n{routes}" + "".join(
-            texts.values()
-        )
+        tables = f"{title}\n\n![The ratio of each route to its fastest peer]({HEAT_MAP})\n\n{routes}{copy_matrix}"
+        tables += "".join(texts.values())
         memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / (1 << 30)
         machine = f"Measured on {self.day}, with {os.cpu_count()} cores and {memory_gib:.0f} GiB that load generators and servers share."
         before, _, after = re.split(f"{BEGIN}|{END}", page.read_text())

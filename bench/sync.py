@@ -139,7 +139,8 @@ def parse(arguments: list[str]) -> argparse.Namespace:
 
 def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
     print("### Nightly loads\n")
-    race(folder, parse([str(build / "flexiconnect"), f"--rounds={rounds}"]))
+    for count in (500_000, 5_000_000):
+        race(folder, parse([str(build / "flexiconnect"), f"--rounds={rounds}", f"--count={count}"]))
 
 
 if __name__ == "__main__":

@@ -11,6 +11,8 @@ COPIES = "| copy | ratio |\n|---|---|\n| a & b | 0.25 × `psql`, 2.00 × mq-brid
 CHANGES = "| flow; peer | × peer |\n|---|---|\n| syslog; rsyslog | 1.50 |\n\n"
 ROUTES = [("A → B", "0.50"), ("B → A", "2.00"), ("A with gaps → B", "0.70")]
 MATRIX = "### Tables\n\n" + "".join(f"| {route} | 9 | 9 | {ratio} × DuckDB |\n" for route, ratio in ROUTES)
+COPY_MATRIX = "### Copies\n\n| A → B | 9 | 9 | 0.10 × DuckDB |\n\n"
+PARTS = ["sync_matrix", "matrix", "copies", "changes"]
 
 
 def test_only_a_complete_run_of_one_program_is_written(tmp_path, monkeypatch):
@@ -22,15 +24,16 @@ def test_only_a_complete_run_of_one_program_is_written(tmp_path, monkeypatch):
     (tmp_path / "flexiconnect").write_text("second")
     results = page.Results(tmp_path)
     (results.folder / "changes").write_text(CHANGES)
-    (results.folder / "matrix").write_text(MATRIX)
+    (results.folder / "sync_matrix").write_text(MATRIX)
+    (results.folder / "matrix").write_text(COPY_MATRIX)
     with pytest.raises(SystemExit, match=r"no result: copies$"):
-        results.write(file, ["matrix", "copies", "changes"])
+        results.write(file, PARTS)
     assert "former" in file.read_text()
 
     (results.folder / "copies").write_text(COPIES)
-    results.write(file, ["matrix", "copies", "changes"])
+    results.write(file, PARTS)
     assert "former" not in file.read_text()
-    assert file.read_text().endswith(f"{COPIES}{CHANGES}{page.END}method\n")
+    assert file.read_text().endswith(f"{COPY_MATRIX}{COPIES}{CHANGES}{page.END}method\n")
     labels = [shape.text for shape in ET.parse(tmp_path / "page.svg").getroot() if shape.text]
     assert labels[3:] == ["a & b (mq-bridge)", "2.00 ×", "syslog (rsyslog)", "1.50 ×", "a & b (psql)", "0.25 ×"]
     cells = {shape.text: shape for shape in ET.parse(tmp_path / "matrix.svg").getroot() if "×" in (shape.text or "")}
