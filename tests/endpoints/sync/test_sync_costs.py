@@ -97,6 +97,24 @@ def test_a_run_by_an_indexed_cursor_scans_neither_table(tmp_path, source, target
     assert rows(target) == rows(source)
 
 
+@SAME_ENGINE
+def test_a_full_run_scans_a_table_no_more_often_when_it_is_larger(tmp_path, source, target):
+    """The wide rows exceed the memory that a server has for a join."""
+    count, scans = 2_000, []
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, version int, note text)")
+    for width in (1, 40_000):
+        source.sql("DELETE FROM t")
+        source.sql(f"INSERT INTO t SELECT n, 0, repeat('x', {width}) FROM {numbers(source, count)}")
+        target.sql("DROP TABLE IF EXISTS t")
+        sync(tmp_path, source.address("t"), target.address("t"))
+        source.sql("UPDATE t SET version = 1 WHERE id > 1")
+        source.sql("DELETE FROM t WHERE id = 1")
+        before = scanned_rows(target)
+        assert sync(tmp_path, source.address("t"), target.address("t")).counts == (0, count - 1, 1, 0)
+        scans.append((scanned_rows(target) - before) / count)
+    assert scans[1] < scans[0] + 2
+
+
 @BETWEEN_POSTGRES
 @pytest.mark.parametrize("has_trigger", [False, True])
 def test_a_few_rows_of_a_large_table_are_written_only_if_they_differ(tmp_path, source, target, has_trigger):

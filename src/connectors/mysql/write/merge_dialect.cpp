@@ -14,6 +14,10 @@ using core::Result;
 
 namespace {
 
+/// For a table of MariaDB that has no index on the key. A hash join scans the table again for each full buffer, and the
+/// levels 3 and 4 would choose it even where there is an index.
+constexpr auto kAllowHashJoins = "SET join_cache_level = 8";
+
 /// Managed servers refuse even a temporary table without a primary key.
 std::string temporary_table_with(const std::string& name, const std::string& index) {
   return "CREATE TEMPORARY TABLE " + name + " (flexiconnect_row bigint AUTO_INCREMENT PRIMARY KEY" + index +
@@ -106,15 +110,15 @@ class MysqlMerge final : public tables::MergeDialect {
 
   Result<void> begin_merge(const std::string& table, const tables::StateRow&, tables::Patience patience) override {
     FLEXI_TRY(lock_definition(*session_, table, patience == tables::Patience::unlimited));
-    // A hash join, for a table that has no index on the key.
     has_join_settings_ = session_->connection().is_mariadb();
     if (!has_join_settings_) return core::ok();
-    return session_->defer("SET join_cache_level = 4, join_buffer_size = 16777216, join_buffer_space_limit = 67108864");
+    return session_->defer(std::string(kAllowHashJoins) +
+                           ", join_buffer_size = 16777216, join_buffer_space_limit = 67108864");
   }
 
   Result<void> prefer_lookups(bool prefers) override {
     if (!has_join_settings_) return core::ok();
-    return session_->defer(std::string("SET join_cache_level = ") + (prefers ? "0" : "4"));
+    return session_->defer(prefers ? "SET join_cache_level = 0" : kAllowHashJoins);
   }
 
   Result<std::unique_ptr<tables::TargetTable>> open_staging(const std::string& name,
