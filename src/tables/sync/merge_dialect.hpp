@@ -25,6 +25,7 @@ struct Staging {
   std::string name;  ///< needs no quotes
   Names key{};
   std::string stamp_column{};  ///< of TableContent::stamp_field
+  bool gets_only_key = false;
 };
 
 /// How long a run waits for another one that is writing its table.
@@ -121,8 +122,10 @@ class MergeDialect {
   }
   virtual std::string assignment(const std::string& name) const { return name + " = s." + name; }
 
-  /// A SELECT follows.
-  virtual std::string create_temporary(const std::string& name) { return "CREATE TEMP TABLE " + name + " AS "; }
+  /// A SELECT follows, which takes rows with their key from the table `staged`.
+  virtual std::string create_temporary(const std::string& name, const std::string& /*staged*/) {
+    return "CREATE TEMP TABLE " + name + " AS ";
+  }
   virtual std::string delete_from(const std::string& table) const { return "DELETE FROM " + table + " AS t"; }
   /// A WHERE follows.
   virtual std::string update_from(const std::string& table, const std::string& staged,

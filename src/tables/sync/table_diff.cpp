@@ -57,6 +57,10 @@ std::string TableDiff::select_flags() const {
   return ", concat(" + comma_separated(flags) + ") AS flexiconnect_flags";
 }
 
+std::string TableDiff::create_changed_rows() {
+  return session_.dialect.create_temporary(changed_rows(), tables_.staged);
+}
+
 std::string TableDiff::select_changed_rows() const {
   auto selected = names_of_key(tables_.columns);
   for (const auto* column : tables_.key)
@@ -97,7 +101,7 @@ Result<void> TableDiff::compare(Comparison& comparison) {
     if (is_equal) changes.unchanged = std::exchange(changes.inserted, 0);
     return core::ok();
   }
-  FLEXI_TRY(session_.defer(session_.dialect.create_temporary(changed_rows()) + select_changed_rows()));
+  FLEXI_TRY(session_.defer(create_changed_rows() + select_changed_rows()));
   const std::string is_elsewhere = "flexiconnect_elsewhere = 1";
   Names counted{has_fate(kNewRow), has_fate(kUpdatedRow), has_fate(kSupersededRow), is_elsewhere,
                 both_conditions(is_elsewhere, has_fate(kUpdatedRow))};
@@ -115,8 +119,8 @@ Result<void> TableDiff::compare(Comparison& comparison) {
 Result<void> TableDiff::compare_by_updating(Comparison& comparison) {
   auto& changes = comparison.changes;
   const auto is_stored = "EXISTS (SELECT 1 FROM " + tables_.table + " AS t WHERE " + same_key() + ")";
-  FLEXI_TRY(session_.defer(session_.dialect.create_temporary(changed_rows()) + "SELECT s.*, " + kNewRow +
-                           " AS flexiconnect_fate FROM " + tables_.staged + " AS s WHERE NOT " + is_stored));
+  FLEXI_TRY(session_.defer(create_changed_rows() + "SELECT s.*, " + kNewRow + " AS flexiconnect_fate FROM " +
+                           tables_.staged + " AS s WHERE NOT " + is_stored));
   FLEXI_TRY(changes.inserted, session_.count(changed_rows()));
   Names assignments;
   for (const auto* column : tables_.columns)

@@ -56,6 +56,7 @@ class TableDiff {
   std::string same_key() const;
   std::string if_any_differs() const;
   std::string select_flags() const;
+  std::string create_changed_rows();
   std::string select_changed_rows() const;
   core::Result<bool> has_equal_rows();
   std::string is_gone() const;

@@ -83,7 +83,7 @@ class TableMerge {
   const TargetColumn* column_of(const std::string& field) const;
   static std::string staging_name(std::size_t index) { return "flexiconnect_staged_" + std::to_string(index); }
   Staging staging() const;
-  Staging key_staging() const { return {.name = staging().name + "_keys", .key = changes_.key}; }
+  Staging key_staging() const { return {.name = staging().name + "_keys", .key = changes_.key, .gets_only_key = true}; }
   bool deletes_rows() const { return content_.mode == LoadMode::merge; }
   /// A run by a cursor does not count a large table.
   bool counts_rows() const { return !content_.is_partial || content_.survey.is_counted || content_.source_keys; }

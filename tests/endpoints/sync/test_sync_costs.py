@@ -70,7 +70,7 @@ def scanned_rows(database):
     )
     eventually(lambda: not database.sql(others), "the sessions have ended, and have reported their counts")
     time.sleep(0.2)
-    indexes = "SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 't'"
+    indexes = "SELECT coalesce(sum(idx_tup_read), 0) FROM pg_stat_user_indexes WHERE relname = 't'"
     return database.sql(f"SELECT seq_tup_read + ({indexes}) FROM pg_stat_user_tables WHERE relname = 't'")[0][0]
 
 
@@ -113,6 +113,25 @@ def test_a_full_run_scans_a_table_no_more_often_when_it_is_larger(tmp_path, sour
         assert sync(tmp_path, source.address("t"), target.address("t")).counts == (0, count - 1, 1, 0)
         scans.append((scanned_rows(target) - before) / count)
     assert scans[1] < scans[0] + 2
+
+
+@SAME_ENGINE
+@pytest.mark.parametrize("key", ["id", "code", "id,code"])
+@pytest.mark.parametrize("flags", [[], ["--cursor=version", "--deletes"]])
+def test_a_key_without_an_index_causes_no_scan_for_each_row(tmp_path, source, target, key, flags):
+    count, max_scans = 2_000, 50
+    for database in (source, target):
+        database.sql("CREATE TABLE t (id int, code text, version int NOT NULL)")
+    source.sql(f"INSERT INTO t SELECT n, concat('c', n), n FROM {numbers(source, count)}")
+    command = [tmp_path, source.address("t"), target.address("t"), f"--key={key}", *flags]
+    sync(*command)
+    source.sql(f"UPDATE t SET version = {count} + id WHERE id <= 500")
+    source.sql(f"INSERT INTO t SELECT -n, concat('d', n), 2 * {count} FROM {numbers(source, 500)}")
+    source.sql(f"DELETE FROM t WHERE id > {count} - 200")
+    before = scanned_rows(target)
+    assert sync(*command).counts[:3] == (500, 500, 200)
+    assert scanned_rows(target) - before < max_scans * count
+    assert rows(target) == rows(source)
 
 
 @BETWEEN_POSTGRES

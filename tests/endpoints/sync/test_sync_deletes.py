@@ -35,6 +35,18 @@ def test_only_changed_rows_and_keys_are_read(tmp_path, source, db):
     assert "exclude each other" in refusal(*command, "--keep")
 
 
+def test_a_table_may_require_its_other_columns(tmp_path, request, db):
+    shop = open_database(request, "sqlite", "shop")
+    for database in (shop, db):
+        database.sql("CREATE TABLE t (id bigint PRIMARY KEY, rev bigint NOT NULL, v varchar(9) NOT NULL)")
+    shop.sql("INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'b')")
+    command = [tmp_path, shop.address(), db.address(), *FLAGS]
+    sync(*command)
+    shop.sql("DELETE FROM t WHERE id = 1")
+    assert sync(*command)["deleted"] == 1
+    assert rows(db) == [(2, 2, "b")]
+
+
 @pytest.mark.parametrize(
     ("flag", "ids", "is_full"),
     [

@@ -38,6 +38,13 @@ std::string staged_index(const Table& table, const tables::Names& key) {
   return parts.empty() ? "" : ", KEY (" + tables::comma_separated(parts) + ")";
 }
 
+/// A copy of another column could refuse the rows, because it has no default.
+Table key_columns_of(const Table& table, const tables::Names& key) {
+  Table narrow{.name = table.name, .storage_engine = table.storage_engine, .key = key};
+  for (const auto& name : key) narrow.columns.push_back(*table.find(name));
+  return narrow;
+}
+
 std::string select_state_row(const std::string& table) {
   return "SELECT count(*), if(@@lower_case_table_names, lower(" + literal(table) + "), " + literal(table) +
          ") FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = " +
@@ -64,6 +71,7 @@ class MysqlMerge final : public tables::MergeDialect {
     state_rows_.clear();
     owners_.clear();
     temporary_tables_.clear();
+    staged_indexes_.clear();
     has_join_settings_ = false;
   }
 
@@ -126,10 +134,12 @@ class MysqlMerge final : public tables::MergeDialect {
     FLEXI_TRY(const auto* described, parts_.find_table(name));
     auto table = *described;
     temporary_tables_.push_back(staging.name);
+    staged_indexes_[staging.name] = staged_index(table, staging.key);
+    if (staging.gets_only_key) table = key_columns_of(table, staging.key);
     tables::Names columns;
     for (const auto& column : table.columns) columns.push_back("t." + quoted_name(column.name));
     // The outer join makes the columns nullable.
-    FLEXI_TRY(session_->run_ddl(temporary_table_with(staging.name, staged_index(table, staging.key)) + "SELECT " +
+    FLEXI_TRY(session_->run_ddl(temporary_table_with(staging.name, staged_indexes_[staging.name]) + "SELECT " +
                                 tables::comma_separated(columns) + " FROM (SELECT 1) AS one LEFT JOIN " +
                                 quoted_name(name) + " AS t ON false LIMIT 0"));
     table.name = staging.name;
@@ -156,9 +166,10 @@ class MysqlMerge final : public tables::MergeDialect {
 
   std::string assignment(const std::string& name) const override { return "t." + name + " = s." + name; }
 
-  std::string create_temporary(const std::string& name) override {
+  /// An UPDATE has no hash join, so one of its tables needs an index. Adding that later would commit the transaction.
+  std::string create_temporary(const std::string& name, const std::string& staged) override {
     temporary_tables_.push_back(name);
-    return temporary_table_with(name, "");
+    return temporary_table_with(name, staged_indexes_[staged]);
   }
   std::string delete_from(const std::string& table) const override { return "DELETE t FROM " + table + " AS t"; }
   std::string update_from(const std::string& table, const std::string& staged,
@@ -181,6 +192,7 @@ class MysqlMerge final : public tables::MergeDialect {
   std::map<std::string, tables::StateRow> state_rows_;
   std::map<std::string, std::string> owners_;
   tables::Names temporary_tables_;
+  std::map<std::string, std::string> staged_indexes_;
   bool has_join_settings_ = false;
 };
 

@@ -65,6 +65,8 @@ tables::StateRow state_row_of(const pg::Rows& found) {
   return row;
 }
 
+std::string temporary_table(const std::string& name) { return "CREATE TEMP TABLE " + name + " ON COMMIT DROP AS "; }
+
 class PostgresMerge final : public tables::MergeDialect {
  public:
   explicit PostgresMerge(const MergeParts& parts) : parts_(parts) {}
@@ -170,7 +172,7 @@ class PostgresMerge final : public tables::MergeDialect {
   Result<std::unique_ptr<tables::TargetTable>> open_staging(const std::string& table,
                                                             const tables::Staging& staging) override {
     FLEXI_TRY(parts_.catalog.load());
-    FLEXI_TRY(defer({create_temporary(staging.name) + "SELECT * FROM " + table + " WITH NO DATA"}));
+    FLEXI_TRY(defer({temporary_table(staging.name) + "SELECT * FROM " + table + " WITH NO DATA"}));
     const auto has_default = [](const auto& entry) { return entry.second.has_default; };
     if (std::ranges::any_of(parts_.catalog.table().columns, has_default)) {
       FLEXI_TRY(const auto defaults, parts_.session.ask({kSelectStagedDefaults, {pg::text(table)}}));
@@ -229,9 +231,7 @@ class PostgresMerge final : public tables::MergeDialect {
     return {"sha256(textsend(ROW(" + tables::comma_separated(names) + ")::text))"};
   }
 
-  std::string create_temporary(const std::string& name) override {
-    return "CREATE TEMP TABLE " + name + " ON COMMIT DROP AS ";
-  }
+  std::string create_temporary(const std::string& name, const std::string&) override { return temporary_table(name); }
   std::string insert_clause() const override { return "OVERRIDING SYSTEM VALUE"; }
 
  private:
