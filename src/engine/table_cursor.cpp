@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/error_codes.hpp"
 #include "engine/result_checks.hpp"
 #include "engine/superseded_rows.hpp"
 #include "engine/table_read.hpp"
