@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "connectors/sqlite/migration.hpp"
+#include "connectors/sqlite/unchanged_rows.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/sync/text_times.hpp"
 
@@ -57,6 +58,13 @@ class SqliteMerge final : public tables::MergeDialect {
                                 " (" + tables::comma_separated(columns) + ")"));
     staging_ = {.name = staging.name};
     return make_target_table(*session_, std::move(table), options_, counts_, &staging_);
+  }
+
+  std::unique_ptr<tables::UnchangedRows> find_unchanged(const std::string& name, const tables::Staging& staging,
+                                                        const tables::SyncSurvey& survey) override {
+    auto table = Table::describe(*session_, name);
+    if (!table || survey.rows == 0) return nullptr;
+    return make_unchanged_rows(*session_, std::move(table).value(), staging, options_);
   }
 
   tables::LoadOutcome end_load() override {

@@ -28,8 +28,12 @@ Result<std::string> read_snapshot(Session& snapshot, const Address& address, con
                                   core::Intake& intake) {
   auto position = ScanPosition::parse(intake.checkpoint());
   FLEXI_TRY(auto relation, Relation::open(snapshot, address, options));
-  SurveyedRows rows(snapshot, relation, intake.scan_request().condition);
-  if (!intake.scan_request().may_resume) rows.omit_hashes();
+  const auto& request = intake.scan_request();
+  // A read that cannot resume is the engine's, whose own spool shares the temporary disk.
+  SurveyedRows rows(snapshot, relation,
+                    {.condition = request.condition,
+                     .has_hashes = request.may_resume,
+                     .compresses = !request.may_resume});
   FLEXI_TRY(const auto total, rows.survey());
 
   const auto changed =

@@ -13,20 +13,19 @@ namespace flexi::connectors::sqlite {
 
 using core::Result;
 
-SurveyedRows::SurveyedRows(Session& snapshot, Relation& relation, std::string condition)
+SurveyedRows::SurveyedRows(Session& snapshot, Relation& relation, Options options)
     : snapshot_(snapshot), relation_(relation), select_("SELECT * FROM " + relation.from()),
-      condition_(std::move(condition)) {
+      options_(std::move(options)) {
   constexpr std::uintmax_t kMaxFileBytes = std::uintmax_t{2} << 30, kShareOfFreeSpace = 16;
   std::error_code unknown;
   const auto space = std::filesystem::space(runtime::temporary_folder(), unknown);
-  if (unknown || condition_ != core::kAllRows) return;
+  if (unknown || options_.condition != core::kAllRows) return;
   spare_bytes_ = std::min(space.available / kShareOfFreeSpace, kMaxFileBytes);
   kept_ = std::make_unique<Kept>();
+  kept_->file.compresses = options_.compresses;
 }
 
 Result<std::uint64_t> SurveyedRows::survey() {
-  // Only a flow needs hashes. It has no spool of its own, and compression would cost it a tenth of its time.
-  if (kept_) kept_->file.compresses = !has_hashes_;
   FLEXI_TRY(auto statement, snapshot_.prepare(select_));
   width_ = statement.columns().size();
   runtime::ByteBuffer open, full;
@@ -57,7 +56,7 @@ void SurveyedRows::observe(std::string_view block) {
   for (auto unread = block; !unread.empty();) {
     take_from_block(unread, row);
     relation_.observe(row);
-    if (kept_ && has_hashes_) hashes.append_bits(row_hash(row));
+    if (kept_ && options_.has_hashes) hashes.append_bits(row_hash(row));
   }
   if (!kept_ || block.empty()) return;
   auto& writer = kept_->writer;
@@ -69,8 +68,8 @@ void SurveyedRows::observe(std::string_view block) {
 
 Result<void> SurveyedRows::for_each(const Visit& visit) {
   if (!kept_)
-    return for_each_row(snapshot_, select_ + " WHERE " + condition_, [&](auto row) {
-      return visit(row, has_hashes_ ? row_hash(row) : 0);
+    return for_each_row(snapshot_, select_ + " WHERE " + options_.condition, [&](auto row) {
+      return visit(row, options_.has_hashes ? row_hash(row) : 0);
     });
   std::vector<Value> row(width_);
   return kept_->blocks.drain([&](const rows::Row& block) -> Result<void> {
@@ -79,7 +78,7 @@ Result<void> SurveyedRows::for_each(const Visit& visit) {
     auto unread = rows::PackedValue::take_from(at).bytes;
     for (std::size_t offset = 0; !unread.empty(); offset += sizeof(std::uint64_t)) {
       take_from_block(unread, row);
-      FLEXI_TRY(visit(row, has_hashes_ ? runtime::load_bits<std::uint64_t>(&hashes[offset]) : 0));
+      FLEXI_TRY(visit(row, options_.has_hashes ? runtime::load_bits<std::uint64_t>(&hashes[offset]) : 0));
     }
     return core::ok();
   });

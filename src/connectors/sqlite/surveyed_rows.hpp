@@ -23,11 +23,14 @@ class SurveyedRows {
   /// @param hash row_hash()
   using Visit = std::function<core::Result<void>(std::span<const Value> row, std::uint64_t hash)>;
 
-  /// @param condition selects the rows of the second pass
-  SurveyedRows(Session& snapshot, Relation& relation, std::string condition);
+  struct Options {
+    std::string condition;  ///< selects the rows of the second pass
+    bool has_hashes;        ///< otherwise each hash is 0
+    bool compresses;        ///< the spool; that costs a tenth of the time
+  };
 
-  /// Before survey(): each hash is then 0.
-  void omit_hashes() { has_hashes_ = false; }
+  SurveyedRows(Session& snapshot, Relation& relation, Options options);
+
   /// @return the number of all rows
   core::Result<std::uint64_t> survey();
   /// Once.
@@ -45,8 +48,8 @@ class SurveyedRows {
 
   Session& snapshot_;
   Relation& relation_;
-  const std::string select_, condition_;
-  bool has_hashes_ = true;
+  const std::string select_;
+  const Options options_;
   std::size_t width_ = 0;
   std::uintmax_t spare_bytes_ = 0;
   std::unique_ptr<Kept> kept_;  ///< null: the rows are not kept

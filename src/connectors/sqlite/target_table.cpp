@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/sqlite/target_table.hpp"
 
-#include <algorithm>
-#include <deque>
 #include <optional>
 #include <utility>
 
+#include "connectors/sqlite/cell_encoder.hpp"
 #include "connectors/sqlite/migration.hpp"
-#include "connectors/sqlite/storage_class.hpp"
 #include "connectors/sqlite/table_writer.hpp"
 #include "core/error_codes.hpp"
-#include "rows/stored_times.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/sync/merge_dialect.hpp"
@@ -108,11 +105,9 @@ class SqliteTable final : public tables::TargetTable {
 
   Result<void> bind(const tables::Row& row) {
     writer_->begin_row();
-    if (!times_.empty()) times_.clear();
+    encoder_.begin_row();
     for (const auto& cell : row.cells) {
-      const bool is_time = cell.value.kind == tables::Value::Kind::text && rows::holds_dates(cell.column->rules.type);
-      const auto value =
-          stored_value(is_time ? readable_time(cell, row) : cell.value, own(cell.column), options_.round);
+      const auto value = encoder_.encode(cell, row, own(cell.column));
       if (!value) {
         FLEXI_TRY(const bool is_widened, make_room(cell));
         if (is_widened) return is_outdated() ? core::ok() : bind(row);
@@ -122,15 +117,6 @@ class SqliteTable final : public tables::TargetTable {
     }
     set_key(row.key);
     return core::ok();
-  }
-
-  /// SQLite's date functions return NULL for a zone such as +00. A key keeps its spelling, by which its row is found,
-  /// and so does a copy within SQLite.
-  tables::Value readable_time(const tables::Row::Cell& cell, const tables::Row& row) {
-    auto time = rows::with_zone_colon(cell.value.text);
-    if (!time || options_.is_mirror() || (row.source && row.source->engine == kEngine)) return cell.value;
-    if (std::ranges::count(row.key, cell.column) > 0) return cell.value;
-    return {cell.value.kind, times_.emplace_back(std::move(*time))};
   }
 
   /// A source's type does not tell whether a number will be too long for a double.
@@ -158,7 +144,7 @@ class SqliteTable final : public tables::TargetTable {
   QueuedInserts queue_{session_};
   bool may_queue_ = false;  ///< such a table has no key, so all of its writes are inserts
   TableWriter::Columns key_;
-  std::deque<std::string> times_;  ///< that the current row has bound
+  CellEncoder encoder_{options_};
 };
 
 }  // namespace

@@ -2,7 +2,9 @@
 """Large tables in SQLite and DuckDB, which are loaded while their source is read."""
 
 import contextlib
+import itertools
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -16,6 +18,7 @@ from waiting import eventually
 pytestmark = pytest.mark.extended
 EMBEDDED = pytest.mark.parametrize("db", ["sqlite", "duckdb"], indirect=True)
 DUCKDB = pytest.mark.parametrize("db", ["duckdb"], indirect=True)
+SQLITE = pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 COUNT = 120_000
 
 
@@ -117,6 +120,58 @@ def test_each_edited_value_is_found_among_unchanged_rows(db, tmp_path, more):
     db.sql("; ".join([*edits, "UPDATE a SET id = -1 WHERE id = 4999"]))
     assert sync(*command).counts == (1, len(edits), 1, 4_999 - len(edits))
     assert rows(db, "id, t::varchar") == rows(db, "id, a::varchar", "a")
+
+
+SQLITE_VALUES = ["NULL", "0", "1", "1.0", "1.5", "9007199254740993", "''", "'a'", "'A'", "'a '", "x''", "x'61'"]
+
+
+@SQLITE
+@pytest.mark.parametrize("declared", ["", "text COLLATE NOCASE", "text COLLATE RTRIM", "numeric", "real", "blob"])
+@pytest.mark.parametrize("table_option", ["", "WITHOUT ROWID"])
+def test_each_edited_value_is_found_in_sqlite(db, tmp_path, declared, table_option):
+    pairs = list(itertools.product(SQLITE_VALUES, repeat=2))
+    for side, name in enumerate("at"):
+        db.sql(f"CREATE TABLE {name} (id integer PRIMARY KEY, v {declared}) {table_option}")
+        db.sql(f"INSERT INTO {name} VALUES " + ", ".join(f"({n - 9}, {pair[side]})" for n, pair in enumerate(pairs)))
+    wanted = rows(db, "id, quote(v)", "a")
+    differing = len(set(wanted) - set(rows(db, "id, quote(v)")))
+    counts = sync(tmp_path, db.address("a"), db.address("t"), "--force").counts
+    assert counts == (0, differing, 0, len(pairs) - differing)
+    assert rows(db, "id, quote(v)") == wanted
+
+
+@SQLITE
+@pytest.mark.parametrize("columns", ["id text PRIMARY KEY, n int", "id text, n int, PRIMARY KEY (id, n)"])
+def test_a_row_whose_primary_key_is_null_is_deleted(db, tmp_path, columns):
+    db.sql(f"CREATE TABLE t ({columns})")
+    command = [tmp_path, csv_file(tmp_path, "id,n", "a,1", "b,2"), db.address("t"), "--force"]
+    sync(*command)
+    db.sql("INSERT INTO t VALUES (NULL, 3)")
+    assert sync(*command).counts == (0, 0, 1, 2)
+    assert rows(db) == [("a", 1), ("b", 2)]
+
+
+def written_bytes(folder, *arguments):
+    with subprocess.Popen([BINARY, "sync", *arguments], cwd=folder, env=clean_environment({})) as process:
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        counts = pathlib.Path(f"/proc/{process.pid}/io").read_text()
+    assert process.returncode == 0
+    return int(re.search(r"wchar: (\d+)", counts)[1])
+
+
+@SQLITE
+@pytest.mark.parametrize("flags", [[], ["--loaded-at=seen"]])
+def test_unchanged_rows_are_not_staged_in_sqlite(db, tmp_path, flags):
+    count = 20_000
+    lines = [f"k{n},{n % 9}.{n % 2 * 5},2026-01-01T12:00:00+00,{n % 2 == 0},{'x' * 900}" for n in range(count)]
+    header = "id,total,at,flag,body"
+    sync(tmp_path, csv_file(tmp_path, header, *lines), db.address("t"), "--key=id", *flags)
+    lines[0] += "y"
+    path = csv_file(tmp_path, header, "new,1.5,,,", *reversed(lines[:-1]))
+    assert written_bytes(tmp_path, path, db.address("t"), *flags) < (tmp_path / path).stat().st_size / 4
+    changed = "SELECT id FROM t WHERE body LIKE '%y' OR id IN ('new', 'k19999') ORDER BY id"
+    assert db.sql(changed) == [("k0",), ("new",)]
+    assert db.sql("SELECT count(*) FROM t") == [(count,)]
 
 
 def peak_mib(folder, *arguments):
