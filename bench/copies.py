@@ -23,7 +23,7 @@ import flows
 from copy_data import LineCounter, size_of, verify_file, verify_messages, verify_peer, write_input
 from copy_runs import MIB, PEER_PACKAGE, Row, Run, Runner
 from copy_servers import SERVERS, Server
-from processes import table
+from processes import median, table
 
 TESTS = pathlib.Path(__file__).resolve().parents[1] / "tests"
 sys.path += [str(TESTS / folder) for folder in ("support", "system", "endpoints")]
@@ -35,7 +35,7 @@ FILE_ROWS = {
     "stdin": "stdin → file",
     "large": "file → file, 500 kB each",
 }
-ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search", "stages"]
+ROWS = [*FILE_ROWS, *copy_csv.ROWS, *SERVERS, "s3", "opensearch", "backlog", "latency", "search", "stages", "growth"]
 HEAD = ["copy", "messages", "per second", "ratio", "CPU µs each", "peer's", "peak MiB", "state MiB"]
 
 
@@ -149,6 +149,17 @@ def measure_server(runner: Runner, scheme: str, options: argparse.Namespace) -> 
     return [row for row in (reading, writing) if row.ours]
 
 
+def measure_growth(runner: Runner, count: int, rounds: int) -> None:
+    rows = []
+    for name in ("steps", "csv", "avro", "parquet"):
+        smaller, larger = (copy_csv.ROWS[name](runner, size, rounds) for size in (count, 10 * count))
+        for small, large in zip(smaller, larger, strict=True):
+            pairs = zip(small.ours, large.ours, strict=True)
+            figures = [[big.seconds / base.seconds, base.peak_mib, big.peak_mib] for base, big in pairs]
+            rows.append([large.title, f"{large.count:,}", *median(figures)])
+    table(["copy", "messages", "× the time of a tenth", "peak MiB of a tenth", "peak MiB"], rows)
+
+
 def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
     import pypi
 
@@ -174,10 +185,12 @@ def run_rows(folder: pathlib.Path, options: argparse.Namespace) -> None:
     finally:
         if rows:
             table(HEAD, [row.cells() for row in rows])
+    if "growth" in options.rows:
+        measure_growth(Runner(binary, folder, None), count, options.rounds)
     if "stages" in options.rows:
         flow_stages.measure(binary, folder, count // 2, options.rounds)
     if "backlog" in options.rows:
-        flows.measure_backlogs(binary, folder, count)
+        flows.measure_backlogs(binary, folder, count, options.rounds)
     if "search" in options.rows:
         flows.measure_search(binary, folder / "search", count, options.rounds)
     if "latency" in options.rows:
@@ -209,12 +222,11 @@ def part(title: str, *rows: str) -> Callable[[pathlib.Path, pathlib.Path, int, i
     return measure
 
 
+# The routes of the matrix have their rates there. Their rows here have other data, with which tools/profile trains.
 PARTS = {
-    "files": part(
-        "Files and formats", *FILE_ROWS, "lines", "when", "steps", "csv", "csv-wide", "avro", "parquet", "stages"
-    ),
-    "large": part("Ten times the size", "steps-large", "csv-large", "avro-large", "parquet-large", "lake"),
-    "stores": part("Tables, objects and indexes", "csv-table", "csv-indexed", "csv-mysql", "s3", "opensearch"),
+    "files": part("Files and formats", *FILE_ROWS, "lines", "when", "steps", "avro", "lake", "stages"),
+    "large": part("Ten times the size", "growth"),
+    "stores": part("Tables, objects and indexes", "csv-indexed", "s3", "opensearch"),
     "servers": part("Servers", *SERVERS),
     "backlog": part("Backlogs", "backlog"),
     "latency": part("Latency", "latency"),

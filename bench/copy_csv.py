@@ -57,7 +57,7 @@ def copy_to_file(runner: Runner, source: str, wanted: pathlib.Path, *flags: str)
     return run
 
 
-def measure_lines(runner: Runner, count: int, rounds: int, with_peer: bool = True) -> list[Row]:
+def measure_lines(runner: Runner, count: int, rounds: int) -> list[Row]:
     row, (table, wanted), output = (
         Row("CSV → JSON Lines", count),
         write_table(runner.folder, count),
@@ -65,7 +65,7 @@ def measure_lines(runner: Runner, count: int, rounds: int, with_peer: bool = Tru
     )
     for _ in range(rounds):
         row.ours.append(copy_to_file(runner, f"file:{table}?format=csv", wanted))
-        if runner.peer_folder and with_peer:
+        if runner.peer_folder:
             source, destination = (
                 {"file": {"path": str(table), "format": "csv"}},
                 {"file": {"path": str(output), "format": "raw", "fsync": "batch"}},
@@ -180,17 +180,13 @@ def measure_mysql(runner: Runner, count: int, rounds: int) -> list[Row]:
 
 ROWS: dict[str, Callable[[Runner, int, int], list[Row]]] = {
     "avro": measure_avro,
-    "avro-large": lambda runner, count, _: measure_avro(runner, 10 * count, 1),
     "lines": lambda runner, count, rounds: measure_unchanged(runner, count // 2, rounds),
     "lake": measure_lake,
     "when": measure_filter,
     "steps": lambda runner, count, rounds: measure_steps(runner, count // 2, rounds),
-    "steps-large": lambda runner, count, _: measure_steps(runner, 5 * count, 1),
     "parquet": measure_parquet,
-    "parquet-large": lambda runner, count, _: measure_parquet(runner, 10 * count, 1),
     "csv": measure_lines,
     "csv-wide": measure_wide_csv,
-    "csv-large": lambda runner, count, _: measure_lines(runner, 10 * count, 1, with_peer=False),
     "csv-table": measure_table,
     "csv-indexed": lambda runner, count, rounds: measure_table(runner, count, rounds, indexed=True),
     "csv-mysql": measure_mysql,

@@ -160,5 +160,8 @@ def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: in
         for _ in range(rounds):
             with tempfile.TemporaryDirectory(dir=folder) as own:
                 measured.append(measure_once(build / "flexiconnect", pathlib.Path(own)))
-        rows.append([f"{name} changes → file; embedded Debezium", *median(measured)])
+        rate, peer_rate, ratio, peak = median(measured)
+        # The part `captures` has PostgreSQL's rate.
+        figures = [rate, peer_rate, ratio, peak] if measure_once is measure_mysql else ["–", "–", ratio, "–"]
+        rows.append([f"{name} changes → file; embedded Debezium", *figures])
     table(["flow; peer", "per second", "peer", "× peer", "peak MiB"], rows)

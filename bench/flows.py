@@ -97,7 +97,7 @@ def unavailable_webhook() -> Iterator[tuple[str, list[str]]]:
             server.shutdown()
 
 
-def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[Any]:
+def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[float]:
     """Builds a backlog during an outage, restarts, and then points the destination at a file."""
     folder.mkdir()
     given, output = write_input(folder / "in.jsonl", count), folder / "out.jsonl"
@@ -117,7 +117,6 @@ def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[
             server.reload(action(f"file:{output}"))
             wait_until(lambda: size_of(output) >= size_of(given), "the backlog to drain")
             row = [
-                f"{count:,}",
                 count / (time.monotonic() - start),
                 filling_mib,
                 peak_mib(server.process.pid),
@@ -129,8 +128,11 @@ def backlog_row(binary: pathlib.Path, folder: pathlib.Path, count: int) -> list[
     return row
 
 
-def measure_backlogs(binary: pathlib.Path, folder: pathlib.Path, count: int) -> None:
-    rows = [backlog_row(binary, folder / "backlog", size) for size in (count, 10 * count)]
+def measure_backlogs(binary: pathlib.Path, folder: pathlib.Path, count: int, rounds: int) -> None:
+    rows = [
+        [f"{size:,}", *median([backlog_row(binary, folder / "backlog", size) for _ in range(rounds)])]
+        for size in (count, 10 * count)
+    ]
     table(["backlog", "drained/s", "peak MiB, filling", "peak MiB, draining", "start-up ms", "receipt ms"], rows)
 
 

@@ -9,16 +9,17 @@ import http.server
 import json
 import os
 import pathlib
+import statistics
 import sys
 import threading
 import time
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Callable
+from typing import Any, TypeVar
 
 from cluster import LOGGED_QUERY, Bench, Cluster
 from copy_data import size_of
 from flows import FlowServer, wait_until
-from processes import table
+from processes import median, table
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
 
@@ -29,6 +30,8 @@ PARTITIONS, MESSAGE_BYTES, WAL_MESSAGES = 16, 500, 100_000
 # With few calls at a time, the service limits the flow even if all processes share two cores.
 SERVICE_SECONDS, CALLS_PER_PART = 0.02, 1
 BUSY_PER_SECOND = 800
+
+Figures = TypeVar("Figures")
 
 
 class SlowService(http.server.BaseHTTPRequestHandler):
@@ -126,33 +129,30 @@ def query_rates(flow: Flow, processes: int, seconds: int) -> list[float]:
     return rates
 
 
-def measure_flows(bench: Bench, kafka: kafka_server.Server, tables: postgresql.Server, seconds: int) -> None:
-    @contextlib.contextmanager
-    def new_flow() -> Iterator[Flow]:
-        with bench.cluster() as cluster:
-            yield Flow(cluster, kafka, tables)
+def measure_flows(
+    bench: Bench, kafka: kafka_server.Server, tables: postgresql.Server, rounds: int, seconds: int
+) -> None:
+    def each_round(measure_flow: Callable[..., Figures], *arguments: int) -> list[Figures]:
+        results = []
+        for _ in range(rounds):
+            with bench.cluster() as cluster:
+                results.append(measure_flow(Flow(cluster, kafka, tables), *arguments))
+        return results
 
     rows: list[list[Any]] = []
     for processes, parts in ((1, 1), (1, 4), (4, 4)):
-        with new_flow() as flow:
-            rate = service_rate(flow, processes, parts, seconds)
+        rate = statistics.median(each_round(service_rate, processes, parts, seconds))
         rows.append([str(processes), str(parts), rate, rate / (rows[0][2] if rows else rate)])
     table(["processes that call a 20 ms service", "parts", "messages/s", "× one part"], rows)
 
-    rows = []
-    for parts in (0, 2):
-        with new_flow() as flow:
-            rows.append([f"parallelism = {parts}", f"{wal_per_byte(flow, parts):.3f}"])
+    rows = [[f"parallelism = {parts}", f"{statistics.median(each_round(wal_per_byte, parts)):.3f}"] for parts in (0, 2)]
     table([f"{WAL_MESSAGES:,} messages of {MESSAGE_BYTES} bytes", "journal's WAL per byte"], rows)
 
-    rows = []
-    for processes in (2, 16):
-        with new_flow() as flow:
-            rows.append([str(processes), *query_rates(flow, processes, seconds)])
+    rows = [[str(processes), *median(each_round(query_rates, processes, seconds))] for processes in (2, 16)]
     table(["processes", "queries/s of each, idle", f"at {BUSY_PER_SECOND} messages/s in all"], rows)
 
 
-def measure(folder: pathlib.Path, build: pathlib.Path, _rounds: int, seconds: int) -> None:
+def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, seconds: int) -> None:
     print("### One flow in parts\n")
     if why := postgresql.why_not() or kafka_server.why_not():
         print(f"{why}\n")
@@ -161,6 +161,6 @@ def measure(folder: pathlib.Path, build: pathlib.Path, _rounds: int, seconds: in
     try:
         kafka.start()
         with postgresql.Server(durable=True) as journal, postgresql.Server() as tables:
-            measure_flows(Bench(build / "flexiconnect", folder, journal), kafka, tables, seconds)
+            measure_flows(Bench(build / "flexiconnect", folder, journal), kafka, tables, rounds, seconds)
     finally:
         kafka.kill()
