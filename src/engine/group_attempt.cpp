@@ -136,7 +136,7 @@ LostPositions GroupAttempt::lost_positions() const {
   for (std::size_t i = 0; i < reads_.size(); ++i) {
     const auto failure = reads_[i].failure();
     if (failure && failure->code == kPositionLost) lost.emplace(group_[i], failure->message);
-    if (has_missed_rows_) lost.emplace(group_[i], "the cursor has missed rows");
+    if (!full_read_reason_.empty()) lost.emplace(group_[i], full_read_reason_);
   }
   return lost;
 }
@@ -166,7 +166,7 @@ Result<std::vector<tables::SyncChanges>> GroupAttempt::merge() {
   const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
                       core::Diagnostics(observer_.diagnostics)};
   auto changes = merge_tables(task, runs_, parts_.job.options);
-  has_missed_rows_ = !changes && changes.error().code == kRowsMissed;
+  if (!changes && changes.error().code == kNeedsAllRows) full_read_reason_ = changes.error().message;
   return changes;
 }
 

@@ -52,7 +52,7 @@ class GroupAttempt {
   std::size_t spooled_bytes() const;
 
   // After write().
-  bool can_write_again() const { return !has_failed_read() && !is_outdated_ && !has_missed_rows_; }
+  bool can_write_again() const { return !has_failed_read() && !is_outdated_ && full_read_reason_.empty(); }
   /// Those of the constructor, and any that a read has added.
   LostPositions lost_positions() const;
 
@@ -78,7 +78,8 @@ class GroupAttempt {
   core::Result<void> prepared_ = core::ok();
   std::promise<void> set_ready_, set_read_;
   const std::shared_future<void> ready_ = set_ready_.get_future(), read_ = set_read_.get_future();
-  bool has_written_ = false, is_outdated_ = false, has_missed_rows_ = false;
+  bool has_written_ = false, is_outdated_ = false;
+  std::string full_read_reason_;  ///< that the last write has found
 };
 
 }  // namespace flexi::engine

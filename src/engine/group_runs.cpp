@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 
@@ -73,6 +74,14 @@ class GroupRuns {
                     }));
   }
 
+  SyncedTable failure_of(std::size_t table, const core::Error& error, std::size_t other_tables) const {
+    SyncedTable failed{.name = parts_.job.inputs[table].name, .error = error};
+    if (other_tables == 0) return failed;
+    const auto others = other_tables == 1 ? "another table" : std::to_string(other_tables) + " other tables";
+    failed.changes.remarks.push_back("shares its transaction with " + others);
+    return failed;
+  }
+
   /// Once the retries are used up, each further table gets one attempt, until one succeeds.
   void write_groups() {
     Retries retries(parts_.observer);
@@ -83,7 +92,7 @@ class GroupRuns {
       for (std::size_t i = 0; i < groups_[group].size(); ++i) {
         const auto table = groups_[group][i];
         if (synced) results_[table] = std::move(synced.value()[i]);
-        else results_[table] = {.name = parts_.job.inputs[table].name, .error = synced.error()};
+        else results_[table] = failure_of(table, synced.error(), groups_[group].size() - 1);
       }
       if (read_ahead_) read_ahead_->finish(group);
     }
@@ -100,7 +109,7 @@ class GroupRuns {
       const bool needs_snapshot = error.code == tables::kSnapshotOutdated && new_snapshots > 0;
       if (needs_snapshot) --new_snapshots;
       const bool needs_no_pause =
-          needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated || error.code == kRowsMissed;
+          needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated || error.code == kNeedsAllRows;
       if (!needs_no_pause && !retries.pause_after(error)) return synced;
       if (reading->attempt->can_write_again()) continue;
       begin_reading(reading, group, reading->attempt->lost_positions());

@@ -51,7 +51,7 @@ Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   const bool keeps_rows = run.keeps_rows() && !run.source_keys;
   const auto matched = run.source_keys ? comparison.old_rows - decision.changes.deleted : comparison.matched_rows();
   if (run.source_keys && matched + comparison.moved + comparison.changes.inserted != run.source_keys->size())
-    return core::with_code(kRowsMissed, core::conflict("it lacks rows that its source has"));
+    return core::with_code(kNeedsAllRows, core::conflict("the cursor has missed rows"));
   const ForeignRows foreign{.last = run.survey.state,
                             .source = run.state.origin,
                             .old_rows = comparison.old_rows,
@@ -106,6 +106,9 @@ Result<Decision> decide(const ComparedTable& table) {
   auto& changes = decision.changes;
   changes.superseded += table.run.repeated_rows.value_or(0);
   if (!table.comparison.is_complete) return decision;
+  // The source may have changed that key, or may have both.
+  if (table.comparison.has_loose_match)
+    return core::with_code(kNeedsAllRows, core::conflict("a key has another spelling than in the destination"));
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
   FLEXI_TRY(decide_deletes(table, decision));

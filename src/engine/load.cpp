@@ -69,7 +69,8 @@ class Load {
 
 template <class Value>
 Result<Value> about_table(const LoadTask& task, std::size_t table, Result<Value> result) {
-  if (!result) result.error().message.insert(0, task.sink.name_of(task.group[table]) + ": ");
+  if (!result && result.error().code != kNeedsAllRows)
+    result.error().message.insert(0, task.sink.name_of(task.group[table]) + ": ");
   return result;
 }
 
@@ -110,6 +111,12 @@ Result<void> remove_repeated_rows(TableRun& run, const TableContent& content, ta
   return core::ok();
 }
 
+std::int64_t count_removed_rows(std::span<const TableRun> runs) {
+  std::int64_t count = 0;
+  for (const auto& run : runs) count += run.repeated_rows.value_or(0);
+  return count;
+}
+
 Result<std::vector<tables::SyncChanges>> merge_contents(const LoadTask& task, std::span<TableRun> runs,
                                                         std::span<const TableContent> contents,
                                                         const SyncOptions& options) {
@@ -148,10 +155,16 @@ Result<std::vector<tables::SyncChanges>> merge_tables(const LoadTask& task, std:
   }
   auto changes = merge_contents(task, runs, contents, options);
   if (changes || changes.error().code != tables::kRepeatedKey) return changes;
+  const auto removed_before = count_removed_rows(runs);
   for (std::size_t table = 0; table < runs.size(); ++table) {
     FLEXI_TRY(remove_repeats(table));
   }
-  return merge_contents(task, runs, contents, options);
+  if (count_removed_rows(runs) > removed_before) changes = merge_contents(task, runs, contents, options);
+  if (!changes && changes.error().code == tables::kRepeatedKey && sink.matches_rows && !sink.keeps_versions)
+    changes.error().message +=
+        ". The source spells those keys differently. If they differ in case, accents or trailing "
+        "spaces, give the destination's key a binary collation";
+  return changes;
 }
 
 Result<std::vector<tables::SyncChanges>> replace_tables(const LoadTask& task, std::span<rows::RowSpool* const> rows) {

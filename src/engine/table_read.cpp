@@ -67,6 +67,7 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
   if (input_.kind == SyncInput::Kind::database) {
     FLEXI_TRY(schema_, source_->describe());
   }
+  spool_.set_key(schema_.key);
   FLEXI_TRY(exclude_columns());
   FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_masks());
   FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_exclusions());

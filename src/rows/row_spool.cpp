@@ -8,11 +8,31 @@
 #include <iterator>
 #include <utility>
 
+#include "rows/row_parser.hpp"
 #include "rows/row_renderer.hpp"
+#include "runtime/text/cell_values.hpp"
 
 namespace flexi::rows {
 
 using core::Result;
+
+namespace {
+
+/// `shop = "a", id = 7`, without the fields that the row lacks.
+std::string key_text(const Row& row, const std::vector<std::string>& key) {
+  RowParser parser;
+  if (key.empty() || !parser.parse(row)) return {};
+  std::string text;
+  for (const auto& field : parser.members()) {
+    if (std::ranges::find(key, field.name) == key.end()) continue;
+    text.append(text.empty() ? "" : ", ").append(field.name).append(" = ");
+    if (field.kind == runtime::JsonMember::Kind::scalar) text += field.text;
+    else text += runtime::shown_value(field.text);
+  }
+  return text;
+}
+
+}  // namespace
 
 struct RowSpool::Buffers {
   std::string stored;
@@ -196,7 +216,10 @@ std::string RowSpool::locate(std::uint64_t number) const {
   const auto& block = *std::prev(std::ranges::upper_bound(blocks_, number, {}, &Block::first_row));
   Buffers buffers;
   const auto batch = read(block, buffers);
-  return place_of(batch ? batch.value()[number - block.first_row].location : core::Location(), number);
+  if (!batch) return place_of({}, number);
+  const auto& row = batch.value()[number - block.first_row];
+  const auto key = row.location.line == 0 ? key_text(row, key_) : "";
+  return place_of(row.location, number) + (key.empty() ? "" : " (" + key + ")");
 }
 
 Result<std::int64_t> RowSpool::wait() {

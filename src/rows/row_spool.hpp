@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/result.hpp"
@@ -40,6 +41,9 @@ class RowSpool {
 
   /// @param path of the source, if that is a file
   explicit RowSpool(SpoolFile& file, std::string path = {}) : file_(file), path_(std::move(path)) {}
+
+  /// Before the first row. locate() then shows these fields of a row that has no line.
+  void set_key(std::vector<std::string> key) { key_ = std::move(key); }
 
   // For the thread that adds rows.
   /// To the open batch.
@@ -79,7 +83,7 @@ class RowSpool {
   std::optional<core::Error> failure() const;
   /// "orders.csv:17", "line 17" or "row 16".
   std::string place_of(const core::Location& location, std::uint64_t number) const;
-  /// Likewise, for a flushed row.
+  /// Likewise for a flushed row, or "row 16 (id = 7)".
   std::string locate(std::uint64_t number) const;
 
   // For a reader. Each waits as far as it must, and returns the error that has ended the read.
@@ -112,6 +116,7 @@ class RowSpool {
 
   SpoolFile& file_;
   const std::string path_;
+  std::vector<std::string> key_;
   RowBatch open_;
   const RowForm* last_form_ = nullptr;
   std::uint64_t open_texts_ = 0;     ///< the rows of `open_` that are not packed

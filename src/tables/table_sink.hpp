@@ -87,6 +87,8 @@ struct Comparison {
   Names columns{};         ///< that are written
   Names absent_columns{};  ///< those of them that the rows lack
   Names text_key{};        ///< the columns of the key that hold text
+  /// Of partial content: a staged key matches a stored one only by the table's collation, as `A` may match `a`.
+  bool has_loose_match = false;
   /// The column of TableContent::version_field, if it holds neither times nor numbers, so that no row was superseded.
   std::string unordered_version{};
   /// Why the key does not match the old rows, which are all replaced instead. Its choice is how to correct that.

@@ -16,7 +16,8 @@ namespace {
 std::string remarks_on(const engine::SyncedTable& table) {
   const auto& changes = table.changes;
   tables::Names remarks;
-  if (changes.is_created) remarks.emplace_back("created");
+  if (table.error) remarks.emplace_back("failed");
+  else if (changes.is_created) remarks.emplace_back("created");
   else if (changes.key.empty() && changes.deleted > 0) remarks.emplace_back("replaced");
   if (table.filtered > 0) remarks.push_back(with_thousands(table.filtered) + " filtered");
   if (changes.superseded > 0) remarks.push_back(with_thousands(changes.superseded) + " superseded");
@@ -28,7 +29,7 @@ std::string remarks_on(const engine::SyncedTable& table) {
 }
 
 std::vector<std::string> summary_line(const engine::SyncedTable& table) {
-  if (table.error) return {table.name, "-", "-", "-", "-", "-", "failed"};
+  if (table.error) return {table.name, "-", "-", "-", "-", "-", remarks_on(table)};
   const auto& changes = table.changes;
   std::vector line{table.name};
   for (const auto count : {table.read, changes.inserted, changes.updated, changes.deleted, changes.unchanged})

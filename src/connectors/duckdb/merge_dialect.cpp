@@ -75,6 +75,12 @@ class DuckdbMerge final : public tables::MergeDialect {
     return core::ok();
   }
 
+  /// Without the column's collation, which a primary key ignores too.
+  std::string matches(const tables::TargetColumn& column, const std::string& name) const override {
+    if (column.declared_type == "varchar") return "encode(t." + name + ") = encode(s." + name + ")";
+    return MergeDialect::matches(column, name);
+  }
+
   std::string differs(const tables::TargetColumn& column, const std::string& name) const override {
     if (column.declared_type == "varchar") return "encode(t." + name + ") IS DISTINCT FROM encode(s." + name + ")";
     return "t." + name + " IS DISTINCT FROM s." + name;

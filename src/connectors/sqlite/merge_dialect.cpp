@@ -78,8 +78,8 @@ class SqliteMerge final : public tables::MergeDialect {
   }
 
   /// In both collations, so that either table's index serves.
-  std::string matches(const std::string& name) const override {
-    const auto equal = MergeDialect::matches(name);
+  std::string matches(const tables::TargetColumn& column, const std::string& name) const override {
+    const auto equal = MergeDialect::matches(column, name);
     return equal + " AND " + equal + " COLLATE BINARY";
   }
 

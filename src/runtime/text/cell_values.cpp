@@ -148,14 +148,18 @@ Result<std::optional<std::string>> read_date(std::string_view cell, const CellOp
   return std::optional(std::string(text.data()).append(rest));
 }
 
-std::string cell_problem(std::string_view column, std::string_view value, std::string_view problem) {
+std::string shown_value(std::string_view value) {
   constexpr std::size_t kMaxShownBytes = 60;
-  std::string text = "column ";
-  append_json_string(text, column);
-  text += ": ";
+  std::string text;
   append_json_string(text, value.size() <= kMaxShownBytes ? std::string(value)
                                                           : std::string(value.substr(0, kMaxShownBytes)) + "…");
-  return text.append(" ").append(problem);
+  return text;
+}
+
+std::string cell_problem(std::string_view column, std::string_view value, std::string_view problem) {
+  std::string text = "column ";
+  append_json_string(text, column);
+  return text.append(": ").append(shown_value(value)).append(" ").append(problem);
 }
 
 }  // namespace flexi::runtime

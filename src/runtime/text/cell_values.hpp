@@ -30,7 +30,9 @@ core::Result<std::string> read_number(std::string_view cell, const CellOptions& 
 /// @return none unless it starts with three numbers; invalid_argument as above
 core::Result<std::optional<std::string>> read_date(std::string_view cell, const CellOptions& options);
 
-/// `column "total": "n/a" ` followed by the problem. A long value is shortened.
+/// In quotes, and shortened if it is long.
+std::string shown_value(std::string_view value);
+/// `column "total": "n/a" ` followed by the problem.
 std::string cell_problem(std::string_view column, std::string_view value, std::string_view problem);
 
 }  // namespace flexi::runtime

@@ -111,7 +111,9 @@ class MergeDialect {
   }
 
   // `name` is the column's, quoted.
-  virtual std::string matches(const std::string& name) const { return "t." + name + " = s." + name; }
+  virtual std::string matches(const TargetColumn& /*column*/, const std::string& name) const {
+    return "t." + name + " = s." + name;
+  }
   /// Exactly, so whatever the collation, and also for NULL.
   virtual std::string differs(const TargetColumn& column, const std::string& name) const = 0;
   /// Expressions for GROUP BY, which are equal for two rows only if these columns do not differ.

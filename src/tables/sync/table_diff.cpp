@@ -21,7 +21,7 @@ std::string has_fate(const char* fate) { return std::string("flexiconnect_fate =
 std::string TableDiff::same_key() const {
   auto sql = tables_.condition;
   for (const auto* column : tables_.key)
-    sql += (sql.empty() ? "" : " AND ") + session_.dialect.matches(session_.store.quote(column->name));
+    sql += (sql.empty() ? "" : " AND ") + session_.dialect.matches(*column, session_.store.quote(column->name));
   return sql;
 }
 
@@ -131,6 +131,17 @@ Result<void> TableDiff::compare_by_updating(Comparison& comparison) {
   changes.updated = std::stoll(updated.value_or("0"));
   changes.unchanged = comparison.new_rows - changes.inserted - changes.updated;
   return core::ok();
+}
+
+Result<bool> TableDiff::has_loose_match() {
+  std::string if_differs;
+  for (const auto* column : tables_.key)
+    if (column->rules.type == Type::text) if_differs += " WHEN " + differs(*column) + " THEN 1";
+  if (if_differs.empty()) return false;
+  // A query for the first such row might scan the table, in the hope of finding one soon.
+  FLEXI_TRY(const auto count, session_.count(tables_.staged + " AS s JOIN " + tables_.table + " AS t ON " + same_key() +
+                                             " WHERE CASE" + if_differs + " ELSE 0 END = 1"));
+  return count > 0;
 }
 
 Result<std::int64_t> TableDiff::count_gone() { return session_.count(tables_.table + " AS t WHERE " + is_gone()); }

@@ -35,6 +35,8 @@ class TableDiff {
   /// Instead of compare() and update_changed(), which would each fetch the rows' pages. Only for a plain table with a
   /// key, and without a partition or a version.
   core::Result<void> compare_by_updating(Comparison& comparison);
+  /// Comparison::has_loose_match, before the rows are updated.
+  core::Result<bool> has_loose_match();
   /// Of the rows that the source lacks.
   core::Result<std::int64_t> count_gone();
   core::Result<void> insert_new();

@@ -172,7 +172,8 @@ Result<void> TableMerge::find_key_problem() {
   auto rows = own_rows();
   if (!counts_rows() || partition().is_set()) {
     auto is_staged = content_.survey.condition.empty() ? "true" : content_.survey.condition;
-    for (const auto* column : key_) is_staged += " AND " + session_.dialect.matches(session_.store.quote(column->name));
+    for (const auto* column : key_)
+      is_staged += " AND " + session_.dialect.matches(*column, session_.store.quote(column->name));
     rows = "(SELECT t.* FROM " + staging().name + " AS s JOIN " + sql_name() + " AS t ON " + is_staged + ") AS own";
   }
   FLEXI_TRY(const auto repeated, session_.find_repeated_key(rows, key_));
@@ -243,6 +244,9 @@ Result<void> TableMerge::count_changes(TableDiff::Tables tables) {
     tables.candidates = *others;
   }
   diff_.emplace(session_, std::move(tables));
+  if (content_.is_partial && !content_.is_probe && comparison_.new_rows > 0) {
+    FLEXI_TRY(comparison_.has_loose_match, diff_->has_loose_match());
+  }
   FLEXI_TRY(is_updated_ ? diff_->compare_by_updating(comparison_) : diff_->compare(comparison_));
   if (!unchanged_ || !may_repeat_key_) return core::ok();
   // A row has been counted twice if a staged row repeats the key of a skipped one.

@@ -47,6 +47,41 @@ def test_it_finds_a_late_commit(db, out, tmp_path, cursor):
     assert rows(out, "id") == [(1,), (2,), (3,)]
 
 
+LOOSE_TEXT = {
+    "postgres": "citext",
+    "mysql": "varchar(9) CHARSET utf8mb4 COLLATE utf8mb4_general_ci",
+    "sqlite": "text COLLATE NOCASE",
+    "duckdb": "varchar COLLATE NOCASE",
+}
+
+
+@pytest.mark.parametrize("count", [3, 3_000])
+@pytest.mark.extended_unless(count=[3])
+def test_a_collation_of_the_destination_merges_no_rows(request, db, tmp_path, count):
+    shop = open_database(request, "sqlite", "shop")
+    shop.sql("CREATE TABLE t (code text PRIMARY KEY, rev integer)")
+    shop.sql("INSERT INTO t VALUES " + ", ".join(f"('k{n}', {n})" for n in range(count)))
+    if db.engine == "postgres":
+        db.sql("CREATE EXTENSION citext")
+    db.sql(f"CREATE TABLE t (code {LOOSE_TEXT[db.engine]} PRIMARY KEY, rev integer)")
+    command = [tmp_path, shop.address(), db.address(), "--cursor=rev"]
+    sync(*command)
+    before = sorted(rows(shop))
+    shop.sql(f"INSERT INTO t VALUES ('K0', {count})")
+    if db.engine == "duckdb":  # whose primary key ignores the collation
+        sync(*command)
+        assert sorted(rows(db)) == sorted(rows(shop))
+        return
+    assert ("UNIQUE" if db.engine == "sqlite" else "binary collation") in refusal(*command)
+    assert sorted(rows(db)) == before
+    shop.sql("DELETE FROM t WHERE code = 'k0'")
+    if db.engine == "sqlite":  # where the old key is another row
+        command.append("--deletes")
+    sync(*command)
+    assert sorted(rows(db)) == sorted(rows(shop))
+    assert not sync(*command).table["full_read"]
+
+
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("cursor", ["id", "changed"])
 def test_a_source_that_has_gone_back_is_read_in_full(db, out, tmp_path, cursor):

@@ -228,6 +228,37 @@ def test_a_row_that_the_server_refuses_is_named(db, tmp_path, key):
     assert rows(db) == []
 
 
+@pytest.mark.parametrize(
+    "lines", ["1,,1|2,b,2", "1,b,1|2,b,2", "1,a,-1|2,b,2", "1,a,1|2,b,2|3,,3", "1,a,1|2,b,2|3,a,3"]
+)
+@pytest.mark.extended_unless(lines=["1,,1|2,b,2"])
+def test_a_violated_constraint_is_no_outage(db, tmp_path, lines):
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY, code varchar(9) NOT NULL UNIQUE, n integer CHECK (n > 0))")
+    load(tmp_path, db, "id,code,n|1,a,1|2,b,2")
+    refuse(tmp_path, db, f"id,code,n|{lines}")
+    assert rows(db) == [(1, "a", 1), (2, "b", 2)]
+
+
+@pytest.mark.parametrize("db", ["postgres", "mysql", "duckdb"], indirect=True)
+def test_a_refused_row_of_a_database_is_named_by_its_key(request, db, tmp_path):
+    shop = open_database(request, "sqlite", "shop")
+    shop.sql("CREATE TABLE t (region text, id integer, n text, PRIMARY KEY (region, id))")
+    shop.sql("INSERT INTO t VALUES ('eu', 5, '2026-01-01'), ('eu', 7, 'soon')")
+    db.sql("CREATE TABLE t (region varchar(9), id integer, n date)")
+    assert 'row 2 (region = "eu", id = 7): ' in refusal(tmp_path, shop.address("t"), db.address("t"))
+
+
+@WITH_TRIGGERS
+def test_the_summary_says_that_tables_fail_together(db, tmp_path):
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY)")
+    db.sql("CREATE TABLE bills (id integer PRIMARY KEY, t integer, FOREIGN KEY (t) REFERENCES t (id))")
+    csv_file(tmp_path, "id", "1")
+    csv_file(tmp_path, "id,t", "1,2", name="bills.csv")
+    summary = run(tmp_path, "sync", "*.csv", db.address(), status=1).stdout
+    assert summary.count("failed; shares its transaction with another table") == 2
+    assert rows(db) == []
+
+
 @IN_POSTGRES
 def test_a_policy_that_blocks_a_wider_column_is_no_outage(db, tmp_path):
     load(tmp_path, db, "n|1")

@@ -93,7 +93,7 @@ Result<void> append_value(std::string& sql, const tables::Value& value, const Co
   if (value.kind == ValueKind::null) {
     // The server may store the current time instead.
     if (column.is_required && column.family == Family::timestamp)
-      return core::invalid_argument("is missing, but the column is NOT NULL");
+      return core::invalid_argument("is no value, but the column is NOT NULL");
     sql += "NULL";
     return core::ok();
   }

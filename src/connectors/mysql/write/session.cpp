@@ -294,11 +294,19 @@ Result<drivers::mysql::Rows> WriteSession::query_long(const std::string& sql) {
   constexpr std::chrono::hours kTimeout{1};
   // The caller must know whether a failure is that of the commit.
   FLEXI_TRY(sql == "COMMIT" ? finish_write() : finish_row_writes());
-  if (collected_.empty()) return connection_.query(sql, kTimeout);
+  auto rows = query_after_deferred(sql, kTimeout);
+  if (rows || connection_.is_broken() || !is_error_of_row(connection_.error_number(), connection_.sql_state()))
+    return rows;
+  return drivers::lasting_error(rows.error().message);
+}
+
+Result<drivers::mysql::Rows> WriteSession::query_after_deferred(const std::string& sql,
+                                                                std::chrono::milliseconds timeout) {
+  if (collected_.empty()) return connection_.query(sql, timeout);
   collected_.clear();
   FLEXI_TRY(connection_.send(std::exchange(batch_, {}) + ";" + sql));
   std::vector<drivers::mysql::Answer> answers;
-  FLEXI_TRY(connection_.receive_all(answers, kTimeout));
+  FLEXI_TRY(connection_.receive_all(answers, timeout));
   return std::move(answers.back().rows);
 }
 

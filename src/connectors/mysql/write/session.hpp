@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -70,6 +71,7 @@ class WriteSession {
   /// As finish_write(), but deferred statements may stay.
   core::Result<void> finish_row_writes();
   core::Result<void> send_batch();
+  core::Result<drivers::mysql::Rows> query_after_deferred(const std::string& sql, std::chrono::milliseconds timeout);
   core::Result<void> receive_batch();
   core::Result<void> learn_bulk_support(const core::Result<void>& received);
   core::Error give_up_bulk(const core::Error& error);
