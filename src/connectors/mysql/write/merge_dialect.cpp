@@ -17,6 +17,9 @@ namespace {
 /// For a table of MariaDB that has no index on the key. A hash join scans the table again for each full buffer, and the
 /// levels 3 and 4 would choose it even where there is an index.
 constexpr auto kAllowHashJoins = "SET join_cache_level = 8";
+/// Each table of an EXISTS has an index. MariaDB would copy its keys into a table on disk, which takes three times as
+/// long.
+constexpr auto kLookUpExistence = "SET optimizer_switch = 'exists_to_in=off'";
 
 /// Managed servers refuse even a temporary table without a primary key.
 std::string temporary_table_with(const std::string& name, const std::string& index) {
@@ -77,7 +80,8 @@ class MysqlMerge final : public tables::MergeDialect {
 
   Result<void> end_session() override {
     constexpr auto kResetJoins =
-        "SET join_cache_level = DEFAULT, join_buffer_size = DEFAULT, join_buffer_space_limit = DEFAULT";
+        "SET join_cache_level = DEFAULT, join_buffer_size = DEFAULT, join_buffer_space_limit = DEFAULT, "
+        "optimizer_switch = DEFAULT";
     FLEXI_TRY(has_join_settings_ ? session_->defer(kResetJoins) : core::ok());
     if (temporary_tables_.empty()) return core::ok();
     return session_->defer("DROP TEMPORARY TABLE IF EXISTS " + tables::comma_separated(temporary_tables_));
@@ -120,6 +124,7 @@ class MysqlMerge final : public tables::MergeDialect {
     FLEXI_TRY(lock_definition(*session_, table, patience == tables::Patience::unlimited));
     has_join_settings_ = session_->connection().is_mariadb();
     if (!has_join_settings_) return core::ok();
+    FLEXI_TRY(session_->defer(kLookUpExistence));
     return session_->defer(std::string(kAllowHashJoins) +
                            ", join_buffer_size = 16777216, join_buffer_space_limit = 67108864");
   }
