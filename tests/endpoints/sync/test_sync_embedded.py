@@ -11,7 +11,7 @@ import subprocess
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
-from program import BINARY, clean_environment
+from program import BINARY, SANITIZER, clean_environment
 from syncing import FLAGS, csv_file, db, refusal, rows, sync, syncing  # noqa: F401
 from waiting import eventually
 
@@ -194,6 +194,7 @@ def export(database, folder, query):
 
 @DUCKDB
 @pytest.mark.slow
+@pytest.mark.skipif(SANITIZER is not None, reason="a sanitizer needs memory of its own")
 def test_memory_does_not_follow_the_table(db, tmp_path):
     text = "concat(md5(range::text), md5((-range)::text), repeat(md5((range + 0.5)::text), 9))"
     query = f"SELECT range AS id, {{}} AS n, {text} AS body FROM range(1500000)"
