@@ -219,6 +219,10 @@ def something_of_each(client):
     return {"log": key, "mail": client.get("/mails").json()["data"][0]["id"], "letter": letter}
 
 
+def is_queue_at_rest(client):
+    return client.get("/system").json()["data"]["queue"]["depth"] == 0
+
+
 def answers(instance):
     """Of every route."""
     with instance.client() as client:
@@ -229,6 +233,7 @@ def answers(instance):
                     lambda: client.get("/system").json()["data"]["actions"][0]["p50_ms"] is not None,
                     "the calls so far are sampled",
                 )
+                eventually(lambda: is_queue_at_rest(client), "the replayed letter has died again")
             found[name] = seen(client.request(method.upper(), path, **({"json": body} if body is not None else {})))
         return found
 
