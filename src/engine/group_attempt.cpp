@@ -166,7 +166,7 @@ Result<std::vector<tables::SyncChanges>> GroupAttempt::merge() {
   const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
                       core::Diagnostics(observer_.diagnostics)};
   auto changes = merge_tables(task, runs_, parts_.job.options);
-  if (!changes && changes.error().code == kNeedsAllRows) full_read_reason_ = changes.error().message;
+  if (!changes && changes.error().code == kPositionLost) full_read_reason_ = changes.error().message;
   return changes;
 }
 

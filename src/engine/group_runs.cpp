@@ -108,8 +108,7 @@ class GroupRuns {
       const auto& error = synced.error();
       const bool needs_snapshot = error.code == tables::kSnapshotOutdated && new_snapshots > 0;
       if (needs_snapshot) --new_snapshots;
-      const bool needs_no_pause =
-          needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated || error.code == kNeedsAllRows;
+      const bool needs_no_pause = needs_snapshot || error.code == kPositionLost || error.code == kRowsOutdated;
       if (!needs_no_pause && !retries.pause_after(error)) return synced;
       if (reading->attempt->can_write_again()) continue;
       begin_reading(reading, group, reading->attempt->lost_positions());

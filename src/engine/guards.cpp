@@ -50,8 +50,6 @@ Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   if (!table.sink.matches_rows) return core::ok();  // approve_survey() has judged all rows
   const bool keeps_rows = run.keeps_rows() && !run.source_keys;
   const auto matched = run.source_keys ? comparison.old_rows - decision.changes.deleted : comparison.matched_rows();
-  if (run.source_keys && matched + comparison.moved + comparison.changes.inserted != run.source_keys->size())
-    return core::with_code(kNeedsAllRows, core::conflict("the cursor has missed rows"));
   const ForeignRows foreign{.last = run.survey.state,
                             .source = run.state.origin,
                             .old_rows = comparison.old_rows,
@@ -101,14 +99,21 @@ Result<void> check_drift(const tables::SyncChanges& changes, const SyncOptions& 
                                 "). To follow that, run once without --strict");
 }
 
+std::optional<std::string> reason_for_full_read(const TableRun& run, const tables::Comparison& comparison) {
+  if (!comparison.is_complete || comparison.key_problem) return std::nullopt;
+  // The source may have changed that key, or may have both.
+  if (comparison.has_loose_match) return "a key has another spelling than in the destination";
+  if (!run.source_keys) return std::nullopt;
+  const auto kept = comparison.old_rows - comparison.orphans.value_or(0);
+  if (kept + comparison.moved + comparison.changes.inserted == run.source_keys->size()) return std::nullopt;
+  return "the cursor has missed rows";
+}
+
 Result<Decision> decide(const ComparedTable& table) {
   Decision decision{.changes = table.comparison.changes, .state = table.run.state};
   auto& changes = decision.changes;
   changes.superseded += table.run.repeated_rows.value_or(0);
   if (!table.comparison.is_complete) return decision;
-  // The source may have changed that key, or may have both.
-  if (table.comparison.has_loose_match)
-    return core::with_code(kNeedsAllRows, core::conflict("a key has another spelling than in the destination"));
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
   FLEXI_TRY(decide_deletes(table, decision));

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <string>
 
 #include "engine/table_run.hpp"
 
@@ -16,6 +18,9 @@ core::Result<void> approve_survey(const TableRun& run, tables::TableSink::Traits
 
 /// @return invalid_argument if the columns have changed, and the options allow none to
 core::Result<void> check_drift(const tables::SyncChanges& changes, const SyncOptions& options);
+
+/// None: the rows that a cursor has brought are enough.
+std::optional<std::string> reason_for_full_read(const TableRun& run, const tables::Comparison& comparison);
 
 struct ComparedTable {
   const TableRun& run;

@@ -69,8 +69,7 @@ class Load {
 
 template <class Value>
 Result<Value> about_table(const LoadTask& task, std::size_t table, Result<Value> result) {
-  if (!result && result.error().code != kNeedsAllRows)
-    result.error().message.insert(0, task.sink.name_of(task.group[table]) + ": ");
+  if (!result) result.error().message.insert(0, task.sink.name_of(task.group[table]) + ": ");
   return result;
 }
 
@@ -125,9 +124,11 @@ Result<std::vector<tables::SyncChanges>> merge_contents(const LoadTask& task, st
       .approve_columns = [&options](auto& changes) { return check_drift(changes, options); },
       .diagnostics = task.diagnostics};
   FLEXI_TRY(const auto transaction, task.sink.begin(task.group, contents, context));
-  const auto decide_table = [&](SinkTransaction& staged, std::size_t table) {
+  const auto decide_table = [&](SinkTransaction& staged, std::size_t table) -> Result<Decision> {
     auto& run = runs[table];
     const auto& comparison = staged.comparison(table);
+    if (const auto reason = reason_for_full_read(run, comparison))
+      return core::with_code(kPositionLost, core::conflict(*reason));
     const auto count_respelled = std::bind_front(&SinkTransaction::count_respelled_keys, &staged, table);
     auto decision = about_table(task, table, decide({run, comparison, task.sink.traits(), options, count_respelled}));
     run.matched_rows = comparison.matched_rows();

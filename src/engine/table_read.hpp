@@ -27,9 +27,6 @@ namespace flexi::engine {
 
 class SpoolIntake;
 
-/// Error::code of a read that must be repeated with TableRead::forget_position().
-inline constexpr std::string_view kPositionLost = "position-lost";
-
 /// One attempt to read a table's source, with the checks that the rows are its whole content.
 /// Lifetime/threads: run() may have a thread of its own; the arguments of the constructor outlive it
 class TableRead final : private core::InputObserver {

@@ -13,8 +13,8 @@ namespace flexi::engine {
 
 using tables::Names;
 
-/// Error::code of a run by a cursor that must read all rows after all. The message is the reason.
-inline constexpr std::string_view kNeedsAllRows = "needs-all-rows";
+/// Error::code of an attempt that must be repeated with TableRead::forget_position(). The message is the reason.
+inline constexpr std::string_view kPositionLost = "position-lost";
 
 struct SyncOptions {
   bool keeps_rows = false, is_forced = false, is_strict = false, is_dry_run = false;

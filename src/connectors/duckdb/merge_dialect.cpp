@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "connectors/duckdb/unchanged_rows.hpp"
+#include "connectors/duckdb/stored_rows.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -49,11 +49,11 @@ class DuckdbMerge final : public tables::MergeDialect {
     return make_target_table(*parts_.session, name, std::move(staged), parts_.may_round, parts_.outcome);
   }
 
-  std::unique_ptr<tables::UnchangedRows> find_unchanged(const std::string& name, const tables::Staging& staging,
-                                                        const tables::SyncSurvey& survey) override {
+  std::unique_ptr<tables::StoredRows> open_stored_rows(const std::string& name, const tables::Staging& staging,
+                                                       const tables::SyncSurvey&) override {
     const auto table = parts_.find_table(name);
-    if (!table || survey.rows == 0) return nullptr;
-    return make_unchanged_rows(*parts_.session, *table.value(), staging, parts_.may_round);
+    if (!table) return nullptr;
+    return make_stored_rows(*parts_.session, *table.value(), staging, parts_.may_round);
   }
 
   tables::LoadOutcome end_load() override {
@@ -80,6 +80,8 @@ class DuckdbMerge final : public tables::MergeDialect {
     if (column.declared_type == "varchar") return "encode(t." + name + ") = encode(s." + name + ")";
     return MergeDialect::matches(column, name);
   }
+
+  bool matches_loosely(const tables::TargetColumn& column) const override { return column.declared_type != "varchar"; }
 
   std::string differs(const tables::TargetColumn& column, const std::string& name) const override {
     if (column.declared_type == "varchar") return "encode(t." + name + ") IS DISTINCT FROM encode(s." + name + ")";

@@ -28,7 +28,7 @@ const char* system_certificates() {
   return file && *file ? file : "/etc/ssl/certs/ca-certificates.crt";
 }
 
-/// Follows domains down to their base types.
+/// Follows domains down to their base types. The collation 100 is the database's.
 constexpr const char* kDescribeColumns = R"(
 WITH RECURSIVE resolved(relation, name, declared, generated, is_identity, type, modifier) AS (
   SELECT attrelid, attname::text, format_type(atttypid, atttypmod),
@@ -41,7 +41,8 @@ SELECT relation::bigint, relkind::text, relrowsecurity, name, declared, format_t
        (SELECT nspname::text FROM pg_namespace n WHERE n.oid = relnamespace), relkind = 'r' AND relhassubclass,
        (SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name),
     (SELECT atthasdef OR typdefaultbin IS NOT NULL FROM pg_attribute JOIN pg_type own ON own.oid = atttypid
-     WHERE attrelid = relation AND attname = resolved.name::name)
+     WHERE attrelid = relation AND attname = resolved.name::name),
+       (SELECT attcollation NOT IN (0, 100) FROM pg_attribute WHERE attrelid = relation AND attname = resolved.name::name)
 FROM resolved JOIN pg_type t ON t.oid = type JOIN pg_class c ON c.oid = relation WHERE typtype <> 'd')";
 
 /// Explains why the server refused a connection.
@@ -263,7 +264,8 @@ void Table::read(const pg::Rows& rows) {
         .is_generated = rows.integer(row, 8) != 0,
         .is_identity = rows.integer(row, 9) != 0,
         .comment = std::string(rows.text(row, 12)),
-        .has_default = rows.integer(row, 13) != 0};
+        .has_default = rows.integer(row, 13) != 0,
+        .has_own_collation = rows.integer(row, 14) != 0};
 }
 
 const Column* Table::find(std::string_view name) const {

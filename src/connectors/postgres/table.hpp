@@ -52,6 +52,7 @@ struct Column {
   bool is_identity = false;
   std::string comment{};
   bool has_default = false;
+  bool has_own_collation = false;  ///< only then may two texts be equal although their bytes differ
 
   bool is_string() const { return category == 'S'; }
   bool is_money() const { return base_type == "money"; }

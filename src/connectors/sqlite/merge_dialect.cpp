@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "connectors/sqlite/migration.hpp"
-#include "connectors/sqlite/unchanged_rows.hpp"
+#include "connectors/sqlite/stored_rows.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/sync/text_times.hpp"
 
@@ -60,11 +60,11 @@ class SqliteMerge final : public tables::MergeDialect {
     return make_target_table(*session_, std::move(table), options_, counts_, &staging_);
   }
 
-  std::unique_ptr<tables::UnchangedRows> find_unchanged(const std::string& name, const tables::Staging& staging,
-                                                        const tables::SyncSurvey& survey) override {
+  std::unique_ptr<tables::StoredRows> open_stored_rows(const std::string& name, const tables::Staging& staging,
+                                                       const tables::SyncSurvey&) override {
     auto table = Table::describe(*session_, name);
-    if (!table || survey.rows == 0) return nullptr;
-    return make_unchanged_rows(*session_, std::move(table).value(), staging, options_);
+    if (!table) return nullptr;
+    return make_stored_rows(*session_, std::move(table).value(), staging, options_);
   }
 
   tables::LoadOutcome end_load() override {
@@ -82,6 +82,8 @@ class SqliteMerge final : public tables::MergeDialect {
     const auto equal = MergeDialect::matches(column, name);
     return equal + " AND " + equal + " COLLATE BINARY";
   }
+
+  bool matches_loosely(const tables::TargetColumn&) const override { return false; }
 
   std::string differs(const tables::TargetColumn& column, const std::string& name) const override {
     const auto other_value = "t." + name + " IS NOT s." + name + " COLLATE BINARY";

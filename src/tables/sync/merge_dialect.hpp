@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/diagnostics.hpp"
-#include "tables/sync/unchanged_rows.hpp"
+#include "tables/sync/stored_rows.hpp"
 #include "tables/table_sink.hpp"
 #include "tables/write/target_table.hpp"
 
@@ -95,8 +95,8 @@ class MergeDialect {
   /// @return its writer, which has the definition of `table`
   virtual core::Result<std::unique_ptr<TargetTable>> open_staging(const std::string& table, const Staging& staging) = 0;
   /// For a full read by the primary key, after open_staging(). Null: staging every row is as fast.
-  virtual std::unique_ptr<UnchangedRows> find_unchanged(const std::string& /*table*/, const Staging&,
-                                                        const SyncSurvey&) {
+  virtual std::unique_ptr<StoredRows> open_stored_rows(const std::string& /*table*/, const Staging&,
+                                                       const SyncSurvey&) {
     return nullptr;
   }
   /// After the last row of a table.
@@ -114,6 +114,8 @@ class MergeDialect {
   virtual std::string matches(const TargetColumn& /*column*/, const std::string& name) const {
     return "t." + name + " = s." + name;
   }
+  /// Whether matches() may hold for two texts that differ, because of the column's collation.
+  virtual bool matches_loosely(const TargetColumn& /*column*/) const { return true; }
   /// Exactly, so whatever the collation, and also for NULL.
   virtual std::string differs(const TargetColumn& column, const std::string& name) const = 0;
   /// Expressions for GROUP BY, which are equal for two rows only if these columns do not differ.
@@ -134,8 +136,8 @@ class MergeDialect {
                                   const std::string& assignments) const {
     return "UPDATE " + table + " AS t SET " + assignments + " FROM " + staged + " AS s";
   }
-  /// The query that runs this update of a plain table, and gives the number of its rows as a text.
-  virtual std::string counting(const std::string& update) const { return update; }
+  /// The query that runs this update_from() of a plain table, and selects the staged rows that it has not used.
+  virtual std::string select_unused(const std::string& /*update*/, const std::string& /*staged*/) const { return {}; }
   /// Between the columns and the SELECT of an INSERT.
   virtual std::string insert_clause() const { return {}; }
 };

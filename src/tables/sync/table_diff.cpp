@@ -16,6 +16,8 @@ constexpr const char *kUpdatedRow = "0", *kNewRow = "1", *kSupersededRow = "2";
 
 std::string has_fate(const char* fate) { return std::string("flexiconnect_fate = ") + fate; }
 
+std::string select_count(const std::string& table) { return "(SELECT count(*) FROM " + table + ")"; }
+
 }  // namespace
 
 std::string TableDiff::same_key() const {
@@ -117,26 +119,31 @@ Result<void> TableDiff::compare(Comparison& comparison) {
 }
 
 Result<void> TableDiff::compare_by_updating(Comparison& comparison) {
-  auto& changes = comparison.changes;
-  const auto is_stored = "EXISTS (SELECT 1 FROM " + tables_.table + " AS t WHERE " + same_key() + ")";
-  FLEXI_TRY(session_.defer(create_changed_rows() + "SELECT s.*, " + kNewRow + " AS flexiconnect_fate FROM " +
-                           tables_.staged + " AS s WHERE NOT " + is_stored));
-  FLEXI_TRY(changes.inserted, session_.count(changed_rows()));
+  auto& dialect = session_.dialect;
   Names assignments;
   for (const auto* column : tables_.columns)
-    assignments.push_back(session_.dialect.assignment(session_.store.quote(column->name)));
-  const auto update = session_.dialect.update_from(tables_.table, tables_.staged, comma_separated(assignments)) +
-                      " WHERE " + same_key() + " AND CASE" + if_any_differs() + " ELSE 0 END = 1";
-  FLEXI_TRY(const auto updated, session_.replacing.run_long(session_.dialect.counting(update)));
-  changes.updated = std::stoll(updated.value_or("0"));
-  changes.unchanged = comparison.new_rows - changes.inserted - changes.updated;
+    assignments.push_back(dialect.assignment(session_.store.quote(column->name)));
+  const auto update = dialect.update_from(tables_.table, tables_.staged, comma_separated(assignments)) + " WHERE " +
+                      same_key() + " AND CASE" + if_any_differs() + " ELSE 0 END = 1";
+  const auto unused = tables_.staged + "_unused";
+  FLEXI_TRY(session_.defer(dialect.create_temporary(unused, tables_.staged) +
+                           dialect.select_unused(update, tables_.staged)));
+  const auto is_stored = "EXISTS (SELECT 1 FROM " + tables_.table + " AS t WHERE " + same_key() + ")";
+  FLEXI_TRY(session_.defer(create_changed_rows() + "SELECT s.*, " + kNewRow + " AS flexiconnect_fate FROM " + unused +
+                           " AS s WHERE NOT " + is_stored));
+  FLEXI_TRY(const auto counts, session_.numbers({select_count(unused), select_count(changed_rows())}));
+  auto& changes = comparison.changes;
+  changes.updated = comparison.new_rows - counts[0];
+  changes.inserted = counts[1];
+  changes.unchanged = counts[0] - counts[1];
   return core::ok();
 }
 
 Result<bool> TableDiff::has_loose_match() {
   std::string if_differs;
   for (const auto* column : tables_.key)
-    if (column->rules.type == Type::text) if_differs += " WHEN " + differs(*column) + " THEN 1";
+    if (column->rules.type == Type::text && session_.dialect.matches_loosely(*column))
+      if_differs += " WHEN " + differs(*column) + " THEN 1";
   if (if_differs.empty()) return false;
   // A query for the first such row might scan the table, in the hope of finding one soon.
   FLEXI_TRY(const auto count, session_.count(tables_.staged + " AS s JOIN " + tables_.table + " AS t ON " + same_key() +

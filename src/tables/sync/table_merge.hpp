@@ -11,6 +11,7 @@
 #include "tables/sync/row_search.hpp"
 #include "tables/sync/staged_key.hpp"
 #include "tables/sync/table_diff.hpp"
+#include "tables/sync/unchanged_rows.hpp"
 #include "tables/table_sink.hpp"
 #include "tables/write/fit_to_rows.hpp"
 
@@ -109,6 +110,7 @@ class TableMerge {
   // In table_staging.cpp, with load().
   bool can_load_in_place() const;
   bool can_skip_unchanged() const;
+  void look_for_unchanged_rows();
   core::Result<void> load_in_place();
   core::Result<std::unique_ptr<TargetTable>> open_writer();
   core::Result<void> stage();

@@ -45,7 +45,12 @@ Result<void> TableMerge::load() {
 /// Other runs may bring far fewer rows than the table has.
 bool TableMerge::can_skip_unchanged() const {
   if (!deletes_rows() || attempt_.stages_all || task_.search.error() || !ignored_.empty()) return false;
-  return !key_.empty() && has_primary_key() && !partition().is_set();
+  return content_.survey.rows > 0 && !key_.empty() && has_primary_key() && !partition().is_set();
+}
+
+void TableMerge::look_for_unchanged_rows() {
+  auto stored = session_.dialect.open_stored_rows(options_.table, staging(), content_.survey);
+  unchanged_ = stored ? std::make_unique<UnchangedRows>(std::move(stored), content_.survey.state.columns) : nullptr;
 }
 
 /// A row that has been found to be refused goes to the table itself, so that the server's words name that table.
@@ -58,7 +63,7 @@ Result<std::unique_ptr<TargetTable>> TableMerge::open_writer() {
 Result<void> TableMerge::stage() {
   for (bool is_staged = false; !is_staged;) {
     FLEXI_TRY(const auto writer, open_writer());
-    if (can_skip_unchanged()) unchanged_ = session_.dialect.find_unchanged(options_.table, staging(), content_.survey);
+    if (can_skip_unchanged()) look_for_unchanged_rows();
     if (const auto loaded = load_into(*writer); !loaded) return search_row(loaded.error());
     FLEXI_TRY(is_staged, end_load());
   }
@@ -152,7 +157,7 @@ Result<void> TableMerge::load_into(TargetTable& writer) {
       FLEXI_TRY(session_.store.finish_writes());
       task_.search.accept_through(last_row_);
     }
-    FLEXI_TRY(unchanged_ && unchanged_->is_reading() ? core::ok() : session_.keep_alive(&writer));
+    FLEXI_TRY(unchanged_ && unchanged_->keeps_alive() ? core::ok() : session_.keep_alive(&writer));
     pace.end_work();
     return context_.may_continue();
   };

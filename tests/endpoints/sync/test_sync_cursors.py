@@ -82,6 +82,22 @@ def test_a_collation_of_the_destination_merges_no_rows(request, db, tmp_path, co
     assert not sync(*command).table["full_read"]
 
 
+@pytest.mark.parametrize("db", ["postgres"], indirect=True)
+@pytest.mark.parametrize("key_type", ["text COLLATE loose", "loose_text"])
+def test_a_nondeterministic_collation_merges_no_rows(request, db, tmp_path, key_type):
+    shop = open_database(request, "sqlite", "shop")
+    shop.sql("CREATE TABLE t (code text PRIMARY KEY, rev integer)")
+    shop.sql("INSERT INTO t VALUES ('a', 1), ('b', 2)")
+    db.sql("CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false)")
+    db.sql("CREATE DOMAIN loose_text AS text COLLATE loose")
+    db.sql(f"CREATE TABLE t (code {key_type} PRIMARY KEY, rev integer)")
+    command = [tmp_path, shop.address(), db.address(), "--cursor=rev"]
+    sync(*command)
+    shop.sql("INSERT INTO t VALUES ('A', 3)")
+    assert "binary collation" in refusal(*command)
+    assert sorted(rows(db)) == [("a", 1), ("b", 2)]
+
+
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("cursor", ["id", "changed"])
 def test_a_source_that_has_gone_back_is_read_in_full(db, out, tmp_path, cursor):

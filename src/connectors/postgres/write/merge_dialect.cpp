@@ -10,7 +10,7 @@
 #include "connectors/postgres/migrations/table_registry.hpp"
 #include "connectors/postgres/write/cursor_table.hpp"
 #include "connectors/postgres/write/publications.hpp"
-#include "connectors/postgres/write/unchanged_rows.hpp"
+#include "connectors/postgres/write/stored_rows.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -66,6 +66,10 @@ tables::StateRow state_row_of(const pg::Rows& found) {
 }
 
 std::string temporary_table(const std::string& name) { return "CREATE TEMP TABLE " + name + " ON COMMIT DROP AS "; }
+
+bool is_plain_text(const tables::TargetColumn& column) {
+  return column.base_type == "text" || column.base_type == "character varying";
+}
 
 class PostgresMerge final : public tables::MergeDialect {
  public:
@@ -158,8 +162,10 @@ class PostgresMerge final : public tables::MergeDialect {
     return found.size() > 0;
   }
 
-  std::string counting(const std::string& update) const override {
-    return "WITH updated AS (" + update + " RETURNING 1) SELECT count(*)::text FROM updated";
+  /// Unlike a join, EXCEPT needs no index while prefer_lookups() holds.
+  std::string select_unused(const std::string& update, const std::string& staged) const override {
+    return "WITH used AS (" + update + " RETURNING s.ctid AS id) SELECT * FROM " + staged +
+           " WHERE ctid = ANY (ARRAY(SELECT ctid FROM " + staged + " EXCEPT SELECT id FROM used))";
   }
 
   Result<std::string> defer_key(const std::string& table) override {
@@ -185,9 +191,9 @@ class PostgresMerge final : public tables::MergeDialect {
     return make_row_table(parts_.session, staged_, parts_.catalog, parts_.writes);
   }
 
-  std::unique_ptr<tables::UnchangedRows> find_unchanged(const std::string& table, const tables::Staging& staging,
-                                                        const tables::SyncSurvey& survey) override {
-    return make_unchanged_rows(parts_, table, staging, survey);
+  std::unique_ptr<tables::StoredRows> open_stored_rows(const std::string& table, const tables::Staging& staging,
+                                                       const tables::SyncSurvey& survey) override {
+    return make_stored_rows(parts_, table, staging, survey);
   }
 
   Result<void> index_staging(const tables::Staging& staging) override {
@@ -206,6 +212,11 @@ class PostgresMerge final : public tables::MergeDialect {
     return core::ok();
   }
 
+  bool matches_loosely(const tables::TargetColumn& column) const override {
+    const auto* stored = parts_.catalog.table().find(column.name);
+    return !is_plain_text(column) || !stored || stored->has_own_collation;
+  }
+
   /// Other types have no equality, as json, or one that ignores a difference, as that between 1.0 and 1.00.
   std::string differs(const tables::TargetColumn& column, const std::string& name) const override {
     static const std::set<std::string> kExactTypes{
@@ -220,7 +231,7 @@ class PostgresMerge final : public tables::MergeDialect {
         "timestamp without time zone"};
     const auto is_distinct = "t." + name + " IS DISTINCT FROM s." + name;
     if (kExactTypes.contains(column.base_type)) return is_distinct;
-    if (column.base_type == "text" || column.base_type == "character varying") return is_distinct + " COLLATE \"C\"";
+    if (is_plain_text(column)) return is_distinct + " COLLATE \"C\"";
     if (column.base_type == "numeric") return is_distinct + " OR scale(t." + name + ") <> scale(s." + name + ")";
     return "record_image_ne(ROW(t." + name + "), ROW(s." + name + "))";
   }
