@@ -196,7 +196,8 @@ Result<std::vector<Table>> describe_tables(Connection& connection, std::span<con
     queries.push_back("SELECT engine, table_rows FROM information_schema.tables" + where);
     queries.push_back("SELECT column_name, column_type, character_set_name, collation_name, column_comment, "
                       "is_nullable, generation_expression, extra, " +
-                      lacks_default + " FROM information_schema.columns" + where + " ORDER BY ordinal_position");
+                      lacks_default + ", column_default IS NULL FROM information_schema.columns" + where +
+                      " ORDER BY ordinal_position");
     queries.push_back("SELECT index_name, column_name, sub_part FROM information_schema.statistics" + where +
                       " AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index");
   }
@@ -212,6 +213,8 @@ Result<std::vector<Table>> describe_tables(Connection& connection, std::span<con
     table.estimated_rows = std::strtoull(found[0][1].c_str(), nullptr, 10);
     add_columns(table, answers.at(first + 1).rows);
     for (const auto& column : answers.at(first + 1).rows) {
+      const auto position = table.is_null_if_absent.size();
+      if (column[5] == "NO" && column[9] == "1") table.columns_without_default.push_back(position);
       const bool is_plain = column[5] == "YES" && column[7].empty();
       table.is_null_if_absent.push_back(!table.storage_engine.empty() && is_plain && column[8] == "1");
     }

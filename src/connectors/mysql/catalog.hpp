@@ -54,6 +54,8 @@ struct Table {
 
   /// For each column, whether it is NULL in a row that is inserted without it. Empty unless it was described.
   std::vector<bool> is_null_if_absent{};
+  /// The positions of the NOT NULL columns without a default. Likewise.
+  std::vector<std::size_t> columns_without_default{};
 
   /// Ignores case, as the server does. Null: there is none.
   const Column* find(std::string_view column) const;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "drivers/endpoint/lasting_error.hpp"
 #include "rows/data_type.hpp"
 #include "tables/sync/row_error.hpp"
 #include "tables/write/type_recovery.hpp"
@@ -280,16 +281,27 @@ Result<void> TableMerge::delete_unreferenced() {
   return deletes ? diff_->delete_unreferenced() : core::ok();
 }
 
+Result<void> TableMerge::insert_new() {
+  auto inserted = changes_.inserted > 0 ? diff_->insert_new() : core::ok();
+  if (inserted || primary_key_.empty() || has_primary_key()) return inserted;
+  auto& error = inserted.error();
+  const bool is_refused = is_refusal_of_row(error) || error.code == drivers::kLastingError;
+  const auto is_in_key = [this](const std::string& name) { return has_name(changes_.key, name); };
+  if (is_refused && std::ranges::all_of(primary_key_, is_in_key))
+    error.message += " (the table's primary key is only (" + comma_separated(primary_key_) +
+                     "); if the source has another key now, change it or drop the table)";
+  return inserted;
+}
+
 /// An update may free a unique value for a new row, but in a table that refers to itself, it may need that row.
 Result<void> TableMerge::write() {
   if (!diff_) return core::ok();
   const auto is_own = [this](auto& each) { return each.parent == task_.index && each.child == task_.index; };
   const bool inserts_first = std::ranges::any_of(task_.references, is_own);
-  const auto insert = [this] { return changes_.inserted > 0 ? diff_->insert_new() : core::ok(); };
-  FLEXI_TRY(inserts_first ? insert() : core::ok());
+  FLEXI_TRY(inserts_first ? insert_new() : core::ok());
   FLEXI_TRY(changes_.updated > 0 && !is_updated_ ? with_lookups([this] { return diff_->update_changed(); })
                                                  : core::ok());
-  return inserts_first ? core::ok() : insert();
+  return inserts_first ? core::ok() : insert_new();
 }
 
 Result<void> TableMerge::delete_remaining() {

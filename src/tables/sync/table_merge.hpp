@@ -102,6 +102,7 @@ class TableMerge {
   core::Result<bool> can_update_at_once(const TableDiff::Tables& tables);
   core::Result<void> count_changes(TableDiff::Tables tables);
   core::Result<void> find_erased_column();
+  core::Result<void> insert_new();
   core::Result<void> with_lookups(const std::function<core::Result<void>()>& work);
   core::Result<bool> may_have_changed_keys();
   core::Result<void> check_written_rows();

@@ -107,3 +107,23 @@ def test_the_last_success_can_be_queried(dwh):
     assert last_success() == first
     dwh.load("id,v|1,a")
     assert first < last_success() <= datetime.datetime.now(datetime.UTC)
+
+
+@pytest.mark.parametrize("count", [2, 3_000])
+def test_rows_are_updated_from_a_source_that_lacks_a_required_column(db, tmp_path, count):
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY, name varchar(9) NOT NULL, price integer NOT NULL)")
+    db.sql("INSERT INTO t VALUES " + ", ".join(f"({n}, 'n{n}', 0)" for n in range(count + 1)))
+    prices = csv_file(tmp_path, "id,price", *(f"{n},5" for n in range(count)))
+    sync(tmp_path, prices, db.address(), "--keep", "--force")
+    expected = [(n, f"n{n}", 5 if n < count else 0) for n in range(count + 1)]
+    assert rows(db) == expected
+    prices = csv_file(tmp_path, "id,price", "0,6", "-1,6")
+    assert "name" in refusal(tmp_path, prices, db.address(), "--keep")
+    assert rows(db) == expected
+
+
+def test_a_key_that_has_outgrown_the_primary_key_is_explained(db, tmp_path):
+    sync(tmp_path, csv_file(tmp_path, "id,region", "1,eu"), db.address(), "--key=id")
+    regions = csv_file(tmp_path, "id,region", "1,eu", "1,us")
+    assert "primary key is only (id)" in refusal(tmp_path, regions, db.address(), "--key=id,region")
+    assert rows(db) == [(1, "eu")]

@@ -41,7 +41,6 @@ std::string staged_index(const Table& table, const tables::Names& key) {
   return parts.empty() ? "" : ", KEY (" + tables::comma_separated(parts) + ")";
 }
 
-/// A copy of another column could refuse the rows, because it has no default.
 Table key_columns_of(const Table& table, const tables::Names& key) {
   Table narrow{.name = table.name, .storage_engine = table.storage_engine, .key = key};
   for (const auto& name : key) narrow.columns.push_back(*table.find(name));
@@ -148,7 +147,7 @@ class MysqlMerge final : public tables::MergeDialect {
                                 tables::comma_separated(columns) + " FROM (SELECT 1) AS one LEFT JOIN " +
                                 quoted_name(name) + " AS t ON false LIMIT 0"));
     table.name = staging.name;
-    return make_target_table(*session_, std::move(table), nullptr, parts_.may_round);
+    return make_staging_table(*session_, std::move(table), parts_.may_round);
   }
 
   std::string differs(const tables::TargetColumn& column, const std::string& name) const override {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "connectors/mysql/write/alteration.hpp"
 #include "connectors/mysql/write/column_types.hpp"
@@ -46,8 +47,10 @@ tables::TargetColumn target_column_of(const Column& column, std::size_t index, s
 
 class MysqlTable final : public tables::TargetTable {
  public:
-  MysqlTable(WriteSession& session, Table table, const rows::Schema* source, bool may_round)
-      : table_(std::move(table)), definition_(definition_of(table_)), writer_(session, table_, source),
+  MysqlTable(WriteSession& session, Table table, const rows::Schema* source, bool may_round,
+             std::vector<std::size_t> null_columns = {})
+      : table_(std::move(table)), null_columns_(std::move(null_columns)), definition_(definition_of(table_)),
+        writer_(session, table_, source),
         options_{.may_round = may_round, .has_binary_json = !session.connection().is_mariadb()} {}
 
   const tables::TableDefinition& definition() const override { return definition_; }
@@ -66,6 +69,7 @@ class MysqlTable final : public tables::TargetTable {
     if (operation == Operation::remove) return writer_.remove(literals_);
     if (operation == Operation::upsert_partial) return writer_.write_partial(literals_);
     if (operation == Operation::replace) add_defaults();
+    if (!null_columns_.empty() && row.cells.size() < table_.columns.size()) add_nulls(row);
     return writer_.write(literals_);
   }
 
@@ -128,7 +132,16 @@ class MysqlTable final : public tables::TargetTable {
         literals_.add(column, "DEFAULT");
   }
 
+  void add_nulls(const tables::Row& row) {
+    is_given_.assign(table_.columns.size(), false);
+    for (const auto& cell : row.cells) is_given_[cell.column->index] = true;
+    for (const auto position : null_columns_)
+      if (!is_given_[position]) literals_.add(table_.columns[position], "NULL");
+  }
+
   const Table table_;
+  const std::vector<std::size_t> null_columns_;  ///< get NULL if a row lacks them
+  std::vector<bool> is_given_;                   ///< by column, in the current row
   const tables::TableDefinition definition_;
   TableWriter writer_;
   const LiteralOptions options_;
@@ -153,6 +166,11 @@ tables::TableDefinition definition_of(const Table& table) {
 std::unique_ptr<tables::TargetTable> make_target_table(WriteSession& session, Table table, const rows::Schema* source,
                                                        bool may_round) {
   return std::make_unique<MysqlTable>(session, std::move(table), source, may_round);
+}
+
+std::unique_ptr<tables::TargetTable> make_staging_table(WriteSession& session, Table table, bool may_round) {
+  auto null_columns = table.columns_without_default;
+  return std::make_unique<MysqlTable>(session, std::move(table), nullptr, may_round, std::move(null_columns));
 }
 
 }  // namespace flexi::connectors::mysql
