@@ -14,9 +14,12 @@ namespace {
 /// @param choice what silencing the warning would do
 Result<void> fail_after(const runtime::DiagnosticLog& diagnostics, std::initializer_list<core::Code> codes,
                         const std::string& prefix, const std::string& choice) {
-  for (const auto& found : diagnostics.latest())
-    if (std::ranges::any_of(codes, [&found](core::Code code) { return code->name == found.code; }))
-      return core::invalid_argument(prefix + found.problem + " (to " + choice + ", add --silence " + found.code + ")");
+  for (const auto& found : diagnostics.latest()) {
+    if (std::ranges::none_of(codes, [&found](core::Code code) { return code->name == found.code; })) continue;
+    const auto remedy = found.remedy.empty() ? "" : found.remedy + "; ";
+    return core::invalid_argument(prefix + found.problem + " (" + remedy + "to " + choice + ", add --silence " +
+                                  found.code + ")");
+  }
   return core::ok();
 }
 

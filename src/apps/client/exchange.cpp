@@ -64,7 +64,7 @@ int report(const core::Error& error) {
 
 int refused(const Envelope& envelope) {
   std::cerr << "flexiconnect: " << envelope.message() << " (" << envelope.answer.status << ")\n";
-  if (envelope.answer.status == 401) std::cerr << "To send a token, add --token-file FILE, or run the command without --url in the folder of the server's configuration.\n";
+  if (envelope.answer.status == 401) std::cerr << "To send a token, add --token-file FILE, or run the command without --url or FLEXI_URL in the folder of the server's configuration.\n";
   return envelope.answer.status == 502 || envelope.answer.status == 503 || envelope.answer.status == 504 ? exit_unreachable : exit_refused;
 }
 

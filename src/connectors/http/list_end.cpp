@@ -38,7 +38,7 @@ bool ListEnd::was_promised() const {
 }
 
 Result<bool> ListEnd::has_later_items(core::Intake& intake) {
-  if (content_ != Page::Content::blank || !options_.is_numbered()) return false;
+  if (content_ == Page::Content::present || !options_.is_numbered()) return false;
   const auto next = runtime::number_without_unit(position_.page).value_or(0) + 1;
   const auto later = pages_.fetch(intake, std::to_string(next));
   if (!later && core::is_transient(later.error().kind)) return later.error();

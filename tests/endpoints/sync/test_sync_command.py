@@ -236,6 +236,7 @@ def test_a_list_that_is_cut_short_deletes_nothing(tmp_path, make_api, out, secon
         ("cursor=$.data[-1].next&cursor_param=page", True, 204, True),
         ("page_param=page", True, 404, True),
         ("page_param=page", False, 200, False),
+        ("page_param=page", False, 404, False),
     ],
 )
 def test_a_blank_page_ends_a_list_only_if_nothing_says_otherwise(
