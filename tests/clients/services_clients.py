@@ -32,6 +32,7 @@ IDS = {
     "getMail": "letter",
     "mailHogGet": "letter",
     "getUser": "1",
+    "getRoles": "1",
     "getDeadLetter": "dead",
     "getMessage": "dead",
     "getReceipt": "entry",
