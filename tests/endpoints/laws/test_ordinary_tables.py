@@ -54,6 +54,8 @@ def same_value_sql(source, name, declared, text):
     if source.engine == "mysql":
         if declared.startswith(("bit", "decimal", "bigint")):
             return f"{name} + 0 = CAST({text} AS decimal(65,30))"
+        if declared == "json":  # MySQL would take the text for a JSON string
+            return f"CAST({name} AS char) = {source.literal(text)}"
         return f"{name} = {source.literal(re.sub(r'(Z|[+]00)$', '', text))}"
     if source.engine == "duckdb":
         is_nested = declared.endswith("]") or declared.startswith(("struct", "map", "variant"))

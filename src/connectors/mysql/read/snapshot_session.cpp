@@ -134,9 +134,26 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
                                       select_table_version(address.table)};
     std::vector<drivers::mysql::Answer> answers;
     auto locked = address.named(connection_->query_all(statements, answers));
-    if (locked && answers.at(1).rows == versions_[table]) return locked;
+    if (locked && present_version(address.table).value_or(answers.at(1).rows) == versions_[table]) return locked;
     unlock();
     return locked ? outdated(table) : locked.error();
+  }
+
+  /// MySQL 8 shows a transaction the catalog of its snapshot, so another connection must ask.
+  /// @return none for MariaDB, or if the server allows no further connection
+  std::optional<drivers::mysql::Rows> present_version(const std::string& table) {
+    constexpr int kAttempts = 2;  // the server may have closed the idle connection
+    for (int attempt = 0; attempt < kAttempts && !connection_->is_mariadb(); ++attempt) {
+      if (!catalog_connection_) {
+        auto opened = open_read_session(server(), interrupted_);
+        if (!opened) break;
+        catalog_connection_ = std::move(opened).value();
+      }
+      auto version = catalog_connection_->query(select_table_version(table));
+      if (version) return std::move(version).value();
+      catalog_connection_.reset();
+    }
+    return std::nullopt;
   }
 
   /// It fails if an error has ended the transaction.
@@ -159,6 +176,7 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
   core::Intake* intake_ = nullptr;              ///< during a scan
   const std::function<bool()> interrupted_ = [this] { return intake_ && intake_->stopping(); };
   std::unique_ptr<Connection> connection_;
+  std::unique_ptr<Connection> catalog_connection_;  ///< of present_version(), or null
   bool has_snapshot_ = true;
   std::optional<LockWatch> lock_watch_;
 };
