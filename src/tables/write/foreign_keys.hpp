@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "core/diagnostics.hpp"
 #include "tables/write/replacement.hpp"
 
 namespace flexi::tables {
