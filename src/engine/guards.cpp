@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <span>
 
-#include "core/error_codes.hpp"
 #include "engine/foreign_rows.hpp"
 #include "engine/kept_rows.hpp"
 

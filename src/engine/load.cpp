@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/error_codes.hpp"
 #include "engine/guards.hpp"
 #include "engine/superseded_rows.hpp"
 #include "engine/sync_key.hpp"
