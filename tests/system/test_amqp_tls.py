@@ -68,7 +68,7 @@ def test_our_own_certificate_is_shown(make_instance, vhost, unique, name, believ
     if believed:
         send(ready(instance), unique)
         peers = vhost.server.eval(f'[rabbit_misc:format("~p", [proplists:get_value(peer_cert_subject, rabbit_networking:connection_info(P, [peer_cert_subject]))]) '
-                                  f'|| P <- rabbit_networking:connections(), rabbit_networking:connection_info(P, [vhost]) =:= [{{vhost, <<"{vhost.name}">>}}]]')
+                                  f'|| P <- rabbit_networking:connections(), (catch rabbit_networking:connection_info(P, [vhost])) =:= [{{vhost, <<"{vhost.name}">>}}]]')
         assert "CN=client" in peers, peers
     else:
         with instance.client() as client:
