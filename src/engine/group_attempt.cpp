@@ -166,7 +166,9 @@ Result<std::vector<tables::SyncChanges>> GroupAttempt::merge() {
   const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
                       core::Diagnostics(observer_.diagnostics)};
   auto changes = merge_tables(task, runs_, parts_.job.options);
-  if (!changes && changes.error().code == kPositionLost) full_read_reason_ = changes.error().message;
+  // The same code from a read concerns only that table.
+  const bool needs_all_rows = !changes && changes.error().code == kPositionLost && !read_failure();
+  if (needs_all_rows) full_read_reason_ = changes.error().message;
   return changes;
 }
 

@@ -160,3 +160,16 @@ def test_the_summary_says_why_a_table_is_read_in_full(db, out, tmp_path):
     assert reasons(*own) == {"t": "the table was changed"}
     assert list(reasons(*own, "--where=t:$.id > 1")) == ["t"]
     assert rows(out) == [(2, 2)]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+def test_a_lost_position_concerns_only_its_own_table(db, out, tmp_path):
+    for end in (db, out):
+        end.sql("CREATE TABLE a (id integer PRIMARY KEY)")
+        end.sql("CREATE TABLE b (id integer PRIMARY KEY, a integer REFERENCES a)")
+    db.sql("INSERT INTO a VALUES (1), (2)")
+    db.sql("INSERT INTO b VALUES (1, 1), (2, 2)")
+    command = [tmp_path, db.address(), out.address(), "--cursor=id"]
+    sync(*command)
+    db.sql("DELETE FROM b WHERE id = 2")
+    assert {table["name"]: table["full_read"] for table in sync(*command)["tables"]} == {"a": False, "b": True}
