@@ -16,7 +16,7 @@ import matrix_ends as ends
 from copy_runs import MIB, Runner
 from matrix import NAMES, open_end
 from matrix_tables import TABLES, Column, select_checksum, select_rows
-from processes import table
+from processes import median, table
 
 LARGE_VALUES = [Column("id", "bigint", "n + 1"), Column("body", "text", "'x' || repeat(md5(n::text), 31250)")]
 CHAIN = ["postgres", "parquet", "duckdb", "mariadb", "sqlite"]
@@ -47,8 +47,11 @@ def pass_table(folder: pathlib.Path, options: argparse.Namespace) -> list[list[A
 
 
 def report(parent: pathlib.Path, options: argparse.Namespace) -> None:
-    with tempfile.TemporaryDirectory(prefix="flexi-bench-", dir=parent) as scratch:
-        rows = pass_table(pathlib.Path(scratch).resolve(), options)
+    rounds = []
+    for _ in range(options.rounds):
+        with tempfile.TemporaryDirectory(prefix="flexi-bench-", dir=parent) as scratch:
+            rounds.append(pass_table(pathlib.Path(scratch).resolve(), options))
+    rows = [[*runs[0][:2], *median([run[2:] for run in runs])] for runs in zip(*rounds, strict=True)]
     if options.large_values:  # they repeat themselves, so the spool is tiny
         table(["sync, values of 1 MB", "rows", "peak MiB"], [row[:-1] for row in rows])
     else:
@@ -60,15 +63,16 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("binary", type=pathlib.Path)
     parser.add_argument("ends", nargs="*", default=CHAIN, help=f"between two CSV files, of {', '.join(NAMES[1:])}")
     parser.add_argument("--count", type=int, default=10_000_000, help="rows (default: %(default)s)")
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--large-values", action="store_true", help="a text of 1 MB in each row; lower --count")
     parser.add_argument("--again", action="store_true", help="repeat each run into a database")
     return parser.parse_args(arguments)
 
 
-def measure(folder: pathlib.Path, build: pathlib.Path, _rounds: int, _seconds: int) -> None:
+def measure(folder: pathlib.Path, build: pathlib.Path, rounds: int, _seconds: int) -> None:
     print("### Memory and temporary disk of `sync`\n")
     for flags in (["--again"], ["--again", "--large-values", "--count=600"]):
-        report(folder, parse([str(build / "flexiconnect"), *flags]))
+        report(folder, parse([str(build / "flexiconnect"), f"--rounds={rounds}", *flags]))
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="of each measurement")
     parser.add_argument("--page", type=pathlib.Path, help="rewrite this page's results once every part has run today on this program; finished parts are not repeated")
-    arguments = parser.parse_args()
+    arguments = parser.parse_intermixed_args()
     if unknown := set(arguments.parts) - set(PARTS):
         sys.exit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(PARTS)}")
     print(f"{arguments.rounds} rounds of {arguments.seconds} s, {os.cpu_count()} cores shared by load and servers, medians\n", flush=True)
