@@ -24,9 +24,9 @@ std::size_t MemoryLimit::working_bytes() const {
 }
 
 std::uint64_t MemoryLimit::limit_bytes(std::uint64_t pinned_bytes) const {
-  constexpr std::uint64_t kSpareBytes = 128 << 20;
+  constexpr std::uint64_t kSpareBytes = 128 << 20, kJoinBytes = 96 << 20;
   // A join that spills still keeps a block for each partition.
-  const auto join_bytes = is_joined_ ? std::min<std::uint64_t>(appended_bytes_, kSpareBytes) + appended_bytes_ / 5 : 0;
+  const auto join_bytes = is_joined_ ? std::min<std::uint64_t>(appended_bytes_, kJoinBytes) + appended_bytes_ / 5 : 0;
   return kSpareBytes + working_bytes() + pinned_bytes + join_bytes;
 }
 
