@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "apps/flows/addresses/table_addresses.hpp"
-#include "apps/flows/endpoints.hpp"
 #include "connectors/file/open_file.hpp"
 #include "formats/file_format.hpp"
 #include "tables/database.hpp"
@@ -28,32 +26,22 @@ std::int64_t estimate_lines(const std::string& path) {
   return sample.empty() ? 0 : status->size * std::ranges::count(sample, '\n') / std::ssize(sample);
 }
 
-/// Null: the source is no database, or it would count its rows one by one.
-std::unique_ptr<tables::Database> open_for_estimates(const std::string& url, const SourceParts& source) {
-  const auto from = drivers::Endpoint::parse(url);
-  if (!from || !is_database(url) || source.catalog.empty() || from.value().scheme == "adbc") return nullptr;
-  auto database = connector_of(from.value())->open_database(from.value());
-  return database ? std::move(database).value() : nullptr;
-}
-
 }  // namespace
 
-std::vector<std::int64_t> estimate_rows(const std::string& url, const SourceParts& source,
-                                        const std::vector<tables::SyncState>& states) {
+std::vector<std::int64_t> estimate_rows(const SourceParts& source, const std::vector<tables::SyncState>& states) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-  const auto database = open_for_estimates(url, source);
   const auto estimate = [&](const SourcePart& part) -> std::int64_t {
     const auto has_position = [&part](const tables::SyncState& state) {
       return state.origin.is_same(part.input.origin) && !state.position.empty();
     };
     if (std::chrono::steady_clock::now() > deadline) return 0;
     if (!part.input.cursor.empty() && std::ranges::any_of(states, has_position)) return 0;
-    if (!database) return estimate_lines(part.input.local_path);
+    if (!source.database) return estimate_lines(part.input.local_path);
     const auto table = std::ranges::find(source.catalog, part.input.name, [](auto& each) {
       return tables::display_name(each.schema, each.table);
     });
     if (table == source.catalog.end()) return 0;
-    const auto size = database->size_of(*table);
+    const auto size = source.database->size_of(*table);
     return size ? static_cast<std::int64_t>(size.value().rows) : 0;
   };
   std::vector<std::int64_t> rows;

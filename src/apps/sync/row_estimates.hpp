@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "apps/sync/source_parts.hpp"
@@ -10,10 +9,8 @@
 namespace flexi::apps {
 
 /// How many rows a run will read of each part, as far as that can be learnt in about a second.
-/// @param url of the source
 /// @param states of the destination: the cursor of such a table reads only some rows
 /// @return 0 for a part if it is unknown
-std::vector<std::int64_t> estimate_rows(const std::string& url, const SourceParts& source,
-                                        const std::vector<tables::SyncState>& states);
+std::vector<std::int64_t> estimate_rows(const SourceParts& source, const std::vector<tables::SyncState>& states);
 
 }  // namespace flexi::apps

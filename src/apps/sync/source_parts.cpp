@@ -102,7 +102,7 @@ Result<SourceParts> database_parts(const std::string& url, const Endpoint& from,
     FLEXI_TRY(source.parts.emplace_back(), sql_part(url, ""));
     return source;
   }
-  const auto database = connector_of(from)->open_database(from);
+  auto database = connector_of(from)->open_database(from);
   if (!database) return explain_failed_listing(url, database.error());
   const auto catalog = tables::Catalog::read(*database.value(), selection);
   if (!catalog) return explain_failed_listing(url, catalog.error());
@@ -114,6 +114,7 @@ Result<SourceParts> database_parts(const std::string& url, const Endpoint& from,
     FLEXI_TRY(source.parts.emplace_back(), catalog_part(url, chosen[i]));
     source.parts.back().input.condition = conditions[i];
   }
+  if (from.scheme != "adbc") source.database = std::move(database).value();
   return source;
 }
 

@@ -12,6 +12,7 @@
 #include "engine/sync.hpp"
 #include "rows/schema.hpp"
 #include "services/broker/custom_action_options.hpp"
+#include "tables/database.hpp"
 #include "tables/selection.hpp"
 
 namespace flexi::apps {
@@ -31,6 +32,9 @@ struct SourceParts {
   std::vector<SourcePart> parts{};
   std::optional<tables::Selection> selection{};  ///< none: the address names one table
   std::vector<rows::Schema> catalog{};           ///< including the tables that are not selected
+  /// That has listed `catalog`, so further questions need no new connection. Null for ADBC, whose driver may lock a
+  /// file that is also the destination.
+  std::shared_ptr<tables::Database> database{};
 };
 
 using ListStates = std::function<core::Result<std::vector<tables::SyncState>>(const SourcePart& any)>;

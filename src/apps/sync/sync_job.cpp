@@ -127,7 +127,7 @@ std::vector<std::int64_t> estimates_for(const CustomActionOptions& action, const
                                         tables::TableSink& sink) {
   using States = std::vector<tables::SyncState>;
   const auto states = action.job.cursor.empty() ? Result<States>(States()) : sink.list_states();
-  return estimate_rows(action.from.front().url, source, states ? states.value() : States());
+  return estimate_rows(source, states ? states.value() : States());
 }
 
 Result<engine::SyncOptions> options_of_job(const services::broker::JobOptions& job) {
@@ -168,7 +168,7 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
   if (action.job.jobs > 0) job.jobs = static_cast<std::size_t>(action.job.jobs);
   FLEXI_TRY(job.sink,
             writes_tables ? open_sync_tables(to, source, casts) : open_sync_files(to, source, casts, options));
-  FLEXI_TRY(job.shares_file, writes_tables ? may_share_file(source.parts.front().url, to) : false);
+  FLEXI_TRY(job.shares_file, writes_tables ? may_share_file(source, to) : false);
   SyncPlan plan{.optional_fields = find_optional_fields(source, action.steps),
                 .estimated_rows = estimates_rows ? estimates_for(action, source, *job.sink)
                                                  : std::vector<std::int64_t>(source.parts.size())};

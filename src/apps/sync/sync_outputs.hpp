@@ -14,7 +14,7 @@ namespace flexi::apps {
 /// If the destination is another schema of the source's database, its tables are no sources.
 core::Result<void> leave_out_own_schema(SourceParts& source, const std::string& url);
 /// Whether the source and the destination may be one SQLite or DuckDB file.
-core::Result<bool> may_share_file(const std::string& from, const std::string& to);
+core::Result<bool> may_share_file(const SourceParts& source, const std::string& to);
 /// @param casts for each part
 core::Result<std::unique_ptr<tables::TableSink>> open_sync_tables(const std::string& url, const SourceParts& source,
                                                                   const std::vector<std::string>& casts);

@@ -30,7 +30,8 @@ Result<std::string> identity_of_database(Endpoint endpoint) {
   return database->identity();
 }
 
-Result<bool> is_same_database(const std::string& source_url, const Endpoint& to) {
+Result<bool> is_same_database(const SourceParts& source, const Endpoint& to) {
+  const auto& source_url = source.parts.front().url;
   FLEXI_TRY(const auto from, Endpoint::parse(source_url));
   if (connector_of(from) != connector_of(to)) return false;
   const auto real_path = [](const Endpoint& file) {
@@ -45,10 +46,10 @@ Result<bool> is_same_database(const std::string& source_url, const Endpoint& to)
     FLEXI_TRY(probed->probe());
     return own.error();
   }
-  const auto other = identity_of_database(from);
+  const auto other = source.database ? source.database->identity() : identity_of_database(from);
   if (other) return own.value() == other.value();
-  FLEXI_TRY(const auto source, open_source(source_url));
-  FLEXI_TRY(source.source->probe());
+  FLEXI_TRY(const auto opened, open_source(source_url));
+  FLEXI_TRY(opened.source->probe());
   return other.error();
 }
 
@@ -82,7 +83,7 @@ bool query_reads(const std::string& query, const std::string& table) {
 }
 
 Result<void> refuse_own_source(const SourceParts& source, const tables::Names& urls) {
-  FLEXI_TRY(const bool is_same, is_same_database(source.parts.front().url, Endpoint::parse(urls.front()).value()));
+  FLEXI_TRY(const bool is_same, is_same_database(source, Endpoint::parse(urls.front()).value()));
   for (std::size_t i = 0; is_same && i < urls.size(); ++i) {
     const auto table = qualified_table(urls[i]);
     const auto query = Endpoint::parse(source.parts[i].url).value().option("query");
@@ -106,11 +107,11 @@ Result<std::string> address_of_table(std::string url, const std::string& name, c
 
 }  // namespace
 
-Result<bool> may_share_file(const std::string& from, const std::string& to) {
+Result<bool> may_share_file(const SourceParts& source, const std::string& to) {
   FLEXI_TRY(const auto destination, Endpoint::parse(to));
   if (!connector_of(destination)->addressing.path_is_file) return false;
-  if (from.starts_with("adbc:")) return true;  // only its driver knows which file it opens
-  return is_same_database(from, destination);
+  if (source.parts.front().url.starts_with("adbc:")) return true;  // only its driver knows which file it opens
+  return is_same_database(source, destination);
 }
 
 Result<void> leave_out_own_schema(SourceParts& source, const std::string& url) {
@@ -118,7 +119,7 @@ Result<void> leave_out_own_schema(SourceParts& source, const std::string& url) {
   const auto is_in_it = [schema = to.option("schema")](const SourcePart& part) { return part.schema.schema == schema; };
   if (std::ranges::none_of(source.parts, is_in_it) || std::ranges::all_of(source.parts, is_in_it)) return core::ok();
   FLEXI_TRY(const auto table, address_of_table(url, source.parts.front().input.name, ""));
-  FLEXI_TRY(const bool is_same, is_same_database(source.parts.front().url, Endpoint::parse(table).value()));
+  FLEXI_TRY(const bool is_same, is_same_database(source, Endpoint::parse(table).value()));
   if (is_same) std::erase_if(source.parts, is_in_it);
   return core::ok();
 }
