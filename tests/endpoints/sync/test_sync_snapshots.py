@@ -12,6 +12,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from distant_server import once_at
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
+from mysql_server import MYSQL_VERSION
 from sync_servers import BETWEEN_POSTGRES, SAME_ENGINE, ends, numbers, source, target  # noqa: F401
 from syncing import FLAGS, rows, sync, syncing
 from waiting import eventually
@@ -112,6 +113,29 @@ def test_a_migration_during_the_run_deletes_nothing(tmp_path, source, target, mi
     assert RENEWED in sync_all(tmp_path, source, target, "--jobs=1")
     assert rows(target, "id, v", "e") == rows(source, "id, v", "e") != []
     assert rows(target, table="f") == [(1, 1), (2, 2)], "the other tables stay in the first snapshot"
+
+
+@pytest.mark.skipif(not MYSQL_VERSION, reason="only MySQL 8 reads the catalog on a second connection")
+@ends(("mysql", "mysql"))
+def test_a_swapped_table_is_noticed_although_the_catalogs_connection_fails(tmp_path, source, target):
+    create_tables(source)
+    time.sleep(1.1)  # it tells tables apart by the second of their creation
+    source.sql("CREATE TABLE spare (id int PRIMARY KEY, v int)")
+    sync(tmp_path, source.far(), target.address())
+    before_reading(source, "e", lambda: [source.sql(statement) for statement in MIGRATIONS["swapped"]])
+    swap, killed = source.proxy.on_request, []
+    newest = "SELECT max(id) FROM information_schema.processlist WHERE db = database() AND id <> connection_id()"
+
+    def swap_and_kill(chunk):
+        swap(chunk)
+        if swap.seen and len(killed) < 2 and chunk[5:].startswith(b"SELECT create_time") and b"'e'" in chunk:
+            killed.append(source.sql(newest)[0][0])
+            source.sql(f"KILL {killed[-1]}")
+
+    source.proxy.on_request = swap_and_kill
+    sync(tmp_path, source.far(), target.address(), "--include=" + ",".join(TABLES), "--jobs=1")
+    assert len(killed) == 2
+    assert rows(target, table="e") == [(1, 1), (2, 2)]
 
 
 @BETWEEN_POSTGRES

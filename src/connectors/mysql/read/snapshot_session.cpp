@@ -130,30 +130,30 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
   Result<void> lock(std::size_t table) {
     const auto& address = (*relations_)[table].address;
     if (address.table.empty()) return core::ok();
-    const std::string statements[] = {"SELECT 1 FROM " + quoted_name(address.table) + " LIMIT 0",
-                                      select_table_version(address.table)};
-    std::vector<drivers::mysql::Answer> answers;
-    auto locked = address.named(connection_->query_all(statements, answers));
-    if (locked && present_version(address.table).value_or(answers.at(1).rows) == versions_[table]) return locked;
+    const auto version = address.named(lock_version(address.table));
+    if (version && version.value() == versions_[table]) return core::ok();
     unlock();
-    return locked ? outdated(table) : locked.error();
+    return version ? outdated(table) : version.error();
   }
 
-  /// MySQL 8 shows a transaction the catalog of its snapshot, so another connection must ask.
-  /// @return none for MariaDB, or if the server allows no further connection
-  std::optional<drivers::mysql::Rows> present_version(const std::string& table) {
-    constexpr int kAttempts = 2;  // the server may have closed the idle connection
-    for (int attempt = 0; attempt < kAttempts && !connection_->is_mariadb(); ++attempt) {
-      if (!catalog_connection_) {
-        auto opened = open_read_session(server(), interrupted_);
-        if (!opened) break;
-        catalog_connection_ = std::move(opened).value();
-      }
-      auto version = catalog_connection_->query(select_table_version(table));
-      if (version) return std::move(version).value();
-      catalog_connection_.reset();
-    }
-    return std::nullopt;
+  /// MySQL 8 shows a transaction the catalog of its snapshot, so another connection asks for the version, unless the
+  /// server allows none.
+  Result<drivers::mysql::Rows> lock_version(const std::string& table) {
+    const std::string statements[] = {"SELECT 1 FROM " + quoted_name(table) + " LIMIT 0", select_table_version(table)};
+    std::vector<drivers::mysql::Answer> answers;
+    FLEXI_TRY(connection_->query_all(statements, answers));
+    if (connection_->is_mariadb() || !connect_to_catalog()) return std::move(answers.at(1).rows);
+    auto version = catalog_connection_->query(select_table_version(table));
+    if (!version) catalog_connection_.reset();
+    return version;
+  }
+
+  bool connect_to_catalog() {
+    if (catalog_connection_ && catalog_connection_->is_alive()) return true;
+    catalog_connection_.reset();
+    auto opened = open_read_session(server(), interrupted_);
+    if (opened) catalog_connection_ = std::move(opened).value();
+    return catalog_connection_ != nullptr;
   }
 
   /// It fails if an error has ended the transaction.
@@ -176,7 +176,7 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
   core::Intake* intake_ = nullptr;              ///< during a scan
   const std::function<bool()> interrupted_ = [this] { return intake_ && intake_->stopping(); };
   std::unique_ptr<Connection> connection_;
-  std::unique_ptr<Connection> catalog_connection_;  ///< of present_version(), or null
+  std::unique_ptr<Connection> catalog_connection_;  ///< of lock_version(), or null
   bool has_snapshot_ = true;
   std::optional<LockWatch> lock_watch_;
 };
