@@ -53,6 +53,7 @@ def test_a_waiting_mail_is_parked_and_replayed(saved, make_instance, tmp_path, u
 def test_a_waiting_mail_goes_out_where_it_is_kept(saved, make_instance, tmp_path, unique, arguments, says):
     restored = run_cli("restore", saved, *arguments, "--data-dir", tmp_path / "new")
     ok(restored)
+    assert f"only if their data folder is {tmp_path / 'new'}." in restored.stderr
     assert ("1 message waits in the backup's queue (1 mail)" in restored.stderr) == says and (
         "--queued park" in restored.stderr
     ) == says

@@ -136,6 +136,7 @@ def test_dead_letters_are_told_with_their_reason_and_their_end(own, unique):
         assert "conflict" in dead["reason"] and dead["attempts"] == 1 and dead["where"] == "queue" and dead["at"] >= dead["accepted_at"]
         shown = run_cli("receipt", mail, "--url", own.url)
         assert shown.returncode == 0 and "dead_lettered" in shown.stdout and "conflict" in shown.stdout
+        assert "flexiconnect dlq list" in shown.stderr
         # A replay moves it from dead-lettered to in flight, where it dies again.
         moved = at_rest(client)
         envelope(client.post(f"/dlq/{mail}/replay"), 200)

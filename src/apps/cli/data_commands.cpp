@@ -148,6 +148,9 @@ int restore_data(const Settings& settings, const std::string& file, const std::s
   line.reset();
   if (!restored) return refuse_with(restored.error());
   std::cout << "restored from " << file << std::endl;
+  std::cerr
+      << "The server and commands such as `backup`, `users` and `keys` use this data only if their data folder is "
+      << printable(settings.data_dir) << ".\n";
   for (auto& name : restored.value().set_aside)
     std::cerr << "a file without its database was in the way, and has been renamed to " << name << "\n";
   if (!(settings.elsewhere() & stores::kUsers)) report_accounts(restored.value().accounts);

@@ -41,6 +41,8 @@ void print_receipt(const json::object& data) {
   if (auto* hops = data.if_contains("hops"))
     for (auto& hop : hops->as_array())
       std::cout << "  " << text(hop.as_object(), "time") << "  " << printable(text(hop.as_object(), "at")) << "\n";
+  if (text(data, "state") == "dead_lettered")
+    std::cerr << "To see its dead letter, run `flexiconnect dlq list`; `dlq replay` sends one again.\n";
   if (auto* missing = data.if_contains("not_asked"))
     std::cerr << "flexiconnect: some services could not be queried: " << json::serialize(*missing) << "\n";
 }
