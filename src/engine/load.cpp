@@ -90,7 +90,7 @@ Result<TableContent> content_of(const TableRun& run, tables::TableSink::Traits s
   const bool is_new_partition = options.partition.is_set() && run.survey.rows == 0;
   if (continues || is_new_partition) content.own_columns = last.columns;
   if (sink.matches_rows) {
-    FLEXI_TRY(content.key, choose_key(run, sink, options));
+    FLEXI_TRY(content.key, choose_key(run, content.own_columns, sink, options));
   }
   content.has_unique_numbers = run.has_unique_numbers && std::ranges::is_permutation(content.key, run.source_key);
   return content;

@@ -61,13 +61,19 @@ std::optional<TableRun> KeyProbe::compare(const SyncJob& job, std::size_t table,
   return run;
 }
 
+std::int64_t KeyProbe::count_stored(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                                    const SyncObserver& observer) {
+  (void)keys_.flush();
+  if (keys_.size() == 0) return 0;
+  const auto run =
+      compare(job, table, survey, survey.state.adds_partition ? survey.state.key : reader_.key(), observer);
+  return run ? run->matched_rows : 0;
+}
+
 bool KeyProbe::covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                             const SyncObserver& observer) {
   (void)keys_.flush();
-  if (keys_.size() < survey.rows) return false;
-  const auto run =
-      compare(job, table, survey, survey.state.adds_partition ? survey.state.key : reader_.key(), observer);
-  return run && run->matched_rows == survey.rows;
+  return keys_.size() >= survey.rows && count_stored(job, table, survey, observer) == survey.rows;
 }
 
 bool KeyProbe::agrees_with_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,

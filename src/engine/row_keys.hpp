@@ -4,6 +4,7 @@
 // What the engine decides by the keys of rows, before a destination writes them.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,6 +39,9 @@ class KeyProbe {
 
   void add(rows::Row row);
   core::Result<void> add_all(const rows::RowSpool& rows);
+  /// How many of the keys the table has; 0 if the destination cannot tell.
+  std::int64_t count_stored(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                            const SyncObserver& observer);
   /// Whether the table has no other keys.
   bool covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                     const SyncObserver& observer);

@@ -15,13 +15,13 @@ namespace {
 /// Most rows of files and APIs are only a value.
 bool is_bare(const core::Record& record) { return record == core::Record{.value = record.value_bytes()}; }
 
-rows::Row row_of_entry(const core::Entry& entry, const rows::RowMessage& message) {
+rows::Row row_of_entry(const core::Entry& entry, const rows::RowMessage* message) {
   return {.value = entry.record.value_bytes(),
           .schema = entry.schema,
           .is_csv_row = entry.is_csv_row,
           .cell_format = entry.cell_format,
           .location = entry.location,
-          .message = &message};
+          .message = message};
 }
 
 rows::RowSpool::Rewrite respelling_by(rows::ColumnSpellings& spellings) {
@@ -166,7 +166,7 @@ Result<void> SpoolIntake::set_inputs_aside() {
   for (std::size_t i = 0; i < inputs.size(); ++i) {
     const auto entry = inputs[i];
     const rows::RowMessage message{.record = entry.record, .file = entry.origin.find("file").value_or("")};
-    waiting_inputs_.add(row_of_entry(entry, message));
+    waiting_inputs_.add(row_of_entry(entry, &message));
   }
   return waiting_inputs_.flush();
 }
@@ -228,6 +228,7 @@ bool SpoolIntake::finish(const core::Entry& input, std::span<const core::Steps::
   produced_ += std::ssize(outputs);
   ++finished_;
   filtered_ += outputs.empty();
+  if (outputs.empty()) parts_.on_filtered(row_of_entry(input, nullptr));
   for (const auto& output : outputs) {
     const rows::RowMessage message{.record = output.record};
     add_output({.value = output.record.value_bytes(),

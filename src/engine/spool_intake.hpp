@@ -31,6 +31,8 @@ class SpoolIntake final : public core::Intake, private core::Steps::Sink {
     std::function<bool()> is_cancelled{};
     std::function<void(std::int64_t read)> on_progress = [](auto) {};
     std::function<void(std::string_view)> on_notice = [](auto) {};
+    std::function<void(const rows::Row&)> on_filtered = [](auto&) {
+    };  ///< gets an input for which the steps give no row
     FieldEdits before_steps{}, after_steps{};
     std::string condition = core::kAllRows;  ///< these two as in core::ScanRequest
     bool prefers_order = false;

@@ -8,6 +8,7 @@
 #include "rows/broken_json.hpp"
 #include "rows/row_parser.hpp"
 #include "tables/known_names.hpp"
+#include "tables/similar_name.hpp"
 
 namespace flexi::engine {
 
@@ -57,9 +58,16 @@ Result<Names> with_partition_column(Names key, const Names& stored_key, const st
   return key;
 }
 
+core::Error lost_key_error(const std::string& column) {
+  return core::conflict("the rows no longer have \"" + column +
+                        "\", which is in this table's primary key. If that column was renamed, rename it here too. "
+                        "Otherwise change the primary key, or drop the table");
+}
+
 }  // namespace
 
-Result<Names> choose_key(const TableRun& run, tables::TableSink::Traits sink, const SyncOptions& options) {
+Result<Names> choose_key(const TableRun& run, const Names& own_columns, tables::TableSink::Traits sink,
+                         const SyncOptions& options) {
   const auto table = definition_of(run.survey);
   const auto& primary_key = run.survey.primary_key;
   FLEXI_TRY(auto fields, first_fields(*run.rows));
@@ -90,6 +98,12 @@ Result<Names> choose_key(const TableRun& run, tables::TableSink::Traits sink, co
     return core::invalid_argument("--key names \"" + *unknown + "\", which the rows do not have" +
                                   tables::known_columns(*unknown, names));
   }
+  // It would get NULL, which the table refuses or replaces with new numbers.
+  const auto is_lost = [&](const std::string& name) {
+    return tables::has_name(own_columns, name) && !tables::has_name(run.survey.state.missing, name) && !is_given(name);
+  };
+  const auto lost = std::ranges::find_if(primary_key, is_lost);
+  if (lost != primary_key.end() && !(options.is_forced && key.empty())) return lost_key_error(*lost);
   if (key.empty() && options.keeps_rows) return core::invalid_argument("--keep needs a key: add --key COLUMN");
   if (key.empty() && run.keeps_rows())
     return core::conflict("without a key, it cannot keep the rows that the source has deleted. Add --key COLUMN, or "

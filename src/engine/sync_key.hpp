@@ -7,7 +7,9 @@ namespace flexi::engine {
 
 /// The user's key, or else the table's primary key, or else the source's. The latter two need their fields in the rows.
 /// A partition's column that the source lacks joins it.
+/// @param own_columns tables::TableContent::own_columns
 /// @return the names of fields or columns; none: the rows are replaced
-core::Result<Names> choose_key(const TableRun& run, tables::TableSink::Traits sink, const SyncOptions& options);
+core::Result<Names> choose_key(const TableRun& run, const Names& own_columns, tables::TableSink::Traits sink,
+                               const SyncOptions& options);
 
 }  // namespace flexi::engine

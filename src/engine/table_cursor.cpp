@@ -102,10 +102,9 @@ Result<void> TableRead::finish_api() {
 }
 
 void TableRead::find_horizon() {
-  const auto horizon = source_->horizon(cursor_column_->type);
-  horizon_ = horizon.time;
+  horizon_ = source_->horizon();
   overlap_ = job_.overlap.count() > 0 ? job_.overlap : kUsualOverlap;
-  if (!horizon.is_doubtful || !rows::holds_dates(cursor_column_->type) || job_.overlap.count() > 0) return;
+  if (!horizon_.is_doubtful || !rows::holds_dates(cursor_column_->type) || job_.overlap.count() > 0) return;
   overlap_ = kBlindOverlap;
   result_.changes.remarks.push_back("the cursor overlaps by " + runtime::to_text(overlap_) +
                                     ", because the server does not show its transactions");

@@ -24,6 +24,9 @@ void TableRead::plan_deletes(TableRun& wanted, const TableRun& first) {
   const bool masks_key = std::ranges::find_first_of(last.key, input_.masks) != last.key.end();
   if (keeps_rows_ && !job_.options.keeps_rows && has_changed && !masks_key)
     source_keys_.emplace(without_added_column(last.key));
+  const bool may_filter = !input_.steps.empty() && !input_.keeps_keys;
+  if (wanted.is_partial && may_filter && !masks_key && !job_.options.keeps_rows)
+    filtered_keys_.emplace(without_added_column(last.key));
 }
 
 Names TableRead::without_added_column(Names key) const {
@@ -88,6 +91,20 @@ void TableRead::follow_parent(TableRun& wanted, const TableRun& first) {
   wanted.parent_key = keeps_parents ? first.survey.state.key : Names();
   keeps_rows_ = keeps_parents || job_.options.keeps_rows;
   wanted.absent = keeps_rows_ ? AbsentRows::keep : AbsentRows::remove;
+}
+
+void TableRead::note_filtered(const rows::Row& row) {
+  if (filtered_keys_) filtered_keys_->add(row);
+}
+
+/// Only --deletes lets a cursor delete, so a row that has stopped matching the filter stays as it was.
+void TableRead::remark_on_filtered_rows() {
+  if (!filtered_keys_ || result_.filtered == 0) return;
+  const auto turn = sink_.take_turn();
+  const auto count = filtered_keys_->count_stored(job_, table_, survey_, observer_);
+  if (count == 0) return;
+  result_.changes.remarks.push_back(std::to_string(count) +
+                                    " now filtered, but kept with old values (to delete them, add --deletes)");
 }
 
 std::string TableRead::remark_on_kept_rows(std::int64_t count) const {

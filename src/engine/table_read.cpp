@@ -121,6 +121,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
                       .is_cancelled = observer.is_cancelled,
                       .on_progress = [&](std::int64_t count) { observer.progress(input_.name, count, false); },
                       .on_notice = observer.notice,
+                      .on_filtered = std::bind_front(&TableRead::note_filtered, this),
                       .before_steps = exclusions(),
                       .after_steps = stamp(),
                       .condition = std::move(condition),
@@ -147,6 +148,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
   FLEXI_TRY(check_exclusions(intake.removed_fields()));
+  remark_on_filtered_rows();
   FLEXI_TRY(all_keys_ ? read_all_keys(observer) : core::ok());
   return finish_api();
 }
@@ -267,7 +269,10 @@ void TableRead::complete(tables::SyncState& state) {
     const bool is_unchecked = result_.read == 0 && (schema_.find(field) || has_name(survey_.state.masks, field));
     if (is_unchecked || masked_fields_.contains(field)) state.masks.push_back(field);
   }
-  if (cursor_) state.position = cursor_->next_position(horizon_, overlap_);
+  if (cursor_) {
+    const auto horizon = horizon_.of_column(cursor_column_->type, cursor_->newest_time());
+    state.position = cursor_->next_position(horizon, overlap_);
+  }
   if (api_cursor_) state.position = api_position_;
   const bool has_position = can_follow_ && !state.position.empty() && !state.key.empty();
   const bool stays_followed = delete_policy().is_followed() && (survey_.state.is_followed || result_.read == 0);

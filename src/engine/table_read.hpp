@@ -50,7 +50,7 @@ class TableRead final : private core::InputObserver {
   void plan_deletes(TableRun& wanted, const TableRun& first);
   /// Whether run() and revise() must end before the sink writes, because they use it or rewrite the rows.
   bool precedes_write() const {
-    const bool asks_sink = source_keys_ || !listing_key().empty() || !unmatched_key_columns().empty();
+    const bool asks_sink = source_keys_ || filtered_keys_ || !listing_key().empty() || !unmatched_key_columns().empty();
     return asks_sink || all_keys_ || job_.options.partition.is_set() || job_.shares_file;
   }
   /// Ends the rows with its outcome.
@@ -112,6 +112,8 @@ class TableRead final : private core::InputObserver {
   core::Result<void> read_all_keys(const SyncObserver& observer);
   DeletePolicy delete_policy() const { return {input_, schema_, survey_, job_.options, can_follow_}; }
   void follow_parent(TableRun& wanted, const TableRun& first);
+  void note_filtered(const rows::Row& row);
+  void remark_on_filtered_rows();
   std::string remark_on_kept_rows(std::int64_t count) const;
   /// Of the items of an API. Empty: the source is no API, or they have none.
   Names listing_key() const;
@@ -142,13 +144,14 @@ class TableRead final : private core::InputObserver {
   const rows::Column* cursor_column_ = nullptr;
   std::optional<tables::ChangedRows> cursor_;
   std::string position_problem_;
-  tables::CursorTime horizon_;
+  tables::ScanHorizon horizon_;
   std::chrono::milliseconds overlap_{};
   std::optional<ApiCursor> api_cursor_;
   std::string api_position_;
 
   bool can_follow_ = false, keeps_rows_ = false;
   std::optional<KeyProbe> source_keys_;     ///< before any filter
+  std::optional<KeyProbe> filtered_keys_;   ///< of the changed rows that a filter has left out
   std::optional<rows::RowSpool> all_keys_;  ///< TableRun::source_keys
   SpoolIntake* intake_ = nullptr;           ///< during read()
   std::size_t listed_total_ = 0;

@@ -6,13 +6,14 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/flow_fwd.hpp"
-#include "tables/read/cursor_time.hpp"
+#include "tables/read/commit_horizon.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::tables {
@@ -23,8 +24,15 @@ inline constexpr std::string_view kSnapshotOutdated = "snapshot-outdated";
 
 /// The highest time of which a scan has all rows.
 struct ScanHorizon {
-  CursorTime time = std::chrono::time_point_cast<CursorTime::duration>(std::chrono::system_clock::now());
+  std::optional<CommitHorizon> of_server{};
+  /// In its place.
+  CursorTime own_time = std::chrono::time_point_cast<CursorTime::duration>(std::chrono::system_clock::now());
   bool is_doubtful = false;  ///< the server does not show the transactions that may still commit earlier times
+
+  /// @param newest the highest value that the scan has read
+  CursorTime of_column(Type type, std::optional<CursorTime> newest) const {
+    return of_server ? of_server->of_column(type, newest) : own_time;
+  }
 };
 
 /// One attempt to read a table. Its findings go to the diagnostics of the Intake.
@@ -40,8 +48,7 @@ class TableScan {
   /// Whether run() can be repeated, and then shows the same moment.
   virtual bool has_snapshot() const { return false; }
   /// Before run().
-  /// @param type of a column of times
-  virtual ScanHorizon horizon(Type /*type*/) const { return {}; }
+  virtual ScanHorizon horizon() const { return {}; }
   /// SQL conditions that divide a large table, in the order of its rows. run() can then be called for several at once.
   /// Empty: it is read in one piece.
   virtual core::Result<std::vector<std::string>> split() { return std::vector<std::string>(); }

@@ -32,7 +32,7 @@ class PartScan final : public tables::TableScan {
     return described->describe_rows();
   }
 
-  tables::ScanHorizon horizon(rows::Type) const override { return {.is_doubtful = part_.is_on_server}; }
+  tables::ScanHorizon horizon() const override { return {.is_doubtful = part_.is_on_server}; }
 
   Result<void> run(core::Intake& intake) override {
     const auto& path = part_.input.local_path;

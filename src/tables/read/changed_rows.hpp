@@ -37,6 +37,7 @@ class ChangedRows {
   void observe(std::span<const runtime::JsonMember> row);
   /// After the last row: whether the source has nothing at or after the position, as after a refill or a restore.
   bool has_lost_position() const { return (from_number_ || from_time_) && numbers_.empty() && !newest_time_; }
+  std::optional<CursorTime> newest_time() const { return newest_time_; }
   /// After the last row. Empty: the next run must read all rows.
   std::string next_position(CursorTime horizon, std::chrono::milliseconds overlap);
 

@@ -12,13 +12,15 @@ using core::Result;
 namespace {
 
 constexpr std::chrono::hours kLongestClockChange{3}, kWesternmostOffset{-12};
+constexpr std::chrono::minutes kClockTolerance{5};  // a writer's clock may be so far ahead of the server's
 
 }  // namespace
 
-CursorTime CommitHorizon::of_column(Type type) const {
+CursorTime CommitHorizon::of_column(Type type, std::optional<CursorTime> newest) const {
   // Applications take dates in their users' zones.
   if (type == Type::date) return value_before(type, start + kWesternmostOffset);
-  return value_before(type, type == Type::timestamp ? start + utc_offset : start);
+  const bool may_hold_utc = needs_newest(type) && newest <= now + kClockTolerance;
+  return value_before(type, type == Type::timestamp && !may_hold_utc ? start + utc_offset : start);
 }
 
 Result<std::chrono::seconds> lowest_utc_offset(ServerTime& server, CursorTime start, std::chrono::milliseconds lag) {
@@ -36,14 +38,15 @@ Result<std::chrono::seconds> lowest_utc_offset(ServerTime& server, CursorTime st
 Result<CommitHorizon> find_commit_horizon(ServerTime& server) {
   constexpr int kMaxPolls = 10;
   OpenTransactions transactions;
+  ServerClock clock;
   for (int poll = 1;; ++poll) {
-    FLEXI_TRY(const auto clock, server.read_clock());
+    FLEXI_TRY(clock, server.read_clock());
     transactions.update(clock);
     if (transactions.oldest_start() != CursorTime() || poll == kMaxPolls) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
   }
   FLEXI_TRY(const auto offset, lowest_utc_offset(server, transactions.oldest_start(), {}));
-  return CommitHorizon{.start = transactions.oldest_start(), .utc_offset = offset};
+  return CommitHorizon{.now = clock.now, .start = transactions.oldest_start(), .utc_offset = offset};
 }
 
 }  // namespace flexi::tables

@@ -4,8 +4,11 @@
 // The horizon is the highest value of a time column that no transaction can write any more. It follows the start of the
 // oldest open transaction. It stays below an hour that the clocks are about to repeat, and below a day that has not
 // ended in every time zone.
+//
+// A column without a zone holds either the server's local times or UTC. East of UTC, only its values can tell which.
 
 #include <chrono>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -23,10 +26,13 @@ class ServerTime {
 };
 
 struct CommitHorizon {
+  CursorTime now{};
   CursorTime start{};                 ///< no transaction that is open, or will be, writes an earlier moment
   std::chrono::seconds utc_offset{};  ///< the lowest that the server's zone has from then on
 
-  CursorTime of_column(Type type) const;
+  bool needs_newest(Type type) const { return type == Type::timestamp && utc_offset > std::chrono::seconds(0); }
+  /// @param newest the column's highest value shortly after `now`; it matters only if needs_newest()
+  CursorTime of_column(Type type, std::optional<CursorTime> newest) const;
 };
 
 /// The lowest offset of the server's zone that a row can have if its transaction begins at `start` or later.

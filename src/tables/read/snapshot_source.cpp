@@ -17,14 +17,11 @@ namespace {
 
 class Snapshot {
  public:
-  /// @param own_clock from before it began
-  Snapshot(BegunSnapshot begun, ScanHorizon own_clock, std::size_t sessions, std::size_t tables)
-      : pool(std::move(begun.session), sessions), failures_(tables), server_horizon_(begun.horizon),
-        own_clock_{own_clock.time, begun.may_hide_writers} {}
-
-  ScanHorizon horizon(Type type) const {
-    return {server_horizon_ ? server_horizon_->of_column(type) : own_clock_.time, own_clock_.is_doubtful};
-  }
+  /// @param began_at by our own clock
+  Snapshot(BegunSnapshot begun, CursorTime began_at, std::size_t sessions, std::size_t tables)
+      : pool(std::move(begun.session), sessions),
+        horizon{.of_server = begun.horizon, .own_time = began_at, .is_doubtful = begun.may_hide_writers},
+        failures_(tables) {}
 
   /// A lost connection deserves another attempt, but a replica that has removed old rows would fail each time.
   void note_failure(std::size_t table) { ++failures_[table]; }
@@ -34,13 +31,12 @@ class Snapshot {
   }
 
   SessionPool pool;
+  const ScanHorizon horizon;
 
  private:
   static constexpr int kMaxFailures = 2;
 
   std::vector<std::atomic<int>> failures_;  ///< by table
-  const std::optional<CommitHorizon> server_horizon_;
-  const ScanHorizon own_clock_;
 };
 
 class SnapshotScan final : public TableScan {
@@ -51,7 +47,7 @@ class SnapshotScan final : public TableScan {
   Result<Schema> describe() override { return ask(&SnapshotSession::describe); }
   bool enforces_key() const override { return true; }
   bool has_snapshot() const override { return true; }
-  ScanHorizon horizon(Type type) const override { return snapshot_->horizon(type); }
+  ScanHorizon horizon() const override { return snapshot_->horizon; }
   Result<std::vector<std::string>> split() override { return ask(&SnapshotSession::split); }
   Result<void> run(core::Intake& intake) override {
     return use([&](SnapshotSession& session) { return session.scan(table_, intake); });
@@ -117,7 +113,7 @@ class SnapshotSource final : public TableSource {
   Result<std::shared_ptr<Snapshot>> begin_snapshot(std::span<const std::size_t> tables,
                                                    const core::Diagnostics& diagnostics) {
     if (snapshots_.size() > 1) snapshots_.pop_back();
-    const ScanHorizon own_clock;
+    const auto began_at = ScanHorizon().own_time;
     auto begun = begin_(request_);
     if (!begun) snapshots_.clear();  // their sessions may be all that the role is allowed
     if (!begun) return begun.error();
@@ -128,7 +124,7 @@ class SnapshotSource final : public TableSource {
     if (has_others && tables.size() < names_.size())
       diagnostics.report("snapshot-renewed"_code, "a new snapshot has begun for " + names_[tables.front()] +
                                                       ", so the tables of this run may show different moments");
-    return snapshots_.emplace_back(std::make_shared<Snapshot>(std::move(begun).value(), own_clock, request_.sessions,
+    return snapshots_.emplace_back(std::make_shared<Snapshot>(std::move(begun).value(), began_at, request_.sessions,
                                                               names_.size()));
   }
 

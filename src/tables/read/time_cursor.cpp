@@ -81,11 +81,15 @@ class TimeCursorLoop {
 
   /// The highest value that no transaction writes if it begins at `start` or later.
   Result<CursorTime> horizon_at(CursorTime start, std::chrono::milliseconds lag) {
-    CommitHorizon horizon{.start = start - lag};
+    CommitHorizon horizon{.now = clock_.now, .start = start - lag};
     if (column_.type == Type::timestamp) {
       FLEXI_TRY(horizon.utc_offset, lowest_utc_offset(table_, start, lag));
     }
-    return horizon.of_column(column_.type);
+    std::optional<CursorTime> newest;
+    if (horizon.needs_newest(column_.type)) {
+      FLEXI_TRY(newest, table_.newest());
+    }
+    return horizon.of_column(column_.type, newest);
   }
 
   /// While that is cheap, the lag also counts from the newest row. This protects values that do not come from a current

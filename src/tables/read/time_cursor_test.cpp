@@ -31,6 +31,7 @@ class History {
  public:
   History(Type type, unsigned seed) : random_(seed) {
     table.type = type;
+    table.holds_utc = seed % 3 == 0;
     table.is_stored = chance(2);
     table.hides_starts = chance(3);
     table.clocks_change_at = table.now + std::chrono::minutes(below(240));

@@ -32,6 +32,7 @@ class MemoryTable final : public TimeCursorTable, private RowScan {
   CursorTime clocks_change_at = kLatestTime;
   std::chrono::minutes clock_change{-60};
   bool is_stored = true, hides_starts = false;
+  bool holds_utc = false;  ///< although its type has no zone
   std::function<bool()> can_list_transactions = [] { return true; };
   /// Other sessions' work: before each query, and after each poll.
   std::function<void()> before_query = [] {}, after_poll = [] {};
@@ -40,7 +41,7 @@ class MemoryTable final : public TimeCursorTable, private RowScan {
 
   /// What the column stores for this moment.
   std::string value_at(CursorTime time) const {
-    return cursor_time_text(type, type == Type::timestamptz ? time : time + offset_at(time));
+    return cursor_time_text(type, type == Type::timestamptz || holds_utc ? time : time + offset_at(time));
   }
   void put(int key, int version, CursorTime time) { committed[key] = {key, version, value_at(time)}; }
   void commit(int transaction) {

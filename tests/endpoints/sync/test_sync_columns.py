@@ -127,3 +127,34 @@ def test_a_key_that_has_outgrown_the_primary_key_is_explained(db, tmp_path):
     regions = csv_file(tmp_path, "id,region", "1,eu", "1,us")
     assert "primary key is only (id)" in refusal(tmp_path, regions, db.address(), "--key=id,region")
     assert rows(db) == [(1, "eu")]
+
+
+@pytest.mark.parametrize("flags", [[], ["--cursor=rev"]])
+@pytest.mark.parametrize("key", ["id", "id, rev"])
+def test_a_renamed_key_is_refused_until_it_is_renamed_in_the_table(tmp_path, request, db, key, flags):
+    shop = open_database(request, "sqlite", "shop")
+    shop.sql(f"CREATE TABLE t (id integer, rev integer, PRIMARY KEY ({key}))")
+    shop.sql("INSERT INTO t VALUES (5, 1), (7, 2)")
+    command = [tmp_path, shop.address(), db.address(), *flags]
+    sync(*command)
+    rename = "ALTER TABLE t RENAME COLUMN id TO t_id"
+    shop.sql(rename)
+    assert 'no longer have "id", which is in this table\'s primary key' in refusal(*command)
+    assert rows(db) == [(5, 1), (7, 2)]
+    db.sql(rename)
+    shop.sql("INSERT INTO t VALUES (9, 3)")
+    for counts in ((1, 0, 0), (0, 0, 0)):
+        assert sync(*command).counts[:3] == counts
+    assert rows(db) == rows(shop)
+
+
+def test_a_type_that_postgres_cannot_convert_fails_at_once(tmp_path, request):
+    shop, out = (open_database(request, "postgres") for _ in range(2))
+    shop.sql("CREATE TABLE t (id integer PRIMARY KEY); INSERT INTO t VALUES (1)")
+    command = [tmp_path, shop.address(), out.address()]
+    sync(*command)
+    shop.sql("ALTER TABLE t ALTER id TYPE uuid USING gen_random_uuid()")
+    assert "Drop the table" in refusal(*command)
+    out.sql("DROP TABLE t")
+    sync(*command)
+    assert rows(out) == rows(shop)

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """`sync --cursor`."""
 
+import contextlib
+import datetime
+
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from mirroring import run
@@ -44,6 +47,42 @@ def test_it_finds_a_late_commit(db, out, tmp_path, cursor):
         sync(*command)
         late.commit()
     assert not sync(*command).table["full_read"]
+    assert rows(out, "id") == [(1,), (2,), (3,)]
+
+
+@contextlib.contextmanager
+def in_japan(db):
+    if db.engine == "postgres":
+        db.sql(f"ALTER DATABASE {db.sql('SELECT current_database()')[0][0]} SET timezone = 'Asia/Tokyo'")
+        yield
+        return
+    [(zone,)] = db.sql("SELECT @@global.time_zone")
+    db.sql("SET GLOBAL time_zone = '+09:00'")
+    try:
+        yield
+    finally:
+        db.sql(f"SET GLOBAL time_zone = '{zone}'")
+
+
+@pytest.mark.parametrize("db", ["postgres", "mysql"], indirect=True)
+@pytest.mark.parametrize("hours", [0, 9], ids=["utc", "local"])
+def test_east_of_utc_it_finds_a_late_commit_and_reads_no_hours_again(db, out, tmp_path, hours):
+    def row(key, seconds_ago=0):
+        at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=hours, seconds=-seconds_ago)
+        return f"INSERT INTO t VALUES ({key}, '{at.replace(tzinfo=None)}')"
+
+    db.sql(f"CREATE TABLE t (id integer PRIMARY KEY, changed {'datetime' if db.engine == 'mysql' else 'timestamp'}(6))")
+    db.sql(row(1, seconds_ago=3_600))
+    command = [tmp_path, db.address(), out.address(), "--cursor=changed", "--overlap=1s"]
+    with in_japan(db):
+        with db.connect() as late:
+            late.cursor().execute("BEGIN")
+            late.cursor().execute("INSERT INTO t VALUES (0, '2024-01-01')")
+            late.cursor().execute(row(2))
+            db.sql(row(3, seconds_ago=-10))
+            sync(*command)
+            late.commit()
+        assert sync(*command)["read"] == 2
     assert rows(out, "id") == [(1,), (2,), (3,)]
 
 

@@ -7,7 +7,7 @@ from mysql_mirror_support import binlog_server  # noqa: F401
 from distant_server import once_at
 from sql_databases import open_database
 from sync_servers import BETWEEN_POSTGRES, numbers, source, target  # noqa: F401
-from syncing import db, refusal, rows, sync  # noqa: F401
+from syncing import db, dwh, refusal, rows, sync  # noqa: F401
 
 FLAGS = ["--cursor=rev", "--deletes"]
 
@@ -33,6 +33,23 @@ def test_only_changed_rows_and_keys_are_read(tmp_path, source, db):
     assert "--force" in refusal(*command)
     assert sync(*command, "--force")["deleted"] == 1
     assert "exclude each other" in refusal(*command, "--keep")
+
+
+@pytest.mark.parametrize("flag", ["--where=$.v = 'a'", "--step=where $.v = 'a'"])
+def test_without_it_a_row_that_leaves_the_filter_is_reported(tmp_path, request, dwh, flag):
+    shop = open_database(request, "sqlite", "shop")
+    shop.sql("CREATE TABLE t (id integer PRIMARY KEY, rev integer, v text)")
+    shop.sql("INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'a'), (3, 3, 'b')")
+    command = [tmp_path, shop.address(), dwh.address("t"), "--cursor=rev", flag]
+    sync(*command)
+    shop.sql("UPDATE t SET rev = 4 WHERE id = 3")
+    assert sync(*command).table["remarks"] == []
+    shop.sql("UPDATE t SET rev = 5, v = 'b' WHERE id = 1")
+    [remark] = sync(*command).table["remarks"]
+    assert remark.startswith("1 now filtered, but kept with old values") and "--deletes" in remark
+    assert rows(dwh, "id, v") == [(1, "a"), (2, "a")]
+    sync(*command, "--deletes")
+    assert rows(dwh, "id, v") == [(2, "a")]
 
 
 def test_a_table_may_require_its_other_columns(tmp_path, request, db):

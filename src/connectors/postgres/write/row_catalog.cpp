@@ -62,6 +62,12 @@ Result<void> check_time_zone(const std::string& type, rows::Type value) {
 }
 
 core::Error refused_ddl(const std::string& sql, const std::string& reason, const std::string& state) {
+  constexpr std::string_view kCannotCoerce = "42846";
+  if (state == kCannotCoerce)
+    return drivers::lasting_error(reason +
+                                  ". Drop the table so that it is created again, or convert the column with a "
+                                  "USING of your own: " +
+                                  sql);
   const auto message = reason + ". The rows cannot be written until this has run: " + sql;
   return state == "42501" ? drivers::lasting_error(message) : core::unavailable(message);
 }
