@@ -10,6 +10,7 @@
 #include "apps/config/access_settings.hpp"
 #include "apps/config/settings_page.hpp"
 #include "apps/server/try_endpoints.hpp"
+#include "apps/sync/sync_action.hpp"
 #include "core/diagnostics.hpp"
 #include "drivers/endpoint/certificate_errors.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
@@ -35,7 +36,7 @@ constexpr std::chrono::milliseconds kTryFor{5'000};
 
 int try_all(const Settings& settings, const core::Diagnostics& diagnostics) {
   int code = exit_ok;
-  for (const auto& [path, name, found] : try_endpoints(settings, kTryFor, diagnostics)) {
+  for (const auto& [path, name, found] : try_endpoints(settings, kTryFor, diagnostics, try_sync)) {
     if (found) {
       std::cout << path << ": " << name << " is there" << (found.value().empty() ? "" : ", " + found.value()) << "\n";
     } else if (found.error().kind == core::ErrorKind::unimplemented) {

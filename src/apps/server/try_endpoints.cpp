@@ -76,6 +76,14 @@ Found look_at_destination(const std::string& url, const Settings& settings, mill
                                patience);
 }
 
+Found look_at_sync(const services::broker::CustomActionOptions& action, const TrySync& try_sync,
+                   milliseconds patience) {
+  FLEXI_TRY(try_sync(action));
+  const auto& url = action.from.front().url;
+  FLEXI_TRY(const auto from, Endpoint::parse(url));
+  return from.scheme.starts_with("http") ? look_at_source(url, patience, {}) : std::string();
+}
+
 Found look_at_server(const ServerCheck& check) {
   const auto checked = check.run();
   if (!checked) return core::unavailable(check.name + ": " + checked.error().message, checked.error().detail);
@@ -84,8 +92,8 @@ Found look_at_server(const ServerCheck& check) {
 
 }  // namespace
 
-std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience,
-                                 const core::Diagnostics& diagnostics) {
+std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience, const core::Diagnostics& diagnostics,
+                                 const TrySync& try_sync) {
   const auto until = std::chrono::steady_clock::now() + patience;
   std::vector<Tried> all;
   std::vector<std::future<Found>> answers;
@@ -111,11 +119,15 @@ std::vector<Tried> try_endpoints(const Settings& settings, milliseconds patience
   const auto to_destination = [&settings, patience](const std::string& url, const core::Diagnostics& own) {
     return look_at_destination(url, settings, patience, own);
   };
+  const auto from_source = [patience](const std::string& url, const core::Diagnostics& own) {
+    return look_at_source(url, patience, own);
+  };
   for (auto& [name, action] : settings.actions) {
-    if (action.job.sync) continue;  // its addresses may name no table; `sync --dry-run` tries them
-    begin(name, ".from", action.from, [patience](const std::string& url, const core::Diagnostics& own) {
-      return look_at_source(url, patience, own);
-    });
+    if (action.job.sync) {  // its addresses may name no table
+      start("actions." + name, "each end of the job", std::bind_front(look_at_sync, action, try_sync, patience));
+      continue;
+    }
+    begin(name, ".from", action.from, from_source);
     begin(name, ".to", with_sample_table(action).to, to_destination);
     begin(name, ".url", runtime::unnamed_addresses(action.url), to_destination);
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,10 +19,13 @@ struct Tried {
   core::Result<std::string> found;  ///< what is there, in a few words or none
 };
 
+/// Connects to both ends of a job with `sync`, and writes nothing.
+using TrySync = std::function<core::Result<void>(const services::broker::CustomActionOptions&)>;
+
 /// Tries every source, destination and service of the actions, and the servers in server_checks(), all at once.
 /// Lifetime: who has not answered when `patience` is over is deadline_exceeded, and its thread goes on: the process is
 /// to end soon, before `settings` does
 std::vector<Tried> try_endpoints(const Settings& settings, std::chrono::milliseconds patience,
-                                 const core::Diagnostics& diagnostics);
+                                 const core::Diagnostics& diagnostics, const TrySync& try_sync);
 
 }  // namespace flexi::apps

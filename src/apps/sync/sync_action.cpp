@@ -104,6 +104,17 @@ Result<SyncedTables> sync(Settings settings, const SyncRequest& request, const e
   return result;
 }
 
+Result<void> try_sync(const services::broker::CustomActionOptions& action) {
+  FLEXI_TRY(const auto plan, plan_sync(action, /*estimates_rows=*/false));
+  const auto& job = plan.job;
+  job.sink->limit_to(job.options.partition);
+  FLEXI_TRY(job.sink->survey(0, {}));
+  if (job.inputs.front().kind != engine::SyncInput::Kind::database) return core::ok();
+  FLEXI_TRY(const auto scans, job.source->open(tables::whole_group(1), {}));
+  FLEXI_TRY(scans.front()->describe());
+  return core::ok();
+}
+
 engine::SyncedTable sum_of_tables(const SyncedTables& tables) {
   using Changes = tables::SyncChanges;
   engine::SyncedTable sum;

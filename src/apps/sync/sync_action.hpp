@@ -32,6 +32,9 @@ core::Result<std::vector<engine::SyncedTable>> sync(Settings settings, const Syn
 /// A RunJob for actions with `sync`.
 JobOutcome run_scheduled_sync(Settings settings, const Job& job, const std::stop_token& stop);
 
+/// A TrySync. It sends no request to an API.
+core::Result<void> try_sync(const services::broker::CustomActionOptions& action);
+
 /// The counts of all tables, and the first error.
 engine::SyncedTable sum_of_tables(const std::vector<engine::SyncedTable>& tables);
 
