@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/cli/copy_report.hpp"
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <iostream>
 #include <utility>
 
+#include "apps/cli/terminal_line.hpp"
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
 #include "apps/flows/admin/table_progress.hpp"
@@ -205,20 +205,16 @@ void CopyReport::progress(const Copied& copied) {
     sampled_count_ = finished;
     sampled_at_ = now;
   }
-  auto line = tables_progress(copied, request_) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) +
-              "/s, " + std::to_string(copied.read) + " read, " + std::to_string(copied.waiting) + " waiting, " +
-              std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
+  const auto line = tables_progress(copied, request_) + bar(copied) + std::to_string(static_cast<std::int64_t>(rate_)) +
+                    "/s, " + std::to_string(copied.read) + " read, " + std::to_string(copied.waiting) + " waiting, " +
+                    std::to_string(copied.failed) + " failed" + (copied.failure.empty() ? "" : " (" + reason + ")");
   if (!is_terminal()) {
     if (now - logged_at_ >= std::chrono::seconds(30)) {
       logged_at_ = now;
       std::cerr << line + "\n";
     }
   } else if (::isatty(STDOUT_FILENO) == 0 || std::ranges::count(request_.to, "-") == 0) {
-    winsize window{};
-    // A wrapped line cannot be erased.
-    if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 1)
-      line = line.substr(0, window.ws_col - 1U);
-    std::cerr << erase_line() + line;
+    std::cerr << erase_line() + within_terminal(line);
   }
 }
 
@@ -264,6 +260,8 @@ void CopyReport::advise(const Copied& copied) {
            "--replace");
   if (has_rest && copied.end != Copied::End::warned)
     notice("interrupted: run the same command again to deliver the rest");
+  else if (copied.may_be_behind)
+    notice("interrupted, so the destination may be incomplete: run the same command again to continue");
 }
 
 int CopyReport::finish(const Copied& copied, const runtime::DiagnosticLog& diagnostics, const RunLimit& limit) {

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "apps/backup/backup.hpp"
+#include "apps/cli/labels.hpp"
 #include "apps/cli/progress.hpp"
 #include "apps/client/client_commands.hpp"
 #include "apps/client/exchange.hpp"
@@ -155,7 +156,7 @@ int restore_data(const Settings& settings, const std::string& file, const std::s
     std::cerr << "a file without its database was in the way, and has been renamed to " << name << "\n";
   if (!(settings.elsewhere() & stores::kUsers)) report_accounts(restored.value().accounts);
   if (const auto journal = journal_of_backup(file); journal && journal.value())
-    std::cerr << restore_warnings(*journal.value());
+    std::cerr << shown_label(restore_warnings(*journal.value()));
   return exit_ok;
 }
 

@@ -7,6 +7,8 @@
 #include <iostream>
 #include <string>
 
+#include "apps/cli/terminal_line.hpp"
+
 namespace flexi::apps::cli {
 
 namespace {
@@ -21,7 +23,7 @@ std::string bar(int percent) {
 }
 
 void show(std::string_view what, std::optional<int> percent) {
-  std::cerr << kBeginLine << what << " " << (percent ? bar(*percent) : "…") << std::flush;
+  std::cerr << kBeginLine << within_terminal(std::string(what) + " " + (percent ? bar(*percent) : "…")) << std::flush;
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/cli/sync_progress.hpp"
 
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,22 +8,10 @@
 
 #include "apps/cli/copy_report.hpp"
 #include "apps/cli/sync_report.hpp"
+#include "apps/cli/terminal_line.hpp"
 #include "apps/client/exchange.hpp"
 
 namespace flexi::apps::cli {
-
-namespace {
-
-/// A wrapped line cannot be erased.
-std::string within_terminal(std::string line) {
-  winsize window{};
-  if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) != 0 || window.ws_col < 2 || line.size() < window.ws_col) return line;
-  std::size_t size = window.ws_col - 1U;
-  while (size > 0 && (line[size] & 0xC0) == 0x80) --size;  // within a UTF-8 character
-  return line.substr(0, size);
-}
-
-}  // namespace
 
 SyncProgress::SyncProgress() : is_on_terminal_(::isatty(STDERR_FILENO) != 0) {}
 

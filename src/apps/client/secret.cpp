@@ -4,6 +4,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <array>
+#include <csignal>
 #include <iostream>
 
 #include "core/key_store.hpp"
@@ -19,16 +21,41 @@ class Quiet {
  public:
   Quiet() {
     ::tcgetattr(STDIN_FILENO, &before_);
-    termios quiet = before_;
-    quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      struct sigaction action {};
+      action.sa_handler = on_signal;
+      action.sa_flags = SA_RESTART;
+      ::sigaction(kSignals[i], nullptr, &earlier_[i]);
+      if (earlier_[i].sa_handler == SIG_DFL) ::sigaction(kSignals[i], &action, nullptr);
+    }
+    turn_echo_off();
   }
-  ~Quiet() { ::tcsetattr(STDIN_FILENO, TCSADRAIN, &before_); }
+  ~Quiet() {
+    for (std::size_t i = 0; i < kSignals.size(); ++i) ::sigaction(kSignals[i], &earlier_[i], nullptr);
+    ::tcsetattr(STDIN_FILENO, TCSADRAIN, &before_);
+  }
   Quiet(const Quiet&) = delete;
   Quiet& operator=(const Quiet&) = delete;
 
  private:
-  termios before_{};
+  static constexpr std::array kSignals{SIGINT, SIGQUIT, SIGTERM, SIGCONT};
+
+  static void turn_echo_off() {
+    termios quiet = before_;
+    quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet);
+  }
+
+  /// A shell turns echo on while the program is stopped, but not every shell does after it was killed.
+  static void on_signal(int number) {
+    if (number == SIGCONT) return turn_echo_off();
+    ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
+    (void)::signal(number, SIG_DFL);
+    (void)::raise(number);
+  }
+
+  static inline termios before_{};
+  std::array<struct sigaction, kSignals.size()> earlier_{};
 };
 
 core::Result<std::string> read_line() {

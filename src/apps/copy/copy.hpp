@@ -52,6 +52,7 @@ struct Copied {
   double fraction_read = -1;             ///< of this run's input; negative: unknown
   End end = End::running;
   bool has_unread = false;             ///< it was interrupted before the end of a finite source
+  bool may_be_behind = false;          ///< it follows its source, and a signal has ended it before it had caught up
   bool can_reread = false;             ///< the source is a file, which --restart parses again
   std::string failure{};               ///< of the source, or else of a destination
   std::vector<std::string> reasons{};  ///< of some failed messages that were not reported as they failed

@@ -128,6 +128,7 @@ class CopyRun {
         end_ == Copied::End::interrupted &&
         (request_.drain || is_partly_read(status, addresses_) || (addresses_.source_path && !addresses_.follows));
     copied.has_unread |= end_ == Copied::End::warned;
+    copied.may_be_behind = end_ == Copied::End::interrupted && *interrupted_ && !following_.is_shown();
     if (end_ == Copied::End::interrupted && copied.waiting == 0 && !copied.has_unread) copied.failure.clear();
     copied.failed_earlier = request_.retry_failed ? 0 : earlier_.dead;
     copied.can_reread = addresses_.source_path.has_value();

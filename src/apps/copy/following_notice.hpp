@@ -17,6 +17,7 @@ class FollowingNotice {
   /// Call it several times a second.
   /// @return the text, when it is due
   std::optional<std::string> check(const pipeline::Status& status, std::chrono::steady_clock::time_point now);
+  bool is_shown() const { return is_shown_; }
 
  private:
   std::chrono::steady_clock::time_point active_at_ = std::chrono::steady_clock::now();

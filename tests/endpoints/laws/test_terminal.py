@@ -3,6 +3,9 @@
 
 import datetime
 import decimal
+import re
+import signal
+import subprocess
 
 import pytest
 from change_support import logical_server, mongo  # noqa: F401, I001  first: it extends the import path
@@ -14,6 +17,7 @@ from program import BINARY, clean_environment
 from sql_databases import ENGINES
 from syncing import bucket  # noqa: F401
 from terminal import Terminal
+from waiting import eventually
 
 COLUMNS = {"id": "integer PRIMARY KEY", "name": "varchar(20)", "total": "decimal(8,2)", "at": "timestamp"}
 ROWS = [
@@ -86,3 +90,44 @@ def test_mirror_and_verify(request, tmp_path, source_name, destination_name):
     on_terminal(tmp_path, "mirror", *databases, "--drain")
     assert comparable(destination.read()) == comparable(ROWS)
     on_terminal(tmp_path, "verify", *databases)
+
+
+@pytest.mark.parametrize(("command", "table", "destination"), [("copy", "t", "t.csv"), ("mirror", "", "sqlite:new.db")])
+def test_ctrl_c_before_it_has_caught_up_is_reported(request, tmp_path, command, table, destination):
+    source, _ = open_ends(request, "postgres", "csv")
+    arguments = [BINARY, command, source.database.address(table), destination]
+    for has_caught_up in (False, True):
+        with source.database.connect() as blocker:
+            if not has_caught_up:
+                blocker.cursor().execute("BEGIN; LOCK t")
+            with Terminal(arguments, columns=200, cwd=tmp_path, env=clean_environment({})) as terminal:
+                terminal.expect("caught up; following" if has_caught_up else " read, ")
+                terminal.process.send_signal(signal.SIGINT)
+                terminal.wait()
+                assert ("run the same command again" in terminal.said()) != has_caught_up, terminal.said()
+            blocker.cursor().execute("ROLLBACK")
+
+
+def test_a_progress_line_fits_the_window(request, tmp_path):
+    source, destination = open_ends(request, "postgres", "sqlite")
+    source.database.sql(f"ALTER TABLE t RENAME TO {'t' * 60}")
+    databases = [source.database.address(), destination.database.address()]
+    for command in (["sync", "--dry-run"], ["mirror", "--drain"], ["verify"]):
+        with Terminal([BINARY, *command, *databases], columns=40, cwd=tmp_path, env=clean_environment({})) as terminal:
+            assert terminal.wait() == 0, terminal.said()
+            overwritten = re.findall(r"\x1b\[K([^\r\n]*)\r", terminal.said())
+        assert 0 < max(map(len, overwritten)) <= 37, command
+
+
+def test_a_password_stays_hidden_and_echo_returns(tmp_path, make_api):
+    arguments = [BINARY, "send", "auth", "email=ada@example.com", f"--url={make_api(lambda _: b'{}').url}"]
+    with Terminal(arguments, cwd=tmp_path, env=clean_environment({})) as terminal:
+        terminal.expect("assword")
+        assert not terminal.echoes()
+        terminal.process.send_signal(signal.SIGSTOP)
+        subprocess.run(["stty", "echo"], stdin=terminal.device, check=True)  # as a shell does after Ctrl-Z
+        terminal.process.send_signal(signal.SIGCONT)
+        eventually(lambda: not terminal.echoes(), "echo is off again")
+        terminal.process.send_signal(signal.SIGINT)
+        assert terminal.wait() == -signal.SIGINT
+        assert terminal.echoes()
