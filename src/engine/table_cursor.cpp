@@ -51,6 +51,8 @@ std::string TableRead::reason_for_full_read(const std::string& settings) const {
   if (!last.origin.is_same(input_.origin) || last.settings != settings)
     return "its columns or the command have changed";
   if (last.rows != survey_.rows || !std::ranges::all_of(last.columns, has_column)) return "the table was changed";
+  const bool knows_overlap = !last.rules.empty();  // 0.5.0 has not stored it
+  if (knows_overlap && job_.overlap.count() > last.overlap_ms) return "--overlap has grown";
   if (!position_problem_.empty()) return position_problem_;
   return job_.options.finds_deletes ? key_list_obstacle() : "";
 }
@@ -102,9 +104,10 @@ Result<void> TableRead::finish_api() {
 }
 
 void TableRead::find_horizon() {
-  horizon_ = source_->horizon();
+  const auto horizon = source_->horizon();
+  cursor_->set_horizon(horizon);
   overlap_ = job_.overlap.count() > 0 ? job_.overlap : kUsualOverlap;
-  if (!horizon_.is_doubtful || !rows::holds_dates(cursor_column_->type) || job_.overlap.count() > 0) return;
+  if (!horizon.is_doubtful || !rows::holds_dates(cursor_column_->type) || job_.overlap.count() > 0) return;
   overlap_ = kBlindOverlap;
   result_.changes.remarks.push_back("the cursor overlaps by " + runtime::to_text(overlap_) +
                                     ", because the server does not show its transactions");

@@ -269,10 +269,8 @@ void TableRead::complete(tables::SyncState& state) {
     const bool is_unchecked = result_.read == 0 && (schema_.find(field) || has_name(survey_.state.masks, field));
     if (is_unchecked || masked_fields_.contains(field)) state.masks.push_back(field);
   }
-  if (cursor_) {
-    const auto horizon = horizon_.of_column(cursor_column_->type, cursor_->newest_time());
-    state.position = cursor_->next_position(horizon, overlap_);
-  }
+  if (cursor_) state.position = cursor_->next_position(overlap_);
+  state.overlap_ms = job_.overlap.count();
   if (api_cursor_) state.position = api_position_;
   const bool has_position = can_follow_ && !state.position.empty() && !state.key.empty();
   const bool stays_followed = delete_policy().is_followed() && (survey_.state.is_followed || result_.read == 0);

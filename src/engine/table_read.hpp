@@ -144,7 +144,6 @@ class TableRead final : private core::InputObserver {
   const rows::Column* cursor_column_ = nullptr;
   std::optional<tables::ChangedRows> cursor_;
   std::string position_problem_;
-  tables::ScanHorizon horizon_;
   std::chrono::milliseconds overlap_{};
   std::optional<ApiCursor> api_cursor_;
   std::string api_position_;

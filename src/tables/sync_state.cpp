@@ -64,6 +64,8 @@ Result<SyncState> read_state_members(std::string_view text) {
   state.shared_run = shared_run.value_or(0);
   FLEXI_TRY(const auto adds_partition, object.boolean("adds_partition"));
   state.adds_partition = adds_partition.value_or(false);
+  FLEXI_TRY(const auto overlap_ms, object.integer("overlap_ms"));
+  state.overlap_ms = overlap_ms.value_or(0);
   return state;
 }
 
@@ -85,7 +87,7 @@ std::string SyncState::str() const {
   runtime::JsonWriter json;
   json.begin_object().field("version", kSyncStateVersion).field("run", run).field("rows", rows);
   json.field("has_other_rows", has_other_rows).field("is_followed", is_followed);
-  json.field("shared_run", shared_run).field("adds_partition", adds_partition);
+  json.field("shared_run", shared_run).field("adds_partition", adds_partition).field("overlap_ms", overlap_ms);
   for (const auto& [name, text] : texts_of_state(*this)) json.field(name, *text);
   for (const auto& [name, list] : lists_of_state(*this)) {
     json.key(name).begin_array();

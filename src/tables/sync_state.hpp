@@ -33,21 +33,22 @@ struct SyncState {
   std::int64_t rows = 0;
   bool has_other_rows = false;  ///< some came from elsewhere, and were kept
   Names key{};
-  Names columns{};           ///< that the origin has or has had; the others are the user's
-  Names missing{};           ///< those that it no longer has
-  Names masks{};             ///< the masked fields
-  Names files{};             ///< of a folder
-  std::string settings{};    ///< a digest of all that decides the rows, besides the source's values
-  std::string position{};    ///< of the cursor, which holds only for those settings
-  std::string rules{};       ///< a digest of the query, filters, masks and steps; empty: 0.5.0 has written the state
-  bool is_followed = false;  ///< by a cursor, so it may have rows that the source has purged
-  Names key_types{};         ///< the family of each of the key's columns in the source
-  Names numeric_key{};       ///< the key's columns whose values have arrived as numbers
-  Names spellings{};         ///< how the columns of a file were read, such as "dmy:day"
-  Names items{};             ///< the JSON paths at which its rows were found; "$": they were not wrapped
-  Names made_text{};         ///< the columns that are text only because of some odd values
-  Names excluded{};          ///< the source's columns that were left out
-  std::string synced_at{};   ///< when the last successful run began to read, in ISO 8601 with microseconds
+  Names columns{};              ///< that the origin has or has had; the others are the user's
+  Names missing{};              ///< those that it no longer has
+  Names masks{};                ///< the masked fields
+  Names files{};                ///< of a folder
+  std::string settings{};       ///< a digest of all that decides the rows, besides the source's values
+  std::string position{};       ///< of the cursor, which holds only for those settings
+  std::int64_t overlap_ms = 0;  ///< that the user has chosen for that position
+  std::string rules{};          ///< a digest of the query, filters, masks and steps; empty: 0.5.0 has written the state
+  bool is_followed = false;     ///< by a cursor, so it may have rows that the source has purged
+  Names key_types{};            ///< the family of each of the key's columns in the source
+  Names numeric_key{};          ///< the key's columns whose values have arrived as numbers
+  Names spellings{};            ///< how the columns of a file were read, such as "dmy:day"
+  Names items{};                ///< the JSON paths at which its rows were found; "$": they were not wrapped
+  Names made_text{};            ///< the columns that are text only because of some odd values
+  Names excluded{};             ///< the source's columns that were left out
+  std::string synced_at{};      ///< when the last successful run began to read, in ISO 8601 with microseconds
 
   // See partition.hpp.
   std::string partition_column{};  ///< of a table: that of its last run, in lower case

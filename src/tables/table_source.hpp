@@ -28,11 +28,6 @@ struct ScanHorizon {
   /// In its place.
   CursorTime own_time = std::chrono::time_point_cast<CursorTime::duration>(std::chrono::system_clock::now());
   bool is_doubtful = false;  ///< the server does not show the transactions that may still commit earlier times
-
-  /// @param newest the highest value that the scan has read
-  CursorTime of_column(Type type, std::optional<CursorTime> newest) const {
-    return of_server ? of_server->of_column(type, newest) : own_time;
-  }
 };
 
 /// One attempt to read a table. Its findings go to the diagnostics of the Intake.

@@ -71,12 +71,25 @@ void ChangedRows::observe(std::span<const runtime::JsonMember> row) {
   if (field == row.end()) return;
   const auto number = cursor_number(field->text);
   if (!number) {
-    newest_time_ = std::max(newest_time_, cursor_time(field->text));
+    if (const auto time = cursor_time(field->text)) observe_time(*time);
     return;
   }
   lowest_number_ = std::min(lowest_number_.value_or(*number), *number);
   numbers_.push_back(*number);
   if (std::ssize(numbers_) > 4 * kNumbersOfOverlap) drop_low_numbers();
+}
+
+void ChangedRows::observe_time(CursorTime time) {
+  newest_time_ = std::max(newest_time_.value_or(time), time);
+  const auto& server = horizon_.of_server;
+  // No zone is a day ahead.
+  if (server && server->is_ahead_of_utc(time) && time < server->now + std::chrono::days(1)) ++times_ahead_of_utc_;
+}
+
+CursorTime ChangedRows::final_time() const {
+  constexpr std::int64_t kMaxRowsReadAgain = 2'000;
+  if (!horizon_.of_server) return horizon_.own_time;
+  return horizon_.of_server->of_column(column_.type, times_ahead_of_utc_ > kMaxRowsReadAgain);
 }
 
 void ChangedRows::drop_low_numbers() {
@@ -93,9 +106,9 @@ std::int64_t ChangedRows::first_gap() {
   return number;
 }
 
-std::string ChangedRows::next_position(CursorTime horizon, std::chrono::milliseconds overlap) {
+std::string ChangedRows::next_position(std::chrono::milliseconds overlap) {
   auto time = from_time_;
-  if (newest_time_) time = std::max(time.value_or(kEarliestTime), std::min(*newest_time_, horizon) - overlap);
+  if (newest_time_) time = std::max(time.value_or(kEarliestTime), std::min(*newest_time_, final_time()) - overlap);
   const bool has_numbers = from_number_ || !numbers_.empty();
   if (time.has_value() == has_numbers) return {};
   if (time) return cursor_time_text(Type::timestamp, *time);

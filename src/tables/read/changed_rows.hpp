@@ -5,7 +5,8 @@
 // the position is only a value.
 //
 // Invariant: a time is at most the newest one that was read, and at most the horizon (time_cursor.hpp), less the
-//   overlap.
+//   overlap. A column without a zone counts as local only if many of its times are ahead of UTC. A few may be mistakes
+//   among UTC, and reading those again costs little.
 // Invariant: a number is the lowest that is missing among the last kNumbersOfOverlap, or else the highest.
 // Format: the number, or the time as "2026-04-03 17:30:00.000000".
 
@@ -19,6 +20,7 @@
 
 #include "runtime/text/json_members.hpp"
 #include "tables/read/cursor_time.hpp"
+#include "tables/table_source.hpp"
 
 namespace flexi::tables {
 
@@ -34,14 +36,17 @@ class ChangedRows {
 
   /// SQL. It includes the rows without a value.
   std::string condition() const;
+  /// Before the first row.
+  void set_horizon(const ScanHorizon& horizon) { horizon_ = horizon; }
   void observe(std::span<const runtime::JsonMember> row);
   /// After the last row: whether the source has nothing at or after the position, as after a refill or a restore.
   bool has_lost_position() const { return (from_number_ || from_time_) && numbers_.empty() && !newest_time_; }
-  std::optional<CursorTime> newest_time() const { return newest_time_; }
   /// After the last row. Empty: the next run must read all rows.
-  std::string next_position(CursorTime horizon, std::chrono::milliseconds overlap);
+  std::string next_position(std::chrono::milliseconds overlap);
 
  private:
+  void observe_time(CursorTime time);
+  CursorTime final_time() const;
   std::int64_t first_gap();
   void drop_low_numbers();
 
@@ -49,6 +54,8 @@ class ChangedRows {
   const Column column_;
   std::optional<std::int64_t> from_number_;
   std::optional<CursorTime> from_time_, newest_time_;
+  ScanHorizon horizon_;
+  std::int64_t times_ahead_of_utc_ = 0;
   std::vector<std::int64_t> numbers_;
   std::optional<std::int64_t> lowest_number_;
 };

@@ -16,10 +16,12 @@ constexpr std::chrono::minutes kClockTolerance{5};  // a writer's clock may be s
 
 }  // namespace
 
-CursorTime CommitHorizon::of_column(Type type, std::optional<CursorTime> newest) const {
+bool CommitHorizon::is_ahead_of_utc(CursorTime value) const { return value > now + kClockTolerance; }
+
+CursorTime CommitHorizon::of_column(Type type, bool holds_local_times) const {
   // Applications take dates in their users' zones.
   if (type == Type::date) return value_before(type, start + kWesternmostOffset);
-  const bool may_hold_utc = needs_newest(type) && newest <= now + kClockTolerance;
+  const bool may_hold_utc = is_ambiguous(type) && !holds_local_times;
   return value_before(type, type == Type::timestamp && !may_hold_utc ? start + utc_offset : start);
 }
 

@@ -8,7 +8,6 @@
 // A column without a zone holds either the server's local times or UTC. East of UTC, only its values can tell which.
 
 #include <chrono>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -30,9 +29,11 @@ struct CommitHorizon {
   CursorTime start{};                 ///< no transaction that is open, or will be, writes an earlier moment
   std::chrono::seconds utc_offset{};  ///< the lowest that the server's zone has from then on
 
-  bool needs_newest(Type type) const { return type == Type::timestamp && utc_offset > std::chrono::seconds(0); }
-  /// @param newest the column's highest value shortly after `now`; it matters only if needs_newest()
-  CursorTime of_column(Type type, std::optional<CursorTime> newest) const;
+  /// Whether of_column() depends on what the column holds.
+  bool is_ambiguous(Type type) const { return type == Type::timestamp && utc_offset > std::chrono::seconds(0); }
+  /// Whether a value that is read shortly after `now` cannot be a past moment in UTC.
+  bool is_ahead_of_utc(CursorTime value) const;
+  CursorTime of_column(Type type, bool holds_local_times) const;
 };
 
 /// The lowest offset of the server's zone that a row can have if its transaction begins at `start` or later.

@@ -86,10 +86,10 @@ class TimeCursorLoop {
       FLEXI_TRY(horizon.utc_offset, lowest_utc_offset(table_, start, lag));
     }
     std::optional<CursorTime> newest;
-    if (horizon.needs_newest(column_.type)) {
+    if (horizon.is_ambiguous(column_.type)) {
       FLEXI_TRY(newest, table_.newest());
     }
-    return horizon.of_column(column_.type, newest);
+    return horizon.of_column(column_.type, newest && horizon.is_ahead_of_utc(*newest));
   }
 
   /// While that is cheap, the lag also counts from the newest row. This protects values that do not come from a current

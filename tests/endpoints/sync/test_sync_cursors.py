@@ -9,6 +9,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
+from sync_servers import numbers
 from syncing import db, dwh, refusal, rows, sync  # noqa: F401
 
 
@@ -50,6 +51,14 @@ def test_it_finds_a_late_commit(db, out, tmp_path, cursor):
     assert rows(out, "id") == [(1,), (2,), (3,)]
 
 
+def create_times(db):
+    db.sql(f"CREATE TABLE t (id integer PRIMARY KEY, changed {'datetime' if db.engine == 'mysql' else 'timestamp'}(6))")
+
+
+def utc_and(**difference):
+    return datetime.datetime.now(datetime.UTC).replace(tzinfo=None) + datetime.timedelta(**difference)
+
+
 @contextlib.contextmanager
 def in_japan(db):
     if db.engine == "postgres":
@@ -66,13 +75,12 @@ def in_japan(db):
 
 @pytest.mark.parametrize("db", ["postgres", "mysql"], indirect=True)
 @pytest.mark.parametrize("hours", [0, 9], ids=["utc", "local"])
-def test_east_of_utc_it_finds_a_late_commit_and_reads_no_hours_again(db, out, tmp_path, hours):
+def test_east_of_utc_it_finds_a_late_commit(db, out, tmp_path, hours):
     def row(key, seconds_ago=0):
-        at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=hours, seconds=-seconds_ago)
-        return f"INSERT INTO t VALUES ({key}, '{at.replace(tzinfo=None)}')"
+        return f"INSERT INTO t VALUES ({key}, '{utc_and(hours=hours, seconds=-seconds_ago)}')"
 
-    db.sql(f"CREATE TABLE t (id integer PRIMARY KEY, changed {'datetime' if db.engine == 'mysql' else 'timestamp'}(6))")
-    db.sql(row(1, seconds_ago=3_600))
+    create_times(db)
+    db.sql(row(1, seconds_ago=36_000))
     command = [tmp_path, db.address(), out.address(), "--cursor=changed", "--overlap=1s"]
     with in_japan(db):
         with db.connect() as late:
@@ -84,6 +92,39 @@ def test_east_of_utc_it_finds_a_late_commit_and_reads_no_hours_again(db, out, tm
             late.commit()
         assert sync(*command)["read"] == 2
     assert rows(out, "id") == [(1,), (2,), (3,)]
+
+
+@pytest.mark.parametrize("db", ["postgres", "mysql"], indirect=True)
+@pytest.mark.parametrize(("count", "hours"), [(3, 9), (3_000, 50_000)], ids=["local", "far"])
+def test_future_times_among_utc_hide_no_later_row(db, out, tmp_path, count, hours):
+    create_times(db)
+    db.sql(f"INSERT INTO t SELECT n, '{utc_and(hours=hours)}' FROM {numbers(db, count)}")
+    command = [tmp_path, db.address(), out.address(), "--cursor=changed"]
+    with in_japan(db):
+        sync(*command)
+        db.sql(f"INSERT INTO t VALUES (0, '{utc_and()}')")
+        assert sync(*command)["inserted"] == 1
+
+
+@pytest.mark.parametrize("db", ["postgres", "mysql"], indirect=True)
+def test_many_local_times_are_not_read_again(db, out, tmp_path):
+    create_times(db)
+    db.sql(f"INSERT INTO t SELECT n, '{utc_and(hours=8)}' FROM {numbers(db, 3_000)}")
+    db.sql(f"INSERT INTO t VALUES (0, '{utc_and(hours=9)}')")
+    command = [tmp_path, db.address(), out.address(), "--cursor=changed"]
+    with in_japan(db):
+        assert [sync(*command)["read"] for _ in range(3)] == [3_001, 1, 1]
+
+
+def test_a_longer_overlap_reaches_before_the_position(db, out, tmp_path):
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY, changed timestamp NULL)")
+    db.sql("INSERT INTO t VALUES (1, '2024-01-09'), (2, '2024-01-01')")
+    command = [tmp_path, db.address(), out.address(), "--cursor=changed"]
+    sync(*command)
+    db.sql("INSERT INTO t VALUES (3, '2024-01-08')")
+    assert sync(*command, "--overlap=2d")["inserted"] == 1
+    assert out.sql("SELECT state ->> 'overlap_ms' FROM flexiconnect_syncs") == [(172_800_000,)]
+    assert [sync(*command, f"--overlap={overlap}").table["full_read"] for overlap in ("2d", "1d")] == [False, False]
 
 
 LOOSE_TEXT = {
