@@ -53,11 +53,12 @@ std::string TextEvidence::problem(std::string_view column) const {
 }
 
 void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column) const {
+  const bool may_be_code = first_text_.find_first_of("0123456789") != first_text_.npos;
+  const auto* then = may_be_code ? ". Then drop the table, and load all its rows again"
+                                 : ". `sync` restores the type once all values fit. After `copy`, drop the table, and "
+                                   "load all its rows again";
   const auto add = [&](std::string_view cause, std::string_view remedy) {
-    notes.add(cause, column,
-              {"column-is-text"_code, problem(column),
-               std::string(remedy) + ". `sync` restores the type once all values fit. After `copy`, drop the table, "
-                                     "and load all its rows again"});
+    notes.add(cause, column, {"column-is-text"_code, problem(column), std::string(remedy) + then});
   };
   if (!boolean_word(first_text_).empty())
     add("boolean", "For booleans, add ?types=" + std::string(column) + ":boolean");

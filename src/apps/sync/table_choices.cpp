@@ -47,6 +47,19 @@ bool may_make_field(const std::string& step, const std::string& name) {
   return false;
 }
 
+/// Those of the row itself, and not the members within them.
+tables::Names fields_in(const std::set<std::string>& conditions) {
+  tables::Names names;
+  for (const auto& condition : conditions) {
+    const auto tokens = expressions::tokenize(condition);
+    if (!tokens) continue;  // the step reports it
+    for (const auto& token : tokens.value())
+      if (const auto& path = token.path.segments; !path.empty() && !path.front().index)
+        names.push_back(path.front().name);
+  }
+  return names;
+}
+
 bool may_gain_column(const SourcePart& part, const std::string& name,
                      const services::broker::CustomActionOptions& action) {
   const auto makes_it = [&name](const std::string& step) { return may_make_field(step, name); };
@@ -104,11 +117,12 @@ class TableChoices {
       RowRules own;
       for (const auto& name : {input.name, alias_})
         if (by_table.contains(name)) own.add(by_table.at(name));
+      FLEXI_TRY(check_columns(part, "a filter", fields_in(own.conditions)));
       if (source_.parts.size() == 1) own.add(common);
       const auto is_excluded = [&input](auto& mask) { return tables::has_name(input.excluded, mask.first); };
       std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.required_masks.push_back(mask.first);
-      FLEXI_TRY(check_columns(part));
+      FLEXI_TRY(check_columns(part, "a mask", input.required_masks));
       own.add(common);
       std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.masks.push_back(mask.first);
@@ -170,13 +184,14 @@ class TableChoices {
     return core::ok();
   }
 
-  static Result<void> check_columns(const SourcePart& part) {
+  /// @param subject that names them
+  static Result<void> check_columns(const SourcePart& part, const std::string& subject, const tables::Names& names) {
     std::set<std::string> known;
     for (const auto& column : part.schema.columns) known.insert(column.name);
-    for (const auto& name : part.input.required_masks)
+    for (const auto& name : names)
       if (!known.empty() && !known.contains(name))
-        return core::invalid_argument("a mask names the column \"" + name + "\", which the table " + part.input.name +
-                                      " does not have" + drivers::suggestion(name, known));
+        return core::invalid_argument(subject + " names the column \"" + name + "\", which the table " +
+                                      part.input.name + " does not have" + drivers::suggestion(name, known));
     return core::ok();
   }
 

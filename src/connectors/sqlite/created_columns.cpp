@@ -17,6 +17,9 @@ using tables::Alteration;
 namespace {
 
 constexpr std::string_view kPaddedSuffix = "; padded";
+/// Their columns all have numeric affinity.
+constexpr Type kNumericTypes[] = {Type::boolean,   Type::integer,     Type::date, Type::time,
+                                  Type::timestamp, Type::timestamptz, Type::uuid};
 
 Column inferred_column(const std::string& name, const tables::InferredColumn& inferred) {
   const auto type = inferred.type.type;
@@ -63,7 +66,7 @@ Column column_for(const Alteration::ColumnChange& change, const Alteration& alte
     return copied_decimal(change, alteration, present, options);
   auto column = Column::like(source, change.engine);
   const bool follows_rows = present && !alteration.source && change.existing->follows_schema;
-  if (follows_rows && (is_native || column.affinity == present->affinity)) return *present;
+  if (follows_rows && !is_native && column.affinity == present->affinity) return *present;
   // As the key, INTEGER would be the row id, which takes nothing else.
   if (alteration.key == std::vector{source.name} && source.type != Type::integer &&
       is_same_name(column.declared, "INTEGER"))
@@ -83,6 +86,8 @@ Result<tables::TableDefinition> describe_target(Session& session, const std::str
     const auto& own = table.columns[column.index];
     column.inferred = parse_inferred(created->second, own);
     column.follows_schema = created->second.empty() && own.affinity != Affinity::text && own.affinity != Affinity::none;
+    if (column.follows_schema && own.affinity == Affinity::numeric && own.hint != Type::decimal)
+      column.also_holds.assign(std::begin(kNumericTypes), std::end(kNumericTypes));
     column.is_copied_text = created->second.empty() && own.hint == Type::text;
   }
   return definition;

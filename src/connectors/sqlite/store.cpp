@@ -37,7 +37,8 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
 
   Traits traits() const override {
     return {.storage = {.keeps_spelling = true, .keeps_number_texts = options_.numbers == "text"},
-            .max_batch_records = 32'768};
+            .max_batch_records = 32'768,
+            .engine = kEngine};
   }
 
   tables::StructureDialect* structure() override { return structure_.get(); }

@@ -6,6 +6,7 @@
 
 #include "rows/engine.hpp"
 #include "rows/stored_times.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/cell_values.hpp"
 #include "tables/write/nearest_column.hpp"
 #include "tables/write/source_type_change.hpp"
@@ -228,6 +229,12 @@ Result<void> ColumnFitter::fit_declared_type(PlannedColumn& column, const Column
   if (column.is_copied && declared->type != change.wanted.type)
     return core::invalid_argument("fields of two types match the column " + store_.quote(change.wanted.name));
   if (column.is_copied || (follows && declared->type == change.existing->rules.type)) return core::ok();
+  const bool is_native = converter_.source()->engine == traits_.engine;
+  if (follows && is_native && runtime::in_lower_case(declared->native_type) == change.existing->declared_type)
+    return core::ok();
+  // A key's new type matters, because it may spell the same key differently.
+  const bool may_stay = follows && !column.is_key && !declared->is_array;
+  if (may_stay && std::ranges::count(change.existing->also_holds, declared->type) > 0) return core::ok();
   auto wanted = *declared;
   wanted.name = change.wanted.name;
   change = {.existing = change.existing, .wanted = std::move(wanted), .engine = converter_.source()->engine};

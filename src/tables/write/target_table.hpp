@@ -32,9 +32,10 @@ struct TargetColumn {
   bool holds_ids = false;          ///< texts of 32 characters
   bool keeps_value_types = false;  ///< 1 and "1" are different keys
   std::optional<InferredColumn> inferred{};
-  bool follows_schema = false;  ///< `create=yes` copied its type from a source, and may change it again
-  bool is_copied_text = false;  ///< likewise, but only while it has no values
-  bool is_identity = false;     ///< even if it is generated, it can take a given value
+  bool follows_schema = false;     ///< `create=yes` copied its type from a source, and may change it again
+  std::vector<Type> also_holds{};  ///< with that: further types of a source, for which it needs no change
+  bool is_copied_text = false;     ///< likewise, but only while it has no values
+  bool is_identity = false;        ///< even if it is generated, it can take a given value
   bool has_default = false;
   bool is_null_if_absent = false;        ///< an insert that gives it NULL equals one that leaves it out
   bool is_created = false;               ///< for a field, where names keep their case; so it has no role

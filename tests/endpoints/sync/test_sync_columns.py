@@ -158,3 +158,62 @@ def test_a_type_that_postgres_cannot_convert_fails_at_once(tmp_path, request):
     out.sql("DROP TABLE t")
     sync(*command)
     assert rows(out) == rows(shop)
+
+
+def test_a_filter_must_find_its_column(tmp_path, request, db):
+    out = open_database(request, "sqlite", "out")
+    db.sql("CREATE TABLE t (id integer PRIMARY KEY, removed_at integer)")
+    db.sql("INSERT INTO t VALUES (1, NULL), (2, 1)")
+    for address, table in ((db.address(), "t:"), (db.address("t"), "")):
+        error = refusal(tmp_path, address, out.address(), f"--where={table}$.deleted_at IS NULL")
+        assert 'a filter names the column "deleted_at", which the table t does not have' in error
+    sync(tmp_path, db.address(), out.address(), "--where=t:$.removed_at IS NULL")
+    assert rows(out) == [(1, None)]
+
+
+@pytest.mark.parametrize(
+    ("engine", "old", "new", "value"),
+    [
+        ("postgres", "date", "timestamp", "2024-01-01"),
+        ("postgres", "timestamp", "timestamptz", "2024-01-01"),
+        ("postgres", "integer", "boolean", "1"),
+        ("sqlite", "date", "timestamp", "2024-01-01"),
+        ("sqlite", "timestamp", "timestamptz", "2024-01-01"),
+        ("sqlite", "datetime", "datetime", "soon"),
+    ],
+)
+def test_a_new_type_is_drift_at_most_once(tmp_path, request, db, engine, old, new, value):
+    shop = open_database(request, engine, "shop")
+    for kind in (old, new):
+        shop.sql("DROP TABLE IF EXISTS t")
+        shop.sql(f"CREATE TABLE t (id integer PRIMARY KEY, v {kind})")
+        shop.sql(f"INSERT INTO t VALUES (1, '{value}')")
+        sync(tmp_path, shop.address(), db.address())
+    assert sync(tmp_path, shop.address(), db.address(), "--strict").counts == (0, 0, 0, 1)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "value"),
+    [("integer", "text", "'007'"), ("decimal(9, 2)", "text", "'1.50'"), ("real", "integer", "9007199254740993")],
+)
+def test_sqlite_follows_a_new_type_of_sqlite(tmp_path, request, old, new, value):
+    shop, out = (open_database(request, "sqlite", name) for name in ("shop", "out"))
+    for kind, stored in ((old, "1"), (new, value)):
+        shop.sql("DROP TABLE IF EXISTS t")
+        shop.sql(f"CREATE TABLE t (id integer PRIMARY KEY, v {kind})")
+        shop.sql(f"INSERT INTO t VALUES (1, {stored})")
+        sync(tmp_path, shop.address(), out.address())
+        assert rows(out, "quote(v)") == rows(shop, "quote(v)")
+    assert sync(tmp_path, shop.address(), out.address(), "--strict").counts == (0, 0, 0, 1)
+
+
+def test_the_advice_for_a_new_zone_keeps_the_moments(tmp_path, request):
+    shop, out = (open_database(request, "postgres") for _ in range(2))
+    shop.sql("CREATE TABLE t (id integer PRIMARY KEY, at timestamp)")
+    shop.sql("INSERT INTO t VALUES (1, '2024-01-01 10:00'), (2, '2024-01-01 10:00')")
+    command = [tmp_path, shop.address(), out.address(), "--keep"]
+    sync(*command)
+    shop.sql("DELETE FROM t WHERE id = 1; ALTER TABLE t ALTER at TYPE timestamptz USING at AT TIME ZONE 'UTC'")
+    out.sql("SET timezone = 'Europe/Berlin'; " + refusal(*command).partition("To fix it: ")[2])
+    assert sync(*command).counts == (0, 0, 0, 1)
+    assert rows(out, "at = '2024-01-01 10:00Z'") == [(True,), (True,)]

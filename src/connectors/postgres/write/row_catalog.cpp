@@ -247,9 +247,19 @@ Result<void> RowCatalog::check_value(const rows::DataType& type, rows::Type valu
 core::Error RowCatalog::conflict_of(const std::string& column, const std::string& type,
                                     const std::string& wanted) const {
   const auto name = quoted_name(column);
-  return drivers::lasting_error("the column " + name + " is " + type + ", but the source's is now " + wanted +
-                                ". To fix it: ALTER TABLE " + address_.table + " ALTER " + name + " TYPE " + wanted +
-                                " USING " + name + "::" + wanted);
+  const auto has_zone = [](const std::string& text) {
+    return text.starts_with("timestamp") && text.ends_with(" with time zone");
+  };
+  const auto lacks_zone = [](const std::string& text) {
+    return text.starts_with("timestamp") && text.ends_with(" without time zone");
+  };
+  // A cast would use the zone of the user's session.
+  const bool needs_zone = (has_zone(type) && lacks_zone(wanted)) || (lacks_zone(type) && has_zone(wanted));
+  const auto remedy =
+      needs_zone ? ". Replace UTC if the times without a zone are in another. To fix it: " : ". To fix it: ";
+  return drivers::lasting_error("the column " + name + " is " + type + ", but the source's is now " + wanted + remedy +
+                                "ALTER TABLE " + address_.table + " ALTER " + name + " TYPE " + wanted + " USING " +
+                                name + (needs_zone ? " AT TIME ZONE 'UTC'" : "::" + wanted));
 }
 
 Result<void> RowCatalog::widen_for_value(std::string& type, rows::Type value) const {
