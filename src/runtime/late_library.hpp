@@ -62,6 +62,6 @@ struct DlopenNote {
   FLEXI_DLOPEN_NOTE(library##_note, "[{\"soname\":[\"" file "\"],\"feature\":\"" feature "\",\"priority\":\"" priority "\"}]"); \
   inline constinit ::flexi::runtime::LateLibrary library(file)
 #define FLEXI_DLOPEN_NOTE(name, text) \
-  [[gnu::section(".note.dlopen"), gnu::used]] inline constexpr ::flexi::runtime::DlopenNote<sizeof(text)> name{.json = text}
+  [[gnu::section(".note.dlopen"), gnu::used, gnu::retain]] inline constexpr ::flexi::runtime::DlopenNote<sizeof(text)> name{.json = text}
 /// Hides the global function of this name, whose header must be included.
 #define FLEXI_LATE(library, function) inline constinit ::flexi::runtime::LateFunction<decltype(::function)> function{library, #function}
