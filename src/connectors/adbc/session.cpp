@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -41,6 +42,9 @@ bool may_pass(Status status, std::string_view sqlstate, const std::string& messa
   if (std::ranges::any_of(kOutages, is_said)) return true;
   return (status == Status::io || status == Status::timeout) && std::ranges::none_of(kMistakes, is_said);
 }
+
+/// Another process creates a DuckDB file before it locks it and writes its header.
+bool may_be_new_file(const core::Error& error) { return error.message.find("not a valid DuckDB") != std::string::npos; }
 
 Session::VisitBatch collect_texts(std::vector<Session::Texts>& texts) {
   return [&texts](const ArrowField& result, const ArrowArray& batch) -> Result<bool> {
@@ -127,12 +131,17 @@ core::Error Session::error_of(ArrowStream& stream, int number) const {
 }
 
 Result<std::unique_ptr<Session>> Session::open(const Address& address) {
-  FLEXI_TRY(const auto driver, load_driver(address.driver, address.entrypoint));
-  std::unique_ptr<Session> session(new Session(with_safe_defaults(address), driver));
-  FLEXI_TRY(session->connect());
-  FLEXI_TRY(session->identify());
-  FLEXI_TRY(session->configure());
-  return session;
+  using namespace std::chrono_literals;
+  for (const auto deadline = std::chrono::steady_clock::now() + 2s;; std::this_thread::sleep_for(50ms)) {
+    FLEXI_TRY(const auto driver, load_driver(address.driver, address.entrypoint));
+    std::unique_ptr<Session> session(new Session(with_safe_defaults(address), driver));
+    const auto connected = session->connect();
+    if (!connected && may_be_new_file(connected.error()) && std::chrono::steady_clock::now() < deadline) continue;
+    FLEXI_TRY(connected);
+    FLEXI_TRY(session->identify());
+    FLEXI_TRY(session->configure());
+    return session;
+  }
 }
 
 Session::~Session() {

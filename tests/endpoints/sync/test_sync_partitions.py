@@ -2,8 +2,10 @@
 """A run with `--partition` owns the rows that have its value, and no others."""
 
 import contextlib
+import ctypes
 import io
 import json
+import select
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
@@ -75,6 +77,23 @@ def test_partitions_run_at_once(dwh, tmp_path):
             said = [run.communicate(timeout=120) for run in runs]
         assert [run.returncode for run in runs] == [0, 0, 0], said
         assert dwh.texts("p, id, v") == sorted(f"{name} {number} {count}" for name in "abc" for number in range(count))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("dwh", ["adbc_duckdb"], indirect=True)
+def test_a_run_waits_for_a_file_that_another_is_creating(dwh, tmp_path):
+    libc, closed = ctypes.CDLL(None), 0x18  # IN_CLOSE
+    file = tmp_path / "dwh.duckdb"
+    file.write_bytes(b"")
+    with open(libc.inotify_init(), "rb", buffering=0) as events:
+        libc.inotify_add_watch(events.fileno(), bytes(file), closed)
+        with syncing(tmp_path, csv_file(tmp_path, "id", "1"), dwh.address("t")) as run:
+            for _ in range(4):  # more than one attempt needs
+                assert select.select([events], [], [], 20)[0], run.communicate(timeout=60)
+                events.read(4096)
+            file.unlink()
+            said = run.communicate(timeout=60)
+    assert run.returncode == 0, said
 
 
 @pytest.mark.parametrize("dwh", ["sqlite"], indirect=True)
