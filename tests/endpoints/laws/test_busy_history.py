@@ -65,15 +65,17 @@ class Shop:
         marker = b"AS t LIMIT 0" if self.source.engine == "postgres" else b"` LIMIT 0;SELECT create_time"
 
         def on_request(chunk):
-            with self.lock:
-                if marker in chunk and next(requests) == due:
+            # Other requests go on, because the event may wait for a lock that their session has yet to release.
+            if marker in chunk and next(requests) == due:
+                with self.lock:
                     for step in (self.write, getattr(self, event), self.write):
                         step()
 
         self.moments = self.moments[-1:]
         self.source.proxy.on_request = on_request
         done = run(folder, "sync", *FLAGS, self.source.far(), self.target.far(), f"--jobs={jobs}")
-        stored = [rows(self.target, "id, v", name) for name in TABLES]
+        with self.lock:  # the event has ended
+            stored = [rows(self.target, "id, v", name) for name in TABLES]
         assert len(self.moments) >= 3
         assert all(table in self.moments for table in stored)
         assert "[snapshot-renewed]" in done.stderr or stored == [stored[0]] * len(TABLES)
