@@ -41,7 +41,17 @@ class Race:
         return self.target.server.run("postgres", statement)
 
     def in_source(self, statement: str) -> Any:
-        return self.source.server.run("postgres" if self.source is self.target else "bench", statement)
+        return self.source.server.run("postgres" if isinstance(self.source, ends.Postgres) else "bench", statement)
+
+    def prepare(self) -> None:
+        self.in_target("ALTER SYSTEM SET full_page_writes = off")
+        self.in_target("SELECT pg_reload_conf()")
+        self.source.fill(ends.duckdb_run(select_rows(self.source.columns, self.options.count)))
+        self.in_source("ALTER TABLE source ADD version bigint NOT NULL DEFAULT 0")
+        self.in_source("UPDATE source SET version = id")
+        self.in_source("CREATE INDEX by_version ON source (version)")
+        is_postgres = isinstance(self.source, ends.Postgres)
+        self.in_source("CLUSTER source USING source_pkey" if is_postgres else "ANALYZE TABLE source")
 
     def settle(self) -> None:
         self.in_target("VACUUM ANALYZE")
@@ -109,16 +119,10 @@ def race(folder: pathlib.Path, options: argparse.Namespace) -> None:
     runner = Runner(options.binary.resolve(), folder, None)
     with contextlib.ExitStack() as stack:
         target: Any = stack.enter_context(open_end("postgres", folder, columns))
-        target.server.run("postgres", "ALTER SYSTEM SET full_page_writes = off")
-        target.server.run("postgres", "SELECT pg_reload_conf()")
         for name in options.sources:
             source = target if name == "postgres" else stack.enter_context(open_end(name, folder, columns))
-            source.fill(ends.duckdb_run(select_rows(columns, options.count)))
             rounds = Race(runner, source, target, options)
-            rounds.in_source("ALTER TABLE source ADD version bigint NOT NULL DEFAULT 0")
-            rounds.in_source("UPDATE source SET version = id")
-            rounds.in_source("CREATE INDEX by_version ON source (version)")
-            rounds.in_source("CLUSTER source USING source_pkey" if source is target else "ANALYZE TABLE source")
+            rounds.prepare()
             for _ in range(options.rounds):
                 rounds.run_round()
             rounds.check("target", "followed")
