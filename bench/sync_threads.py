@@ -26,7 +26,7 @@ from sync import NIGHTS, Race, parse
 
 SAMPLE_SECONDS = 0.01
 HEAD = ["source", "run", "source's server", "`sync`", "destination's server", "busiest thread", "greatest speed-up"]
-SIDES = ("source", "`sync`", "destination")
+SIDES = ("the source", "`sync`", "the destination")
 
 
 class ThreadTimes:
