@@ -25,6 +25,8 @@ using core::Result;
 namespace {
 
 constexpr const char* kAutocommit = "adbc.connection.autocommit";
+/// The code of an error that may pass: another process creates a DuckDB file before it locks it and writes its header.
+constexpr std::string_view kNoFileHeader = "no-file-header";
 
 /// Drivers often give no SQLSTATE, and one status for an outage and for a mistake.
 bool may_pass(Status status, std::string_view sqlstate, const std::string& message) {
@@ -42,9 +44,6 @@ bool may_pass(Status status, std::string_view sqlstate, const std::string& messa
   if (std::ranges::any_of(kOutages, is_said)) return true;
   return (status == Status::io || status == Status::timeout) && std::ranges::none_of(kMistakes, is_said);
 }
-
-/// Another process creates a DuckDB file before it locks it and writes its header.
-bool may_be_new_file(const core::Error& error) { return error.message.find("not a valid DuckDB") != std::string::npos; }
 
 Session::VisitBatch collect_texts(std::vector<Session::Texts>& texts) {
   return [&texts](const ArrowField& result, const ArrowArray& batch) -> Result<bool> {
@@ -121,7 +120,9 @@ core::Error Session::error_of(Status status, const char* message, const DriverEr
   text.erase(text.find_last_not_of(' ') + 1);
   const auto sqlstate = details && details->sqlstate[0] ? std::string_view(details->sqlstate, 5) : "";
   if (vendor_ && !vendor_->has_server) status = Status::unknown;
-  return may_pass(status, sqlstate, said) ? core::unavailable(text) : core::invalid_argument(text);
+  auto error = may_pass(status, sqlstate, said) ? core::unavailable(text) : core::invalid_argument(text);
+  if (said.find("not a valid DuckDB") != said.npos) error.code = kNoFileHeader;
+  return error;
 }
 
 core::Error Session::error_of(ArrowStream& stream, int number) const {
@@ -136,7 +137,7 @@ Result<std::unique_ptr<Session>> Session::open(const Address& address) {
     FLEXI_TRY(const auto driver, load_driver(address.driver, address.entrypoint));
     std::unique_ptr<Session> session(new Session(with_safe_defaults(address), driver));
     const auto connected = session->connect();
-    if (!connected && may_be_new_file(connected.error()) && std::chrono::steady_clock::now() < deadline) continue;
+    if (!connected && connected.error().code == kNoFileHeader && std::chrono::steady_clock::now() < deadline) continue;
     FLEXI_TRY(connected);
     FLEXI_TRY(session->identify());
     FLEXI_TRY(session->configure());
