@@ -16,6 +16,8 @@ class Terminal:
         termios.tcsetwinsize(self.device, (rows, columns))
         os.set_blocking(self.screen, False)
         self.shown = bytearray()
+        # Tests that a script runs in the background inherit an ignored SIGINT, unlike a command on a terminal.
+        command = ["/usr/bin/env", "--default-signal=INT", *command]
         self.process = subprocess.Popen(command, stdin=self.device, stdout=self.device, stderr=self.device, **options)
 
     def __enter__(self):
