@@ -163,6 +163,7 @@ Result<std::vector<tables::SyncChanges>> GroupAttempt::merge() {
   }
   has_written_ = true;
   const auto turn = parts_.sink.take_turn();
+  FLEXI_TRY(is_set(read_) || parts_.job.options.is_dry_run ? core::ok() : parts_.job.sink->expect_load());
   const LoadTask task{*parts_.job.sink, group_, std::bind_front(&GroupAttempt::may_write, this),
                       core::Diagnostics(observer_.diagnostics)};
   auto changes = merge_tables(task, runs_, parts_.job.options);

@@ -71,7 +71,7 @@ class RangeReader final : private core::InputObserver {
   void observe_header(std::string_view, const core::FileHeader&) override {}
 
   const RangeReads& reads_;
-  RangeTurns turns_{[this] { return reads_.intake.spool.is_replay_behind(); }};
+  RangeTurns turns_{[this] { return reads_.intake.spool.is_replay_behind(); }, reads_.is_selective ? reads_.jobs : 1};
   std::atomic<std::int64_t> read_ = 0;
   std::atomic<bool> has_failed_ = false;
   std::mutex mutex_;                                       ///< the next three, and the observer

@@ -19,6 +19,7 @@ struct RangeReads {
   std::size_t jobs = 1;
   core::Diagnostics diagnostics{};
   core::InputObserver* observer = nullptr;  ///< is called by one thread at a time, or null
+  bool is_selective = false;                ///< the source works longer to find a row than the destination to take it
 };
 
 /// Reads several ranges at once. The spool gets them in their order.

@@ -18,9 +18,11 @@ class RangeTurns {
   using Clock = std::chrono::steady_clock;
 
   /// @param is_sink_behind whether rows are waiting for it
+  /// @param allowed at first
   /// @param interval between two increases
-  explicit RangeTurns(std::function<bool()> is_sink_behind, Clock::duration interval = std::chrono::milliseconds(250))
-      : is_sink_behind_(std::move(is_sink_behind)), interval_(interval) {}
+  explicit RangeTurns(std::function<bool()> is_sink_behind, std::size_t allowed,
+                      Clock::duration interval = std::chrono::milliseconds(250))
+      : is_sink_behind_(std::move(is_sink_behind)), interval_(interval), allowed_(allowed) {}
 
   /// Waits until the earlier ranges have begun, and there is room for this one.
   void begin(std::size_t range) {
@@ -47,7 +49,7 @@ class RangeTurns {
   const Clock::duration interval_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::size_t next_ = 0, running_ = 0, allowed_ = 1;
+  std::size_t next_ = 0, running_ = 0, allowed_;
   Clock::time_point checked_at_ = Clock::now();
 };
 

@@ -16,7 +16,7 @@ constexpr std::size_t kJobs = 4;
 constexpr std::chrono::milliseconds kShortInterval{1};
 
 TEST(RangeTurnsTest, ASinkThatWaitsGetsAllJobs) {
-  RangeTurns turns([] { return false; }, kShortInterval);
+  RangeTurns turns([] { return false; }, 1, kShortInterval);
   std::latch all_running(kJobs);
   std::atomic<std::size_t> ended = 0;
   run_in_parallel(kJobs, kJobs, [&](std::size_t range) {
@@ -35,7 +35,7 @@ TEST(RangeTurnsTest, ASinkThatIsBehindGetsOneRangeAtATimeInOrder) {
     checks.notify_all();
     return true;
   };
-  RangeTurns turns(is_behind, kShortInterval);
+  RangeTurns turns(is_behind, 1, kShortInterval);
   std::vector<std::size_t> events;
   run_in_parallel(kJobs, kJobs, [&](std::size_t range) {
     turns.begin(range);

@@ -113,7 +113,8 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   }
   auto& rows = api_tables_.has_children(table_) ? api_tables_.parent_rows(table_) : spool_;
   if (cursor_) find_horizon();
-  auto condition = cursor_ ? cursor_->condition() : std::string(core::kAllRows);
+  const auto bound = cursor_ ? cursor_->bound() : std::nullopt;
+  auto condition = bound ? bound->condition() : std::string(core::kAllRows);
   if (!input_.condition.empty()) condition += " AND " + input_.condition;
   SpoolIntake intake({.spool = rows,
                       .steps = steps.get(),
@@ -131,7 +132,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   if (input_.spellings) intake.respell(spelling_scope());
   intake_ = &intake;
   FLEXI_TRY(begin_api());
-  FLEXI_TRY(const bool is_read, read_in_ranges(intake));
+  FLEXI_TRY(const bool is_read, read_in_ranges(intake, bound));
   FLEXI_TRY(is_read ? core::ok() : drain(intake, observer));
   if (steps) steps->report_warnings();
   result_.read += intake.read_count();
@@ -153,15 +154,16 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   return finish_api();
 }
 
-Result<bool> TableRead::read_in_ranges(const SpoolIntake& whole) {
-  if (job_.jobs == 1 || result_.is_partial || whole.parts().prefers_order) return false;
-  FLEXI_TRY(auto conditions, source_->split());
+Result<bool> TableRead::read_in_ranges(const SpoolIntake& whole, const std::optional<tables::CursorBound>& bound) {
+  if (job_.jobs == 1 || whole.parts().prefers_order) return false;
+  FLEXI_TRY(auto conditions, source_->split(bound));
   if (conditions.empty()) return false;
   for (auto& condition : conditions) condition += " AND " + whole.parts().condition;
   RangeReads reads{*source_,      std::move(conditions),
                    whole.parts(), file_,
                    job_.jobs,     core::Diagnostics(observer_.diagnostics)};
   if (cursor_ || source_keys_ || !input_.masks.empty()) reads.observer = this;
+  reads.is_selective = bound.has_value();
   FLEXI_TRY(result_.read, read_ranges(reads));
   return true;
 }

@@ -72,7 +72,7 @@ class TableRead final : private core::InputObserver {
   bool may_have_rows() const { return survey_.rows > 0 || (survey_.exists && job_.options.partition.is_set()); }
   core::Result<void> read(const SyncObserver& observer);
   /// @return false: it is read in one piece
-  core::Result<bool> read_in_ranges(const SpoolIntake& whole);
+  core::Result<bool> read_in_ranges(const SpoolIntake& whole, const std::optional<tables::CursorBound>& bound);
   core::Result<void> drain(SpoolIntake& intake, const SyncObserver& observer);
   core::Result<void> check_input();
   rows::ColumnSpellings::Scope spelling_scope() const;

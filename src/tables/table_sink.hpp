@@ -181,6 +181,8 @@ class TableSink {
   virtual std::vector<std::optional<SyncSurvey>> survey_all(const core::Diagnostics&) { return {}; }
   /// For a survey that has not counted them.
   virtual core::Result<std::int64_t> count_rows(std::size_t /*table*/, const SyncSurvey& survey) { return survey.rows; }
+  /// While the first rows of a load are awaited. It changes nothing, but may do what would delay begin().
+  virtual core::Result<void> expect_load() { return core::ok(); }
   /// @param contents one for each table of the group; either all or none have LoadMode::replace
   virtual core::Result<std::unique_ptr<SinkTransaction>> begin(const Group& group,
                                                                std::span<const TableContent> contents,

@@ -30,6 +30,14 @@ struct ScanHorizon {
   bool is_doubtful = false;  ///< the server does not show the transactions that may still commit earlier times
 };
 
+/// The rows from a cursor's position on. Both texts are SQL.
+struct CursorBound {
+  std::string value, lowest;
+
+  /// It includes the rows without a value.
+  std::string condition() const { return "(" + value + " >= " + lowest + " OR " + value + " IS NULL)"; }
+};
+
 /// One attempt to read a table. Its findings go to the diagnostics of the Intake.
 /// Lifetime/threads: one thread at a time, except for the parts of split(); its TableSource outlives it
 class TableScan {
@@ -46,7 +54,10 @@ class TableScan {
   virtual ScanHorizon horizon() const { return {}; }
   /// SQL conditions that divide a large table, in the order of its rows. run() can then be called for several at once.
   /// Empty: it is read in one piece.
-  virtual core::Result<std::vector<std::string>> split() { return std::vector<std::string>(); }
+  /// @param cursor only its rows are needed; none: all are
+  virtual core::Result<std::vector<std::string>> split(const std::optional<CursorBound>& /*cursor*/) {
+    return std::vector<std::string>();
+  }
   /// Passes on the rows after Intake::checkpoint(), as far as they meet Intake::scan_request().
   virtual core::Result<void> run(core::Intake& intake) = 0;
 };

@@ -110,7 +110,7 @@ Result<std::shared_ptr<engine::ApiScan>> open_api(const SourcePart::Open& open) 
 }  // namespace
 
 Result<void> connect_parts(engine::SyncJob& job, const SourceParts& source) {
-  FLEXI_TRY(job.source, open_snapshot_source(source.parts, job.jobs));
+  FLEXI_TRY(job.source, open_snapshot_source(source, job.jobs));
   if (!job.source) job.source = std::make_unique<PartsSource>(source.parts);
   const auto& first = source.parts.front();
   if (first.input.kind != engine::SyncInput::Kind::api) return core::ok();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/sync/snapshot_sources.hpp"
 
+#include <functional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -18,12 +20,12 @@ using core::Result;
 
 namespace {
 
-using PlanSnapshots = Result<tables::BeginSnapshot> (*)(std::span<const drivers::Endpoint>);
+using PlanSnapshots = std::function<Result<tables::BeginSnapshot>(std::span<const drivers::Endpoint>)>;
 
 /// Null: it has none.
-PlanSnapshots snapshots_of(const drivers::Endpoint& from) {
+PlanSnapshots snapshots_of(const drivers::Endpoint& from, tables::Database* listed) {
   const auto kind = connector_of(from)->schemes.front();
-  if (kind == "postgres") return connectors::postgres::plan_snapshots;
+  if (kind == "postgres") return std::bind_front(connectors::postgres::plan_snapshots, listed);
   if (kind == "mysql") return connectors::mysql::plan_snapshots;
   if (kind == "sqlite") return connectors::sqlite::plan_snapshots;
   return nullptr;
@@ -38,9 +40,10 @@ bool may_have_time_cursor(const SourcePart& part) {
 
 }  // namespace
 
-Result<std::unique_ptr<tables::TableSource>> open_snapshot_source(std::span<const SourcePart> parts, std::size_t jobs) {
+Result<std::unique_ptr<tables::TableSource>> open_snapshot_source(const SourceParts& source, std::size_t jobs) {
+  const auto& parts = source.parts;
   FLEXI_TRY(const auto first, drivers::Endpoint::parse(parts.front().url));
-  const auto plan = snapshots_of(first);
+  const auto plan = snapshots_of(first, source.database.get());
   // A table with the option `document` is read like a collection.
   if (!plan || !first.option("document").empty()) return std::unique_ptr<tables::TableSource>();
   FLEXI_TRY(parts.front().open());  // checks the options

@@ -3,14 +3,12 @@
 
 #include <cstddef>
 #include <memory>
-#include <span>
 
 #include "apps/sync/source_parts.hpp"
 
 namespace flexi::apps {
 
 /// @return null unless they are tables of a database that can show them at one moment
-core::Result<std::unique_ptr<tables::TableSource>> open_snapshot_source(std::span<const SourcePart> parts,
-                                                                        std::size_t jobs);
+core::Result<std::unique_ptr<tables::TableSource>> open_snapshot_source(const SourceParts& source, std::size_t jobs);
 
 }  // namespace flexi::apps

@@ -2,11 +2,13 @@
 #include "apps/sync/sync_job.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/sync/child_tables.hpp"
+#include "apps/sync/early_connection.hpp"
 #include "apps/sync/excluded_columns.hpp"
 #include "apps/sync/part_scans.hpp"
 #include "apps/sync/removed_fields.hpp"
@@ -151,7 +153,10 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
   FLEXI_TRY(const auto destination, drivers::Endpoint::parse(to));
   const bool writes_tables = is_database(to);
   const auto table = writes_tables ? table_in_address(destination) : action.job.table;
+  std::optional<EarlyConnection> early;
+  if (is_database(action.from.front().url)) early.emplace(to);
   FLEXI_TRY(auto source, list_parts(action, table));
+  if (early) early->wait();
   FLEXI_TRY(children.add_parts(source, table));
   if (auto& name = source.parts.front().input.name; name.empty()) {
     if (writes_tables && table.empty()) return core::invalid_argument("name the destination's table with --table");

@@ -20,7 +20,7 @@ flexi_library(flexi_connector_postgres
           migrations/enum_types.cpp migrations/case_conversions.cpp changes/early_connections.cpp write/binary_copy.cpp
           write/binary_values.cpp migrations/generated_columns.cpp migrations/dependent_views.cpp write/stall_guard.cpp
           rows/row_json.cpp write/merge_dialect.cpp write/stored_rows.cpp write/publications.cpp
-          application_catalog.cpp migrations/suspensions.cpp write/cut_over_store.cpp
+          application_catalog.cpp migrations/suspensions.cpp write/cut_over_store.cpp rows/scan_ranges.cpp
   LINKS flexi_table_sync flexi_changes flexi_endpoint flexi_content flexi_postgres flexi_tables)
 flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp write/binary_values_test.cpp LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)

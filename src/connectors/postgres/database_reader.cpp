@@ -61,6 +61,11 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN LATERAL (
   SELECT to_jsonb(p) FROM pg_publication_tables p WHERE pubname = $2::text AND schemaname = nspname AND tablename = relname) p(published) ON true
 WHERE c.oid = )";
 
+// The same without a publication. Planning that view takes longer than all else.
+constexpr const char* kSelectUnpublishedTable = R"(
+SELECT c.oid::bigint, nspname::text, relname::text, relkind = 'p', NULL::text, 'null'::text
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = )";
+
 // Follows domains and arrays down to the base type.
 constexpr const char* kSelectComparedColumns = R"(
 WITH RECURSIVE resolved(number, type, is_array, depth) AS (
@@ -231,6 +236,11 @@ class DatabaseReader final
 
   RawRows* raw_rows() override { return this; }
 
+  std::unique_ptr<pg::BlockingConnection> take_connection() {
+    if (connection_) connection_->set_interrupted({});
+    return std::move(connection_);
+  }
+
   Result<void> read_filtered(const rows::Schema& table, const Filter& filter, const RowHandler& handle) override {
     return scan(table, "", handle, filter);
   }
@@ -349,7 +359,9 @@ class DatabaseReader final
 
   /// @param oid an SQL expression of `value`
   pg::BoundStatement lookup(const char* oid, pg::Value value) const {
-    return {kSelectComparedTable + oid, {std::move(value), pg::text(endpoint_.option("publication"))}};
+    const auto publication = endpoint_.option("publication");
+    if (publication.empty()) return {std::string(kSelectUnpublishedTable) + oid, {std::move(value)}};
+    return {kSelectComparedTable + oid, {std::move(value), pg::text(publication)}};
   }
 
   Result<std::optional<rows::Schema>> describe(const std::string& quoted) {
@@ -442,6 +454,11 @@ Result<TableAddress> reader_address(const drivers::Endpoint& endpoint) {
   FLEXI_TRY(read_own_options(connection, [&tls](runtime::OptionVisitor& v) { tls.describe(v); }));
   const bool names_table = std::min(endpoint.path.find('/'), endpoint.path.size()) + 1 < endpoint.path.size();
   return names_table ? TableAddress::of(connection, tls) : TableAddress::of_database(connection, tls);
+}
+
+std::unique_ptr<pg::BlockingConnection> take_connection(tables::Database* database) {
+  auto* reader = dynamic_cast<DatabaseReader*>(database);
+  return reader ? reader->take_connection() : nullptr;
 }
 
 Result<std::unique_ptr<tables::Database>> open_database(const drivers::Endpoint& endpoint) {

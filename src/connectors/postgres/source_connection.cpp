@@ -37,17 +37,23 @@ Result<std::string> identify_server(const TableAddress& address, pg::BlockingCon
 
 }  // namespace
 
-Result<std::unique_ptr<pg::BlockingConnection>> connect_for_reading(const TableAddress& address,
-                                                                    const std::function<bool()>& interrupted,
-                                                                    std::chrono::milliseconds stall_timeout) {
-  FLEXI_TRY(auto connection, connect(address, interrupted));
-  const auto inexact = connection->run(kSelectInexactSettings, kSourceSetupTimeout);
+Result<void> configure_for_reading(pg::BlockingConnection& connection, const TableAddress& address,
+                                   std::chrono::milliseconds stall_timeout) {
+  const auto inexact = connection.run(kSelectInexactSettings, kSourceSetupTimeout);
   if (!inexact) return about(address, inexact.error());
   auto settings = pg::stall_limits(stall_timeout);
   for (int row = 0; row < inexact.value().size(); ++row)
     settings.emplace(inexact.value().text(row, 0), inexact.value().text(row, 1));
-  const auto configured = connection->configure(settings, kSourceSetupTimeout);
+  const auto configured = connection.configure(settings, kSourceSetupTimeout);
   if (!configured) return about(address, configured.error());
+  return core::ok();
+}
+
+Result<std::unique_ptr<pg::BlockingConnection>> connect_for_reading(const TableAddress& address,
+                                                                    const std::function<bool()>& interrupted,
+                                                                    std::chrono::milliseconds stall_timeout) {
+  FLEXI_TRY(auto connection, connect(address, interrupted));
+  FLEXI_TRY(configure_for_reading(*connection, address, stall_timeout));
   return connection;
 }
 

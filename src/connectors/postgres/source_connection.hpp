@@ -14,8 +14,11 @@
 
 namespace flexi::connectors::postgres {
 
-/// Its session writes values exactly.
+/// Makes the session write values exactly.
 /// @param stall_timeout core::Intake::stall_timeout()
+core::Result<void> configure_for_reading(pg::BlockingConnection& connection, const TableAddress& address,
+                                         std::chrono::milliseconds stall_timeout);
+/// Opens a connection, and does the same.
 core::Result<std::unique_ptr<pg::BlockingConnection>> connect_for_reading(const TableAddress& address,
                                                                           const std::function<bool()>& interrupted,
                                                                           std::chrono::milliseconds stall_timeout);

@@ -192,7 +192,7 @@ struct Connection::Impl {
   std::unique_ptr<MYSQL, void (*)(MYSQL*)> handle{nullptr, mysql_close};
   unsigned error_number = 0;
   std::string sql_state, server_message;
-  bool is_broken = false, takes_batches = false, is_bulk = false;
+  bool is_broken = false, takes_batches = false, is_bulk = false, checks_locks = true;
   Login login;
   SessionId session_id;
   /// A statement has been sent, and its answer not read in full. A commit does not count: it may be waiting for a
@@ -202,7 +202,7 @@ struct Connection::Impl {
   WaitLimit statement_limit(milliseconds timeout) const {
     std::function<runtime::ServerActivity()> ask;
     if (is_bulk) ask = [this] { return find_activity(login, session_id); };
-    if (session_id.id.empty()) return {timeout, interrupted, {}, ask};
+    if (session_id.id.empty() || !checks_locks) return {timeout, interrupted, {}, ask};
     return {timeout, interrupted, [this] { return std::bind_front(find_awaited_lock, login, session_id); }, ask};
   }
 
@@ -428,6 +428,7 @@ Result<void> Connection::set_stall_timeout(milliseconds timeout) {
 }
 
 void Connection::set_bulk(bool is_bulk) { impl_->is_bulk = is_bulk; }
+void Connection::disable_lock_checks() { impl_->checks_locks = false; }
 bool Connection::is_bulk() const { return impl_->is_bulk; }
 
 Result<Rows> Connection::query(std::string_view sql, milliseconds timeout) {

@@ -94,6 +94,8 @@ class Connection {
   /// Whether a runtime::SilenceLimit takes the place of the time-outs of statements.
   void set_bulk(bool is_bulk);
   bool is_bulk() const;
+  /// For statements whose waits concern nobody.
+  void disable_lock_checks();
   /// Does not run the query.
   core::Result<std::vector<ResultColumn>> columns_of(std::string_view sql);
 

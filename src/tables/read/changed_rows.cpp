@@ -5,7 +5,6 @@
 #include <charconv>
 #include <limits>
 
-#include "core/scan_request.hpp"
 #include "rows/engine.hpp"
 #include "rows/stored_times.hpp"
 #include "runtime/values/date_time.hpp"
@@ -43,7 +42,7 @@ ChangedRows::ChangedRows(const Schema& table, const Column& column, std::string_
     : engine_(table.engine), column_(column), from_number_(cursor_number(position)), from_time_(cursor_time(position)) {
 }
 
-std::string ChangedRows::condition() const {
+std::optional<CursorBound> ChangedRows::bound() const {
   const auto& dialect = dialect_of(engine_);
   std::string value(1, dialect.name_quote);
   for (const char c : column_.name) value.append(c == dialect.name_quote ? 2 : 1, c);
@@ -61,9 +60,9 @@ std::string ChangedRows::condition() const {
     bound = apply(dialect.comparable_time, "'" + text + "'");
     value = apply(dialect.comparable_time, value);
   } else {
-    return core::kAllRows;
+    return std::nullopt;
   }
-  return "(" + value + " >= " + bound + " OR " + value + " IS NULL)";
+  return CursorBound{.value = value, .lowest = bound};
 }
 
 void ChangedRows::observe(std::span<const runtime::JsonMember> row) {

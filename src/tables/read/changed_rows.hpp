@@ -34,8 +34,8 @@ class ChangedRows {
   /// @param position empty: all rows are read
   ChangedRows(const Schema& table, const Column& column, std::string_view position);
 
-  /// SQL. It includes the rows without a value.
-  std::string condition() const;
+  /// None: all rows are read.
+  std::optional<CursorBound> bound() const;
   /// Before the first row.
   void set_horizon(const ScanHorizon& horizon) { horizon_ = horizon; }
   void observe(std::span<const runtime::JsonMember> row);

@@ -32,7 +32,9 @@ class SnapshotSession {
 
   // As in TableScan.
   virtual core::Result<Schema> describe(std::size_t table) = 0;
-  virtual core::Result<std::vector<std::string>> split(std::size_t /*table*/) { return std::vector<std::string>(); }
+  virtual core::Result<std::vector<std::string>> split(std::size_t /*table*/, const std::optional<CursorBound>&) {
+    return std::vector<std::string>();
+  }
   /// @return kSnapshotOutdated if a migration may have hidden rows from the snapshot, or has changed the columns
   virtual core::Result<void> scan(std::size_t table, core::Intake& intake) = 0;
 };

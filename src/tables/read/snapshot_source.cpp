@@ -44,21 +44,23 @@ class SnapshotScan final : public TableScan {
   SnapshotScan(std::shared_ptr<Snapshot> snapshot, std::size_t table, core::Diagnostics diagnostics)
       : snapshot_(std::move(snapshot)), table_(table), diagnostics_(std::move(diagnostics)) {}
 
-  Result<Schema> describe() override { return ask(&SnapshotSession::describe); }
+  Result<Schema> describe() override { return ask<Schema>(&SnapshotSession::describe); }
   bool enforces_key() const override { return true; }
   bool has_snapshot() const override { return true; }
   ScanHorizon horizon() const override { return snapshot_->horizon; }
-  Result<std::vector<std::string>> split() override { return ask(&SnapshotSession::split); }
+  Result<std::vector<std::string>> split(const std::optional<CursorBound>& cursor) override {
+    return ask<std::vector<std::string>>(&SnapshotSession::split, cursor);
+  }
   Result<void> run(core::Intake& intake) override {
     return use([&](SnapshotSession& session) { return session.scan(table_, intake); });
   }
 
  private:
   template <class Answer>
-  Result<Answer> ask(Result<Answer> (SnapshotSession::*question)(std::size_t)) {
+  Result<Answer> ask(auto question, const auto&... arguments) {
     Answer answer;
     FLEXI_TRY(use([&](SnapshotSession& session) -> Result<void> {
-      FLEXI_TRY(answer, (session.*question)(table_));
+      FLEXI_TRY(answer, (session.*question)(table_, arguments...));
       return core::ok();
     }));
     return answer;

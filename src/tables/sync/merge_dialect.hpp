@@ -51,6 +51,8 @@ class MergeDialect {
   virtual void begin_session() {}
   /// Undoes what would otherwise remain in the connection.
   virtual core::Result<void> end_session() { return core::ok(); }
+  /// While the source is being read: does what the start of a transaction would otherwise wait for.
+  virtual core::Result<void> expect_transaction() { return core::ok(); }
   /// Reads at once what a survey of these tables asks of the catalog, until end_session().
   virtual core::Result<void> prefetch(const Names& /*tables*/) { return core::ok(); }
 

@@ -10,18 +10,45 @@ namespace flexi::tables {
 using core::Result;
 
 void RowMatcher::add_stored(std::uint64_t hash, std::uint64_t id) {
-  if (unmatched_.size() == window_) empty_window();
-  if (!unmatched_.emplace(hash, id).second) repeated_.push_back(id);
+  if (queue_.size() + unmatched_.size() >= window_) empty_window();
+  queue_.push_back({hash, id});
 }
 
-void RowMatcher::add_source(std::uint64_t hash) {
-  const bool is_matched = unmatched_.erase(hash) > 0;
+void RowMatcher::add_unmatched(Entry stored) {
+  if (!unmatched_.emplace(stored.hash, stored.id).second) repeated_.push_back(stored.id);
+}
+
+void RowMatcher::pass_over(std::size_t count) {
+  for (; count > 0; --count) {
+    add_unmatched(queue_.front());
+    queue_.pop_front();
+  }
+}
+
+bool RowMatcher::take_match(std::uint64_t hash) {
+  constexpr std::size_t kSearchedRows = 8, kMissesOfOtherOrder = 4;
+  for (std::size_t i = 0; i < std::min(queue_.size(), kSearchedRows); ++i) {
+    if (queue_[i].hash != hash) continue;
+    pass_over(i);
+    queue_.pop_front();
+    return true;
+  }
+  if (misses_ >= kMissesOfOtherOrder) pass_over(queue_.size());
+  return unmatched_.erase(hash) > 0;
+}
+
+bool RowMatcher::add_source(std::uint64_t hash) {
+  const bool is_matched = take_match(hash);
+  misses_ = is_matched ? 0 : misses_ + 1;
   if (is_matched) ++matched_;
   else set_aside(source_, {hash, is_changed_.size()});
   is_changed_.push_back(!is_matched);
+  return is_matched;
 }
 
 void RowMatcher::empty_window() {
+  for (const auto stored : queue_) set_aside(stored_, stored);
+  queue_.clear();
   for (const auto& [hash, id] : unmatched_) set_aside(stored_, {hash, id});
   unmatched_.clear();
 }
@@ -54,9 +81,6 @@ Result<void> RowMatcher::for_each(const Partition& partition, const std::functio
 Result<std::vector<bool>> RowMatcher::finish(const std::function<Result<void>(std::uint64_t)>& visit) {
   empty_window();
   if (!written_) return written_.error();
-  const auto load = [this](Entry stored) {
-    if (!unmatched_.emplace(stored.hash, stored.id).second) repeated_.push_back(stored.id);
-  };
   const auto match = [this](Entry source) {
     if (unmatched_.erase(source.hash) == 0) return;
     is_changed_[source.id] = false;
@@ -64,7 +88,7 @@ Result<std::vector<bool>> RowMatcher::finish(const std::function<Result<void>(st
   };
   for (std::size_t partition = 0; partition < kPartitions; ++partition) {
     unmatched_ = decltype(unmatched_)();
-    FLEXI_TRY(for_each(stored_[partition], load));
+    FLEXI_TRY(for_each(stored_[partition], std::bind_front(&RowMatcher::add_unmatched, this)));
     FLEXI_TRY(for_each(source_[partition], match));
     for (const auto& [hash, id] : unmatched_) {
       FLEXI_TRY(visit(id));

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Pairs a table's rows with its source's by their hashes, in whatever order they come. Rows that arrive at about the
-// same time meet in memory. The others wait in the partitions of a temporary file, as in a grace hash join.
+// Pairs a table's rows with its source's by their hashes, in whatever order they come. Rows that have the same order
+// meet at the head of a queue, and others that arrive at about the same time meet in a hash table. The rest wait in the
+// partitions of a temporary file, as in a grace hash join.
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <vector>
 
@@ -35,7 +37,8 @@ class RowMatcher {
   // After a failure of the file, these go on, and finish() returns the error.
   /// @param id any number
   void add_stored(std::uint64_t hash, std::uint64_t id);
-  void add_source(std::uint64_t hash);
+  /// @return whether it has been matched already
+  bool add_source(std::uint64_t hash);
   /// A source's row that has no hash.
   void add_changed() { is_changed_.push_back(true); }
 
@@ -55,11 +58,17 @@ class RowMatcher {
   using Partitions = std::vector<Partition>;
   static constexpr std::size_t kPartitions = 256;
 
+  bool take_match(std::uint64_t hash);
+  void add_unmatched(Entry stored);
+  /// Moves so many rows from the queue to the hash table.
+  void pass_over(std::size_t count);
   void set_aside(Partitions& partitions, Entry entry);
   void empty_window();
   core::Result<void> for_each(const Partition& partition, const std::function<void(Entry)>& visit) const;
 
   const std::size_t window_;
+  std::deque<Entry> queue_;   ///< the stored rows that the source has not reached
+  std::uint64_t misses_ = 0;  ///< in succession
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> unmatched_;  ///< the ids of stored rows, by their hashes
   std::vector<std::uint64_t> repeated_;                                ///< the ids of those whose hash is not their own
   Partitions stored_ = Partitions(kPartitions), source_ = Partitions(kPartitions);

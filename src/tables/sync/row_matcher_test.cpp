@@ -46,6 +46,18 @@ TEST(RowMatcher, FindsTheDifferenceInAnyOrderAndWithAnyWindow) {
   }
 }
 
+TEST(RowMatcher, MatchesAtOnceAgainSoonAfterAGap) {
+  for (const std::uint64_t gap : {1U, 7U, 8U, 500U}) {
+    RowMatcher matcher;
+    for (std::uint64_t hash = 0; hash < 2'000; ++hash) matcher.add_stored(hash, hash);
+    int waiting = 0;
+    for (std::uint64_t hash = gap; hash < 2'000; ++hash) waiting += matcher.add_source(hash) ? 0 : 1;
+    EXPECT_LE(waiting, 4) << gap;
+    EXPECT_TRUE(matcher.finish([](std::uint64_t) -> core::Result<void> { return core::ok(); }));
+    EXPECT_EQ(matcher.matched_count(), 2'000 - gap);
+  }
+}
+
 TEST(RowMatcher, ARowMatchesOnlyOnce) {
   RowMatcher matcher;
   matcher.add_stored(7, 0);

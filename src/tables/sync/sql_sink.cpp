@@ -57,7 +57,7 @@ class SqlSink final : public TableSink {
     const auto list = [this](MergeSession& session) { return session.replacing.references(names_); };
     if (tables_.size() > 1) {
       FLEXI_TRY(references_, read<std::vector<Reference>>(0, list));
-      if (is_server_) references_read_at_ = std::chrono::steady_clock::now();
+      if (is_server_) references_expire_at_ = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     }
     auto group_of = whole_group(tables_.size());
     for (const auto& reference : references_) {
@@ -110,9 +110,23 @@ class SqlSink final : public TableSink {
     });
   }
 
+  /// With several tables, the reads run ahead anyway, and groups() has listed the references.
+  Result<void> expect_load() override {
+    if (!is_server_ || tables_.size() > 1) return core::ok();
+    const auto prepare = [this](MergeSession& session) -> Result<std::vector<Reference>> {
+      FLEXI_TRY(session.dialect.expect_transaction());
+      return session.replacing.references(names_);
+    };
+    FLEXI_TRY(references_, read<std::vector<Reference>>(0, prepare));
+    references_expire_at_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    return core::ok();
+  }
+
   Result<std::unique_ptr<SinkTransaction>> begin(const Group& group, std::span<const TableContent> contents,
                                                  const LoadContext& context) override {
-    SqlGroup members{.sessions = sessions_, .references = references_of(group)};
+    SqlGroup members{.sessions = sessions_,
+                     .references = references_of(group),
+                     .references_expire_at = references_expire_at_};
     for (const auto index : group) {
       members.tables.push_back(tables_[index].get());
       members.state_rows.push_back(state_rows_[index]);
@@ -152,10 +166,8 @@ class SqlSink final : public TableSink {
     return value;
   }
 
-  /// By their positions in the group. None: they are too old to be relied on.
-  std::optional<std::vector<Reference>> references_of(const Group& group) const {
-    constexpr std::chrono::minutes kMaxAge{1};
-    if (!references_read_at_ || std::chrono::steady_clock::now() > *references_read_at_ + kMaxAge) return std::nullopt;
+  /// By their positions in the group.
+  std::vector<Reference> references_of(const Group& group) const {
     const auto position_of = [&group](std::optional<std::size_t> table) -> std::optional<std::size_t> {
       const auto found = table ? std::ranges::find(group, *table) : group.end();
       return found == group.end() ? std::nullopt : std::optional(static_cast<std::size_t>(found - group.begin()));
@@ -178,7 +190,7 @@ class SqlSink final : public TableSink {
   bool is_server_ = false;
   std::vector<StateRow> state_rows_;  ///< of each table's last survey
   std::vector<Reference> references_;
-  std::optional<std::chrono::steady_clock::time_point> references_read_at_;
+  std::chrono::steady_clock::time_point references_expire_at_{};
   SinkSessions sessions_;
 };
 

@@ -149,7 +149,8 @@ class SqlTransaction final : public SinkTransaction {
       names.push_back(name_of(i));
       FLEXI_TRY(replaces() ? core::ok() : prepare_state(i));
     }
-    FLEXI_TRY(references_, group_.references ? *group_.references : session_.replacing.references(names));
+    const bool knows_references = std::chrono::steady_clock::now() < group_.references_expire_at;
+    FLEXI_TRY(references_, knows_references ? group_.references : session_.replacing.references(names));
     session_.replacing.note_references(names, references_);
     order_ = parents_first(names.size(), references_);
     return core::ok();

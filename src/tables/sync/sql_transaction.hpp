@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <chrono>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -16,7 +16,8 @@ struct SqlGroup {
   SinkSessions& sessions;
   std::vector<ReplaceableTable*> tables{};
   std::vector<StateRow> state_rows{};  ///< one for each table; without a name if there was no database to survey
-  std::optional<std::vector<Reference>> references{};
+  std::vector<Reference> references{};
+  std::chrono::steady_clock::time_point references_expire_at{};  ///< from then on, they are read again
 };
 
 /// @param contents one for each table

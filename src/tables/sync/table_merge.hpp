@@ -18,6 +18,7 @@
 namespace flexi::tables {
 
 class RowLoader;
+class UnmatchedRows;
 
 /// Why an attempt has ended early, although nothing is wrong.
 enum class Retry {
@@ -119,7 +120,7 @@ class TableMerge {
   core::Result<void> load_into(TargetTable& writer);
   /// @return false: the rows must be staged again
   core::Result<bool> end_load();
-  core::Result<void> load_changed_rows(RowLoader& loader, TargetTable& writer);
+  core::Result<void> load_changed_rows(UnmatchedRows& unmatched, RowLoader& loader, TargetTable& writer);
   core::Error explain_refusal(core::Error error);
   core::Error search_row(core::Error error);
   core::Result<void> check_unique(const std::string& loaded);

@@ -10,6 +10,7 @@
 #include "tables/sync/row_loader.hpp"
 #include "tables/sync/source_pace.hpp"
 #include "tables/sync/table_merge.hpp"
+#include "tables/sync/unmatched_rows.hpp"
 
 namespace flexi::tables {
 
@@ -130,6 +131,7 @@ Result<void> TableMerge::load_in_place() {
 }
 
 Result<void> TableMerge::load_into(TargetTable& writer) {
+  UnmatchedRows unmatched;
   std::unique_ptr<RowsCheck> check;
   std::optional<RowLoader> loader;
   const auto begin = [&](const rows::Row& first) -> Result<void> {
@@ -152,6 +154,7 @@ Result<void> TableMerge::load_into(TargetTable& writer) {
       auto fits = loader->add(input);
       if (!fits) return at_row(*content_.rows, std::move(fits).error(), last_row_);
       if (!fits.value()) return again(Retry::fit_first);
+      if (loader->has_withheld_rows() && !unchanged_->is_matched()) unmatched.add(input);
       if (!task_.search.ends_statement(last_row_)) continue;
       FLEXI_TRY(writer.flush());
       FLEXI_TRY(session_.store.finish_writes());
@@ -170,17 +173,17 @@ Result<void> TableMerge::load_into(TargetTable& writer) {
   };
   may_repeat_key_ =
       loader->may_repeat_key() && !(content_.has_unique_numbers && std::ranges::all_of(key_, keeps_numbers));
-  FLEXI_TRY(loader->has_withheld_rows() ? load_changed_rows(*loader, writer) : core::ok());
+  FLEXI_TRY(loader->has_withheld_rows() ? load_changed_rows(unmatched, *loader, writer) : core::ok());
   FLEXI_TRY(writer.flush());
   FLEXI_TRY(session_.store.finish_writes());
   if (const auto& refusal = task_.search.error()) return core::with_code({}, *refusal);  // it depends on other rows
   return core::ok();
 }
 
-Result<void> TableMerge::load_changed_rows(RowLoader& loader, TargetTable& writer) {
+Result<void> TableMerge::load_changed_rows(UnmatchedRows& unmatched, RowLoader& loader, TargetTable& writer) {
   FLEXI_TRY(const auto is_changed, unchanged_->find_changed());
   if (std::find(is_changed.begin(), is_changed.end(), true) == is_changed.end()) return core::ok();
-  return content_.rows->replay([&](std::span<const rows::Row> records) -> Result<void> {
+  return unmatched.replay(*content_.rows, [&](std::span<const rows::Row> records) -> Result<void> {
     for (const auto& input : records) {
       if (!is_changed[input.number]) continue;
       last_row_ = input.number;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/sync/unchanged_rows.hpp"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include <algorithm>
 #include <random>
 #include <utility>
-
-#include "runtime/text/murmur.hpp"
 
 namespace flexi::tables {
 
@@ -13,6 +14,10 @@ using core::Result;
 
 UnchangedRows::UnchangedRows(std::unique_ptr<StoredRows> stored, Names earlier_columns)
     : stored_(std::move(stored)), earlier_columns_(std::move(earlier_columns)), seed_(std::random_device()()) {}
+
+std::uint64_t UnchangedRows::hash_of(std::string_view bytes) const {
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed_);
+}
 
 bool UnchangedRows::compares(const Names& columns) const {
   return std::ranges::all_of(columns, [this](const std::string& name) { return has_name(column_names_, name); });
@@ -25,7 +30,7 @@ Result<bool> UnchangedRows::begin(const Row& first) {
   }
   if (columns_.empty() || !compares(earlier_columns_)) return false;
   return stored_->begin_scan(columns_, [this](std::uint64_t id, std::string_view bytes) {
-    matcher_.add_stored(runtime::murmur64(bytes, seed_), id);
+    matcher_.add_stored(hash_of(bytes), id);
     ++stored_rows_;
   });
 }
@@ -37,8 +42,8 @@ Result<void> UnchangedRows::observe(const Row& row) {
   ++source_rows_;
   const bool has_columns = std::ranges::equal(row.cells, columns_, {}, &Row::Cell::column);
   const auto bytes = has_columns ? stored_->encode(row) : std::nullopt;
-  if (bytes) matcher_.add_source(runtime::murmur64(*bytes, seed_));
-  else matcher_.add_changed();
+  is_matched_ = bytes && matcher_.add_source(hash_of(*bytes));
+  if (!bytes) matcher_.add_changed();
   return core::ok();
 }
 

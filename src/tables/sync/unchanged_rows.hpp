@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "tables/sync/row_matcher.hpp"
@@ -32,6 +33,8 @@ class UnchangedRows {
   core::Result<bool> begin(const Row& first);
   /// Of each row, including the first.
   core::Result<void> observe(const Row& row);
+  /// Whether that row is already known to be unchanged.
+  bool is_matched() const { return is_matched_; }
   bool keeps_alive() const { return stored_->keeps_alive(); }
   /// After the last row.
   /// @return for each, whether it must be staged
@@ -45,6 +48,7 @@ class UnchangedRows {
   core::Result<std::optional<std::string>> list_other_rows(const Names& written);
 
  private:
+  std::uint64_t hash_of(std::string_view bytes) const;
   bool compares(const Names& columns) const;
 
   const std::unique_ptr<StoredRows> stored_;
@@ -53,6 +57,7 @@ class UnchangedRows {
   Key columns_;
   Names column_names_;
   std::int64_t stored_rows_ = 0, source_rows_ = 0;
+  bool is_matched_ = false;
   RowMatcher matcher_;
 };
 

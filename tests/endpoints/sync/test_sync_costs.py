@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a run costs its servers: round trips, connections and scanned rows."""
 
+import functools
 import time
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
+from distant_server import once_at
 from mysql_mirror_support import binlog_server  # noqa: F401
-from sync_servers import BETWEEN_POSTGRES, SAME_ENGINE, numbers, source, target  # noqa: F401
+from sync_servers import BETWEEN_POSTGRES, SAME_ENGINE, ends, numbers, source, target  # noqa: F401
 from syncing import refusal, rows, sync
 from waiting import eventually
 
@@ -61,6 +63,31 @@ def test_tables_with_foreign_keys_take_few_round_trips_too(tmp_path, source, tar
     assert rows(target, table=f"many{many - 1}") == [(1, "a"), (2, "b")]
 
 
+@BETWEEN_POSTGRES
+def test_the_connection_that_lists_the_tables_also_reads_them(tmp_path, source, target):
+    source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+    source.proxy.on_request = once_at(b"client_encoding\0", lambda: None)
+    assert sync(tmp_path, source.far("t"), target.address("copied")).counts == (1, 0, 0, 0)
+    assert len(source.proxy.on_request.seen) == 1
+
+
+@ends(("postgres", "mysql"), ("mysql", "postgres"))
+def test_the_destination_connects_while_the_source_is_listed(tmp_path, source, target):
+    source.sql("CREATE TABLE t (id int PRIMARY KEY)")
+    source.sql("INSERT INTO t VALUES (1)")
+    counts = []
+
+    def count_connections():
+        deadline = time.monotonic() + 2  # less than the time limit of the source's login
+        while not target.proxy.connections and time.monotonic() < deadline:
+            time.sleep(0.01)
+        counts.append(target.proxy.connections)
+
+    source.proxy.on_request = once_at(b"", count_connections)
+    assert sync(tmp_path, source.far(), target.far()).counts == (1, 0, 0, 0)
+    assert counts == [1]
+
+
 def scanned_rows(database):
     """Of the table t, or in MySQL of the whole server."""
     if database.engine == "mysql":
@@ -90,11 +117,35 @@ def test_a_run_by_an_indexed_cursor_scans_neither_table(tmp_path, source, target
     command = fill_followed_table(tmp_path, source, target, count)
     source.sql(f"UPDATE t SET version = {count} + id / 1000, note = 'new' WHERE mod(id, 1000) = 0")
     source.sql(f"INSERT INTO t SELECT {count} + n, {count} + 60 + n, 'new' FROM {numbers(source, 40)}")
-    ends = [target] if source.engine == "mysql" else [source, target]
-    before = sum(map(scanned_rows, ends))
+    databases = [target] if source.engine == "mysql" else [source, target]
+    before = sum(map(scanned_rows, databases))
     assert sync(*command).counts[:3] == (40, 60, 0)
-    assert sum(map(scanned_rows, ends)) - before < MAX_SCANNED_ROWS
+    assert sum(map(scanned_rows, databases)) - before < MAX_SCANNED_ROWS
     assert rows(target) == rows(source)
+
+
+@ends(("mysql", "postgres"))
+def test_further_sessions_fetch_the_pages_of_many_changed_rows(tmp_path, source, target):
+    count = 200_000
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, version int NOT NULL, note varchar(9), KEY (version))")
+    source.sql(f"INSERT INTO t SELECT n, n, 'old' FROM {numbers(source, count)}")
+    command = [tmp_path, source.far("t"), target.address("t"), "--cursor=version"]
+    sync(*command)
+    newest = count
+    for changed, jobs, further in [(100, 4, 0), (12_000, 4, 3), (12_000, 1, 0)]:
+        source.sql(f"UPDATE t SET version = {newest} + id, note = '{newest}' WHERE id <= {changed}")
+        source.sql("ANALYZE TABLE t")
+        newest += changed
+        prefetches = once_at(b"crc32(", lambda: None)
+        hold_read = once_at(b"SELECT `id`, `version`", functools.partial(await_requests, prefetches, further))
+        source.proxy.on_request = lambda chunk, each=(prefetches, hold_read): [note(chunk) for note in each]
+        assert sync(*command, f"--jobs={jobs}").counts[:3] == (0, changed, 0)
+        assert len(prefetches.seen) == further
+    assert rows(target) == rows(source)
+
+
+def await_requests(on_request, count):
+    eventually(lambda: len(on_request.seen) >= count, "the requests are sent")
 
 
 @SAME_ENGINE

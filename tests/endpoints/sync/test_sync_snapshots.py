@@ -260,6 +260,41 @@ def test_a_large_table_is_read_in_ranges_of_one_moment(tmp_path, source, target,
     assert sync(*command).counts[1] == 180 and target.sql(digest) == source.sql(digest)
 
 
+CURSOR_VALUES = {
+    "bigint": "n * n",
+    "numeric": "n * 1.5",
+    "date": "DATE '1900-01-01' + n::int / 3",
+    "timestamptz": "TIMESTAMPTZ '2020-01-01 00:00Z' + n * INTERVAL '13 minutes 0.000007 seconds'",
+}
+
+
+@BETWEEN_POSTGRES
+@pytest.mark.parametrize(("kind", "index"), [*((kind, "btree") for kind in CURSOR_VALUES), ("bigint", None)])
+@pytest.mark.extended_unless(kind=["bigint", "timestamptz"])
+def test_many_changed_rows_are_read_in_ranges_of_one_moment(tmp_path, source, target, kind, index):
+    def insert(first, last):
+        series = f"generate_series({first}::bigint, {last}) AS n"
+        source.sql(f"INSERT INTO t SELECT n, {CURSOR_VALUES[kind]}, repeat('x', 200) FROM {series}")
+
+    source.sql(f"CREATE TABLE t (id int PRIMARY KEY, version {kind}, note text)")
+    if index:
+        source.sql(f"CREATE INDEX ON t USING {index} (version)")
+        source.sql(f"ALTER DATABASE {source.address().rpartition('/')[2]} SET enable_seqscan = off")
+    insert(1, 60_000)
+    command = [tmp_path, source.far("t"), target.address("t"), "--cursor=version"]
+    sync(*command)
+    insert(60_001, 80_000)
+    source.sql("UPDATE t SET version = NULL WHERE mod(id, 10000) = 7; ANALYZE t")
+    digest = "SELECT count(*), sum(hashtext(t::text)) FROM t"
+    before = source.sql(digest)
+    change = "UPDATE t SET note = 'later' WHERE mod(id, 100) = 0"
+    marker = b"COPY (SELECT" if index else b"t.ctid >="
+    source.proxy.on_request = once_at(marker, lambda: source.sql(change))
+    result = sync(*command)
+    assert result.counts[:3] == (20_000, 6, 0) and result.table["read"] < 31_000
+    assert len(source.proxy.on_request.seen) > 1 and target.sql(digest) == before
+
+
 @BETWEEN_POSTGRES
 def test_a_commit_whose_answer_is_lost_is_not_repeated(tmp_path, source, target):
     source.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")

@@ -61,6 +61,7 @@ class Scanner final : public tables::RowScan {
 
   const ReadOptions& options() const { return options_; }
   const std::string& name() const { return options_.address.name; }
+  Connection& connection() { return *connection_; }
   bool is_mariadb() const { return connection_->is_mariadb(); }
   unsigned long server_version() const { return connection_->server_version(); }
   const Table& table() const { return table_; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "connectors/mysql/read/lock_watch.hpp"
+#include "connectors/mysql/read/page_prefetch.hpp"
 #include "connectors/mysql/read/scanner.hpp"
 #include "connectors/mysql/read/server_clock.hpp"
 #include "core/error_codes.hpp"
@@ -30,8 +31,10 @@ std::string select_table_version(const std::string& table) {
 
 class MysqlSnapshotSession final : public tables::SnapshotSession {
  public:
-  explicit MysqlSnapshotSession(Relations relations)
-      : relations_(std::move(relations)), described_(relations_->size()), versions_(relations_->size()) {}
+  /// @param spare_sessions how many more it may open
+  MysqlSnapshotSession(Relations relations, std::size_t spare_sessions)
+      : relations_(std::move(relations)), spare_sessions_(spare_sessions), described_(relations_->size()),
+        versions_(relations_->size()) {}
 
   Result<void> connect() {
     FLEXI_TRY(connection_, open_read_session(server(), interrupted_));
@@ -105,8 +108,10 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
 
   Result<void> scan(std::size_t table, core::Intake& intake) override {
     // InnoDB stores rows in the order of their key.
-    const auto read = [&intake](Scanner& scanner) {
-      scanner.omit(intake.scan_request().omitted_columns);
+    const auto read = [&](Scanner& scanner) {
+      const auto request = intake.scan_request();
+      scanner.omit(request.omitted_columns);
+      const PagePrefetch prefetch(scanner.connection(), server(), scanner.table(), request.condition, spare_sessions_);
       return tables::read_in_snapshot(scanner, intake, scanner.key_order());
     };
     intake_ = &intake;
@@ -171,6 +176,7 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
   }
 
   const Relations relations_;
+  const std::size_t spare_sessions_;
   std::vector<std::optional<Table>> described_;
   std::vector<drivers::mysql::Rows> versions_;  ///< from select_table_version()
   core::Intake* intake_ = nullptr;              ///< during a scan
@@ -184,7 +190,7 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
 Result<tables::BegunSnapshot> begin_consistent_snapshot(const Relations& relations,
                                                         const tables::SnapshotRequest& request) {
   const auto& server = relations->front().address;
-  auto session = std::make_unique<MysqlSnapshotSession>(relations);
+  auto session = std::make_unique<MysqlSnapshotSession>(relations, request.sessions - 1);
   FLEXI_TRY(server.named(session->connect()));
   FLEXI_TRY(server.named(session->read_catalog()));
   tables::BegunSnapshot begun;

@@ -43,14 +43,6 @@ OR (pg_identify_object_as_address('pg_class'::regclass, c.oid, 0)).object_names
 OR (relkind = 'p' AND ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid) WHERE level = 1 ORDER BY 1) <> ARRAY(
     SELECT inhrelid FROM pg_inherits i WHERE inhparent = c.oid AND NOT to_jsonb(i) @> '{"inhdetachpending": true}' ORDER BY 1)))";
 
-/// The pages of the largest partition, and the bytes of all. A policy, or a privilege on only some columns, keeps a
-/// query from selecting by ctid.
-constexpr const char* kSelectDivisibleSize = R"(
-SELECT max(pg_relation_size(oid)) / current_setting('block_size')::int, sum(pg_table_size(oid))::bigint FROM pg_class
-WHERE oid IN (SELECT $1::text::regclass UNION SELECT relid FROM pg_partition_tree($1::text::regclass))
-HAVING bool_and(relkind = 'p' OR (relkind = 'r' AND NOT relhassubclass)) AND NOT row_security_active($1::text)
-  AND has_table_privilege($1::text, 'SELECT'))";
-
 }  // namespace
 
 Result<std::vector<std::optional<DescribedRelation>>> describe_relations(pg::BlockingConnection& connection,
@@ -92,23 +84,6 @@ std::string select_migrated(const TableAddress& address, const DescribedRelation
   const auto bytes = is_plain ? "pg_relation_size(" + oid + ")" : std::to_string(relation.pages) + " * 8192::bigint";
   return "SELECT EXISTS (SELECT FROM (" + (is_plain ? "SELECT " + oid + "::oid" : kSelectLockedTables) +
          ") AS locked(oid) LEFT JOIN pg_class c ON c.oid = locked.oid WHERE " + kIsMigrated + "), " + bytes;
-}
-
-Result<std::vector<std::string>> page_ranges(pg::BlockingConnection& connection, const TableAddress& address) {
-  constexpr int kFirstVersionWithRangeScans = 14;
-  constexpr std::int64_t kRangeBytes = 8 << 20, kMaxRanges = 4'096;
-  std::vector<std::string> conditions;
-  if (connection.major_version() < kFirstVersionWithRangeScans) return conditions;
-  FLEXI_TRY(const auto size, connection.ask(kSelectDivisibleSize, {pg::text(address.table)}, kSnapshotCatalogTimeout));
-  if (size.size() == 0) return conditions;
-  const auto pages = size.integer(0, 0);
-  const auto count = std::min({size.integer(0, 1) / kRangeBytes, kMaxRanges, pages});
-  const auto start_of = [&](std::int64_t range) { return "'(" + std::to_string(pages * range / count) + ",0)'"; };
-  for (std::int64_t range = 0; count > 1 && range < count; ++range) {
-    auto& condition = conditions.emplace_back("t.ctid >= " + start_of(range));
-    if (range + 1 < count) condition += " AND t.ctid < " + start_of(range + 1);
-  }
-  return conditions;
 }
 
 }  // namespace flexi::connectors::postgres

@@ -33,8 +33,4 @@ describe_relations(pg::BlockingConnection& connection, std::span<const ScannedRe
 /// migration which may hide rows from it, and the table's bytes if they can be told.
 std::string select_migrated(const TableAddress& address, const DescribedRelation& relation);
 
-/// Conditions that divide a table by its pages, so that it needs no key. Empty: it is small, or such a condition would
-/// scan all of it.
-core::Result<std::vector<std::string>> page_ranges(pg::BlockingConnection& connection, const TableAddress& address);
-
 }  // namespace flexi::connectors::postgres

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "connectors/postgres/database_reader.hpp"
+#include "connectors/postgres/rows/scan_ranges.hpp"
 #include "connectors/postgres/rows/server_clock.hpp"
 #include "connectors/postgres/rows/single_read.hpp"
 #include "connectors/postgres/rows/snapshot_catalog.hpp"
@@ -44,8 +45,15 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     (void)connection_->run("ROLLBACK", std::chrono::seconds(1));
   }
 
-  Result<void> connect() {
-    FLEXI_TRY(connection_, connect_for_reading(plan_->server(), {}, core::Intake::kDefaultStallTimeout));
+  /// @param idle is used if it still works; or null
+  Result<void> connect(std::unique_ptr<pg::BlockingConnection> idle = nullptr) {
+    constexpr auto kStallTimeout = core::Intake::kDefaultStallTimeout;
+    if (idle && idle->is_alive() && configure_for_reading(*idle, plan_->server(), kStallTimeout)) {
+      connection_ = std::move(idle);
+    } else {
+      idle.reset();
+      FLEXI_TRY(connection_, connect_for_reading(plan_->server(), {}, kStallTimeout));
+    }
     connection_->set_bulk(true);
     FLEXI_TRY(is_pooled_, connection_->is_pooled(kSessionTimeout));
     return core::ok();
@@ -122,18 +130,21 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     return described->schema.schema();
   }
 
-  Result<std::vector<std::string>> split(std::size_t table) override {
+  Result<std::vector<std::string>> split(std::size_t table, const std::optional<tables::CursorBound>& cursor) override {
     constexpr std::int64_t kPagesWorthAsking = 1'024;
     const auto& described = *plan_->described[table];
     // The estimate of a new table is 0, but with many tables the sessions are busy anyway.
     const bool may_be_large =
-        described.pages >= kPagesWorthAsking || plan_->relations->size() <= plan_->request.sessions;
+        described.pages >= kPagesWorthAsking || (!cursor && plan_->relations->size() <= plan_->request.sessions);
     std::vector<std::string> ranges;
     if (exported_.empty() || !may_be_large || (described.kind != 'r' && described.kind != 'p')) return ranges;
-    const auto work = [&ranges](RowScanner& scanner) -> Result<void> {
+    const auto work = [&](RowScanner& scanner) -> Result<void> {
       FLEXI_TRY(scanner.run("SAVEPOINT unlocked"));
       // The scan explains a failure.
-      if (auto found = page_ranges(*scanner.table().connection, scanner.address())) ranges = std::move(found).value();
+      auto& connection = *scanner.table().connection;
+      auto found =
+          cursor ? cursor_ranges(connection, scanner.address(), *cursor) : page_ranges(connection, scanner.address());
+      if (found) ranges = std::move(found).value();
       FLEXI_TRY(scanner.run(kUnlock));
       return core::ok();
     };
@@ -225,10 +236,11 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
 
 Result<tables::BegunSnapshot>
 begin_shared_snapshot(const std::shared_ptr<const std::vector<ScannedRelation>>& relations,
+                      const std::shared_ptr<std::unique_ptr<pg::BlockingConnection>>& idle,
                       const tables::SnapshotRequest& request) {
   auto session =
       std::make_unique<PostgresSnapshotSession>(std::make_shared<SnapshotPlan>(SnapshotPlan{relations, request}));
-  FLEXI_TRY(session->connect());
+  FLEXI_TRY(session->connect(std::move(*idle)));
   tables::BegunSnapshot begun;
   if (request.needs_horizon) {
     // If the connection has failed, so does the next statement.
@@ -243,13 +255,14 @@ begin_shared_snapshot(const std::shared_ptr<const std::vector<ScannedRelation>>&
 
 }  // namespace
 
-Result<tables::BeginSnapshot> plan_snapshots(std::span<const drivers::Endpoint> sources) {
+Result<tables::BeginSnapshot> plan_snapshots(tables::Database* listed, std::span<const drivers::Endpoint> sources) {
   auto relations = std::make_shared<std::vector<ScannedRelation>>();
   for (const auto& source : sources) {
     FLEXI_TRY(auto address, reader_address(source));
     relations->push_back({.address = std::move(address), .query = source.option("query")});
   }
-  return tables::BeginSnapshot(std::bind_front(begin_shared_snapshot, std::move(relations)));
+  auto idle = std::make_shared<std::unique_ptr<pg::BlockingConnection>>(take_connection(listed));
+  return tables::BeginSnapshot(std::bind_front(begin_shared_snapshot, std::move(relations), std::move(idle)));
 }
 
 }  // namespace flexi::connectors::postgres

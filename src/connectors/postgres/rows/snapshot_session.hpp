@@ -7,11 +7,14 @@
 #include <span>
 
 #include "drivers/endpoint/endpoint.hpp"
+#include "tables/database.hpp"
 #include "tables/read/snapshot_session.hpp"
 
 namespace flexi::connectors::postgres {
 
+/// @param listed has listed the tables, and gives its connection to the first snapshot; or null
 /// @param sources tables or queries of one database
-core::Result<tables::BeginSnapshot> plan_snapshots(std::span<const drivers::Endpoint> sources);
+core::Result<tables::BeginSnapshot> plan_snapshots(tables::Database* listed,
+                                                   std::span<const drivers::Endpoint> sources);
 
 }  // namespace flexi::connectors::postgres

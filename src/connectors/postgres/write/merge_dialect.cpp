@@ -87,6 +87,8 @@ class PostgresMerge final : public tables::MergeDialect {
     return core::ok();
   }
 
+  Result<void> expect_transaction() override { return parts_.session.guard_session(); }
+
   /// If one table makes it fail, each is looked up by itself.
   Result<void> prefetch(const tables::Names& names) override {
     std::vector<pg::BoundStatement> queries;

@@ -80,12 +80,15 @@ void WriteSession::begin(std::string_view settings) {
   queue(std::string("SELECT ").append(kDurableCommit).append(settings));
 }
 
+Result<void> WriteSession::guard_session() {
+  FLEXI_TRY(const bool is_pooled, connection_->is_pooled(kStatementTimeout));
+  if (!is_pooled) guard_->watch_session(address_, connection_->backend_pid());
+  return core::ok();
+}
+
 Result<void> WriteSession::guard_transaction() {
   FLEXI_TRY(const bool is_pooled, connection_->is_pooled(kStatementTimeout));
-  if (!is_pooled) {
-    guard_->watch_session(address_, connection_->backend_pid());
-    return core::ok();
-  }
+  if (!is_pooled) return guard_session();
   FLEXI_TRY(const auto session, ask({.sql = "SELECT pg_backend_pid()"}));
   pooled_guard_.watch_pooled_transaction(address_, session.integer(0, 0));
   return core::ok();
@@ -95,10 +98,7 @@ void WriteSession::count_bytes(std::size_t bytes) {
   constexpr std::size_t kGuardedBytes = 256 << 10;  // less is sent in an instant
   const bool was_small = transaction_bytes_ < kGuardedBytes;
   transaction_bytes_ += bytes;
-  if (!was_small || transaction_bytes_ < kGuardedBytes) return;
-  // The guard would keep one of a pooler's few sessions from the next delivery.
-  const auto is_pooled = connection_->is_pooled(kStatementTimeout);
-  if (is_pooled && !is_pooled.value()) guard_->watch_session(address_, connection_->backend_pid());
+  if (was_small && transaction_bytes_ >= kGuardedBytes) (void)guard_session();
 }
 
 Result<void> WriteSession::commit() {

@@ -45,6 +45,8 @@ class WriteSession {
   void begin(std::string_view settings);
   /// For a transaction that keeps others out. One that sends many rows is guarded anyway, except behind a pooler.
   core::Result<void> guard_transaction();
+  /// Likewise, but also outside a transaction, and not behind a pooler, of whose few sessions it would keep one.
+  core::Result<void> guard_session();
   core::Result<void> commit();
   core::Result<void> roll_back();
 
