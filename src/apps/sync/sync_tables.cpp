@@ -13,7 +13,9 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/text_file.hpp"
 #include "tables/database.hpp"
+#include "tables/sync/merge_dialect.hpp"
 #include "tables/write/replacement.hpp"
+#include "tables/write/table_store.hpp"
 
 namespace flexi::apps {
 
@@ -30,6 +32,19 @@ Result<std::string> identity_of_database(Endpoint endpoint) {
   return database->identity();
 }
 
+/// A SQL destination is asked on the connection that will write it, because its role may allow only one.
+Result<std::string> identity_of_destination(const Endpoint& to) {
+  if (to.scheme == "adbc") return identity_of_database(to);
+  const auto destination = connector_of(to)->destination(to);
+  auto* table = destination ? dynamic_cast<tables::ReplaceableTable*>(destination.value().get()) : nullptr;
+  if (!table) return identity_of_database(to);
+  auto& store = table->table_store();
+  FLEXI_TRY(store.connect({}));
+  FLEXI_TRY(auto identity, store.replacing()->merge_dialect().server_database());
+  FLEXI_TRY(store.release());
+  return identity;
+}
+
 Result<bool> is_same_database(const SourceParts& source, const Endpoint& to) {
   const auto& source_url = source.parts.front().url;
   FLEXI_TRY(const auto from, Endpoint::parse(source_url));
@@ -40,7 +55,7 @@ Result<bool> is_same_database(const SourceParts& source, const Endpoint& to) {
   if (connector_of(to)->addressing.path_is_file) return real_path(from) == real_path(to);
   if (database_of(from) == database_of(to)) return true;
   // Unlike these errors, those of a probe tell a mistake from an outage.
-  const auto own = identity_of_database(to);
+  const auto own = identity_of_destination(to);
   if (!own) {
     FLEXI_TRY(const auto probed, connector_of(to)->destination(to));
     FLEXI_TRY(probed->probe());

@@ -9,6 +9,7 @@
 #include "connectors/postgres/application_catalog.hpp"
 #include "connectors/postgres/changes/row_values.hpp"
 #include "connectors/postgres/column_types.hpp"
+#include "connectors/postgres/database_identity.hpp"
 #include "connectors/postgres/driver_options.hpp"
 #include "connectors/postgres/foreign_keys.hpp"
 #include "connectors/postgres/inherited_rows.hpp"
@@ -37,11 +38,8 @@ constexpr const char* kBeginReading =
     "SET LOCAL bytea_output = hex; SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL "
     "lock_timeout = '60s'; SET LOCAL jit = off";
 
-// A restored copy has the same system identifier, but not the same start time.
-constexpr const char* kSelectReaderIdentity =
-    "SELECT concat_ws(' ', 'postgresql', round(extract(epoch FROM pg_postmaster_start_time())::numeric, 6), "
-    "current_setting('port'), current_database()),"
-    "CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn()::text END";
+constexpr const char* kSelectFlushedLsn =
+    "SELECT CASE WHEN pg_is_in_recovery() THEN '0/0' ELSE pg_current_wal_flush_lsn()::text END";
 
 constexpr const char* kSelectComparedTables = R"(
 SELECT c.oid::bigint FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
@@ -137,7 +135,7 @@ class DatabaseReader final
       : address_(std::move(address)), endpoint_(std::move(endpoint)) {}
 
   Result<std::string> identity() override {
-    FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
+    FLEXI_TRY(const auto rows, ask(kSelectIdentity, {}));
     return std::string(rows.text(0, 0));
   }
 
@@ -247,8 +245,8 @@ class DatabaseReader final
 
   Result<std::string> write_marker() override {
     if (first_lsn_.empty()) {
-      FLEXI_TRY(const auto rows, ask(kSelectReaderIdentity, {}));
-      first_lsn_ = rows.text(0, 1);
+      FLEXI_TRY(const auto rows, ask(kSelectFlushedLsn, {}));
+      first_lsn_ = rows.text(0, 0);
     }
     FLEXI_TRY(const auto rows, ask(kSelectWriteMarker, {pg::text_array({scanned_oids_.begin(), scanned_oids_.end()}),
                                                         pg::text(first_lsn_)}));

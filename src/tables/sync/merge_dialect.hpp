@@ -46,6 +46,8 @@ class MergeDialect {
 
   /// Whether it has several connections at once, and keeps them between transactions.
   virtual bool is_server() const { return false; }
+  /// Database::identity(), on a server.
+  virtual core::Result<std::string> server_database() { return core::unimplemented("it is not on a server"); }
   // On a server, these enclose the use of a connection, unless the store disconnects.
   /// From now on, only silence is limited, and not the duration of a statement.
   virtual void begin_session() {}

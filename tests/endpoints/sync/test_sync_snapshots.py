@@ -224,23 +224,33 @@ def test_the_snapshot_ends_with_the_last_read(tmp_path, source, target):
             assert json.loads(process.communicate(timeout=60)[0])["unchanged"] == 2 * len(TABLES)
 
 
+def limited_address(database, connections):
+    name = database.address().rpartition("/")[2]
+    if database.engine == "postgres":
+        database.sql(f"CREATE ROLE {name} LOGIN PASSWORD 'secret' CONNECTION LIMIT {connections}")
+        database.sql(f"GRANT ALL ON SCHEMA public TO {name}; GRANT SELECT ON ALL TABLES IN SCHEMA public TO {name}")
+    else:
+        database.sql(f"CREATE USER {name} IDENTIFIED BY 'secret' WITH MAX_USER_CONNECTIONS {connections}")
+        database.sql(f"GRANT ALL ON {name}.* TO {name}")
+    database.proxy.delay = 0.01
+    scheme, _, rest = database.far().partition("://")
+    return f"{scheme}://{name}:secret@{rest.partition('@')[2]}"
+
+
 @ends(("postgres", "postgres"), ("postgres", "mysql"))
 def test_roles_with_fewer_connections_than_jobs(tmp_path, source, target):
     create_tables(source)
-    addresses = []
-    for database in (source, target):
-        name = database.address().rpartition("/")[2]
-        if database.engine == "postgres":
-            # The server may not have ended the previous session yet.
-            database.sql(f"CREATE ROLE {name} LOGIN PASSWORD 'secret' CONNECTION LIMIT 2")
-            database.sql(f"GRANT ALL ON SCHEMA public TO {name}; GRANT SELECT ON ALL TABLES IN SCHEMA public TO {name}")
-        else:
-            database.sql(f"CREATE USER {name} IDENTIFIED BY 'secret' WITH MAX_USER_CONNECTIONS 2")
-            database.sql(f"GRANT ALL ON {name}.* TO {name}")
-        scheme, _, rest = database.far().partition("://")
-        addresses.append(f"{scheme}://{name}:secret@{rest.partition('@')[2]}")
-        database.proxy.delay = 0.01
+    # The server may not have ended the previous session yet.
+    addresses = [limited_address(database, 2) for database in (source, target)]
     assert sync(tmp_path, *addresses, "--jobs=6").counts == (2 * len(TABLES), 0, 0, 0)
+
+
+@SAME_ENGINE
+@pytest.mark.parametrize("tables", ["a", "*"])
+def test_a_destination_that_allows_one_connection(tmp_path, source, target, tables):
+    create_tables(source)
+    run(tmp_path, "sync", *FLAGS, source.address(), limited_address(target, 1), f"--include={tables}", "--timeout=20")
+    assert rows(target, table="a") == [(1, 1), (2, 2)]
 
 
 @BETWEEN_POSTGRES

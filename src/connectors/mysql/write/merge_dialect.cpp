@@ -68,6 +68,8 @@ class MysqlMerge final : public tables::MergeDialect {
   bool is_server() const override { return true; }
   bool can_undo_creation() const override { return false; }
 
+  Result<std::string> server_database() override { return database_identity(session_->connection()); }
+
   void begin_session() override {
     session_->connection().set_bulk(true);
     state_rows_.clear();

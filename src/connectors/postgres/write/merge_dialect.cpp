@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "connectors/postgres/database_identity.hpp"
 #include "connectors/postgres/inherited_rows.hpp"
 #include "connectors/postgres/migrations/table_registry.hpp"
 #include "connectors/postgres/write/cursor_table.hpp"
@@ -76,6 +77,11 @@ class PostgresMerge final : public tables::MergeDialect {
   explicit PostgresMerge(const MergeParts& parts) : parts_(parts) {}
 
   bool is_server() const override { return true; }
+
+  Result<std::string> server_database() override {
+    FLEXI_TRY(const auto found, parts_.session.ask({.sql = kSelectIdentity}));
+    return std::string(found.text(0, 0));
+  }
 
   void begin_session() override {
     parts_.session.begin_bulk();
