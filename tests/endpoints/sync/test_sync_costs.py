@@ -78,10 +78,8 @@ def test_the_destination_connects_while_the_source_is_listed(tmp_path, source, t
     counts = []
 
     def count_connections():
-        deadline = time.monotonic() + 2  # less than the time limit of the source's login
-        while not target.proxy.connections and time.monotonic() < deadline:
-            time.sleep(0.01)
-        counts.append(target.proxy.connections)
+        # It waits for less than the time limit of the source's login.
+        counts.append(eventually(lambda: target.proxy.connections, "the destination connects", seconds=2))
 
     source.proxy.on_request = once_at(b"", count_connections)
     assert sync(tmp_path, source.far(), target.far()).counts == (1, 0, 0, 0)
