@@ -72,10 +72,14 @@ Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::string&
   return core::ok();
 }
 
-Result<void> read_in_snapshot(RowScan& scanner, core::Intake& intake, const RowScan::Order& cheap_order) {
+Result<void> read_in_snapshot(RowScan& scanner, core::Intake& intake, const RowScan::Order& cheap_order,
+                              const std::function<void()>& on_row) {
   const auto wanted = intake.scan_request();
   ScanPosition position;
-  const auto add_row = [&] { scanner.add_row(intake, position); };
+  const auto add_row = [&] {
+    if (on_row) on_row();
+    scanner.add_row(intake, position);
+  };
   return scanner.scan(wanted.condition, wanted.prefers_order ? cheap_order : RowScan::Order(), 0, add_row);
 }
 

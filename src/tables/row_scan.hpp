@@ -54,6 +54,8 @@ core::Result<void> read_all(RowScan& scanner, core::Intake& intake, const std::s
 
 /// For a TableScan, which never resumes.
 /// @param cheap_order empty: sorting would cost much
-core::Result<void> read_in_snapshot(RowScan& scanner, core::Intake& intake, const RowScan::Order& cheap_order);
+/// @param on_row may be null
+core::Result<void> read_in_snapshot(RowScan& scanner, core::Intake& intake, const RowScan::Order& cheap_order,
+                                    const std::function<void()>& on_row = nullptr);
 
 }  // namespace flexi::tables

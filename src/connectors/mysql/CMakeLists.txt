@@ -13,8 +13,10 @@ flexi_library(flexi_connector_mysql
           changes/schema_changes.cpp changes/server.cpp changes/snapshot.cpp changes/table_choice.cpp
           changes/transaction_reader.cpp changes/single_snapshot.cpp changes/snapshot_reader.cpp changes/amazon_rds.cpp
           changes/cascade_facts.cpp changes/cascade_writer.cpp changes/debezium_events.cpp read/page_prefetch.cpp
+          read/prefetch_queue.cpp
   LINKS flexi_table_sync flexi_changes flexi_content flexi_endpoint flexi_mysql flexi_tables PRIVATE_LINKS flexi_formats)
-flexi_test(mysql_tables_test SOURCES read/integer_cursor_test.cpp LINKS flexi_connector_mysql)
+flexi_test(mysql_tables_test SOURCES read/integer_cursor_test.cpp read/prefetch_queue_test.cpp
+  LINKS flexi_connector_mysql)
 flexi_fuzz(exact_values_fuzz SOURCES write/exact_values_fuzz.cpp LINKS flexi_connector_mysql)
 add_subdirectory(changes)
 flexi_test(mysql_triggers_test SOURCES write/hidden_triggers_test.cpp LINKS flexi_connector_mysql)

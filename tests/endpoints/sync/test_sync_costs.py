@@ -122,28 +122,35 @@ def test_a_run_by_an_indexed_cursor_scans_neither_table(tmp_path, source, target
     assert rows(target) == rows(source)
 
 
+def hold_read(fetches, expected, counts):
+    """Notes how many batches are fetched before the reader begins."""
+    eventually(lambda: len(fetches.seen) >= expected, "the first batches are fetched")
+    time.sleep(0.3)
+    counts.append(len(fetches.seen))
+
+
 @ends(("mysql", "postgres"))
-def test_further_sessions_fetch_the_pages_of_many_changed_rows(tmp_path, source, target):
-    count = 200_000
-    source.sql("CREATE TABLE t (id int PRIMARY KEY, version int NOT NULL, note varchar(9), KEY (version))")
-    source.sql(f"INSERT INTO t SELECT n, n, 'old' FROM {numbers(source, count)}")
+@pytest.mark.parametrize("key", ["id", "code, id"])
+def test_further_sessions_fetch_the_pages_of_many_changed_rows_a_little_ahead(tmp_path, source, target, key):
+    count, window = 200_000, 12
+    columns = "id int, version int NOT NULL, code varchar(9), note varchar(9)"
+    source.sql(f"CREATE TABLE t ({columns}, PRIMARY KEY ({key}), KEY (version))")
+    source.sql(f"INSERT INTO t SELECT n, n, concat('o', char(39), mod(n, 7)), 'old' FROM {numbers(source, count)}")
     command = [tmp_path, source.far("t"), target.address("t"), "--cursor=version"]
     sync(*command)
     newest = count
-    for changed, jobs, further in [(100, 4, 0), (12_000, 4, 3), (12_000, 1, 0)]:
+    for changed, jobs, expected in [(100, 4, 0), (6_000, 4, window), (6_000, 1, 0)]:
         source.sql(f"UPDATE t SET version = {newest} + id, note = '{newest}' WHERE id <= {changed}")
         source.sql("ANALYZE TABLE t")
         newest += changed
-        prefetches = once_at(b"crc32(", lambda: None)
-        hold_read = once_at(b"SELECT `id`, `version`", functools.partial(await_requests, prefetches, further))
-        source.proxy.on_request = lambda chunk, each=(prefetches, hold_read): [note(chunk) for note in each]
+        fetches, counts = once_at(b"FORCE INDEX (PRIMARY)", lambda: None), []
+        hold = once_at(b"\x03SELECT `id`, `version`", functools.partial(hold_read, fetches, expected, counts))
+        source.proxy.on_request = lambda chunk, each=(fetches, hold): [note(chunk) for note in each]
+        before = scanned_rows(source)
         assert sync(*command, f"--jobs={jobs}").counts[:3] == (0, changed, 0)
-        assert len(prefetches.seen) == further
+        assert counts == [expected]
+        assert scanned_rows(source) - before < MAX_SCANNED_ROWS + 3 * changed
     assert rows(target) == rows(source)
-
-
-def await_requests(on_request, count):
-    eventually(lambda: len(on_request.seen) >= count, "the requests are sent")
 
 
 @SAME_ENGINE

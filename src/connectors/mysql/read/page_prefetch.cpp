@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <cstdlib>
 #include <stop_token>
+#include <utility>
 
-#include "connectors/mysql/read/scanner.hpp"
 #include "core/scan_request.hpp"
 
 namespace flexi::connectors::mysql {
@@ -14,24 +14,25 @@ namespace flexi::connectors::mysql {
 namespace {
 
 /// Fewer are read sooner than further sessions are opened.
-constexpr std::uint64_t kMinPrefetchedRows = 10'000;
+constexpr std::uint64_t kMinPrefetchedRows = 2'000;
+constexpr std::size_t kBatchRows = 128;
+/// With a page for each row, these are 24 MiB. The default buffer pool keeps twice as much of newly read pages.
+constexpr std::size_t kWindowBatches = 12;
+/// The rows after these keys are not fetched in advance.
+constexpr std::size_t kMaxKeyBytes = 16 << 20;
 
-/// The server needs the row itself for these expressions. One column alone might be that of the index.
-std::string select_from_rows(const Table& table) {
-  constexpr std::size_t kColumns = 2;
-  std::string list = "count(*)";
-  for (std::size_t count = 0; const auto& column : table.columns) {
-    if (count == kColumns || std::ranges::count(table.key, column.name) > 0) continue;
-    list += ", max(length(" + quoted_name(column.name) + "))";
-    ++count;
-  }
-  return "SELECT " + list + " FROM " + quoted_name(table.name);
-}
+struct PrefetchPlan {
+  Address address;
+  std::vector<Column> key{};
+  std::string select_keys{};  ///< from the index alone, in its order
+  std::string select_rows{};  ///< a list of keys follows
+};
 
-bool looks_up_many_rows(Connection& connection, const std::string& query) {
+/// @return the secondary index by which the server expects to find many rows, or nothing
+std::string index_for_many_rows(Connection& connection, const std::string& query) {
   const std::string explain[] = {"EXPLAIN FORMAT=TRADITIONAL " + query};
   std::vector<drivers::mysql::Answer> answers;
-  if (!connection.query_all(explain, answers) || answers.at(0).rows.empty()) return false;
+  if (!connection.query_all(explain, answers) || answers.at(0).rows.empty()) return "";
   const auto field = [&plan = answers.front()](const std::string& name) {
     const auto column = std::ranges::find(plan.columns, name, &drivers::mysql::ResultColumn::name);
     const auto index = static_cast<std::size_t>(column - plan.columns.begin());
@@ -39,32 +40,75 @@ bool looks_up_many_rows(Connection& connection, const std::string& query) {
   };
   const auto index = field("key");
   const auto rows = std::strtoull(field("rows").c_str(), nullptr, 10);
-  return !index.empty() && index != "PRIMARY" && rows >= kMinPrefetchedRows;
+  return index != "PRIMARY" && rows >= kMinPrefetchedRows ? index : "";
 }
 
-void prefetch_pages(const std::stop_token& stop, const Address& address, const std::string& query) {
-  const auto connection = open_read_session(address, [&stop] { return stop.stop_requested(); });
-  if (!connection || !connection.value()->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED")) return;
-  connection.value()->disable_lock_checks();
-  (void)connection.value()->execute(query, Scanner::kSilence);
+PrefetchPlan plan_prefetch(const Scanner& reader, const std::string& condition, const std::string& index) {
+  const auto& table = reader.table();
+  const auto key = quoted_names(table.key);
+  PrefetchPlan plan{.address = reader.options().address};
+  for (const auto& name : table.key) plan.key.push_back(*table.find(name));
+  plan.select_keys =
+      "SELECT " + key + " FROM " + reader.from() + " FORCE INDEX (" + quoted_name(index) + ") WHERE " + condition;
+  plan.select_rows = "SELECT count(*) FROM " + reader.from() + " FORCE INDEX (PRIMARY) WHERE (" + key + ") IN ";
+  return plan;
+}
+
+void list_keys(Connection& connection, const PrefetchPlan& plan, PrefetchQueue& queue) {
+  std::string batch;
+  std::size_t rows = 0, bytes = 0;
+  const auto add_key = [&](std::span<const Cell> key) {
+    batch += batch.empty() ? "(" : ",(";
+    for (std::size_t i = 0; i < key.size(); ++i) {
+      if (i > 0) batch += ',';
+      batch += cell_literal(plan.key.at(i), key[i].value_or(""));
+    }
+    batch += ')';
+    if (++rows % kBatchRows != 0) return true;
+    bytes += batch.size();
+    queue.push(std::exchange(batch, {}));
+    return bytes < kMaxKeyBytes;
+  };
+  (void)connection.stream(plan.select_keys, add_key, Scanner::kSilence);
+}
+
+enum class Task : std::uint8_t { list_and_fetch, fetch };
+
+void prefetch_pages(const std::stop_token& stop, const PrefetchPlan& plan, PrefetchQueue* queue, Task task) {
+  const auto opened = open_read_session(plan.address, [&stop] { return stop.stop_requested(); });
+  auto* connection = opened ? opened.value().get() : nullptr;
+  const bool is_ready = connection && connection->execute("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
+  if (is_ready) connection->disable_lock_checks();
+  if (task == Task::list_and_fetch) {
+    if (is_ready) list_keys(*connection, plan, *queue);
+    queue->close();
+  }
+  if (!is_ready || connection->is_broken()) return;
+  while (const auto keys = queue->pop(stop))
+    if (!connection->execute(plan.select_rows + "(" + *keys + ")", Scanner::kSilence)) return;
 }
 
 }  // namespace
 
-PagePrefetch::PagePrefetch(Connection& reader, const Address& address, const Table& table, const std::string& condition,
-                           std::size_t sessions) {
+PagePrefetch::PagePrefetch(Scanner& reader, const std::string& condition, std::size_t sessions)
+    : queue_(kWindowBatches) {
+  const auto& table = reader.table();
   if (sessions == 0 || condition == core::kAllRows || table.storage_engine != "InnoDB") return;
-  if (table.key.empty() || table.estimated_rows < kMinPrefetchedRows) return;
-  const auto query = select_from_rows(table) + " WHERE " + condition;
-  if (!looks_up_many_rows(reader, query)) return;
-  // The index has the key too, so a session fetches only its own share of the rows.
-  const auto share = " AND crc32(" + quoted_name(table.key.back()) + ") % " + std::to_string(sessions) + " = ";
-  for (std::size_t i = 0; i < sessions; ++i)
-    threads_.emplace_back(prefetch_pages, address, query + share + std::to_string(i));
+  if (table.estimated_rows < kMinPrefetchedRows || reader.key_order().empty()) return;
+  const auto query = "SELECT " + select_list(table.columns) + " FROM " + reader.from() + " WHERE " + condition;
+  const auto index = index_for_many_rows(reader.connection(), query);
+  if (index.empty()) return;
+  const auto plan = plan_prefetch(reader, condition, index);
+  for (std::size_t i = 0; i < std::min(sessions, kWindowBatches); ++i)
+    threads_.emplace_back(prefetch_pages, plan, &queue_, i == 0 ? Task::list_and_fetch : Task::fetch);
 }
 
 PagePrefetch::~PagePrefetch() {
   for (auto& thread : threads_) thread.request_stop();
+}
+
+void PagePrefetch::count_row() {
+  if (++read_rows_ % kBatchRows == 0) queue_.advance();
 }
 
 }  // namespace flexi::connectors::mysql

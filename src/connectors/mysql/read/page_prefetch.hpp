@@ -3,15 +3,16 @@
 
 // InnoDB fetches the rows that a secondary index finds one page at a time, and waits for the disk each time. Further
 // sessions cannot join the snapshot, but they can look up the same rows, so that several pages are requested at once.
-// The reading session catches up with them, because it finds their pages in memory. Their results are not used.
+// They stay only a little ahead of the reader, because a small buffer pool would evict the pages again. Their results
+// are not used.
 
 #include <cstddef>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "connectors/mysql/address.hpp"
-#include "connectors/mysql/catalog.hpp"
+#include "connectors/mysql/read/prefetch_queue.hpp"
+#include "connectors/mysql/read/scanner.hpp"
 
 namespace flexi::connectors::mysql {
 
@@ -19,14 +20,18 @@ namespace flexi::connectors::mysql {
 class PagePrefetch {
  public:
   /// Does nothing unless the server expects to find many of the table's rows by such an index.
-  /// @param reader the session that reads the rows, and is idle
+  /// @param reader is idle, and will read the rows that meet the condition without sorting them
   /// @param sessions how many further ones it may open
-  PagePrefetch(Connection& reader, const Address& address, const Table& table, const std::string& condition,
-               std::size_t sessions);
+  PagePrefetch(Scanner& reader, const std::string& condition, std::size_t sessions);
   PagePrefetch(const PagePrefetch&) = delete;
   ~PagePrefetch();
 
+  /// For each row that the reader receives.
+  void count_row();
+
  private:
+  PrefetchQueue queue_;
+  std::size_t read_rows_ = 0;
   std::vector<std::jthread> threads_;
 };
 

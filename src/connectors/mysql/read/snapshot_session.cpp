@@ -111,8 +111,8 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
     const auto read = [&](Scanner& scanner) {
       const auto request = intake.scan_request();
       scanner.omit(request.omitted_columns);
-      const PagePrefetch prefetch(scanner.connection(), server(), scanner.table(), request.condition, spare_sessions_);
-      return tables::read_in_snapshot(scanner, intake, scanner.key_order());
+      PagePrefetch prefetch(scanner, request.condition, request.prefers_order ? 0 : spare_sessions_);
+      return tables::read_in_snapshot(scanner, intake, scanner.key_order(), [&prefetch] { prefetch.count_row(); });
     };
     intake_ = &intake;
     auto outcome = lock(table);
