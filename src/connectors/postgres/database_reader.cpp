@@ -53,16 +53,12 @@ SELECT u.oid FROM pg_class u JOIN pg_namespace s ON s.oid = u.relnamespace WHERE
   AND (s.nspname || '.' || u.relname = $1::text OR (s.nspname = 'public' AND u.relname = $1::text)) LIMIT 1))";
 
 // Before version 15, pg_publication_tables has neither rowfilter nor attnames.
-const std::string kSelectComparedTable = R"(
+constexpr const char* kSelectComparedTable = R"(
 SELECT c.oid::bigint, nspname::text, relname::text, relkind = 'p', published ->> 'rowfilter', coalesce(published ->> 'attnames', 'null')
-FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN LATERAL (
-  SELECT to_jsonb(p) FROM pg_publication_tables p WHERE pubname = $2::text AND schemaname = nspname AND tablename = relname) p(published) ON true
-WHERE c.oid = )";
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN LATERAL )";
 
-// The same without a publication. Planning that view takes longer than all else.
-constexpr const char* kSelectUnpublishedTable = R"(
-SELECT c.oid::bigint, nspname::text, relname::text, relkind = 'p', NULL::text, 'null'::text
-FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = )";
+constexpr const char* kPublished = R"((
+SELECT to_jsonb(p) FROM pg_publication_tables p WHERE pubname = $2::text AND schemaname = nspname AND tablename = relname))";
 
 // Follows domains and arrays down to the base type.
 constexpr const char* kSelectComparedColumns = R"(
@@ -358,8 +354,12 @@ class DatabaseReader final
   /// @param oid an SQL expression of `value`
   pg::BoundStatement lookup(const char* oid, pg::Value value) const {
     const auto publication = endpoint_.option("publication");
-    if (publication.empty()) return {std::string(kSelectUnpublishedTable) + oid, {std::move(value)}};
-    return {kSelectComparedTable + oid, {std::move(value), pg::text(publication)}};
+    const auto select = [oid](const std::string& published) {
+      return kSelectComparedTable + published + " p(published) ON true WHERE c.oid = " + oid;
+    };
+    // Planning the view of publications takes longer than all else.
+    if (publication.empty()) return {select("(SELECT NULL::jsonb)"), {std::move(value)}};
+    return {select(kPublished), {std::move(value), pg::text(publication)}};
   }
 
   Result<std::optional<rows::Schema>> describe(const std::string& quoted) {

@@ -22,21 +22,22 @@ WHERE oid IN (SELECT $1::text::regclass UNION SELECT relid FROM pg_partition_tre
 HAVING bool_and(relkind = 'p' OR (relkind = 'r' AND NOT relhassubclass)) AND NOT row_security_active($1::text)
   AND has_table_privilege($1::text, 'SELECT'))";
 
+/// In JSON, which escapes the quotes in names and conditions, so that these cannot be taken for its keys.
 struct QueryPlan {
   std::string text;
 
   static Result<QueryPlan> of(pg::BlockingConnection& connection, const std::string& query) {
-    FLEXI_TRY(const auto lines, connection.run("EXPLAIN " + query, kRangesTimeout));
-    QueryPlan plan;
-    for (int line = 0; line < lines.size(); ++line) plan.text.append(lines.text(line, 0)).push_back('\n');
-    return plan;
+    FLEXI_TRY(const auto plan, connection.run("EXPLAIN (FORMAT JSON) " + query, kRangesTimeout));
+    return QueryPlan{std::string(plan.text(0, 0))};
   }
 
-  bool has(std::string_view node) const { return text.find(node) != std::string::npos; }
+  bool has_node(const std::string& type) const { return text.find(R"("Node Type": ")" + type + '"') != text.npos; }
+  bool uses_index() const { return text.find(R"("Index Name": )") != text.npos; }
 
   std::int64_t estimated_rows() const {
-    constexpr std::string_view kLabel = " rows=";
-    return has(kLabel) ? std::strtoll(&text[text.find(kLabel) + kLabel.size()], nullptr, 10) : 0;
+    constexpr std::string_view kLabel = R"("Plan Rows": )";
+    const auto first = text.find(kLabel);
+    return first == text.npos ? 0 : std::strtoll(&text[first + kLabel.size()], nullptr, 10);
   }
 };
 
@@ -48,7 +49,7 @@ Result<std::vector<std::string>> value_ranges(pg::BlockingConnection& connection
                     " >= " + cursor.lowest;
   FLEXI_TRY(const auto plan, QueryPlan::of(connection, ends));
   std::vector<std::string> conditions;
-  if (!plan.has("Limit")) return conditions;  // the index has no order, so that query would read all those rows
+  if (!plan.has_node("Limit")) return conditions;  // the index has no order, so that query would read all those rows
   const auto parts = std::to_string(count);
   FLEXI_TRY(const auto bounds, connection.run("SELECT DISTINCT low + (high - low) / " + parts + " * part FROM (" +
                                                   ends + ") AS ends(low, high), generate_series(1, " + parts +
@@ -89,10 +90,10 @@ Result<std::vector<std::string>> cursor_ranges(pg::BlockingConnection& connectio
   constexpr std::int64_t kRangeRows = 6'000, kMinRanges = 3, kMaxRanges = 256;
   FLEXI_TRY(const auto plan,
             QueryPlan::of(connection, "SELECT * FROM " + address.table + " WHERE " + cursor.condition()));
-  if (!plan.has("Index")) return page_ranges(connection, address);
+  if (!plan.uses_index()) return page_ranges(connection, address);
   const auto count = std::min(plan.estimated_rows() / kRangeRows, kMaxRanges);
   // A partition that needs a scan would get one for each range.
-  if (count < kMinRanges || plan.has("Seq Scan")) return std::vector<std::string>();
+  if (count < kMinRanges || plan.has_node("Seq Scan")) return std::vector<std::string>();
   return value_ranges(connection, address, cursor, count);
 }
 

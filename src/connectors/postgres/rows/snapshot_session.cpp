@@ -140,11 +140,10 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     if (exported_.empty() || !may_be_large || (described.kind != 'r' && described.kind != 'p')) return ranges;
     const auto work = [&](RowScanner& scanner) -> Result<void> {
       FLEXI_TRY(scanner.run("SAVEPOINT unlocked"));
-      // The scan explains a failure.
       auto& connection = *scanner.table().connection;
       auto found =
           cursor ? cursor_ranges(connection, scanner.address(), *cursor) : page_ranges(connection, scanner.address());
-      if (found) ranges = std::move(found).value();
+      if (found) ranges = std::move(found).value();  // the scan explains a failure
       FLEXI_TRY(scanner.run(kUnlock));
       return core::ok();
     };
