@@ -29,11 +29,15 @@ OpenedTable open_spelled_table(const std::string& url, const std::string& spelli
   std::erase_if(to.options, [](auto& option) { return option.first == "shared"; });
   to.path.replace(to.path.size() - std::min(spelling.size(), to.path.size()), to.path.npos, spelling);
   to.name += " (" + (hides_table ? to.option("table") : spelling) + ")";
-  FLEXI_TRY(auto destination, connector_of(to)->destination(to));
-  return as_sql_table(std::move(destination));
+  return open_sql_table(to);
 }
 
 }  // namespace
+
+OpenedTable open_sql_table(const drivers::Endpoint& to) {
+  FLEXI_TRY(auto destination, connector_of(to)->destination(to));
+  return as_sql_table(std::move(destination));
+}
 
 OpenedTable open_sql_table(const std::string& url) {
   FLEXI_TRY(auto destination, check_destination(url));

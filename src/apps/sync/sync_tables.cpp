@@ -35,10 +35,9 @@ Result<std::string> identity_of_database(Endpoint endpoint) {
 /// A SQL destination is asked on the connection that will write it, because its role may allow only one.
 Result<std::string> identity_of_destination(const Endpoint& to) {
   if (to.scheme == "adbc") return identity_of_database(to);
-  const auto destination = connector_of(to)->destination(to);
-  auto* table = destination ? dynamic_cast<tables::ReplaceableTable*>(destination.value().get()) : nullptr;
+  const auto table = open_sql_table(to);
   if (!table) return identity_of_database(to);
-  auto& store = table->table_store();
+  auto& store = table.value()->table_store();
   FLEXI_TRY(store.connect({}));
   FLEXI_TRY(auto identity, store.replacing()->merge_dialect().server_database());
   FLEXI_TRY(store.release());
