@@ -31,7 +31,7 @@ void TableRead::plan_cursor(TableRun& wanted) {
   else if (!tables::ChangedRows::can_follow(schema_, *cursor_column_)) reason = input_.cursor + " is no time or number";
   can_follow_ = reason.empty();
   if (can_follow_) {
-    reason = reason_for_full_read(wanted.state.settings);
+    reason = reason_for_full_read(wanted.state);
     cursor_.emplace(schema_, *cursor_column_, reason.empty() ? survey_.state.position : "");
   }
   wanted.is_partial = result_.is_partial = reason.empty();
@@ -39,7 +39,7 @@ void TableRead::plan_cursor(TableRun& wanted) {
   else if (!wanted.has_files) result_.changes.remarks.push_back("read in full, because " + reason);
 }
 
-std::string TableRead::reason_for_full_read(const std::string& settings) const {
+std::string TableRead::reason_for_full_read(const tables::SyncState& wanted) const {
   const auto& last = survey_.state;
   const auto has_column = [this](const std::string& name) {
     return has_name(survey_.columns, name) || has_name(survey_.state.missing, name);
@@ -48,8 +48,10 @@ std::string TableRead::reason_for_full_read(const std::string& settings) const {
   if (!survey_.exists) return "the table was dropped";
   if (last.position.empty() && !input_.child) return "the last run has left no position";
   if (last.key.empty()) return "it has no key";
-  if (!last.origin.is_same(input_.origin) || last.settings != settings)
+  if (!last.origin.is_same(input_.origin) || last.settings != wanted.settings)
     return "its columns or the command have changed";
+  const bool knows_definitions = !last.definition.empty() && !wanted.definition.empty();
+  if (knows_definitions && last.definition != wanted.definition) return "its definition in the source has changed";
   if (last.rows != survey_.rows || !std::ranges::all_of(last.columns, has_column)) return "the table was changed";
   const bool knows_overlap = !last.rules.empty();  // 0.5.0 has not stored it
   if (knows_overlap && job_.overlap.count() > last.overlap_ms) return "--overlap has grown";
@@ -67,7 +69,7 @@ std::string TableRead::lasting_api_obstacle() const {
 std::string TableRead::api_cursor_obstacle(const TableRun& wanted) const {
   if (auto obstacle = lasting_api_obstacle(); !obstacle.empty()) return obstacle;
   if (input_.child && !survey_.exists && survey_.state.run == 0) return {};  // it has never had rows
-  auto reason = reason_for_full_read(wanted.state.settings);
+  auto reason = reason_for_full_read(wanted.state);
   if (input_.child) return reason.empty() ? "" : "of " + input_.name + ": " + reason;
   return reason.empty() && survey_.rows == 0 ? "it is empty" : reason;
 }

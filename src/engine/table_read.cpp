@@ -16,6 +16,7 @@
 #include "rows/engine.hpp"
 #include "rows/sample_row.hpp"
 #include "runtime/async/wait_observer.hpp"
+#include "runtime/text/murmur.hpp"
 #include "tables/similar_name.hpp"
 
 namespace flexi::engine {
@@ -80,6 +81,8 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
       .has_unique_numbers = has_unique_numbers(),
       .state = {.origin = input_.origin, .settings = settings_digest(input_, schema_.columns), .rules = input_.rules},
       .complete = std::bind_front(&TableRead::complete, this)};
+  if (const auto text = source_->definition(); !text.empty())
+    wanted.state.definition = std::to_string(runtime::murmur64(text));
   wanted.state.excluded = input_.excluded;
   wanted.state.synced_at = began_at_;
   wanted.has_files = input_.has_files();

@@ -85,7 +85,7 @@ class TableRead final : private core::InputObserver {
 
   // In table_cursor.cpp.
   void plan_cursor(TableRun& wanted);
-  std::string reason_for_full_read(const std::string& settings) const;
+  std::string reason_for_full_read(const tables::SyncState& wanted) const;
   void find_horizon();
   /// In a run by cursor, the copied columns of the source's key that the table's key lacks.
   Names unmatched_key_columns() const;

@@ -16,15 +16,11 @@ namespace {
 constexpr std::int64_t kSyncStateVersion = 1;
 
 auto texts_of_state(auto& state) {
-  return std::array{std::pair{"source", &state.origin.name},
-                    std::pair{"job", &state.origin.job},
-                    std::pair{"table", &state.origin.table},
-                    std::pair{"settings", &state.settings},
-                    std::pair{"position", &state.position},
-                    std::pair{"part", &state.origin.part},
-                    std::pair{"rules", &state.rules},
-                    std::pair{"synced_at", &state.synced_at},
-                    std::pair{"partition_column", &state.partition_column}};
+  return std::array{std::pair{"source", &state.origin.name},    std::pair{"job", &state.origin.job},
+                    std::pair{"table", &state.origin.table},    std::pair{"settings", &state.settings},
+                    std::pair{"definition", &state.definition}, std::pair{"position", &state.position},
+                    std::pair{"part", &state.origin.part},      std::pair{"rules", &state.rules},
+                    std::pair{"synced_at", &state.synced_at},   std::pair{"partition_column", &state.partition_column}};
 }
 
 auto lists_of_state(auto& state) {

@@ -38,7 +38,8 @@ struct SyncState {
   Names masks{};                ///< the masked fields
   Names files{};                ///< of a folder
   std::string settings{};       ///< a digest of all that decides the rows, besides the source's values
-  std::string position{};       ///< of the cursor, which holds only for those settings
+  std::string definition{};     ///< a digest of TableScan::definition(); empty: unknown
+  std::string position{};       ///< of the cursor, which holds only for those two
   std::int64_t overlap_ms = 0;  ///< that the user has chosen for that position
   std::string rules{};          ///< a digest of the query, filters, masks and steps; empty: 0.5.0 has written the state
   bool is_followed = false;     ///< by a cursor, so it may have rows that the source has purged

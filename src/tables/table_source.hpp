@@ -46,6 +46,9 @@ class TableScan {
 
   /// Without an engine, it has only names. Without columns, they are unknown.
   virtual core::Result<Schema> describe() { return Schema(); }
+  /// After describe(): a text that changes with a migration which may change rows without writing them, such as a new
+  /// query of a view. Empty: unknown.
+  virtual std::string definition() const { return {}; }
   /// Whether no two rows can have the same Schema::key.
   virtual bool enforces_key() const { return false; }
   /// Whether run() can be repeated, and then shows the same moment.

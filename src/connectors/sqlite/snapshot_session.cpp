@@ -28,6 +28,14 @@ class SqliteSnapshotSession final : public tables::SnapshotSession {
     return RowFormat(relation.table(), address.path).schema();
   }
 
+  Result<std::string> definition(std::size_t table) override {
+    constexpr const char* kSelect =
+        "SELECT sql FROM sqlite_schema WHERE name = ?1 COLLATE NOCASE AND type <> 'trigger'";
+    const auto& [address, options] = relations_[table];
+    FLEXI_TRY(const auto found, address.about(snapshot_->texts(kSelect, {text_value(options.table)})));
+    return found.empty() ? "" : found.front();
+  }
+
   Result<void> scan(std::size_t table, core::Intake& intake) override {
     const auto& [address, options] = relations_[table];
     FLEXI_TRY(address.about(read_snapshot(*snapshot_, address, options, intake)));

@@ -32,6 +32,7 @@ class SnapshotSession {
 
   // As in TableScan.
   virtual core::Result<Schema> describe(std::size_t table) = 0;
+  virtual core::Result<std::string> definition(std::size_t /*table*/) { return std::string(); }
   virtual core::Result<std::vector<std::string>> split(std::size_t /*table*/, const std::optional<CursorBound>&) {
     return std::vector<std::string>();
   }

@@ -44,28 +44,32 @@ class SnapshotScan final : public TableScan {
   SnapshotScan(std::shared_ptr<Snapshot> snapshot, std::size_t table, core::Diagnostics diagnostics)
       : snapshot_(std::move(snapshot)), table_(table), diagnostics_(std::move(diagnostics)) {}
 
-  Result<Schema> describe() override { return ask<Schema>(&SnapshotSession::describe); }
+  Result<Schema> describe() override {
+    Schema schema;
+    FLEXI_TRY(use([&](SnapshotSession& session) -> Result<void> {
+      FLEXI_TRY(schema, session.describe(table_));
+      FLEXI_TRY(definition_, session.definition(table_));
+      return core::ok();
+    }));
+    return schema;
+  }
+  std::string definition() const override { return definition_; }
   bool enforces_key() const override { return true; }
   bool has_snapshot() const override { return true; }
   ScanHorizon horizon() const override { return snapshot_->horizon; }
   Result<std::vector<std::string>> split(const std::optional<CursorBound>& cursor) override {
-    return ask<std::vector<std::string>>(&SnapshotSession::split, cursor);
+    std::vector<std::string> ranges;
+    FLEXI_TRY(use([&](SnapshotSession& session) -> Result<void> {
+      FLEXI_TRY(ranges, session.split(table_, cursor));
+      return core::ok();
+    }));
+    return ranges;
   }
   Result<void> run(core::Intake& intake) override {
     return use([&](SnapshotSession& session) { return session.scan(table_, intake); });
   }
 
  private:
-  template <class Answer>
-  Result<Answer> ask(auto question, const auto&... arguments) {
-    Answer answer;
-    FLEXI_TRY(use([&](SnapshotSession& session) -> Result<void> {
-      FLEXI_TRY(answer, (session.*question)(table_, arguments...));
-      return core::ok();
-    }));
-    return answer;
-  }
-
   Result<void> use(const SessionPool::Work& work) {
     auto outcome = snapshot_->pool.use(work, diagnostics_);
     if (outcome) return outcome;
@@ -77,6 +81,7 @@ class SnapshotScan final : public TableScan {
   const std::shared_ptr<Snapshot> snapshot_;
   const std::size_t table_;
   const core::Diagnostics diagnostics_;
+  std::string definition_;
 };
 
 class SnapshotSource final : public TableSource {

@@ -24,9 +24,11 @@ using Relations = std::shared_ptr<const std::vector<ReadOptions>>;
 /// another table has taken the name, as in an online migration, and would show the rows that this one had then.
 std::string select_table_version(const std::string& table) {
   const auto where = " WHERE table_schema = DATABASE() AND table_name = " + literal(table);
-  return "SELECT create_time, (SELECT group_concat(column_name, ' ', column_type ORDER BY ordinal_position) "
-         "FROM information_schema.columns" +
-         where + ") FROM information_schema.tables" + where;
+  const auto columns = "SELECT group_concat(concat_ws(' ', column_name, column_type, is_nullable, "
+                       "generation_expression) ORDER BY ordinal_position) FROM information_schema.columns" +
+                       where;
+  const auto view = "SELECT view_definition FROM information_schema.views" + where;
+  return "SELECT create_time, (" + columns + "), (" + view + ") FROM information_schema.tables" + where;
 }
 
 class MysqlSnapshotSession final : public tables::SnapshotSession {
@@ -104,6 +106,12 @@ class MysqlSnapshotSession final : public tables::SnapshotSession {
     FLEXI_TRY(described ? core::ok() : with_scanner(table, keep));
     (*relations_)[table].zero_dates.apply(*described);
     return described->schema();
+  }
+
+  /// Without the time, which also changes when a table is only optimized.
+  Result<std::string> definition(std::size_t table) override {
+    const auto& version = versions_[table];
+    return version.empty() ? "" : version[0][1] + version[0][2];
   }
 
   Result<void> scan(std::size_t table, core::Intake& intake) override {

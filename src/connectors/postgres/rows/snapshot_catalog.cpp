@@ -14,18 +14,20 @@ namespace {
 
 constexpr std::chrono::minutes kSnapshotCatalogTimeout{30};
 
-/// As the server describes the result of `SELECT *`, in which a domain has its base type.
+/// As the server describes the result of `SELECT *`, in which a domain has its base type. A column that was dropped and
+/// added again has a new number.
 constexpr const char* kSelectResultColumns = R"(
 WITH RECURSIVE given AS (
   SELECT place, c.oid, relkind::text, relkind = 'r' AND relhassubclass AS has_children, relpages + coalesce(
     (SELECT sum(p.relpages) FROM pg_inherits JOIN pg_class p ON p.oid = inhrelid WHERE inhparent = c.oid), 0) AS pages
   FROM unnest($1::text[]) WITH ORDINALITY AS wanted(name, place) JOIN pg_class c ON c.oid = to_regclass(nullif(name, ''))),
-resolved(place, number, name, type, modifier) AS (
-  SELECT place, attnum, attname::text, atttypid, atttypmod FROM given JOIN pg_attribute ON attrelid = given.oid
+resolved(place, number, name, type, modifier, is_required) AS (
+  SELECT place, attnum, attname::text, atttypid, atttypmod, attnotnull FROM given JOIN pg_attribute ON attrelid = given.oid
   WHERE attnum > 0 AND NOT attisdropped
   UNION ALL
-  SELECT place, number, name, typbasetype, typtypmod FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
-SELECT place, relkind, has_children, pages::bigint, name, type::bigint, modifier::bigint
+  SELECT place, number, name, typbasetype, typtypmod, is_required FROM resolved JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
+SELECT place, relkind, has_children, pages::bigint, name, type::bigint, modifier::bigint,
+  ROW(number, is_required, ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid IN (type, typelem) ORDER BY enumsortorder))::text
 FROM resolved JOIN given USING (place) JOIN pg_type t ON t.oid = type WHERE typtype <> 'd' ORDER BY place, number)";
 
 /// Without indexes and the catalog.
@@ -54,9 +56,12 @@ Result<std::vector<std::optional<DescribedRelation>>> describe_relations(pg::Blo
   std::vector<std::vector<pg::ResultColumn>> columns(relations.size());
   for (int row = 0; row < rows.size(); ++row) {
     const auto index = static_cast<std::size_t>(rows.integer(row, 0) - 1);
-    described.at(index) = {.kind = rows.text(row, 1).front(),
-                           .has_children = rows.integer(row, 2) != 0,
-                           .pages = rows.integer(row, 3)};
+    if (!described.at(index)) {
+      described[index] = {.kind = rows.text(row, 1).front(),
+                          .has_children = rows.integer(row, 2) != 0,
+                          .pages = rows.integer(row, 3)};
+    }
+    described[index]->definition += rows.text(row, 7);
     columns[index].push_back({.name = std::string(rows.text(row, 4)),
                               .type = static_cast<std::uint32_t>(rows.integer(row, 5)),
                               .modifier = static_cast<int>(rows.integer(row, 6))});

@@ -22,6 +22,7 @@ struct DescribedRelation {
   bool has_children = false;
   std::int64_t pages = 0;  ///< an estimate, with those of its partitions
   RowSchema schema{};
+  std::string definition{};  ///< TableScan::definition(), without the query of a view
 };
 
 /// Takes two round trips, and locks no table.

@@ -130,6 +130,22 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     return described->schema.schema();
   }
 
+  Result<std::string> definition(std::size_t table) override {
+    const auto& described = *plan_->described[table];
+    auto text = described.definition;
+    if (text.empty() || (described.kind != 'v' && described.kind != 'm')) return text;
+    // It locks the view's tables, so it is not read with the catalog.
+    const auto work = [&](RowScanner& scanner) -> Result<void> {
+      const auto view = "to_regclass(" + quoted_literal(scanner.address().table) + ")";
+      FLEXI_TRY(const auto query, scanner.run("SAVEPOINT unlocked; SELECT coalesce(pg_get_viewdef(" + view + "), '')"));
+      text += query.text(0, 0);
+      FLEXI_TRY(scanner.run(kUnlock));
+      return core::ok();
+    };
+    FLEXI_TRY(with_scanner(table, work));
+    return text;
+  }
+
   Result<std::vector<std::string>> split(std::size_t table, const std::optional<tables::CursorBound>& cursor) override {
     constexpr std::int64_t kPagesWorthAsking = 1'024;
     const auto& described = *plan_->described[table];
