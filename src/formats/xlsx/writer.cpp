@@ -70,7 +70,8 @@ class WorkbookTable final : public FileTable {
 
 Result<std::shared_ptr<FileTable>> make_table(const EncodeOptions& options) {
   if (!options.types.empty() || !options.cast.empty())
-    return core::invalid_argument("the columns of a sheet have no types: give the source ?types=, or add a step");
+    return core::invalid_argument("the columns of a sheet have no types: convert the values in the query or a step, or "
+                                  "give a CSV source ?types=");
   const auto name = sheet_name_for(options.sheet);
   if (!options.sheet.empty() && name != options.sheet)
     return core::invalid_argument("a sheet can't have this name: use one such as " + name);

@@ -40,8 +40,8 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const ro
     const auto type = column.declared_type.empty() ? "untyped" : column.declared_type;
     if (!column.unfit_value.empty()) diagnostics.report(note_on_unfit_value(column));
     else if (!column.former_type.empty() && column.former_type != column.declared_type)
-      diagnostics.report("column-widened"_code, "the column \"" + column.name + "\" is now " + type +
-                                                    ", because the new rows do not fit " + column.former_type);
+      diagnostics.report("column-widened"_code, "the column \"" + column.name + "\" is now " + type + " instead of " +
+                                                    column.former_type + ", to match the source's type or values");
   }
   if (is_new_table && !columns.empty()) diagnostics.report("table-created"_code, "created with the columns " + list);
   else if (!list.empty()) diagnostics.report("column-added"_code, "added " + list);

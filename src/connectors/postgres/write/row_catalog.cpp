@@ -65,8 +65,8 @@ core::Error refused_ddl(const std::string& sql, const std::string& reason, const
   constexpr std::string_view kCannotCoerce = "42846";
   if (state == kCannotCoerce)
     return drivers::lasting_error(reason +
-                                  ". Drop the table so that it is created again, or convert the column with a "
-                                  "USING of your own: " +
+                                  ". Drop the table so that it is created again, or correct the USING "
+                                  "of this statement, and run it: " +
                                   sql);
   const auto message = reason + ". The rows cannot be written until this has run: " + sql;
   return state == "42501" ? drivers::lasting_error(message) : core::unavailable(message);
@@ -257,9 +257,10 @@ core::Error RowCatalog::conflict_of(const std::string& column, const std::string
   const bool needs_zone = (has_zone(type) && lacks_zone(wanted)) || (lacks_zone(type) && has_zone(wanted));
   const auto remedy =
       needs_zone ? ". Replace UTC if the times without a zone are in another. To fix it: " : ". To fix it: ";
-  return drivers::lasting_error("the column " + name + " is " + type + ", but the source's is now " + wanted + remedy +
-                                "ALTER TABLE " + address_.table + " ALTER " + name + " TYPE " + wanted + " USING " +
-                                name + (needs_zone ? " AT TIME ZONE 'UTC'" : "::" + wanted));
+  return drivers::lasting_error("the column " + name + " is " + type + ", but the source's is now " + wanted +
+                                ", and converting it could change the stored rows" + remedy + "ALTER TABLE " +
+                                address_.table + " ALTER " + name + " TYPE " + wanted + " USING " + name +
+                                (needs_zone ? " AT TIME ZONE 'UTC'" : "::" + wanted));
 }
 
 Result<void> RowCatalog::widen_for_value(std::string& type, rows::Type value) const {
