@@ -122,10 +122,10 @@ def test_a_run_by_an_indexed_cursor_scans_neither_table(tmp_path, source, target
     assert rows(target) == rows(source)
 
 
-def hold_read(fetches, expected, counts):
+def hold_read(sessions, further, fetches, expected, counts):
     """Notes how many batches are fetched before the reader begins."""
-    eventually(lambda: len(fetches.seen) >= expected, "the first batches are fetched")
-    time.sleep(0.3)
+    eventually(lambda: len(sessions.seen) >= further and len(fetches.seen) >= expected, "the first batches are fetched")
+    time.sleep(0.3)  # no event shows that a further batch is not coming
     counts.append(len(fetches.seen))
 
 
@@ -139,16 +139,19 @@ def test_further_sessions_fetch_the_pages_of_many_changed_rows_a_little_ahead(tm
     command = [tmp_path, source.far("t"), target.address("t"), "--cursor=version"]
     sync(*command)
     newest = count
-    for changed, jobs, expected in [(100, 4, 0), (6_000, 4, window), (6_000, 1, 0)]:
+    for changed, jobs, further, expected in [(100, 4, 0, 0), (6_000, 4, 3, window), (6_000, 1, 0, 0)]:
         source.sql(f"UPDATE t SET version = {newest} + id, note = '{newest}' WHERE id <= {changed}")
         source.sql("ANALYZE TABLE t")
         newest += changed
         fetches, counts = once_at(b"FORCE INDEX (PRIMARY)", lambda: None), []
-        hold = once_at(b"\x03SELECT `id`, `version`", functools.partial(hold_read, fetches, expected, counts))
-        source.proxy.on_request = lambda chunk, each=(fetches, hold): [note(chunk) for note in each]
+        sessions = once_at(b"READ UNCOMMITTED", lambda: None)
+        wait = functools.partial(hold_read, sessions, further, fetches, expected, counts)
+        hold = once_at(b"\x03SELECT `id`, `version`", wait)
+        source.proxy.on_request = lambda chunk, each=(sessions, fetches, hold): [note(chunk) for note in each]
         before = scanned_rows(source)
         assert sync(*command, f"--jobs={jobs}").counts[:3] == (0, changed, 0)
         assert counts == [expected]
+        assert len(sessions.seen) == further
         assert scanned_rows(source) - before < MAX_SCANNED_ROWS + 3 * changed
     assert rows(target) == rows(source)
 
