@@ -79,4 +79,9 @@ core::Result<void> DeclaredTypes::widen_for_column(std::string& type, const std:
   return core::ok();
 }
 
+Type DeclaredTypes::family_of(const std::string& type) const {
+  const auto parsed = parse_copied_type(type);
+  return parsed ? parsed->family() : Type::other;
+}
+
 }  // namespace flexi::connectors::duckdb

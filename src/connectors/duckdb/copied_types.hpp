@@ -37,6 +37,7 @@ class DeclaredTypes final : public tables::CopiedTypes {
                                       const rows::Column& declared) override;
   /// A value without a declared type is converted to the column's, or refused.
   core::Result<void> widen_for_value(std::string&, rows::Type) const override { return core::ok(); }
+  rows::Type family_of(const std::string& type) const override;
 };
 
 }  // namespace flexi::connectors::duckdb

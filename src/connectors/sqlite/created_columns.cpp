@@ -66,11 +66,13 @@ Column column_for(const Alteration::ColumnChange& change, const Alteration& alte
     return copied_decimal(change, alteration, present, options);
   auto column = Column::like(source, change.engine);
   const bool follows_rows = present && !alteration.source && change.existing->follows_schema;
-  if (follows_rows && !is_native && column.affinity == present->affinity) return *present;
   // As the key, INTEGER would be the row id, which takes nothing else.
-  if (alteration.key == std::vector{source.name} && source.type != Type::integer &&
-      is_same_name(column.declared, "INTEGER"))
-    column.declared = "INT";
+  const bool is_other_key = alteration.key == std::vector{source.name} && source.type != Type::integer;
+  const auto is_row_id = [is_other_key](const Column& key) {
+    return is_other_key && is_same_name(key.declared, "INTEGER");
+  };
+  if (follows_rows && !is_native && column.affinity == present->affinity && !is_row_id(*present)) return *present;
+  if (is_row_id(column)) column.declared = "INT";
   return column;
 }
 

@@ -368,8 +368,10 @@ Result<void> TableMerge::finish() {
 }
 
 void TableMerge::recover_types() {
-  // Those of this run are text because of its own rows.
-  std::erase_if(made_text_, [this](const std::string& name) { return has_name(changes_.made_text, name); });
+  // A column that this run has created is text because of its own rows.
+  std::erase_if(made_text_, [this](const std::string& name) {
+    return has_name(changes_.made_text, name) && !has_name(changes_.widened, name);
+  });
   const auto replay = std::bind_front(&rows::RowSpool::replay, content_.rows);
   tables::recover_types(task_.table.table_store(), options_, made_text_, {.replay = replay}, diagnostics_);
 }

@@ -177,6 +177,11 @@ Result<void> ColumnFitter::follow_type_change(PlannedColumn& column, const Schem
   const SourceTypeChange type_change(store_, source, declared);
   FLEXI_TRY(column.is_key ? core::ok() : type_change.replace_if_empty(options_.table, column.change));
   if (!options_.replaces_values) return core::ok();
+  if (!column.is_key && type_change.needs_interim_text(column.change)) {
+    column.fallback = Type::text;
+    column.forget_type();
+    return core::ok();
+  }
   FLEXI_TRY(column.has_met_schema, type_change.replace_if_conflicting(column.change, field));
   return core::ok();
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tables/write/nearest_column.hpp"
+#include "tables/write/type_recovery.hpp"
 
 namespace flexi::tables {
 
@@ -16,9 +17,19 @@ using ColumnChange = Alteration::ColumnChange;
 /// Widening follows such a change, and alters the table less often.
 bool are_related(Type first, Type second) { return first == second || rows::are_alike(first, second); }
 
+bool is_number_or_flag(Type family) { return rows::holds_numbers(family) || family == Type::boolean; }
+
+/// Text takes every value, and a number keeps the meaning of a flag.
+bool is_other_kind(Type stored, Type wanted) {
+  if (stored == Type::other || stored == Type::text || are_related(stored, wanted)) return false;
+  return !is_number_or_flag(stored) || !is_number_or_flag(wanted);
+}
+
+Type family_of(const Column& declared) { return declared.is_array ? Type::json : declared.type; }
+
 bool has_unrelated_type(const TargetColumn& stored, const ColumnChange& fresh, const Column& declared) {
   if (stored.nearest) return !are_related(stored.nearest->type.family(), fresh.nearest->type.family());
-  const auto family = declared.is_array ? Type::json : declared.type;
+  const auto family = family_of(declared);
   if (stored.is_copied_text) return rows::holds_numbers(family) || family == Type::boolean;
   return stored.copied_type != fresh.copied_type && !are_related(stored.rules.type, family);
 }
@@ -51,6 +62,17 @@ Result<void> SourceTypeChange::replace_if_empty(const std::string& table, Column
   return core::ok();
 }
 
+Type SourceTypeChange::stored_family(const ColumnChange& change) const {
+  if (change.nearest) return change.nearest->type.family();
+  const auto* copied_types = store_.copied_types();
+  return copied_types && !change.copied_type.empty() ? copied_types->family_of(change.copied_type) : Type::other;
+}
+
+bool SourceTypeChange::needs_interim_text(const ColumnChange& change) const {
+  const auto wanted = family_of(declared_);
+  return is_recoverable(wanted) && is_other_kind(stored_family(change), wanted);
+}
+
 Result<bool> SourceTypeChange::replace_if_conflicting(ColumnChange& change, const runtime::JsonMember& field) const {
   if (change.nearest) {
     FLEXI_TRY(auto fresh, with_new_type(change));
@@ -60,7 +82,12 @@ Result<bool> SourceTypeChange::replace_if_conflicting(ColumnChange& change, cons
   }
   auto* copied_types = store_.copied_types();
   if (!copied_types || change.copied_type.empty()) return true;
-  if (copied_types->widen_for_column(change.copied_type, change.wanted.name, source_, declared_)) return true;
+  // For the sake of stored values, widening may keep a type that would change the new ones.
+  const auto stored = stored_family(change), wanted = family_of(declared_);
+  const bool loses_zone = stored == Type::timestamptz && wanted != stored;
+  const bool may_widen = !loses_zone && !is_other_kind(stored, wanted);
+  if (may_widen && copied_types->widen_for_column(change.copied_type, change.wanted.name, source_, declared_))
+    return true;
   FLEXI_TRY(change, with_new_type(change));
   return true;
 }

@@ -17,11 +17,16 @@ class SourceTypeChange {
   /// A data frame guesses the type of a column without values. So a stored column that holds only NULL takes the type
   /// of its first values.
   core::Result<void> replace_if_empty(const std::string& table, Alteration::ColumnChange& change) const;
+  /// If all rows are written again: whether the stored values have no cast to the source's type, as from integer to
+  /// uuid. The column is then text until recover_types(), because a database may commit its DDL before the new rows.
+  bool needs_interim_text(const Alteration::ColumnChange& change) const;
   /// If all rows are written again, and no type covers both the column's and the source's, it takes the latter.
   /// @return false: it holds this value, but a later one needs another look
   core::Result<bool> replace_if_conflicting(Alteration::ColumnChange& change, const runtime::JsonMember& field) const;
 
  private:
+  /// Type::other unless its type comes from a source's.
+  Type stored_family(const Alteration::ColumnChange& change) const;
   /// With the type that a new column would get.
   core::Result<Alteration::ColumnChange> with_new_type(Alteration::ColumnChange change) const;
 

@@ -53,6 +53,8 @@ class CopiedTypes {
                                               const Column& declared) = 0;
   /// @return an error for runtime::cell_problem(), if the column would change such a value
   virtual core::Result<void> widen_for_value(std::string& type, Type value) const = 0;
+  /// It may give another family that is alike.
+  virtual Type family_of(const std::string& type) const = 0;
 
   // The same errors, for a column with a NearestType.
   virtual core::Error type_conflict(const std::string& column, const rows::DataType& type,

@@ -19,7 +19,8 @@ namespace {
 
 bool is_own_text(const TargetColumn& column) {
   const bool is_ours = column.inferred || column.nearest || !column.copied_type.empty() || column.is_copied_text;
-  return is_ours && column.rules.type == Type::text;
+  const bool stands_for_other = column.nearest && column.nearest->type.family() != Type::text;  // as for MySQL's UUIDs
+  return is_ours && !stands_for_other && column.rules.type == Type::text;
 }
 
 /// Tells a placeholder such as `tbc` from a column of names or codes.
@@ -45,6 +46,7 @@ class StoredTexts {
 
   /// An inferred type widens for it.
   bool take(std::string_view text) {
+    if (type_.family() == Type::time) return fits_declared_type(Type::time, text);  // which is never inferred
     const runtime::JsonMember cell{.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text};
     const auto value = rows::infer_value(cell, /*is_cell=*/true, cells_).type;
     if (value.type == Type::other || value.type == Type::text) return false;
@@ -168,6 +170,10 @@ class TypeRecovery {
 
 }  // namespace
 
+bool is_recoverable(Type family) {
+  return family != Type::other && family != Type::text && family != Type::bytes && family != Type::json;
+}
+
 void list_columns_made_text(RowsPlan& plan, const TableDefinition& altered, std::span<const rows::Row> first,
                             std::vector<std::string>& names) {
   std::map<const PlannedColumn*, StrayWords> inferred;
@@ -176,7 +182,7 @@ void list_columns_made_text(RowsPlan& plan, const TableDefinition& altered, std:
     if (!now || !is_own_text(*now)) continue;
     const auto* before = column.change.existing;
     const bool had_type = before && before->has_decided_type();
-    if (!column.unfit_value.empty() || (had_type && before->rules.type != Type::text)) names.push_back(now->name);
+    if (!column.unfit_value.empty() || (had_type && !is_own_text(*before))) names.push_back(now->name);
     else if (!had_type && column.change.inferred) inferred.try_emplace(&column);
   }
   rows::RowParser parser;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A column that `sync` has made text for some odd values gets a type again once they are gone.
+// A column that `sync` has made text for some odd values, or for its source's new type, gets a type again once the
+// values that needed text are gone.
 //
 // Invariant: this follows the commit of the rows, and only converts texts that are stored. So it needs no rollback,
 // which some databases lack for DDL, and a run that ends before it leaves the work to the next.
@@ -16,6 +17,9 @@
 namespace flexi::tables {
 
 class RowsPlan;
+
+/// Whether every database reads such values from their text.
+bool is_recoverable(Type family);
 
 /// Appends the columns that the plan has widened to text, or has created as text although most values have a type.
 /// @param first the first rows that it has covered

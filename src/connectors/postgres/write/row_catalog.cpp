@@ -255,8 +255,8 @@ core::Error RowCatalog::conflict_of(const std::string& column, const std::string
   };
   // A cast would use the zone of the user's session.
   const bool needs_zone = (has_zone(type) && lacks_zone(wanted)) || (lacks_zone(type) && has_zone(wanted));
-  const auto remedy =
-      needs_zone ? ". Replace UTC if the times without a zone are in another. To fix it: " : ". To fix it: ";
+  const auto remedy = needs_zone ? ". Replace UTC if the times without a zone are in another. To fix it: "
+                                 : ". If they have no such cast, correct the USING or drop the table. To fix it: ";
   return drivers::lasting_error("the column " + name + " is " + type + ", but the source's is now " + wanted +
                                 ", and converting it could change the stored rows" + remedy + "ALTER TABLE " +
                                 address_.table + " ALTER " + name + " TYPE " + wanted + " USING " + name +
@@ -269,6 +269,13 @@ Result<void> RowCatalog::widen_for_value(std::string& type, rows::Type value) co
   if (auto covering = covering_type(type, postgres_type(rows::DataType::widest(value))); !covering.empty())
     type = std::move(covering);
   return core::ok();
+}
+
+rows::Type RowCatalog::family_of(const std::string& type) const {
+  using enum rows::Type;
+  for (const auto family : {text, boolean, integer, real, bytes, time, timestamp, timestamptz, uuid, json})
+    if (!covering_type(type, postgres_type(rows::DataType::widest(family))).empty()) return family;
+  return other;
 }
 
 Result<std::string> RowCatalog::type_for(const rows::Schema& schema, const rows::Column& column) {

@@ -62,6 +62,7 @@ class RowCatalog final : public tables::CopiedTypes {
   core::Result<void> widen_for_column(std::string& type, const std::string& column, const rows::Schema& source,
                                       const rows::Column& declared) override;
   core::Result<void> widen_for_value(std::string& type, rows::Type value) const override;
+  rows::Type family_of(const std::string& type) const override;
   core::Error type_conflict(const std::string& column, const rows::DataType& type,
                             const rows::DataType& wanted) const override;
   core::Result<void> check_value(const rows::DataType& type, rows::Type value) const override;
