@@ -14,6 +14,8 @@ UUID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 # The type in PostgreSQL, that in MySQL, and a value.
 TYPES = {
     "int": ("int", "int", "7"),
+    "long": ("bigint", "bigint", "1"),
+    "flag": ("boolean", "boolean", "1"),
     "money": ("numeric(8,2)", "decimal(8,2)", "1.50"),
     "text": ("text", "text", "hello"),
     "uuid": ("uuid", None, UUID),
@@ -107,3 +109,14 @@ def test_an_integer_key_becomes_a_uuid(request, tmp_path, engine):
         fill(source, "postgres", {"v": kind}, key="v")
         sync(tmp_path, source.address("t"), database.address("t"))
     assert [str(value) for (value,) in rows(database, "v")] == [UUID]
+
+
+@pytest.mark.parametrize("origin", ["postgres", "mysql"])
+@pytest.mark.parametrize("engine", ENGINES)
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_numbers_and_flags_replace_each_other(request, tmp_path, origin, engine):
+    source, database = open_database(request, origin, "in"), open_database(request, engine, "out")
+    for kinds in (("long", "money", "flag"), ("flag", "flag", "long")):
+        fill(source, origin, dict(zip("abc", kinds, strict=True)))
+        sync(tmp_path, source.address("t"), database.address("t"))
+    assert rows(database) == [(1, 1, 1, 1), (2, None, None, None)]

@@ -24,6 +24,10 @@ std::string without_type_modifier(std::string_view type) {
                            : std::string(type.substr(0, open)).append(type.substr(type.rfind(')') + 1));
 }
 
+bool is_number_type(std::string_view type) {
+  return covering_type(type, "numeric") == "numeric" || covering_type(type, "double precision") == "double precision";
+}
+
 /// @param layout rows::InferredType::layout
 std::string timestamp_as_written(const std::string& column, const std::string& layout) {
   const auto length = std::min(layout.find_first_of("Z+-", 11), layout.size());
@@ -85,6 +89,9 @@ CreatedType CreatedType::without_length() const {
 
 std::string CreatedType::conversion(const std::string& quoted_column, const CreatedType& wanted) const {
   if (has_only_nulls()) return "NULL";
+  // The server casts a boolean only from and to `integer`.
+  if (is_number_type(sql()) && wanted.sql() == "boolean") return quoted_column + " <> 0";
+  if (sql() == "boolean" && is_number_type(wanted.sql())) return quoted_column + "::integer::" + wanted.sql();
   if (nearest && wanted.nearest)
     return widened_value(quoted_column, nearest->type, wanted.nearest->type) + "::" + wanted.sql();
   if (inferred.type == rows::Type::date && wanted.inferred.type != rows::Type::timestamp)
