@@ -28,7 +28,7 @@ struct ComparedTable {
   tables::TableSink::Traits sink;
   const SyncOptions& options;
   /// tables::SinkTransaction::count_respelled_keys()
-  std::function<core::Result<std::int64_t>(const Names&)> count_respelled_keys;
+  std::function<core::Result<std::int64_t>(const tables::KeySuspects&)> count_respelled_keys;
 };
 
 /// @return an error if the run must not publish its rows

@@ -6,6 +6,7 @@
 #include "rows/data_type.hpp"
 #include "rows/parsed_schemas.hpp"
 #include "rows/row_parser.hpp"
+#include "runtime/values/date_time.hpp"
 #include "tables/similar_name.hpp"
 
 namespace flexi::engine {
@@ -26,13 +27,53 @@ bool arrives_as_number(const JsonMember& field, const rows::Row& row, const Tabl
   return row.is_csv_row && !(run.is_cast_to_text && run.is_cast_to_text(field.name));
 }
 
+bool arrives_as_time(const JsonMember& field, const rows::Row& row, const TableRun& run, rows::ParsedSchemas& schemas) {
+  constexpr std::size_t kDayBytes = 10;
+  if (!runtime::DateTime::parse(field.text.substr(0, kDayBytes))) return false;
+  const auto schema = schemas.get(row.schema);
+  const auto* declared = schema && schema.value() ? schema.value()->find(field.name) : nullptr;
+  if (declared) return rows::holds_dates(declared->type);
+  return !(run.is_cast_to_text && run.is_cast_to_text(field.name));
+}
+
+/// Whether the field passes the test in each of the first rows.
+Result<bool> begins_with(const TableRun& run, const std::string& name, decltype(arrives_as_time) test) {
+  constexpr std::size_t kMaxRows = 100;
+  rows::RowParser parser;
+  rows::ParsedSchemas schemas;
+  const auto passes = [&](const rows::Row& row) {
+    if (!parser.parse(row)) return false;
+    const auto* field = tables::find_name(parser.members(), name, &JsonMember::name);
+    return field && test(*field, row, run, schemas);
+  };
+  bool all_pass = false;
+  FLEXI_TRY(run.rows->visit_first([&](std::span<const rows::Row> records) -> Result<void> {
+    all_pass = std::ranges::all_of(records.first(std::min(records.size(), kMaxRows)), passes);
+    return core::ok();
+  }));
+  return all_pass;
+}
+
+/// A run by a cursor must not scan the table for them.
+Result<Names> find_time_key(const ComparedTable& table, const tables::SyncChanges& changes) {
+  Names times;
+  for (const auto& name : table.comparison.text_key) {
+    FLEXI_TRY(const bool has_times, table.run.is_partial ? false : begins_with(table.run, name, arrives_as_time));
+    if (has_times || tables::has_name(changes.widened, name)) times.push_back(name);
+  }
+  return times;
+}
+
 /// A text column takes 1 and 1.0 for two keys. They may be, as versions are, so neither is changed into the other.
-/// @param spellings what the suspects may be written as
-Result<void> refuse_respelled_keys(const ComparedTable& table, const Names& suspects, const std::string& spellings) {
-  if (suspects.empty()) return core::ok();
+Result<void> refuse_respelled_keys(const ComparedTable& table, const tables::KeySuspects& suspects) {
+  if (suspects.columns.empty()) return core::ok();
   FLEXI_TRY(const auto count, table.count_respelled_keys(suspects));
   if (count == 0) return core::ok();
-  return core::conflict("the key (" + comma_separated(suspects) + ") is written " + spellings + " in another, so " +
+  const std::string spellings =
+      suspects.kind == tables::KeySuspects::Kind::numbers
+          ? "as 1 in one run and as 1.0 in another"
+          : "in two ways, such as with and without a time of day, a T, a fraction or a zone";
+  return core::conflict("the key (" + comma_separated(suspects.columns) + ") is written " + spellings + ", so " +
                         std::to_string(count) +
                         " of its rows would be stored twice. Write it as before, in the "
                         "source or with a --step; if these are different keys, add --force");
@@ -52,22 +93,11 @@ bool has_new_key(const TableRun& run, const tables::SyncChanges& changes) {
 }  // namespace
 
 Result<Names> find_numeric_key(const TableRun& run, const Names& key) {
-  constexpr std::size_t kMaxRows = 100;
   Names numeric;
-  rows::RowParser parser;
-  rows::ParsedSchemas schemas;
   for (const auto& name : key) {
-    const auto has_number = [&](const rows::Row& row) {
-      if (!parser.parse(row)) return false;
-      const auto* field = tables::find_name(parser.members(), name, &JsonMember::name);
-      return field && arrives_as_number(*field, row, run, schemas);
-    };
-    bool is_numeric = run.keeps_rows() && tables::has_name(run.survey.state.numeric_key, name);
-    FLEXI_TRY(run.rows->visit_first([&](std::span<const rows::Row> records) -> Result<void> {
-      is_numeric |= std::ranges::all_of(records.first(std::min(records.size(), kMaxRows)), has_number);
-      return core::ok();
-    }));
-    if (is_numeric) numeric.push_back(name);
+    const bool was_numeric = run.keeps_rows() && tables::has_name(run.survey.state.numeric_key, name);
+    FLEXI_TRY(const bool has_numbers, begins_with(run, name, arrives_as_number));
+    if (was_numeric || has_numbers) numeric.push_back(name);
   }
   return numeric;
 }
@@ -86,10 +116,9 @@ Result<void> approve_kept_rows(const ComparedTable& table, std::int64_t kept, ta
                           "). To delete them, run once without --cursor; to keep them, add --keep");
   if (changes.inserted == 0 || options.is_forced) return core::ok();
   FLEXI_TRY(const auto numbers, find_numeric_key(run, table.comparison.text_key));
-  FLEXI_TRY(refuse_respelled_keys(table, numbers, "as 1 in one run and as 1.0"));
-  auto widened = table.comparison.text_key;
-  std::erase_if(widened, [&changes](auto& name) { return !tables::has_name(changes.widened, name); });
-  return refuse_respelled_keys(table, widened, "as a day in one run and with the time 00:00:00");
+  FLEXI_TRY(refuse_respelled_keys(table, {numbers, tables::KeySuspects::Kind::numbers}));
+  FLEXI_TRY(const auto times, find_time_key(table, changes));
+  return refuse_respelled_keys(table, {times, tables::KeySuspects::Kind::times});
 }
 
 }  // namespace flexi::engine

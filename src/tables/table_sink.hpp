@@ -117,6 +117,16 @@ struct LoadContext {
   core::Diagnostics diagnostics{};
 };
 
+/// Columns of Comparison::text_key that may have one value in two spellings.
+struct KeySuspects {
+  enum class Kind {
+    numbers,  ///< 1 and 1.0
+    times,    ///< with and without a T, a zone, zeros after the seconds, or the clock of midnight
+  };
+  Names columns{};
+  Kind kind = Kind::numbers;
+};
+
 /// Writes some tables together. Errors name their table.
 /// Lifetime/threads: one thread; the sink and the arguments of TableSink::begin() outlive it
 class SinkTransaction {
@@ -135,12 +145,8 @@ class SinkTransaction {
   /// After compare().
   /// @param table its position in the group
   virtual const Comparison& comparison(std::size_t table) const = 0;
-  /// Of the keys that only the table has as 1 and only the rows have as 1.0, or the reverse. Likewise a day and its
-  /// midnight.
-  /// @param suspects of Comparison::text_key
-  virtual core::Result<std::int64_t> count_respelled_keys(std::size_t /*table*/, const Names& /*suspects*/) {
-    return 0;
-  }
+  /// Of the keys that only the table has in one spelling, and only the rows have in another.
+  virtual core::Result<std::int64_t> count_respelled_keys(std::size_t /*table*/, const KeySuspects&) { return 0; }
   /// @param decisions one for each table; a sink may add remarks
   virtual core::Result<Outcome> publish(std::span<Decision> decisions) = 0;
 

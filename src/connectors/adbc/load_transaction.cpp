@@ -29,7 +29,7 @@ class LoadTransaction final : public tables::SinkTransaction {
   Result<Outcome> compare() override { return done(comparison_.is_complete ? compare_rows() : core::ok()); }
   const tables::Comparison& comparison(std::size_t) const override { return comparison_; }
 
-  Result<std::int64_t> count_respelled_keys(std::size_t, const tables::Names& suspects) override {
+  Result<std::int64_t> count_respelled_keys(std::size_t, const tables::KeySuspects& suspects) override {
     return address_.about(session_.count(table_->key().respelled_keys(suspects)));
   }
 

@@ -85,7 +85,7 @@ void StagedTable::add_column(const LoadColumn& column) {
                   " ");
   const bool stores_times_as_text = !vendor_.as_tagged.empty();
   const auto kind = stored.type.kind;
-  const bool is_text = kind == Kind::text || (kind == Kind::timestamp && stores_times_as_text);
+  const bool is_text = kind == Kind::text || (rows::holds_dates(stored.type.family()) && stores_times_as_text);
   key_.columns.push_back({column.type.name, old, "s." + name, is_text});
   parts_.emplace("first_key", name);
   extend("key", "t." + name);

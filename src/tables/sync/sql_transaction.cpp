@@ -67,7 +67,7 @@ class SqlTransaction final : public SinkTransaction {
 
   const Comparison& comparison(std::size_t table) const override { return comparisons_[table]; }
 
-  Result<std::int64_t> count_respelled_keys(std::size_t table, const Names& suspects) override {
+  Result<std::int64_t> count_respelled_keys(std::size_t table, const KeySuspects& suspects) override {
     return session_.count(merges_[table].staged_key().respelled_keys(suspects));
   }
 

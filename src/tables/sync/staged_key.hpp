@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tables/sync_state.hpp"
+#include "tables/table_sink.hpp"
 
 namespace flexi::tables {
 
@@ -22,7 +23,7 @@ struct StagedKey {
   /// Comparison::text_key
   Names text_columns() const;
   /// After FROM, the keys of SinkTransaction::count_respelled_keys().
-  std::string respelled_keys(const Names& suspects) const;
+  std::string respelled_keys(const KeySuspects& suspects) const;
 };
 
 }  // namespace flexi::tables

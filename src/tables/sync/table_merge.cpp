@@ -223,7 +223,7 @@ StagedKey TableMerge::staged_key() const {
     const auto name = session_.store.quote(column->name);
     const auto type = column->rules.type;
     const bool holds_text = type == Type::text || (column->keeps_value_types && type != Type::json) ||
-                            (type == Type::timestamp && session_.dialect.stores_times_as_text());
+                            (rows::holds_dates(type) && session_.dialect.stores_times_as_text());
     key.columns.push_back({column->name, "t." + name, "s." + name, holds_text});
   }
   return key;

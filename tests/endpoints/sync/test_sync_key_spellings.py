@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A number is one key however it is written, and texts are never normalised."""
+"""A number or a time is one key however it is written, and texts are never normalised."""
 
 import json
+from datetime import UTC, date, datetime
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
@@ -10,7 +11,7 @@ from mysql_mirror_support import binlog_server  # noqa: F401
 from parquet_support import install_duckdb, load_pyarrow
 from program import BINARY
 from sql_databases import ENGINES, open_database
-from syncing import csv_file, rows, sync, syncing
+from syncing import csv_file, refusal, rows, sync, syncing
 
 pytestmark = [
     pytest.mark.parametrize("engine", [*ENGINES, *ADBC_ENDS]),
@@ -62,3 +63,55 @@ def test_a_day_is_not_stored_again_with_its_midnight(request, tmp_path, engine):
             said = run.communicate(timeout=120)
         assert run.returncode == 0 or (run.returncode == 1 and clock), said
         assert rows(out, "count(*)") == [(2,)]
+
+
+def stores_once(folder, kind, out, table, nights):
+    """Each night has one key in another spelling, which must update its row or be refused."""
+    for number, key in enumerate(nights):
+        with syncing(folder, file_of(folder, kind, [key]), out.address(table), "--key=id", "--keep") as run:
+            said = run.communicate(timeout=120)
+        assert run.returncode == 0 or (run.returncode == 1 and number > 0), said
+        assert "as 1.0" not in said[0]
+        assert rows(out, "count(*)", table) == [(1,)], (nights[0], key)
+
+
+# As pandas, Polars, DuckDB, JavaScript and spreadsheets write them.
+SPELLINGS = [
+    ["2026-03-01 10:00:00", "2026-03-01T10:00:00", "2026-03-01T10:00:00.000000", "2026-03-01 10:00"],
+    ["2026-03-01 10:00:00", "2026-03-01 10:00:00+00:00", "2026-03-01T10:00:00.000Z", "2026-03-01 10:00:00-05:00"],
+    ["2026-03-01 10:00:00.5+01:00", "2026-03-01T10:00:00.500000+0100", "2026-03-01 10:00:00.5+01"],
+    ["2026-03-01T00:00:00.000000", "2026-03-01"],
+]
+
+
+@pytest.mark.parametrize("kind", ["csv", "jsonl"])
+def test_a_time_is_not_stored_again_in_another_spelling(request, tmp_path, engine, kind):
+    out = open_database(request, engine)
+    for number, nights in enumerate(SPELLINGS):
+        stores_once(tmp_path, kind, out, f"t{number}", nights)
+
+
+def test_a_time_is_not_stored_again_with_another_type(request, tmp_path, engine):
+    out = open_database(request, engine)
+    instant = datetime(2026, 3, 1, tzinfo=UTC)
+    stores_once(tmp_path, "parquet", out, "days", [date(2026, 3, 1), instant.replace(tzinfo=None)])
+    stores_once(tmp_path, "parquet", out, "times", [instant.replace(tzinfo=None), instant])
+
+
+def test_near_times_stay_different_keys(request, tmp_path, engine):
+    out = open_database(request, engine)
+    clocks = ["02:00:00+02:00", "02:00:00+01:00", "02:00:00.5+01:00", "02:00:00.05+01:00", "20:00:00+01:00"]
+    for clock in clocks:
+        sync(tmp_path, file_of(tmp_path, "csv", [f"2026-10-25 {clock}"]), out.address("t"), "--key=id", "--keep")
+    assert rows(out, "count(*)") == [(len(clocks),)]
+
+
+def test_a_text_key_refuses_only_the_times_that_it_has_already(request, tmp_path, engine):
+    out = open_database(request, engine)
+    command = [tmp_path, "t.csv", out.address("t"), "--key=id", "--keep"]
+    for keys in (["tbc", "2026-03-01 10:00:00"], ["2026-03-01T01:00:00"]):
+        file_of(tmp_path, "csv", keys)
+        sync(*command)
+    file_of(tmp_path, "csv", ["2026-03-01T10:00:00.000Z"])
+    assert "1 of its rows would be stored twice" in refusal(*command)
+    assert rows(out, "count(*)") == [(3,)]
