@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "runtime/text/murmur.hpp"
+#include "runtime/values/date_time.hpp"
 #include "tables/read/changed_rows.hpp"
 #include "tables/similar_name.hpp"
 
@@ -22,6 +23,23 @@ void assign_order(std::string& order, std::string_view value) {
   order.assign(kDigits - std::min(digits, kDigits), '0').append(value.substr(0, kMaxBytes));
   std::ranges::replace_if(
       order, [](unsigned char c) { return c < ' ' || c > '}'; }, '}');
+}
+
+/// A time counts by its value, because a migration or another exporter may change its spelling.
+void append_identity(std::string& identity, std::string_view value) {
+  const auto time = runtime::DateTime::parse(value);
+  if (time && time->form != runtime::DateTime::Form::time)
+    identity.append("@").append(std::to_string(time->seconds)).append(".").append(std::to_string(time->nanos));
+  else identity.append(std::to_string(value.size())).append(":").append(value);
+}
+
+/// For a time, only the day and the minute, which all spellings in one zone share.
+std::string coarse_order(std::string order) {
+  constexpr std::size_t kYearEnd = 20, kDayEnd = kYearEnd + 6, kMinuteEnd = kDayEnd + 6;
+  if (order.size() < kMinuteEnd || order[kYearEnd] != '-') return order;
+  order[kDayEnd] = 'T';
+  order.resize(kMinuteEnd);
+  return order;
 }
 
 }  // namespace
@@ -58,7 +76,7 @@ const RowVersion& VersionReader::read(const rows::Row& row) {
   for (std::size_t i = 0; i < positions_.size(); ++i) {
     const auto& position = positions_[i];
     const auto* field = position && members[*position].kind != JsonMember::Kind::null ? &members[*position] : nullptr;
-    if (field) identity_.append(std::to_string(field->text.size())).append(":").append(field->text);
+    if (field) append_identity(identity_, field->text);
     identity_ += ',';
     if (i < key_.size()) version_.has_key &= field && (key_.size() > 1 || !field->text.empty());
     else if (field) assign_order(version_.order, field->text);
@@ -90,6 +108,10 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> NewVersions::close() {
     entries_[i].fate = kRepeated;
   }
   return std::nullopt;
+}
+
+bool NewVersions::may_be_in(const std::string& newest) const {
+  return oldest_unknown_ && (*oldest_unknown_ <= newest || coarse_order(*oldest_unknown_) <= coarse_order(newest));
 }
 
 NewVersions::Entry* NewVersions::find(const RowVersion& old) {

@@ -72,7 +72,7 @@ class NewVersions {
   /// @return the numbers of two rows that are the same version, but differ
   std::optional<std::pair<std::uint64_t, std::uint64_t>> close();
   /// Whether a file whose highest RowVersion::order is this one must be matched.
-  bool may_be_in(const std::string& newest) const { return oldest_unknown_ && *oldest_unknown_ <= newest; }
+  bool may_be_in(const std::string& newest) const;
   void match(const RowVersion& old, Fate file);
 
   /// For each row, in their order.

@@ -391,3 +391,28 @@ def test_the_first_format_of_the_file_state_is_read(tmp_path):
     csv_file(tmp_path, "id,v", "1,5", "2,6")
     assert sync(*command).counts == (1, 0, 0, 1)
     assert (tmp_path / "lake/snapshot.csv").read_bytes() == b"unread"
+
+
+@pytest.mark.parametrize("format", ["parquet", "csv", "jsonl"])
+@pytest.mark.parametrize("types", [("timestamp", "timestamptz"), ("timestamptz", "timestamp")], ids="-".join)
+def test_a_version_is_stored_once_after_its_cursor_gets_another_type(request, tmp_path, format, types):
+    install_duckdb(BINARY)
+    source = open_database(request, "postgres")
+    source.sql(f"CREATE TABLE t (id int PRIMARY KEY, v {types[0]}); INSERT INTO t VALUES (1, '2020-01-01 10:00Z')")
+    command = [tmp_path, source.address("t"), f"lake/?format={format}", *KEEP]
+    sync(*command)
+    source.sql("INSERT INTO t VALUES (2, '2020-01-02 10:00Z')")
+    sync(*command)
+    source.sql(f"ALTER TABLE t ALTER v TYPE {types[1]} USING v AT TIME ZONE 'UTC'")
+    assert sync(*command)["inserted"] == 0
+    assert sync(*command).counts[:3] == (0, 0, 0)
+    sync(tmp_path, f"lake/*.{format}", "all.jsonl", "--table=t")
+    lines = (tmp_path / "all.jsonl").read_text().splitlines()
+    assert sorted(int(json.loads(line)["id"]) for line in lines) == [1, 2]
+
+
+@pytest.mark.parametrize("flags", [["--key=id", "--cursor=v"], ["--key=v"]], ids=["cursor", "key"])
+def test_a_version_is_stored_once_in_any_spelling_of_its_time(tmp_path, flags):
+    for time in ("2020-01-01 10:00:00", "2020-01-01T10:00:00.000000", "2020-01-01T10:00:00Z"):
+        sync(tmp_path, csv_file(tmp_path, "id,v", f"1,{time}"), "lake/?format=csv", "--keep", *flags)
+        assert [path.read_text().count("\n") for path in (tmp_path / "lake").glob("*.csv")] == [2]
