@@ -99,6 +99,9 @@ Result<void> check_drift(const tables::SyncChanges& changes, const SyncOptions& 
 }
 
 std::optional<std::string> reason_for_full_read(const TableRun& run, const tables::Comparison& comparison) {
+  // The older items may have it too. A database declares its columns before it is read.
+  if (run.has_api_items && run.is_partial && !run.is_probe && !comparison.changes.added.empty())
+    return "the items have a new field (" + tables::comma_separated(comparison.changes.added) + ")";
   if (!comparison.is_complete || comparison.key_problem) return std::nullopt;
   // The source may have changed that key, or may have both.
   if (comparison.has_loose_match) return "a key has another spelling than in the destination";

@@ -94,7 +94,9 @@ Result<void> ChildTables::link(SourceParts& source, bool keeps_rows) const {
       if (!tables::has_name(link.columns, field)) child.key->push_back(field);
     FLEXI_TRY(check_child_masks(child, parent, children_[i]));
     if (!own.empty() || children_[i].is_single) continue;
-    if (keeps_rows) return core::invalid_argument("--keep needs a key: add --key " + child.name + ":COLUMN");
+    if (keeps_rows)
+      return core::invalid_argument("--keep needs a key: add --key " + child.name +
+                                    ":COLUMN, with a field of the child's own, because its place in a list can change");
     link.index_column = child.key->emplace_back(child.name + "_index");
   }
   return core::ok();

@@ -11,7 +11,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from copying import json_lines, run_copy
 from mock_api import make_api  # noqa: F401
 from mysql_mirror_support import binlog_server  # noqa: F401
-from sql_databases import open_database
+from sql_databases import ENGINES, open_database
 from syncing import db, refusal, rows, sync  # noqa: F401
 
 PAGING = "items=$.data&cursor=$.next&cursor_param=after&header.Authorization=secret"
@@ -276,3 +276,29 @@ def test_an_incomplete_list_changes_nothing(tmp_path, make_api, out, mark, optio
     page |= mark | {"results": [{"id": 1}]}
     assert "incomplete" in refusal(*command)
     assert rows(out, "id") == [(1,), (2,)]
+
+
+@pytest.mark.parametrize("engine", [*ENGINES, "adbc_sqlite"])
+@pytest.mark.extended_unless(engine=["sqlite", "duckdb"])
+def test_a_new_field_reaches_the_older_items(request, tmp_path, tracker, engine):
+    out = open_database(request, engine)
+    command = [tmp_path, tracker.url.replace(f"&{CHILDREN}", ""), out.address("issues"), "--key=id", "--cursor=updated"]
+    sync(*command)
+    del tracker.issues[0]
+    for key, issue in tracker.issues.items():
+        issue["rank_of"] = 10 * key
+    result = sync(*command)
+    assert "read in full, because the items have a new field (rank_of)" in result.table["remarks"]
+    assert result.table["added"] == ["rank_of"]
+    assert result.codes.count("column-added") <= 1
+    assert rows(out, "id, rank_of", "issues") == [(0, None), (1, 10), (2, 20), (3, 30), (4, 40)]
+    assert not sync(*command).table["full_read"]
+
+
+def test_a_new_field_reaches_the_older_children(tmp_path, tracker, out):
+    sync(tmp_path, tracker.url, out.address(), *FLAGS)
+    for comments in tracker.comments.values():
+        for comment in comments:
+            comment["likes"] = 1
+    sync(tmp_path, tracker.url, out.address(), *FLAGS)
+    assert rows(out, "DISTINCT likes", "comments") == [(1,)]
