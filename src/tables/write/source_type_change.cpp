@@ -30,7 +30,7 @@ Type family_of(const Column& declared) { return declared.is_array ? Type::json :
 bool has_unrelated_type(const TargetColumn& stored, const ColumnChange& fresh, const Column& declared) {
   if (stored.nearest) return !are_related(stored.nearest->type.family(), fresh.nearest->type.family());
   const auto family = family_of(declared);
-  if (stored.is_copied_text) return rows::holds_numbers(family) || family == Type::boolean;
+  if (stored.is_copied_text) return is_number_or_flag(family);
   return stored.copied_type != fresh.copied_type && !are_related(stored.rules.type, family);
 }
 

@@ -18,7 +18,7 @@ namespace flexi::tables {
 
 class RowsPlan;
 
-/// Whether every database reads such values from their text.
+/// Whether recover_types() tries to give a column such a type. MySQL refuses booleans and times with a zone.
 bool is_recoverable(Type family);
 
 /// Appends the columns that the plan has widened to text, or has created as text although most values have a type.
