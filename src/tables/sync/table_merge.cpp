@@ -108,10 +108,21 @@ Result<bool> TableMerge::approve(const ColumnChanges& planned) {
   FLEXI_TRY(context_.approve_columns(changes_));
   if (attempt_.is_trial) {
     ignored_ = planned.all;
+    planned_text_ = planned.made_text;
     return false;
   }
-  if (attempt_.commits_ddl && !attempt_.is_rehearsed && !changes_.drift().empty()) return again(Retry::rehearse);
+  if (!attempt_.commits_ddl) return true;
+  if (!attempt_.is_rehearsed && !changes_.drift().empty()) return again(Retry::rehearse);
+  FLEXI_TRY(save_made_text(planned.made_text));
   return true;
+}
+
+/// Before DDL that commits, so that the columns get their types back even if this run does not end.
+Result<void> TableMerge::save_made_text(const Names& columns) {
+  if (columns.empty() || stored_.table.run == 0) return core::ok();
+  for (const auto& name : columns)
+    if (!has_name(stored_.table.made_text, name)) stored_.table.made_text.push_back(name);
+  return session_.save_state(task_.state_row, stored_.table, stored_.table);
 }
 
 Result<void> TableMerge::find_key() {
@@ -161,6 +172,7 @@ void TableMerge::choose_columns() {
 
 const TargetColumn* TableMerge::choose_version() {
   const auto* column = column_of(content_.version_field);
+  if (column && has_name(planned_text_, column->name)) comparison_.unordered_version = column->name;
   if (!column || !has_name(filled_, column->name) || has_name(ignored_, column->name)) return nullptr;
   if (rows::holds_dates(column->rules.type) || rows::holds_numbers(column->rules.type)) return column;
   if (column->has_decided_type()) comparison_.unordered_version = column->name;

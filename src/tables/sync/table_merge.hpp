@@ -95,6 +95,7 @@ class TableMerge {
   core::Error again(Retry retry);
   core::Result<void> alter();
   core::Result<bool> approve(const ColumnChanges& planned);
+  core::Result<void> save_made_text(const Names& columns);
   core::Result<void> find_key();
   core::Result<void> count_old_rows();
   void choose_columns();
@@ -140,6 +141,7 @@ class TableMerge {
   TableDefinition table_;
   Names made_text_;  ///< as the state has them
   Names primary_key_, filled_, ignored_;
+  Names planned_text_;  ///< those of `ignored_` that a real run would widen to text
   Key key_;
   bool is_skipped_ = false, is_in_place_ = false, may_repeat_key_ = true;
   bool is_hidden_ = false;                    ///< this transaction has created the table, so no other can see it

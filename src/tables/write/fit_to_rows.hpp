@@ -35,7 +35,8 @@ core::Result<TableFit> fit_table_to_rows(TableStore& store, const WriteOptions& 
 
 struct ColumnChanges {
   std::vector<std::string> added{}, widened{};
-  std::vector<std::string> all{};  ///< also those that get their first type, or more digits
+  std::vector<std::string> all{};        ///< also those that get their first type, or more digits
+  std::vector<std::string> made_text{};  ///< those of `widened` that lose their type
 };
 
 /// Rows that can be read again.

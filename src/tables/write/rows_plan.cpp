@@ -8,6 +8,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "tables/similar_name.hpp"
 #include "tables/write/column_names.hpp"
+#include "tables/write/source_type_change.hpp"
 
 namespace flexi::tables {
 
@@ -70,7 +71,10 @@ ColumnChanges RowsPlan::changes() const {
                             existing->inferred->type.type == change.inferred->type.type;
     changes.all.push_back(change.wanted.name);
     if (!existing) changes.added.push_back(change.wanted.name);
-    else if (existing->has_decided_type() && !keeps_type) changes.widened.push_back(change.wanted.name);
+    if (!existing || !existing->has_decided_type() || keeps_type) continue;
+    changes.widened.push_back(change.wanted.name);
+    const auto family = change.inferred ? change.inferred->type.type : declared_family(store_, change);
+    if (family == Type::text && existing->rules.type != Type::text) changes.made_text.push_back(change.wanted.name);
   }
   return changes;
 }

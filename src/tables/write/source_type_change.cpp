@@ -36,6 +36,12 @@ bool has_unrelated_type(const TargetColumn& stored, const ColumnChange& fresh, c
 
 }  // namespace
 
+Type declared_family(TableStore& store, const ColumnChange& change) {
+  if (change.nearest) return change.nearest->type.family();
+  const auto* copied_types = store.copied_types();
+  return copied_types && !change.copied_type.empty() ? copied_types->family_of(change.copied_type) : Type::other;
+}
+
 Result<ColumnChange> SourceTypeChange::with_new_type(ColumnChange change) const {
   auto* copied_types = store_.copied_types();
   if (change.nearest) {
@@ -62,15 +68,9 @@ Result<void> SourceTypeChange::replace_if_empty(const std::string& table, Column
   return core::ok();
 }
 
-Type SourceTypeChange::stored_family(const ColumnChange& change) const {
-  if (change.nearest) return change.nearest->type.family();
-  const auto* copied_types = store_.copied_types();
-  return copied_types && !change.copied_type.empty() ? copied_types->family_of(change.copied_type) : Type::other;
-}
-
 bool SourceTypeChange::needs_interim_text(const ColumnChange& change) const {
   const auto wanted = family_of(declared_);
-  return is_recoverable(wanted) && is_other_kind(stored_family(change), wanted);
+  return is_recoverable(wanted) && is_other_kind(declared_family(store_, change), wanted);
 }
 
 Result<bool> SourceTypeChange::replace_if_conflicting(ColumnChange& change, const runtime::JsonMember& field) const {
@@ -83,7 +83,7 @@ Result<bool> SourceTypeChange::replace_if_conflicting(ColumnChange& change, cons
   auto* copied_types = store_.copied_types();
   if (!copied_types || change.copied_type.empty()) return true;
   // For the sake of stored values, widening may keep a type that would change the new ones.
-  const auto stored = stored_family(change), wanted = family_of(declared_);
+  const auto stored = declared_family(store_, change), wanted = family_of(declared_);
   const bool loses_zone = stored == Type::timestamptz && wanted != stored;
   const bool may_widen = !loses_zone && !is_other_kind(stored, wanted);
   if (may_widen && copied_types->widen_for_column(change.copied_type, change.wanted.name, source_, declared_))

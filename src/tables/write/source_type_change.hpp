@@ -7,6 +7,9 @@
 
 namespace flexi::tables {
 
+/// Type::other unless the column's type comes from a source's.
+Type declared_family(TableStore& store, const Alteration::ColumnChange& change);
+
 /// Replaces the type of a created column where widening it would not follow its source.
 /// Lifetime/threads: one value; the arguments of the constructor outlive it
 class SourceTypeChange {
@@ -25,8 +28,6 @@ class SourceTypeChange {
   core::Result<bool> replace_if_conflicting(Alteration::ColumnChange& change, const runtime::JsonMember& field) const;
 
  private:
-  /// Type::other unless its type comes from a source's.
-  Type stored_family(const Alteration::ColumnChange& change) const;
   /// With the type that a new column would get.
   core::Result<Alteration::ColumnChange> with_new_type(Alteration::ColumnChange change) const;
 

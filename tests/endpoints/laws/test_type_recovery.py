@@ -11,7 +11,7 @@ from created_types import column_types
 from history_ends import parquet
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
-from syncing import db, rows, sync  # noqa: F401
+from syncing import csv_file, db, refusal, rows, sync  # noqa: F401
 
 VALUES = {
     "whole": ["9", "100", "5"],
@@ -72,6 +72,18 @@ def test_deleting_the_row_with_the_word_restores_the_type(db, tmp_path):
     load(tmp_path, db, {"n": [9, 100, "tbc"]})
     assert "column-restored" in codes(load(tmp_path, db, {"n": [9, 100]}))
     assert numbers(db, "n") == [9, 100]
+
+
+@pytest.mark.parametrize("db", ["mysql", "duckdb"], indirect=True)
+def test_the_type_returns_after_a_run_that_has_failed_with_the_word(db, tmp_path):
+    """These databases commit the widened column before the rows."""
+    load(tmp_path, db, {"n": [9, 100], "m": [1, 2]})
+    before = types(db)
+    db.sql("ALTER TABLE t ADD CHECK (m IS NOT NULL)" if db.engine == "mysql" else "ALTER TABLE t ALTER m SET NOT NULL")
+    refusal(tmp_path, csv_file(tmp_path, "id,n,m", "1,9,1", "2,tbc,"), db.address("t"), "--key=id")
+    assert types(db) != before
+    load(tmp_path, db, {"n": [9, 101], "m": [1, 2]})
+    assert (types(db), numbers(db, "n")) == (before, [9, 101])
 
 
 def test_a_declared_type_returns_too(db, tmp_path):

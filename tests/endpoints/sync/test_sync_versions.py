@@ -80,6 +80,8 @@ def test_a_cursor_that_cannot_order_the_rows_is_refused(dwh, tmp_path):
     assert 't.csv:3: column "seen": "unknown"' in dwh.refuse(f"{old}|2,unknown,x", "--cursor=seen", "--keep")
     assert "older rows could" in dwh.refuse(f"{old}|2,2026-Q1,x", "--cursor=seen")
     assert dwh.texts("id, v") == ["1 new"]
+    dwh.load("id,seen,v|1,2026-01-06,newer|2,2026-01-01,x", "--cursor=seen")
+    assert dwh.texts("id, v") == ["1 newer", "2 x"]
 
 
 @pytest.mark.parametrize("dwh", ["sqlite"], indirect=True)
