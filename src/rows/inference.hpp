@@ -52,7 +52,7 @@ InferredType widened(const InferredType& column, const InferredType& value);
 bool can_widen(const InferredType& stored, const InferredType& wanted);
 /// For runtime::cell_problem().
 inline constexpr std::string_view kCannotWiden =
-    "does not fit the column's type, and its earlier values cannot be turned back into their text (name a "
-    "placeholder with ?null=, or change the column to text)";
+    "does not fit the column's type, and its earlier values cannot be turned back into their text (write it like "
+    "them, or change the column to text; if it stands for a missing value, name it with ?null=)";
 
 }  // namespace flexi::rows

@@ -125,7 +125,8 @@ void print_verdict(const Verdict& verdict, const std::string& command) {
       << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
       << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables")
       << ":\n  " << printable(command)
-      << "\nIf the mirror has --step flags, add them too, or its rows are copied without their masks and filters."
+      << "\nGive it the mirror's own --include, --exclude and --step flags. Otherwise the mirror gets other tables, or "
+         "rows without their masks and filters."
       << "\nIf the mirror was made with --once, repeat that command instead."
       << "\nIf a server runs the mirror: flexiconnect sources reset LABEL --table TABLE\n"
       << "If `copy` applies the changes without create=yes, empty its tables and add --restart to that command.\n"
