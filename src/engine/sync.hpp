@@ -81,6 +81,7 @@ struct SyncedTable {
   std::string name{};
   std::int64_t read = 0, filtered = 0;
   bool is_partial = false;  ///< it was read by its cursor
+  bool is_new = false;      ///< it was created, and not as a further partition
   tables::SyncChanges changes{};
   std::optional<core::Error> error{};
 };

@@ -58,7 +58,9 @@ Result<Names> with_partition_column(Names key, const Names& stored_key, const st
   return key;
 }
 
-core::Error lost_key_error(const std::string& column) {
+core::Error lost_key_error(const std::string& column, const tables::SyncState& last) {
+  if (is_same_field(column, last.partition_column))
+    return core::conflict("it has rows of runs with --partition " + column + "=VALUE: add that flag");
   return core::conflict("the rows no longer have \"" + column +
                         "\", which is in this table's primary key. If that column was renamed, rename it here too. "
                         "Otherwise change the primary key, or drop the table");
@@ -103,7 +105,7 @@ Result<Names> choose_key(const TableRun& run, const Names& own_columns, tables::
     return tables::has_name(own_columns, name) && !tables::has_name(run.survey.state.missing, name) && !is_given(name);
   };
   const auto lost = std::ranges::find_if(primary_key, is_lost);
-  if (lost != primary_key.end() && !(options.is_forced && key.empty())) return lost_key_error(*lost);
+  if (lost != primary_key.end() && !(options.is_forced && key.empty())) return lost_key_error(*lost, run.survey.state);
   if (key.empty() && options.keeps_rows) return core::invalid_argument("--keep needs a key: add --key COLUMN");
   if (key.empty() && run.keeps_rows())
     return core::conflict("without a key, it cannot keep the rows that the source has deleted. Add --key COLUMN, or "

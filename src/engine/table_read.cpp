@@ -299,6 +299,8 @@ void TableRead::suggest_partition(const tables::SyncChanges& changes) const {
 
 SyncedTable TableRead::result(tables::SyncChanges changes) const {
   auto table = result_;
+  const bool is_further_partition = job_.options.partition.is_set() && !survey_.state.columns.empty();
+  table.is_new = changes.is_created && !is_further_partition;
   suggest_partition(changes);
   changes.superseded += result_.changes.superseded;
   std::ranges::copy(result_.changes.remarks, std::back_inserter(changes.remarks));

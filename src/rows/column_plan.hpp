@@ -108,6 +108,7 @@ class ColumnPlan {
                       const FamilyRules& rules);
   void declare_type(const Schema& schema, const Column& source);
   void declare_stored_times(const Schema& schema);
+  void declare_days();
   void read_cell(Field& field, const runtime::CellOptions& cells);
   void convert_stored_time(Token& value);
   void replace_declared_type(const Field& field, const Token& member, const Schema* schema);
@@ -137,6 +138,7 @@ class ColumnPlan {
   bool is_dynamic_ = false;    ///< its source lets a column mix numbers and text
   bool is_all_text_ = true;    ///< strings and cells
   bool has_json_values_ = false;
+  bool takes_midnights_ = false;  ///< the last schema declares days, but the column has timestamps
 };
 
 inline bool ColumnPlan::take_settled(Field& field, bool has_cells) {

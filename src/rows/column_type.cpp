@@ -77,10 +77,12 @@ void ColumnPlan::declare(const Schema* schema) {
   is_json_null_ = source && std::ranges::any_of(schema->objects, marks_it);
   is_dynamic_ = schema && engine_named(schema->engine).has_dynamic_types && !(source && source->type == Type::json);
   refuses_non_finite_ = false;
+  takes_midnights_ = false;
   stored_times_.reset();
   if (!source || is_fixed_) return;
   declare_type(*schema, *source);
   declare_stored_times(*schema);
+  if (source->type == Type::date && !source->is_array && !stored_times_) declare_days();
   if (source->type != Type::decimal) return;
   extent_.expect_decimals();
   const auto holds_nan = [](const std::optional<DataType>& type) { return type && type->kind == Kind::json; };
@@ -107,6 +109,14 @@ void ColumnPlan::declare_stored_times(const Schema& schema) {
   if (has_values() || (inherited_ && !holds_dates(inherited_->family()))) return;
   declared_ = type;
   fits_inherited_ = inherited_ && (inherited_->kind != Kind::date || type.kind == Kind::date);
+}
+
+/// Among timestamps, a day is its midnight, as in a SQL table.
+void ColumnPlan::declare_days() {
+  if (!has_values() && !inherited_) return;
+  const auto current = type();
+  takes_midnights_ = current.family() == Type::timestamp;
+  if (takes_midnights_) declared_ = current;
 }
 
 core::Result<void> ColumnPlan::read(Field& field, const Token& member, const runtime::CellOptions* cells) {
@@ -139,7 +149,7 @@ void ColumnPlan::add(Field& field, const Token& member, const Schema* schema, st
   const auto is_json = [this] { return declared_ && declared_->kind == Kind::json; };
   if (is_json_null_ && member.is == Token::Is::null && is_json()) field.value.is = Token::Is::opaque;
   if (is_fixed_ || field.value.is == Token::Is::null) return;
-  if (stored_times_) convert_stored_time(field.value);
+  if (stored_times_ || takes_midnights_) convert_stored_time(field.value);
   if (declared_ && !fits(*declared_, field, Conversion::exact)) replace_declared_type(field, member, schema);
   if (member.text.size() > length_ && !fits_length(*declared_, member.text)) length_ = SIZE_MAX;
   if (fits_inherited_) fits_inherited_ = fits(*inherited_, field, Conversion::exact);

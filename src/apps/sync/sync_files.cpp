@@ -37,8 +37,8 @@ std::unique_ptr<formats::FileSet> open_file_set(const std::optional<connectors::
 Result<std::vector<std::unique_ptr<formats::FileSet>>>
 list_file_sets(const std::optional<connectors::s3::Address>& bucket, const formats::FileSetLayout& layout,
                const std::string& subfolders) {
-  FLEXI_TRY(const auto names,
-            open_file_set(bucket, {.folder = layout.folder, .pattern = subfolders + layout.file})->list());
+  FLEXI_TRY(auto names, open_file_set(bucket, {.folder = layout.folder, .pattern = subfolders + layout.file})->list());
+  std::ranges::sort(names);
   std::vector<std::unique_ptr<formats::FileSet>> sets;
   for (const auto& name : names) {
     auto own = layout;
@@ -111,6 +111,7 @@ class FileDestination {
     files.open = std::bind_front(open_file_set, bucket_, layout);
     if (!template_ && !objects_.names_object()) {
       layout.folder.resize(layout.folder.size() - partition_folder_.size());
+      if (layout.is_partition) files.list_partitions = std::bind_front(list_file_sets, bucket_, layout, "*=*/");
       layout.is_partition = !layout.is_partition;
       files.list_overlapping = std::bind_front(list_file_sets, bucket_, layout, layout.is_partition ? "*=*/" : "");
     }
@@ -131,8 +132,9 @@ class FileDestination {
   /// If each table has its own folder.
   formats::ListTableFiles table_lister() const {
     const auto root = to_.path.empty() || to_.path.ends_with('/') ? to_.path : to_.path + "/";
-    return std::bind_front(list_file_sets, bucket_, layout_of({root + "snapshot" + objects_.extension}, root.size()),
-                           "*/");
+    auto layout = layout_of({root + "snapshot" + objects_.extension}, root.size());
+    layout.is_partition = !partition_folder_.empty();
+    return std::bind_front(list_file_sets, bucket_, layout, "*/" + partition_folder_);
   }
 
  private:

@@ -38,6 +38,20 @@ Result<void> remove_partitions(const TableFiles& table) {
   return core::ok();
 }
 
+/// So that a new day's partition does not get the values that the earlier days have masked.
+Result<void> continue_last_partition(const TableFiles& table, tables::SyncState& state) {
+  FLEXI_TRY(const auto partitions, table.list_partitions());
+  for (auto files = partitions.rbegin(); files != partitions.rend(); ++files) {
+    FLEXI_TRY(const auto stored, FileState::read(**files));
+    if (stored.sync.run == 0) continue;
+    state.masks = stored.sync.masks;
+    state.excluded = stored.sync.excluded;
+    state.columns = stored.sync.columns;
+    break;
+  }
+  return core::ok();
+}
+
 class FileTransaction final : public tables::SinkTransaction {
  public:
   struct Member {
@@ -120,6 +134,8 @@ class FileSink final : public tables::TableSink {
     FLEXI_TRY(const auto stored, FileState::read(*files));
     tables::SyncSurvey survey{.state = stored.sync, .partition = partition_};
     FLEXI_TRY(survey.hazards, survey_overlap(table));
+    const bool is_new_partition = tables_[table].list_partitions && stored.sync.run == 0;
+    FLEXI_TRY(is_new_partition ? continue_last_partition(tables_[table], survey.state) : core::ok());
     // A run that replaces the files keeps no rows, whichever cursor has followed them.
     survey.state.is_followed &= keeps_rows_;
     if (present.empty()) return survey;

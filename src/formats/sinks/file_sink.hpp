@@ -26,6 +26,7 @@ struct TableFiles {
   std::string cursor{};  ///< with OldRows::kept, the column that tells the versions of a row apart
   /// What a reader of the table's folder would also get: its partitions, or for a partition the table's own files.
   ListTableFiles list_overlapping{};
+  ListTableFiles list_partitions{};  ///< of a partition: all that its table has, in the order of their names
   /// Of a partition in Parquet: the files of all partitions (shared_columns.hpp). Otherwise null.
   std::function<std::unique_ptr<FileSet>()> open_partitions{};
 };

@@ -15,6 +15,23 @@ namespace flexi::formats {
 
 using core::Result;
 
+namespace {
+
+/// Whether no other type holds both the older partitions' values and the new ones.
+bool ends_as_text(const TypeChange& change) {
+  const auto from = rows::DataType::parse(change.from), to = rows::DataType::parse(change.to);
+  if (!from || !to) return false;
+  if (to->kind == rows::Kind::text) return true;
+  const auto takes_anything = [](rows::Type family) {
+    return family == rows::Type::text || family == rows::Type::json;
+  };
+  if (takes_anything(from->family()) || takes_anything(to->family())) return false;
+  const bool are_numbers = rows::holds_numbers(from->family()) && rows::holds_numbers(to->family());
+  return !are_numbers && !rows::covering_type(*from, *to);
+}
+
+}  // namespace
+
 SharedColumns::SharedColumns(const TableFiles& partition, tables::LoadContext context)
     : partition_(partition), plain_encoding_(partition.encoding), context_(std::move(context)),
       files_(partition.open_partitions()) {}
@@ -32,7 +49,7 @@ Result<const TableFiles*> SharedColumns::inherit() {
 void SharedColumns::add_changes(tables::Comparison& comparison) const {
   for (const auto& change : partition_.encoding.types->changes()) {
     comparison.changes.widened.push_back(change.column);
-    if (change.to == rows::DataType{.kind = rows::Kind::text}.str())
+    if (ends_as_text(change))
       comparison.hazards.push_back({"the column \"" + change.column + "\" would change from " + change.from +
                                         " to text in all partitions, permanently",
                                     "Correct its values, or"});
