@@ -60,7 +60,8 @@ core::Result<void> refuse_lost_masks(const TableRules& rules, const TableRules& 
   if (lost.empty()) return core::ok();
   return core::invalid_argument(
       "the last run masked " + lost +
-      ", but these flags do not. Repeat its --mask, or add --restart to copy its real values");
+      ", but these flags do not. Repeat its --mask, or add --restart to copy its real values. If the column was "
+      "renamed, mask its new name, and add --restart");
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ flexi_library(flexi_connector_postgres
           changes/stream.cpp changes/table_choice.cpp changes/table_state.cpp changes/transaction_reader.cpp
           changes/snapshot_source.cpp changes/snapshot_reader.cpp migrations/table_groups.cpp write/references.cpp
           migrations/generated_keys.cpp migrations/index_builder.cpp migrations/settlement.cpp
+          migrations/adopted_columns.cpp
           migrations/translation.cpp migrations/widening.cpp uncopied_objects.cpp foreign_keys.cpp native_script.cpp
           migrations/enum_types.cpp migrations/case_conversions.cpp changes/early_connections.cpp write/binary_copy.cpp
           write/binary_values.cpp migrations/generated_columns.cpp migrations/dependent_views.cpp write/stall_guard.cpp

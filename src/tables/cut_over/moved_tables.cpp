@@ -2,12 +2,26 @@
 #include "tables/cut_over/moved_tables.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "tables/cut_over/change_watch.hpp"
 #include "tables/structure/mirror_options.hpp"
 
 namespace flexi::tables {
+
+namespace {
+
+core::Result<std::set<std::string>> names_with_style(Database& mirror,
+                                                     const std::function<bool(const TableStyle&)>& is_wanted) {
+  FLEXI_TRY(const auto entries, mirror.mirrored_tables());
+  std::set<std::string> names;
+  for (const auto& entry : entries)
+    if (is_wanted(TableStyle::stored_in(entry))) names.insert(display_name(entry.schema, entry.table));
+  return names;
+}
+
+}  // namespace
 
 core::Result<MovedTables> MovedTables::of(Database& source, Database& mirror, const Selection& selection) {
   MovedTables moved{.source = {source}, .mirror = {mirror}, .selection = selection};
@@ -22,17 +36,14 @@ core::Result<MovedTables> MovedTables::of(Database& source, Database& mirror, co
 }
 
 core::Result<std::set<std::string>> MovedTables::adopted_names() const {
-  FLEXI_TRY(const auto entries, mirror.database.mirrored_tables());
-  std::set<std::string> names;
-  for (const auto& entry : entries)
-    if (TableStyle::stored_in(entry).is_adopted) names.insert(display_name(entry.schema, entry.table));
-  return names;
+  return names_with_style(mirror.database, &TableStyle::is_adopted);
 }
 
 core::Result<bool> MovedTables::has_derived_tables() const {
-  FLEXI_TRY(const auto adopted, adopted_names());
+  const auto has_own_types = [](const TableStyle& style) { return style.is_adopted && !style.has_chosen_types; };
+  FLEXI_TRY(const auto own, names_with_style(mirror.database, has_own_types));
   for (std::size_t i = 0; i < size(); ++i)
-    if (source.tables[i].engine != mirror.tables[i].engine && !adopted.contains(source.name(i))) return true;
+    if (source.tables[i].engine != mirror.tables[i].engine && !own.contains(source.name(i))) return true;
   return false;
 }
 

@@ -28,7 +28,7 @@ struct MovedTables {
   std::size_t size() const { return source.tables.size(); }
   /// The source's names of the tables that the application has created.
   core::Result<std::set<std::string>> adopted_names() const;
-  /// Whether the mirror has chosen the types of any table, because its source is another engine.
+  /// Whether the mirror has chosen types in any table, because its source is another engine.
   core::Result<bool> has_derived_tables() const;
 };
 

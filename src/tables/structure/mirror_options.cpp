@@ -143,7 +143,8 @@ TableStyle TableStyle::stored_in(const Schema& definition) {
           .is_adopted = object_text(definition, "adopted") == "yes",
           .lower_case = object_text(definition, "lower_case") == "yes",
           .cast = object_text(definition, "cast"),
-          .has_nearest_types = object_text(definition, "nearest") == "yes"};
+          .has_nearest_types = object_text(definition, "nearest") == "yes",
+          .has_chosen_types = object_text(definition, "chosen types") == "yes"};
 }
 
 void TableStyle::store(Schema& definition) const {
@@ -152,6 +153,7 @@ void TableStyle::store(Schema& definition) const {
   if (lower_case) set_object(definition, {"lower_case", "", "yes"});
   if (!cast.empty()) set_object(definition, {"cast", "", cast});
   if (has_nearest_types) set_object(definition, {"nearest", "", "yes"});
+  if (has_chosen_types) set_object(definition, {"chosen types", "", "yes"});
 }
 
 void TableStyle::apply_case(Schema& definition) const {

@@ -49,13 +49,15 @@ struct MirrorOptions {
 
 /// How one table follows its source. It is decided when a mirror first meets the table, so that neither an upgrade nor
 /// a forgotten flag changes it.
-/// Format: the objects "whole", "adopted", "lower_case", "cast" and "nearest" of the definition in the registry.
+/// Format: the objects "whole", "adopted", "lower_case", "cast", "nearest" and "chosen types" of the definition in the
+/// registry.
 struct TableStyle {
   bool is_whole = false;    ///< it gets defaults, indexes and constraints from another engine
   bool is_adopted = false;  ///< somebody else has created it
   bool lower_case = false;
   std::string cast{};
   bool has_nearest_types = false;  ///< otherwise it keeps the wider types of earlier releases
+  bool has_chosen_types = false;   ///< it is adopted, but a migration of its source has since added or retyped columns
 
   static TableStyle stored_in(const Schema& definition);
   void store(Schema& definition) const;

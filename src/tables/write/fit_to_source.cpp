@@ -113,6 +113,11 @@ class MirrorMigration {
       return change.existing && is_fixed && !alteration.replaces_key &&
              former.find(change.wanted.name)->native_type == change.wanted.native_type;
     });
+    const auto has_new_declaration = [&former](auto& change) {
+      return !change.existing || former.find(change.wanted.name)->native_type != change.wanted.native_type;
+    };
+    if (style_.is_adopted && !former.columns.empty())
+      style_.has_chosen_types |= std::ranges::any_of(alteration.columns, has_new_declaration);
     if (style_.has_nearest_types && source_.engine != store_.traits().engine) {
       if (has_same_casts) std::erase_if(alteration.columns, [&](auto& change) { return is_kept(change, former); });
       choose_nearest_types(alteration);

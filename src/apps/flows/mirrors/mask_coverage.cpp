@@ -216,9 +216,9 @@ core::Error renamed_column_error(const std::string& table, const std::string& fo
   const auto shown = expressions::excerpt(name);
   return core::conflict("table " + table + ": the column " + expressions::excerpt(former_name) +
                         " seems to have been renamed to " + shown +
-                        ", which the steps would not mask or filter. Changes wait until the steps use the new name "
-                        "(to copy " +
-                        shown + " as it is, add a step that sets it to itself)");
+                        ", which the steps would not mask or filter. Changes wait until your masks, filters or steps "
+                        "use the new name (to copy " +
+                        shown + " as it is, add a mask or step that sets it to itself)");
 }
 
 }  // namespace flexi::apps

@@ -31,6 +31,11 @@ bool has_object(const Schema& table, const NativeObject& object) {
   return std::ranges::count(table.objects, object) > 0;
 }
 
+bool names_column(const NativeObject& object) {
+  const auto kind = std::ranges::find(object_kinds(), object.kind, &ObjectKind::name);
+  return kind == object_kinds().end() ? object.kind == kProvisionalKind : kind->names_column;
+}
+
 /// A suspended key is not validated during a migration.
 NativeObject as_restored(NativeObject actual, const NativeObject& former) {
   constexpr std::string_view kNotValid = " NOT VALID";
@@ -156,7 +161,7 @@ Result<void> TableMigration::adopt(const Schema& wanted) {
   return core::ok();
 }
 
-Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::string_view action) {
+Result<void> TableMigration::migrate(Schema wanted, Rows rows, std::string_view action) {
   const auto& earlier = table_.definition;
   const auto* partition_key = find_object(actual_, "partition_key");
   const auto* id = find_object(wanted, "id");
@@ -170,6 +175,7 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
   FLEXI_TRY(check_composites(wanted));
   record_kept_columns(table_, actual_, wanted);
   FLEXI_TRY(is_replaced ? core::ok() : rename_columns(wanted, id || rows == Rows::current));
+  FLEXI_TRY(follows_declarations(wanted) ? choose_added_types(wanted) : core::ok());
   // The first comparison covers an object that the two servers print differently, the second one whose column was
   // renamed.
   FLEXI_TRY(drop_objects([&](auto&, auto& object) {
@@ -191,8 +197,9 @@ Result<void> TableMigration::migrate(const Schema& wanted, Rows rows, std::strin
   for (const auto& column : wanted.columns) {
     FLEXI_TRY(table_.omitted.find(column.name) ? core::ok() : migrate_column(column, wanted, rows));
   }
+  FLEXI_TRY(follows_declarations(wanted) ? follow_declarations(wanted) : core::ok());
   FLEXI_TRY(create_partitions(wanted));
-  table_.definition = wanted;
+  table_.definition = std::move(wanted);
   return core::ok();
 }
 
@@ -257,9 +264,7 @@ Result<void> TableMigration::rename_columns(const Schema& wanted, bool has_lasti
   const auto rename = [&](rows::Column& column, const std::string& name) -> Result<void> {
     FLEXI_TRY(alter("RENAME " + quoted_name(column.name) + " TO " + quoted_name(name)));
     for (auto& object : earlier.objects)
-      if (const auto kind = std::ranges::find(object_kinds(), object.kind, &ObjectKind::name);
-          kind != object_kinds().end() && kind->names_column && object.name == quoted_name(column.name))
-        object.name = quoted_name(name);
+      if (names_column(object) && object.name == quoted_name(column.name)) object.name = quoted_name(name);
     column.name = name;
     return refresh();
   };
@@ -294,7 +299,8 @@ Result<void> TableMigration::migrate_column(const rows::Column& column, const Sc
   const auto name = quoted_name(column.name);
   if (!actual) return alter("ADD " + column_clause(column));
   const auto style = style_of(table_);
-  const bool has_own_types = style.is_adopted && wanted.engine != "postgresql";
+  const bool is_provisional = find_object(wanted, kProvisionalKind, name) != nullptr;
+  const bool has_own_types = style.is_adopted && wanted.engine != "postgresql" && !is_provisional;
   bool is_another = actual->generated != column.generated &&
                     (!earlier || (rows != Rows::current && earlier->generated != column.generated));
   // It is left from a column that the source had dropped, or has been added on both sides.
@@ -319,9 +325,9 @@ Result<void> TableMigration::migrate_column(const rows::Column& column, const Sc
   if (is_kept) return core::ok();
   if (style.is_whole && rows == Rows::current) return follow_nearest_type(column, *actual, rows);
   const bool stays_in_family = earlier && earlier->type == column.type && !find_cast_enum(wanted, column.name);
-  const bool is_uncast =
-      find_object(wanted, kProvisionalKind, name) || column.native_type == widest_postgres_type(column);
-  if (style.has_nearest_types && rows != Rows::cleared && stays_in_family && is_uncast)
+  const bool is_uncast = is_provisional || column.native_type == widest_postgres_type(column);
+  const bool has_nearest_type = style.has_nearest_types || (style.is_adopted && is_provisional);
+  if (has_nearest_type && rows != Rows::cleared && stays_in_family && is_uncast)
     return follow_nearest_type(column, *actual, rows);
   // This changes no value. The user could not run it, as a new type exists only in this transaction.
   if (rows != Rows::cleared && find_cast_enum(wanted, column.name))

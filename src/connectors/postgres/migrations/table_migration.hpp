@@ -9,6 +9,7 @@
 
 #include "connectors/postgres/migrations/table_objects.hpp"
 #include "connectors/postgres/migrations/table_registry.hpp"
+#include "rows/data_type.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -35,7 +36,7 @@ class TableMigration {
   /// `current`: they stay valid. `cleared`: the table is to be emptied. `kept`: they stay, although the source's have
   /// changed.
   enum class Rows { current, cleared, kept };
-  core::Result<void> migrate(const rows::Schema& wanted, Rows rows, std::string_view action);
+  core::Result<void> migrate(rows::Schema wanted, Rows rows, std::string_view action);
   /// Of the objects that came from the source.
   /// @return whether any was dropped
   core::Result<bool> drop_objects(const std::function<bool(const ObjectKind&, const rows::NativeObject&)>& is_dropped);
@@ -71,6 +72,14 @@ class TableMigration {
   core::Result<void> detach_partitions(const rows::Schema& wanted, std::string_view action);
   core::Result<void> create_partitions(const rows::Schema& wanted);
   core::Result<void> check_composites(const rows::Schema& wanted) const;
+
+  // In adopted_columns.cpp.
+  bool follows_declarations(const rows::Schema& wanted) const;
+  /// The columns that the mirror adds, or has added, get the types of a table that it has created.
+  core::Result<void> choose_added_types(rows::Schema& wanted) const;
+  /// Lets the other columns take what a migration has allowed on the source. None becomes narrower.
+  core::Result<void> follow_declarations(rows::Schema& wanted);
+  core::Result<void> make_room(const rows::Column& actual, const rows::DataType& needed);
 
   DdlSession& session_;
   TableRegistry& registry_;

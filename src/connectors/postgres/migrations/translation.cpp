@@ -154,6 +154,21 @@ Result<Schema> translate(const Schema& source, const std::pair<std::string, std:
   return definition;
 }
 
+Result<void> choose_nearest_types(Schema& definition, const std::vector<std::string>& columns) {
+  FLEXI_TRY(const auto source, original_of(definition));
+  FLEXI_TRY(const auto casts, tables::Cast::parse(tables::TableStyle::stored_in(definition).cast));
+  const auto structure = tables::Structure::of(source);
+  for (auto& column : definition.columns) {
+    const auto* original = tables::find_in_any_case(source, column.name);
+    if (std::ranges::count(columns, column.name) == 0 || !tables::cast_type(casts, source, *original).empty()) continue;
+    auto nearest = provisional_type(source, structure, *original, {.is_whole = true, .has_nearest_types = true});
+    if (nearest.empty()) continue;
+    definition.objects.push_back({kProvisionalKind, quoted_name(column.name), column.native_type});
+    column.native_type = std::move(nearest);
+  }
+  return core::ok();
+}
+
 std::string plain_name(std::string_view quoted) {
   const auto tokens = tables::ddl_tokens(quoted, "postgresql");
   return tokens.empty() ? "" : tokens.back().text;

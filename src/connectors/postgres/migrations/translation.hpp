@@ -7,6 +7,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "connectors/postgres/migrations/table_registry.hpp"
 #include "tables/structure/mirror_options.hpp"
@@ -30,6 +31,8 @@ bool has_compact_uuids(const rows::Column& source);
 /// to other tables
 core::Result<rows::Schema> translate(const rows::Schema& source, const std::pair<std::string, std::string>& name,
                                      bool is_renamed, const tables::TableStyle& style);
+/// Gives these columns of an adopted table's definition the types that they would have in a created one.
+core::Result<void> choose_nearest_types(rows::Schema& definition, const std::vector<std::string>& columns);
 /// Without columns if it is not stored.
 core::Result<rows::Schema> original_of(const rows::Schema& definition);
 /// Also for a table that an earlier release has registered.
