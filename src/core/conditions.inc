@@ -389,6 +389,9 @@ FLEXI_CONDITION("rows-mailed", warning, per_problem,
 FLEXI_CONDITION("rows-orphaned", warning, per_problem,
   "After `--replace`, a foreign key in SQLite would refer to a missing row. Nothing is replaced.",
   "Add that row to the source, or first delete the rows that refer to it.")
+FLEXI_CONDITION("rows-outdated", note, per_problem,
+  "By `--cursor`, rows of a file or an API are older than the stored ones, so `sync` has not written them. An empty cursor counts as oldest.",
+  "If the stored rows are wrong, as after a mistyped date, run once without `--cursor`.")
 FLEXI_CONDITION("rows-read-again", warning, frequent,
   "The rows that share the last cursor value are read again.",
   "Write with `upsert`, so that they are not doubled.")

@@ -126,6 +126,7 @@ std::optional<std::string> reason_for_full_read(const TableRun& run, const table
 Result<Decision> decide(const ComparedTable& table) {
   Decision decision{.changes = table.comparison.changes, .state = table.run.state};
   auto& changes = decision.changes;
+  changes.outdated = changes.superseded;
   changes.superseded += table.run.repeated_rows.value_or(0);
   if (!table.comparison.is_complete) return decision;
   FLEXI_TRY(decide_columns(table, decision));

@@ -297,11 +297,21 @@ void TableRead::suggest_partition(const tables::SyncChanges& changes) const {
     report("rows that may have come from " + last.name + " are overwritten");
 }
 
+void TableRead::report_outdated_rows(std::int64_t count) const {
+  if (count == 0) return;
+  observer_.diagnostics->accept({"rows-outdated"_code,
+                                 input_.name + ": " + std::to_string(count) +
+                                     " of its rows are not written, because the stored ones have a higher " +
+                                     input_.cursor,
+                                 "if those are wrong, run once without --cursor"});
+}
+
 SyncedTable TableRead::result(tables::SyncChanges changes) const {
   auto table = result_;
   const bool is_further_partition = job_.options.partition.is_set() && !survey_.state.columns.empty();
   table.is_new = changes.is_created && !is_further_partition;
   suggest_partition(changes);
+  report_outdated_rows(changes.outdated);
   changes.superseded += result_.changes.superseded;
   std::ranges::copy(result_.changes.remarks, std::back_inserter(changes.remarks));
   if (auto remark = remark_on_kept_rows(changes.kept); !remark.empty()) changes.remarks.push_back(std::move(remark));

@@ -80,6 +80,7 @@ class TableRead final : private core::InputObserver {
   core::Result<void> finish_columns(rows::SampleRow& sample);
   FieldEdits stamp() const;
   void suggest_partition(const tables::SyncChanges& changes) const;
+  void report_outdated_rows(std::int64_t count) const;
   rows::SampleRow sample_row();
   void complete(tables::SyncState& state);
 

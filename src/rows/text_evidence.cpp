@@ -52,11 +52,12 @@ std::string TextEvidence::problem(std::string_view column) const {
   return runtime::cell_problem(column, first_text_, "has made it a text column");
 }
 
-void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column) const {
+void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column, bool is_key) const {
   const bool may_be_code = first_text_.find_first_of("0123456789") != first_text_.npos;
-  const auto* then = may_be_code ? ". Then drop the table, and load all its rows again"
-                                 : ". `sync` restores the type once all values fit. After `copy`, drop the table, and "
-                                   "load all its rows again";
+  std::string then = ". `sync` restores the type once all values fit. After `copy` or in a flow,";
+  if (may_be_code) then = ". Then";
+  if (is_key) then = ". A key stays text, so then";
+  then += " convert the column yourself, or drop the table if you can load all its rows again";
   const auto add = [&](std::string_view cause, std::string_view remedy) {
     notes.add(cause, column, {"column-is-text"_code, problem(column), std::string(remedy) + then});
   };

@@ -29,7 +29,7 @@ class TextEvidence {
   bool has_text() const { return texts_ > 0; }
   /// Whether it has text, although most values look like numbers or dates.
   bool is_doubtful() const;
-  void add_table_note(ColumnNotes& notes, std::string_view column) const;
+  void add_table_note(ColumnNotes& notes, std::string_view column, bool is_key) const;
   /// A file has one note for all its doubtful columns.
   void extend_file_note(std::optional<core::Diagnostic>& note, std::string_view column) const;
 

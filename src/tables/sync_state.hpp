@@ -65,6 +65,7 @@ struct SyncChanges {
   std::int64_t inserted = 0, updated = 0, deleted = 0, unchanged = 0;
   std::int64_t kept = 0;            ///< although a full read has not found them
   std::int64_t superseded = 0;      ///< read, but an equal or newer row has its key
+  std::int64_t outdated = 0;        ///< those of them that a stored row has superseded
   std::uint64_t escaped_cells = 0;  ///< core::Destination::escaped_cells()
   bool is_created = false;
   Names key{};

@@ -59,6 +59,14 @@ def test_add_list_and_revoke(server, by_url):
     eventually(lambda: status_with(server, key) == 401, "it is refused", seconds=0 if by_url else 30)
 
 
+def test_an_unknown_receipt_tells_how_to_find_the_message_of_a_key(server):
+    key = keys(server, "add", "shop", "--actions", "log").stdout.strip()
+    with server.client() as client:
+        envelope(post_log(client, "event", "x", bearer(key) | {"Idempotency-Key": "a1"}), 202)
+    assert "'~key:NAME~a1'" in run_cli("receipt", "a1", "--url", server.url).stderr
+    assert run_cli("receipt", "~key:shop~a1", "--url", server.url).returncode == 0
+
+
 def test_invalid_keys_are_not_created(own):
     names = [{"name": name} for name in ("", "a b", "a" * 49, "é", 7)]
     actions = [{"actions": each} for each in ([], "log", ["*"], ["a,b"], [""], ["keys.create"], ["me.get"], None)]

@@ -84,8 +84,15 @@ int judge_ledger(const json::object& data) {
 
 int receipt(const Target& target, const std::string& id, const std::string& action) {
   const auto url = "/receipts/" + percent_encode(id) + (action.empty() ? "" : "?action=" + percent_encode(action));
-  return show_data(target, url, print_receipt,
-                   [](const json::object& data) { return text(data, "state") == "unknown" ? exit_refused : exit_ok; });
+  const auto is_unknown = [](const json::object& data) { return text(data, "state") == "unknown"; };
+  const auto print = [&](const json::object& data) {
+    print_receipt(data);
+    if (is_unknown(data) && !id.starts_with('~'))
+      std::cerr << "If an API key has sent it with this idempotency key, ask for '~key:NAME~" << printable(id)
+                << "'.\n";
+  };
+  return show_data(target, url, print,
+                   [&](const json::object& data) { return is_unknown(data) ? exit_refused : exit_ok; });
 }
 
 int ledger(const Target& target) {

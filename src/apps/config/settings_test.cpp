@@ -43,6 +43,15 @@ TEST(Settings, CommasOfTheEnvironmentStandBetweenAddressesAndBetweenHosts) {
   EXPECT_EQ(urls, (std::vector<std::string>{"kafka://one:9092,two:9092/orders", "file:a.jsonl", "cron:0,30 7 * * *", "mailto:a@example.com"}));
 }
 
+TEST(Settings, APathIsNeverPartOfTheAddressBeforeIt) {
+  for (const char* first : {"a.xlsx", "file:a.jsonl", "file:a?format=csv", "postgres://db/shop/orders", "s3://lake/a.csv"})
+    for (const char* path : {"b.csv", "b.xlsx", "./b", "out/"}) {
+      std::vector<std::string> urls{first, path};
+      join_hosts(urls);
+      EXPECT_EQ(urls, (std::vector<std::string>{first, path}));
+    }
+}
+
 TEST(Settings, AStopEndsBeforeDockerKills) {
   EXPECT_LE(Settings().stop_grace + std::chrono::seconds(2), std::chrono::seconds(10)) << "what has to close after the grace needs a moment, too";
 }

@@ -72,7 +72,7 @@ Result<void> check_job_tables(const CustomActionOptions& action) {
 Result<void> check_sync(CustomActionOptions action) {
   const auto& job = action.job;
   if (action.from.size() != 1 || action.to.size() != 1)
-    return core::invalid_argument("sync needs one source and one destination");
+    return core::invalid_argument("sync needs one source and one destination: write a job for each pair");
   if (job.replace || !(job.upsert + action.when + action.shape).empty() || !action.to.front().settings.empty())
     return core::invalid_argument("sync takes key, where and steps instead of replace, upsert, when and shape");
   FLEXI_TRY(query_of(job));

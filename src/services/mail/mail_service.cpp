@@ -257,6 +257,7 @@ awaitable<Result<Reply>> MailService::send(Request request, core::Mail mail, Cal
   reply.remarks = std::move(remarks);
   if (logger) {
     std::string data = reply.message + ": " + subject;
+    for (const auto& refused : delivered.value().refused) data += (refused.waiting ? " [deferred: " : " [refused: ") + refused.address + "]";
     co_await leave_entry(*logger, std::move(request.id), request.accepted_at, std::move(data), std::move(context));
   }
   co_return reply;

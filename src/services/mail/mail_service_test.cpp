@@ -23,8 +23,9 @@ class MemoryMailbox final : public core::Mailer, public core::Mailbox {
     for (auto& known : mails)
       if (known.id == mail.id) co_return core::Delivered::duplicate;
     mails.push_back(std::move(mail));
-    co_return core::Delivered::sent;
+    co_return core::Delivered(core::Delivered::sent, "", refused);
   }
+  core::RefusedRecipients refused;
   core::awaitable<core::Result<core::MailPage>> search(core::MailSearch search, core::CallContext) override {
     const auto limit = search.limit;
     if (!search.cursor.empty() && search.cursor != "2") co_return core::invalid_argument("bad cursor");
@@ -180,6 +181,13 @@ TEST_F(MailServiceTest, SendsAndLeavesOneEntry) {
   EXPECT_EQ(logger_.requests[0].action, "log");
   EXPECT_EQ(logger_.requests[0].payload.get<core::LogEntry>().name, "mail");
   EXPECT_EQ(logger_.requests[0].payload.get<core::LogEntry>().data, "sent to you@example.com: Hi");
+}
+
+TEST_F(MailServiceTest, TheEntryNamesThoseWhoHaveNotGotIt) {
+  mailbox_.refused = {{.address = "b@x.org", .answer = "550"}, {.address = "c@x.org", .answer = "452", .waiting = true}};
+  ASSERT_TRUE(send({"me@example.com", "a@x.org,b@x.org,c@x.org", "Hi", "Hello"}));
+  EXPECT_EQ(logger_.requests.at(0).payload.get<core::LogEntry>().data,
+            "sent to a@x.org,b@x.org,c@x.org: Hi [refused: b@x.org] [deferred: c@x.org]");
 }
 
 TEST_F(MailServiceTest, TheMailAndItsEntryKeepTheTraceOfTheirRequest) {

@@ -66,14 +66,15 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const ro
                 {"column-is-text"_code, runtime::cell_problem(column.name, value, "has made it a text column"),
                  remedy});
     };
-    if (values.is_doubtful() || (column.had_other_type && values.has_text())) values.add_table_note(notes, column.name);
+    if (values.is_doubtful() || (column.had_other_type && values.has_text()))
+      values.add_table_note(notes, column.name, column.is_key);
     else if (!column.causes.oversized_number.empty())
       add(column.causes.oversized_number,
           "It has too many digits for a decimal. For numbers, change the column to DOUBLE");
     else if (!column.causes.mixed_value.empty() && column.is_inferred_text)
-      add(column.causes.mixed_value,
-          "The values before it have another type. To choose one, drop the table, and load all its rows again with "
-          "--cast");
+      add(column.causes.mixed_value, "The values before it have another type. To choose one, convert the column "
+                                     "yourself, or load all rows into a new table with "
+                                     "--cast");
   }
   for (auto& note : notes.merged()) diagnostics.report(std::move(note));
 }

@@ -19,6 +19,7 @@ struct ColumnReport {
     std::string name, declared_type;
     bool is_inferred_text = false;
     bool had_other_type = false;
+    bool is_key = false;
     rows::TextCauses causes{};
     std::string former_type{};  ///< empty: it had none, or only NULLs
     bool is_added = false;

@@ -113,6 +113,7 @@ ColumnReport RowsPlan::report_on(const TableDefinition& altered) const {
                               .is_inferred_text = is_text,
                               .had_other_type =
                                   is_text && change.existing && change.existing->inferred->type.type != Type::other,
+                              .is_key = column.is_key,
                               .causes = column.plan.text_causes(),
                               .former_type = had_type ? change.existing->declared_type : "",
                               .is_added = !change.existing,

@@ -131,7 +131,8 @@ def test_only_a_column_that_was_widened_returns(db, tmp_path):
 def test_a_key_stays_text(db, tmp_path):
     for key in ("1", "tbc", "1"):
         (tmp_path / "t.csv").write_text(f"id,n\n2,1\n{key},1\n")
-        sync(tmp_path, "t.csv", db.address("t"), "--key=id")
+        said = str(sync(tmp_path, "t.csv", db.address("t"), "--key=id"))
+        assert ("A key stays text" in said) == (key == "tbc")
     assert rows(db, "id") == [("1",), ("2",)]
 
 

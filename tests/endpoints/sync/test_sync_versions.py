@@ -36,6 +36,18 @@ def test_an_older_row_also_loses_while_columns_change_and_rows_are_deleted(dwh):
     assert dwh.texts("id, v") == ["1 1", "2 new"]
 
 
+@pytest.mark.parametrize("seen", ["2026-01-02", ""])
+def test_a_note_tells_how_to_correct_a_mistyped_cursor(dwh, seen):
+    assert (
+        "rows-outdated"
+        not in dwh.load("id,seen,v|1,2062-01-02,wrong|1,2062-01-02,wrong", "--key=id", "--cursor=seen").codes
+    )
+    corrected = f"id,seen,v|1,{seen},right|2,2026-01-01,b"
+    assert "rows-outdated" in dwh.load(corrected, "--cursor=seen").codes
+    dwh.load(corrected)
+    assert dwh.texts("id, v") == ["1 right", "2 b"]
+
+
 def test_the_present_row_of_a_database_always_wins(request, dwh, tmp_path):
     shop = open_database(request, "sqlite")
     shop.sql("CREATE TABLE t AS SELECT 1 AS id, 10 AS rev UNION ALL SELECT 1, 10")

@@ -7,6 +7,7 @@
 #include "apps/flows/adapters/webhook_client.hpp"
 #include "apps/flows/addresses/address_template.hpp"
 #include "apps/flows/addresses/placeholders.hpp"
+#include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/addresses/query_text.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/job_settings.hpp"
@@ -232,9 +233,10 @@ void diagnose_loops(const services::broker::CustomActionOptions& action, const c
 void join_hosts(std::vector<NamedAddress>& entries) {
   std::vector<NamedAddress> joined;
   for (auto& entry : entries) {
-    if (joined.empty() || !joined.back().is_plain() || !entry.is_plain() || starts_address(entry.url))
-      joined.push_back(std::move(entry));
-    else joined.back().url.append(",").append(entry.url);
+    const bool may_continue = !joined.empty() && joined.back().is_plain() && entry.is_plain();
+    if (may_continue && !starts_address(entry.url) && continues_address(joined.back().url, entry.url))
+      joined.back().url.append(",").append(entry.url);
+    else joined.push_back(std::move(entry));
   }
   entries = std::move(joined);
 }

@@ -16,4 +16,8 @@ const connectors::Connector* connector_claiming(const std::string& path);
 /// An address as it is; for a plain path, that of the file, with its format chosen by its name.
 std::string address_of_argument(const std::string& text);
 
+/// A list in a variable is split at every comma, so an entry without a scheme may be the rest of the one before it: a
+/// host, or part of a name or an option. Otherwise it is a path.
+bool continues_address(const std::string& previous, const std::string& text);
+
 }  // namespace flexi::apps
