@@ -15,6 +15,7 @@ from generators import CLIENTS, DESCRIPTION, run
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "system"))
 
 from flow_support import REJECTED, action, append, make_webhook, numbered, serve  # noqa: E402, F401
+from waiting import eventually  # noqa: E402
 
 PATHS = yaml.safe_load(DESCRIPTION.read_text())["paths"]
 OPERATIONS = [
@@ -66,6 +67,8 @@ def test_a_generated_client(language, serve, make_webhook, tmp_path):
     )
     server.send({"n": 1}, "events", key="dead")
     server.expect_dead_letters(2)
+    # Percentiles are null until they are first sampled, which could happen between the two reads below.
+    eventually(lambda: ".data.actions.ways.p50ms" in members(server.http.get("/system").json()), "they are sampled")
 
     reads = [f"{name}={IDS[name]}" if name in IDS else name for name in READS]
     seen = json.loads(run(*command, server.url, json.dumps(ORDER), *reads))
