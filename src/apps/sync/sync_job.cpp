@@ -192,8 +192,13 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
     if (part.input.child && !part.input.steps.empty()) job.inputs.front().rules += part.input.rules;
     job.inputs.push_back(std::move(part.input));
   }
-  if (source.selection)
-    job.selects = [selection = *source.selection](auto& name) { return selection.contains("", name); };
+  if (source.selection) {
+    // The source's selection does not know which of the job's queries are excluded.
+    const tables::Selection remaining("*", tables::comma_separated(action.job.exclude));
+    job.selects = [selection = *source.selection, remaining](auto& name) {
+      return selection.contains("", name) && remaining.contains("", name);
+    };
+  }
   plan.job = std::move(job);
   return plan;
 }

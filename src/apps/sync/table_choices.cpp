@@ -230,12 +230,23 @@ class TableChoices {
   std::set<std::string> names_;
 };
 
+bool casts_column(const tables::Cast& cast, const std::string& name, const rows::Schema& table) {
+  return std::ranges::any_of(table.columns, [&](auto& column) {
+    return cast.rank_in_rows(name, &table, column.name) > 0;
+  });
+}
+
 bool may_apply(const tables::Cast& cast, const SourcePart& part) {
-  const auto matches = [&](const rows::Column& column) {
-    return cast.rank_in_rows(part.input.name, &part.schema, column.name) > 0;
-  };
-  if (!part.schema.columns.empty()) return std::ranges::any_of(part.schema.columns, matches);
-  return matches({.name = cast.subject.substr(cast.subject.rfind('.') + 1)});
+  if (!part.schema.columns.empty()) return casts_column(cast, part.input.name, part.schema);
+  return cast.rank_in_rows(part.input.name, &part.schema, cast.subject.substr(cast.subject.rfind('.') + 1)) > 0;
+}
+
+/// Whether it names a table of the source, which this run may leave out.
+bool names_listed_table(const tables::Cast& cast, const SourceParts& source) {
+  return std::ranges::any_of(source.catalog, [&cast](const rows::Schema& table) {
+    const auto name = tables::display_name(table.schema, table.table);
+    return cast.subject.starts_with(name + ".") && casts_column(cast, name, table);
+  });
 }
 
 }  // namespace
@@ -280,7 +291,8 @@ Result<std::vector<std::string>> casts_of_parts(const SourceParts& source, const
   std::vector<std::string> options(source.parts.size());
   for (const auto& cast : parsed) {
     // Otherwise it is for a field that a step adds, or each table reports it.
-    const bool has_table = std::ranges::any_of(source.parts, std::bind_front(may_apply, cast));
+    const bool has_table =
+        std::ranges::any_of(source.parts, std::bind_front(may_apply, cast)) || names_listed_table(cast, source);
     for (std::size_t i = 0; i < options.size(); ++i)
       if (!has_table || may_apply(cast, source.parts[i]))
         options[i] += (options[i].empty() ? "" : ",") + cast.subject + "=" + cast.type;

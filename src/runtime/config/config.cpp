@@ -282,6 +282,10 @@ class Reader final : public EachField<Reader> {
       if (number > 0 && number < extra.least_bare) return problems.push_back({place.path, "must have a unit: " + readings(digits, is_time) + place.more});
       if (is_time && number > 0) warnings.push_back({place.path, "has no unit, and is read as milliseconds: write " + digits + "ms" + place.more});
     }
+    if constexpr (std::is_same_v<Value, std::vector<std::string>> && std::is_same_v<decltype(given), const std::string_view&>) {
+      value = parse_list(given, extra.continues);
+      return accept(place.origin, value, field);
+    }
     if (auto* wrong = assign(given, value)) problems.push_back({place.path, wrong + place.more});
     else accept(place.origin, value, field);
   }

@@ -80,6 +80,7 @@ class OptionVisitor {
     const char* one_of = nullptr;  ///< the words that it may be, read in any case: "auto, yes, no"
     Audience audience = Audience::advanced;
     bool unset = false;  ///< writing its value out would differ from omitting it, so it is printed as a comment
+    bool (*continues)(std::string_view, std::string_view) = nullptr;  ///< of a list: see parse_list()
   };
 
   virtual void field(std::string_view key, std::string& value, std::string_view doc, const Extra& extra) = 0;

@@ -36,9 +36,10 @@ std::optional<bool> parse_switch(std::string_view text) {
   return std::nullopt;
 }
 
-std::vector<std::string> parse_list(std::string_view given) {
+std::vector<std::string> parse_list(std::string_view given, ContinuesEntry continues) {
   auto text = unquoted(given);
-  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  const bool has_brackets = text.starts_with('[') && text.ends_with(']');
+  if (has_brackets) text = text.substr(1, text.size() - 2);
   std::vector<std::string> items;
   std::string item;
   char quote = 0;
@@ -52,7 +53,10 @@ std::vector<std::string> parse_list(std::string_view given) {
     const char c = text[at];
     if (c == quote) quote = 0;
     else if (quote == 0 && (c == '"' || c == '\'') && trimmed(item).empty()) quote = c;
-    if (quote != 0 || (c != ',' && c != '\n')) {
+    const bool may_continue = continues && !has_brackets && quote == 0 && c == ',' && at + 1 < text.size();
+    const bool is_own_comma =
+        may_continue && unquoted(item) == trimmed(item) && continues(item, std::string_view(text).substr(at + 1));
+    if (quote != 0 || is_own_comma || (c != ',' && c != '\n')) {
       item += c;
       continue;
     }

@@ -22,7 +22,11 @@ std::string unquoted(std::string_view text);
 /// "true", "yes", "on", "1" and their opposites, in any case.
 std::optional<bool> parse_switch(std::string_view text);
 
+/// Whether a comma between these two texts is part of the entry.
+using ContinuesEntry = bool (*)(std::string_view entry, std::string_view rest);
+
 /// `a, b`, `["a", "b"]`, or one a line. A comma in quotes is the item's own; what is empty is no item.
-std::vector<std::string> parse_list(std::string_view text);
+/// @param continues is not asked within brackets, or after a quoted item. May be null
+std::vector<std::string> parse_list(std::string_view text, ContinuesEntry continues = nullptr);
 
 }  // namespace flexi::runtime

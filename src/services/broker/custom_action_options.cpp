@@ -159,9 +159,9 @@ void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("url", url, "Its service: http://host:port/path, grpc://host:port, rpc://host:port or gorpc://host:port, at most one per transport; https://, grpcs://, rpcs:// or gorpcs:// for TLS; or amqp:action.NAME for your own consumer", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("to", to, "Its destinations, instead of url. Each gets every message, and has its own retries and dead letters. An entry is an address or { name, url, … } (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("from", from, "Its sources, in addition to callers of the broker, e.g. nats://host:4222/orders. Entries are as in to (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
-  v.field("steps", steps, "What is done to each message before its destinations get it, e.g. [\"where $.total > 100\", \"remove $.card\"] (docs/guides/steps.md)");
-  v.field("masks", masks, "New values for columns of a mirror, e.g. [\"users.email=sha256($.email)\"] (docs/guides/masks.md)");
-  v.field("where", where, "The rows of a table that a mirror keeps, e.g. [\"orders:$.country = 'PT'\"] (docs/guides/masks.md)");
+  v.field("steps", steps, "What is done to each message before its destinations get it, e.g. [\"where $.total > 100\", \"remove $.card\"] (docs/guides/steps.md)", {.continues = continues_step});
+  v.field("masks", masks, "New values for columns of a mirror, e.g. [\"users.email=sha256($.email)\"] (docs/guides/masks.md)", {.continues = continues_expression});
+  v.field("where", where, "The rows of a table that a mirror keeps, e.g. [\"orders:$.country = 'PT'\"] (docs/guides/masks.md)", {.continues = continues_expression});
   v.field("when", when, "SQL expression that selects the messages to deliver: $.total > 100. The others succeed, and count as filtered (docs/guides/flows.md)");
   v.field("shape", shape, "SQL expression whose value is delivered instead of the message: json_object('id', $.order.id)");
   v.field("protected", is_protected, "Callers need the token of a login, a key that lists the action, or the administrator's token. If omitted for an action with a signed hook or with database changes, this applies to callers on other machines",

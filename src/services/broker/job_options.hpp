@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/config/options.hpp"
+#include "services/broker/list_entries.hpp"
 
 namespace flexi::services::broker {
 
@@ -26,7 +27,8 @@ struct JobTableOptions {
         "query", query,
         "A SELECT statement that gives its rows. The job then has only the tables of these sections and of include");
     v.field("query_file", query_file, "File with that statement");
-    v.field("steps", steps, "What is done to each of its rows, before the steps of the action");
+    v.field("steps", steps, "What is done to each of its rows, before the steps of the action",
+            {.continues = continues_step});
   }
   friend bool operator==(const JobTableOptions&, const JobTableOptions&) = default;
 };
@@ -60,7 +62,8 @@ struct JobOptions {
     v.field("schedule", schedule,
             "With sync or replace: when it runs, as in a crontab, e.g. 0 7 * * 1-5?zone=Europe/Berlin");
     v.field("sync", sync, "Each run makes its tables or files equal to the source (docs/guides/sync.md)");
-    v.field("key", key, "With sync: what identifies a row, as COLUMNS or TABLE:COLUMNS; by default the primary key");
+    v.field("key", key, "With sync: what identifies a row, as COLUMNS or TABLE:COLUMNS; by default the primary key",
+            {.continues = continues_key});
     v.field("cursor", cursor, "With sync: the time or number that shows changed rows, as COLUMN or TABLE:COLUMN");
     v.field("overlap", overlap, "With sync: how far a time cursor looks back for late rows; 0: usually 5s",
             {.or_zero = true});

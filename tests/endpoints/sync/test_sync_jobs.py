@@ -204,3 +204,32 @@ def test_a_terminal_shows_the_progress_of_all_tables(tmp_path, shop, out, kind):
     assert lines[0].startswith(f"table 1 of 3: 0 of about {total} rows; reading ")
     assert re.match(rf"table 3 of 3: {5 if kind == 'database' else 12} rows, [\d,]+/s; writing ", lines[-1])
     assert max(map(len, lines)) < 50
+
+
+def test_variables_keep_the_commas_of_their_entries(tmp_path, configure, out):
+    configure()
+    settings = {
+        "FLEXI_ACTIONS_SHOP_KEY": "orders:total,id",
+        "FLEXI_ACTIONS_SHOP_WHERE": "orders:$.total IN (10, 300)",
+        "FLEXI_ACTIONS_SHOP_MASKS": "users.name=substr($.name, 1, 2),orders.total=max($.total, 20)",
+        "FLEXI_ACTIONS_SHOP_STEPS": "remove $.password, $.email",
+    }
+    keys = {table["name"]: table["key"] for table in sync(tmp_path, "shop", **settings)["tables"]}
+    assert (keys["orders"], keys["users"]) == (["total", "id"], ["id"])
+    assert rows(out, "*", "orders") == [(1, 20), (3, 300)]
+    assert rows(out, "*", "users") == [(1, "Ad"), (2, "Al")]
+
+
+def test_a_run_of_one_table_is_not_disturbed_by_the_settings_of_others(tmp_path, configure):
+    configure('cursor = ["orders:id"]\ncast = ["users.id=text"]\ninclude = ["*"]\n' + TOTALS)
+    sync(tmp_path, "shop")
+    for chosen in ("orders", "orders,s*"):
+        result = sync(tmp_path, "shop", f"--include={chosen}")
+        assert result.codes == []
+        assert "read in full" not in str(result)
+
+
+def test_a_query_that_a_run_leaves_out_has_not_left_the_source(tmp_path, configure):
+    configure(TOTALS + TOTALS.replace("tables.totals", "tables.again"))
+    sync(tmp_path, "shop")
+    assert sync(tmp_path, "shop", "--include=totals").codes == []
