@@ -41,8 +41,11 @@ Result<void> TableRead::check_earlier_masks() const {
       survey_.state.is_followed ? ". That deletes the rows that the source has purged, unless you also add --keep" : "";
   for (const auto& field : survey_.state.masks)
     if (!has_name(input_.masks, field) && !has_same_field(input_.excluded, field))
-      return core::conflict(job_.sink->name_of(table_) + ": the last run masked \"" + field +
-                            "\". Repeat that --mask, or add --force to copy its real values" + side_effect);
+      return core::conflict(
+          job_.sink->name_of(table_) + ": the last run masked \"" + field +
+          "\". Repeat that --mask, or add --force to copy its real values. If it was renamed, mask its "
+          "new name, and add --force" +
+          side_effect);
   return core::ok();
 }
 

@@ -25,6 +25,7 @@ struct StoredFile {
 
 struct TypeChange {
   std::string column, from, to;
+  bool is_cast = false;  ///< the user has chosen the new type
 };
 
 /// The columns that several files of a binary format share. Each file gets the schema that holds all records which the

@@ -232,7 +232,8 @@ std::vector<TypeChange> TableLayout::changes() const {
   for (const auto& column : columns_) {
     const auto& plan = column.plan;
     if (!plan.inherited()) break;
-    TypeChange change{.column = plan.name(), .from = plan.inherited()->str(), .to = plan.type().str()};
+    TypeChange change{
+        .column = plan.name(), .from = plan.inherited()->str(), .to = plan.type().str(), .is_cast = column.is_cast};
     if (change.from != change.to) changes.push_back(std::move(change));
   }
   return changes;

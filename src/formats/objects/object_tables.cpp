@@ -52,7 +52,7 @@ void ObjectTables::seal(const core::Diagnostics& diagnostics) {
     if (const auto loss = table.open->loss()) diagnostics.report(*loss);
     table.schema = table.open->schema();
     std::string changed;
-    for (const auto& [column, from, to] : table.open->changes())
+    for (const auto& [column, from, to, is_cast] : table.open->changes())
       changed.append("the column \"")
           .append(column)
           .append("\" changes from ")

@@ -22,6 +22,7 @@ bool ends_as_text(const TypeChange& change) {
   const auto from = rows::DataType::parse(change.from), to = rows::DataType::parse(change.to);
   if (!from || !to) return false;
   if (to->kind == rows::Kind::text) return true;
+  if (change.is_cast) return false;
   const auto takes_anything = [](rows::Type family) {
     return family == rows::Type::text || family == rows::Type::json;
   };
@@ -52,7 +53,7 @@ void SharedColumns::add_changes(tables::Comparison& comparison) const {
     if (ends_as_text(change))
       comparison.hazards.push_back({"the column \"" + change.column + "\" would change from " + change.from +
                                         " to text in all partitions, permanently",
-                                    "Correct its values, or"});
+                                    "Correct its values, choose its type with --cast, or"});
   }
 }
 

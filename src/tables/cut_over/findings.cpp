@@ -43,8 +43,8 @@ Result<void> find_wrong_sequences(const MovedTables& moved, MirrorState state, F
   return core::ok();
 }
 
-Result<void> find_missing_rules(const MovedTables& moved, const std::set<std::string>& adopted, MirrorState state,
-                                Findings& findings) {
+Result<void> find_missing_rules(const MovedTables& moved, MirrorState state, Findings& findings) {
+  FLEXI_TRY(const auto own, moved.names_with_own_definitions());
   FLEXI_TRY(const auto originals, moved.source.catalog().with_rules(moved.source.tables));
   FLEXI_TRY(auto mirrors, moved.mirror.catalog().with_rules(moved.mirror.tables));
   if (state == MirrorState::running) {
@@ -55,7 +55,7 @@ Result<void> find_missing_rules(const MovedTables& moved, const std::set<std::st
     const auto subject = moved.mirror.name(i) + " lacks the source's ";
     if (!missing.constraints.empty())
       findings.push_back({"constraint-missing"_code, subject + listed(missing.constraints)});
-    if (!missing.others.empty() && !adopted.contains(moved.source.name(i)))
+    if (!missing.others.empty() && !own.contains(moved.source.name(i)))
       findings.push_back({"definition-incomplete"_code, subject + listed(missing.others)});
   }
   if (state == MirrorState::running) return core::ok();
@@ -131,7 +131,7 @@ Result<Findings> find_obstacles(const MovedTables& moved, MirrorState state) {
   Findings findings;
   if (finished.size() > 0) {
     FLEXI_TRY(find_wrong_sequences(finished, state, findings));
-    FLEXI_TRY(find_missing_rules(finished, adopted, state, findings));
+    FLEXI_TRY(find_missing_rules(finished, state, findings));
   }
   find_dates_as_text(moved, findings);
   FLEXI_TRY(find_shifted_times(moved, findings));

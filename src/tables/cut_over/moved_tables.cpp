@@ -39,9 +39,13 @@ core::Result<std::set<std::string>> MovedTables::adopted_names() const {
   return names_with_style(mirror.database, &TableStyle::is_adopted);
 }
 
+core::Result<std::set<std::string>> MovedTables::names_with_own_definitions() const {
+  const auto is_own = [](const TableStyle& style) { return style.is_adopted && !style.has_chosen_types; };
+  return names_with_style(mirror.database, is_own);
+}
+
 core::Result<bool> MovedTables::has_derived_tables() const {
-  const auto has_own_types = [](const TableStyle& style) { return style.is_adopted && !style.has_chosen_types; };
-  FLEXI_TRY(const auto own, names_with_style(mirror.database, has_own_types));
+  FLEXI_TRY(const auto own, names_with_own_definitions());
   for (std::size_t i = 0; i < size(); ++i)
     if (source.tables[i].engine != mirror.tables[i].engine && !own.contains(source.name(i))) return true;
   return false;

@@ -28,6 +28,8 @@ struct MovedTables {
   std::size_t size() const { return source.tables.size(); }
   /// The source's names of the tables that the application has created.
   core::Result<std::set<std::string>> adopted_names() const;
+  /// Those of them whose columns no migration of the source has added or redefined since.
+  core::Result<std::set<std::string>> names_with_own_definitions() const;
   /// Whether the mirror has chosen types in any table, because its source is another engine.
   core::Result<bool> has_derived_tables() const;
 };

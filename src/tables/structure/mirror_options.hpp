@@ -57,7 +57,7 @@ struct TableStyle {
   bool lower_case = false;
   std::string cast{};
   bool has_nearest_types = false;  ///< otherwise it keeps the wider types of earlier releases
-  bool has_chosen_types = false;   ///< it is adopted, but a migration of its source has since added or retyped columns
+  bool has_chosen_types = false;  ///< it is adopted, but a migration of its source has since added or redefined columns
 
   static TableStyle stored_in(const Schema& definition);
   void store(Schema& definition) const;

@@ -73,20 +73,53 @@ def test_a_dropped_column_is_no_longer_required(between, source):
 
 
 @pytest.mark.parametrize("source", SOURCES)
+def test_a_column_that_only_becomes_optional_takes_null(between, source):
+    mirror = begin_move(between, source)
+    move(mirror)
+    redefine(mirror, source, BEFORE.removesuffix(" NOT NULL"), "id, score, price, name")
+    assert "safe to switch" in cut_over(mirror)
+    mirror.target.sql("INSERT INTO t VALUES (2, 2, 2, NULL)")
+
+
+@pytest.mark.parametrize("source", SOURCES)
 def test_an_added_column_gets_the_type_of_a_created_table(between, source):
     mirror, derived = begin_move(between, source), between(source)
     derived.source, derived.source_url, derived.folder = mirror.source, mirror.source_url, mirror.folder / "derived"
     derived.folder.mkdir()
-    mirror.source.sql("CREATE TABLE django_migrations (id int PRIMARY KEY)")
-    mirror.drain("--include=t")
+    mirror.source.sql("CREATE TABLE django_content_type (id int PRIMARY KEY)")
+    mirror.drain()
     added = ["active bool", "seen datetime", "code varchar(5)", "rank_of smallint"]
     for column in added:
         mirror.source.sql(f"ALTER TABLE t ADD {column}")
     mirror.source.sql("UPDATE t SET active = 1, seen = '2026-01-02 03:04:05'")
     for each in (mirror, derived):
-        each.drain("--include=t")
+        each.drain()
     assert mirror.target.sql(TYPES)[-len(added) :] == derived.target.sql(TYPES)[-len(added) :]
+    assert dict(mirror.target.sql(TYPES))["seen"] == "timestamp with time zone"
     assert mirror.target.sql("SELECT id FROM t WHERE active AND seen = '2026-01-02 03:04:05Z'") == [(1,)]
+
+
+@pytest.mark.parametrize("source", SOURCES)
+def test_a_day_becomes_a_time_with_the_zone_that_django_expects(between, source):
+    mirror = between(source)
+    mirror.source.sql("CREATE TABLE django_content_type (id int PRIMARY KEY)")
+    for side in (mirror.source, mirror.target):
+        side.sql("CREATE TABLE t (id int PRIMARY KEY, seen date)")
+    mirror.source.sql("INSERT INTO t VALUES (1, '2026-01-02')")
+    mirror.drain()
+    mirror.source.sql("DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, seen datetime)")
+    mirror.source.sql("INSERT INTO t VALUES (1, '2026-01-02 03:04:05')")
+    mirror.drain()
+    assert mirror.target.sql(TYPES)[-1] == ("seen", "timestamp with time zone")
+    assert mirror.target.sql("SELECT id FROM t WHERE seen = '2026-01-02 03:04:05Z'") == [(1,)]
+
+
+@pytest.mark.parametrize("migration", ["ALTER score SET DEFAULT 5", "ADD active bool DEFAULT 0"])
+def test_a_new_default_stops_the_cut_over(between, migration):
+    mirror = begin_move(between, "mysql")
+    move(mirror)
+    mirror.source.sql(f"ALTER TABLE t {migration}; UPDATE t SET score = 2")
+    assert "lacks the source's DEFAULT" in cut_over(mirror, status=1)
 
 
 def test_an_added_column_still_widens_for_a_value_after_a_rename(between):

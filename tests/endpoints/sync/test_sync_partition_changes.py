@@ -123,3 +123,12 @@ def test_no_partition_makes_the_others_text_unasked(tmp_path, old, new):
     error = refusal(tmp_path, write_times(tmp_path, "parquet", new), FOLDERS[0], "--partition=p=2")
     assert "to text in all partitions" in error
     assert stored_times(tmp_path) == [old]
+
+
+def test_a_cast_gives_the_older_partitions_its_type(tmp_path):
+    instant = MORNING.replace(tzinfo=datetime.UTC)
+    sync(tmp_path, write_times(tmp_path, "parquet", DAY), FOLDERS[0], "--partition=p=1")
+    command = [tmp_path, write_times(tmp_path, "parquet", instant), FOLDERS[0], "--partition=p=2"]
+    assert "--cast" in refusal(*command)
+    sync(*command, "--cast=at=timestamptz")
+    assert stored_times(tmp_path) == [datetime.datetime(2026, 1, 2, tzinfo=datetime.UTC), instant]

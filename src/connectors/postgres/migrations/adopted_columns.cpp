@@ -23,24 +23,40 @@ const rows::Column* find_original(const Schema& source, const rows::Column& earl
   return found == source.columns.end() ? nullptr : &*found;
 }
 
+/// Empty: it has none.
+std::string default_of(const tables::Structure& structure, const std::string& column) {
+  for (const auto& rule : structure.rules)
+    if (rule.kind == tables::Rule::Kind::default_value && rule.columns == std::vector{column})
+      return tables::written_text(rule.expression);
+  return {};
+}
+
 void note_chosen_types(Schema& definition) { tables::TableStyle{.has_chosen_types = true}.store(definition); }
 
 }  // namespace
 
-bool TableMigration::follows_declarations(const Schema& wanted) const {
-  return table_.is_owner && style_of(table_).is_adopted && find_object(wanted, kSourceKind) != nullptr;
+bool follows_declarations(const MirroredTable& table) {
+  return table.is_owner && style_of(table).is_adopted && find_object(table.definition, kSourceKind) != nullptr;
 }
 
-Result<void> TableMigration::choose_added_types(Schema& wanted) const {
-  std::vector<std::string> added;
+Result<bool> TableMigration::needs_chosen_type(const rows::Column& column, const Schema& wanted) const {
+  const auto *earlier = table_.definition.find(column.name), *actual = actual_.find(column.name);
+  if (!earlier) return !actual;
+  if (find_object(table_.definition, kProvisionalKind, quoted_name(column.name))) return true;
+  if (!actual || earlier->type == column.type) return false;
+  FLEXI_TRY(const bool is_kept, keeps_type(*actual, wanted));
+  return !is_kept;
+}
+
+Result<void> TableMigration::choose_new_types(Schema& wanted) const {
+  std::vector<std::string> chosen;
   for (const auto& column : wanted.columns) {
-    const bool is_new = !table_.definition.find(column.name) && !actual_.find(column.name);
-    if (is_new || find_object(table_.definition, kProvisionalKind, quoted_name(column.name)))
-      added.push_back(column.name);
+    FLEXI_TRY(const bool is_chosen, needs_chosen_type(column, wanted));
+    if (is_chosen) chosen.push_back(column.name);
   }
-  if (added.empty()) return core::ok();
+  if (chosen.empty()) return core::ok();
   note_chosen_types(wanted);
-  return choose_nearest_types(wanted, added);
+  return choose_nearest_types(wanted, chosen);
 }
 
 Result<void> TableMigration::follow_declarations(Schema& wanted) {
@@ -61,6 +77,7 @@ Result<void> TableMigration::follow_declarations(Schema& wanted) {
       FLEXI_TRY(session_.attempt("ALTER TABLE " + table_.name + " ALTER " + quoted_name(actual.name) +
                                  " DROP NOT NULL"));
     }
+    if (now && default_of(rules, now->name) != default_of(former_rules, former->name)) note_chosen_types(wanted);
     if (!now || now->native_type == former->native_type) continue;
     note_chosen_types(wanted);
     FLEXI_TRY(make_room(actual, tables::NearestType::of(source, rules, *now).type));

@@ -84,7 +84,7 @@ Result<Migrator::NextKeys> Migrator::follow_statements(const Schema& settled) {
     const auto* key = find_object(settled, tables::kNextKeyKind, table.definition.table);
     next_keys[table.name] = key ? std::strtoull(key->definition.c_str(), nullptr, 10) : 0;
     const auto* statement = find_object(settled, tables::kStatementKind, table.definition.table);
-    if (!statement || !style_of(table).is_whole) continue;
+    if (!statement || !(style_of(table).is_whole || follows_declarations(table))) continue;
     FLEXI_TRY(auto source, original_of(table.definition));
     if (tables::object_text(source, tables::kStatementKind) == statement->definition) continue;
     tables::set_object(source, *statement);

@@ -175,7 +175,7 @@ Result<void> TableMigration::migrate(Schema wanted, Rows rows, std::string_view 
   FLEXI_TRY(check_composites(wanted));
   record_kept_columns(table_, actual_, wanted);
   FLEXI_TRY(is_replaced ? core::ok() : rename_columns(wanted, id || rows == Rows::current));
-  FLEXI_TRY(follows_declarations(wanted) ? choose_added_types(wanted) : core::ok());
+  FLEXI_TRY(follows_declarations(table_) ? choose_new_types(wanted) : core::ok());
   // The first comparison covers an object that the two servers print differently, the second one whose column was
   // renamed.
   FLEXI_TRY(drop_objects([&](auto&, auto& object) {
@@ -197,7 +197,7 @@ Result<void> TableMigration::migrate(Schema wanted, Rows rows, std::string_view 
   for (const auto& column : wanted.columns) {
     FLEXI_TRY(table_.omitted.find(column.name) ? core::ok() : migrate_column(column, wanted, rows));
   }
-  FLEXI_TRY(follows_declarations(wanted) ? follow_declarations(wanted) : core::ok());
+  FLEXI_TRY(follows_declarations(table_) ? follow_declarations(wanted) : core::ok());
   FLEXI_TRY(create_partitions(wanted));
   table_.definition = std::move(wanted);
   return core::ok();

@@ -22,6 +22,9 @@ inline constexpr const char* kOwnSequenceKind = "own sequence";
 core::Result<std::string> rename_relation_aside(DdlSession& session, const std::string& schema, std::string_view name);
 core::Result<void> clear_table(DdlSession& session, const std::string& scope);
 
+/// Whether the application has created it, and only this mirror of another engine writes it.
+bool follows_declarations(const MirroredTable& table);
+
 /// Lifetime/threads: one transaction; the arguments of the constructor outlive it
 class TableMigration {
  public:
@@ -74,9 +77,10 @@ class TableMigration {
   core::Result<void> check_composites(const rows::Schema& wanted) const;
 
   // In adopted_columns.cpp.
-  bool follows_declarations(const rows::Schema& wanted) const;
-  /// The columns that the mirror adds, or has added, get the types of a table that it has created.
-  core::Result<void> choose_added_types(rows::Schema& wanted) const;
+  /// Whether the mirror adds the column or gives it another kind of type, or has done so before.
+  core::Result<bool> needs_chosen_type(const rows::Column& column, const rows::Schema& wanted) const;
+  /// Such columns get the types that they would have in a created table.
+  core::Result<void> choose_new_types(rows::Schema& wanted) const;
   /// Lets the other columns take what a migration has allowed on the source. None becomes narrower.
   core::Result<void> follow_declarations(rows::Schema& wanted);
   core::Result<void> make_room(const rows::Column& actual, const rows::DataType& needed);
