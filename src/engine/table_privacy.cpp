@@ -77,7 +77,8 @@ Result<void> TableRead::check_masks() const {
                                     "\", which a mask names in another case");
   for (const auto& field : input_.masks) {
     if (result_.read == 0 || masked_fields_.contains(field)) continue;
-    if (has_name(input_.required_masks, field))
+    const bool was_copied = has_name(survey_.state.columns, field);  // so it is not misspelt
+    if (has_name(input_.required_masks, field) && !was_copied)
       return core::invalid_argument("a mask names \"" + field + "\", which no row of " + input_.name + " has");
     if (has_name(survey_.state.masks, field) && !job_.options.is_forced)
       return core::conflict(input_.name + " has lost the masked field \"" + field +
@@ -87,12 +88,22 @@ Result<void> TableRead::check_masks() const {
 }
 
 /// @param found in the rows
-Result<void> TableRead::check_exclusions(const Names& found) const {
-  const bool shows_all_fields = !schema_.engine.empty() || (result_.read > 0 && !result_.is_partial);
-  for (const auto& field : input_.required_exclusions)
-    if (shows_all_fields && !has_same_field(found, field) && !has_same_field(omitted_, field))
+Result<void> TableRead::check_exclusions(const Names& found) {
+  const bool has_schema = !schema_.engine.empty();
+  const bool shows_all_fields = has_schema || (result_.read > 0 && !result_.is_partial);
+  excluded_fields_.clear();
+  for (const auto& field : input_.excluded) {
+    const bool is_found = has_same_field(found, field) || has_same_field(omitted_, field);
+    const bool was_found = has_same_field(survey_.state.excluded, field);
+    if (is_found || has_schema || (was_found && !shows_all_fields)) excluded_fields_.push_back(field);
+    if (is_found || !shows_all_fields) continue;
+    if (has_name(input_.required_exclusions, field))
       return core::invalid_argument("--exclude-column names \"" + field + "\", which no row of " + input_.name +
                                     " has");
+    if (was_found && !has_schema && !job_.options.is_forced)
+      return core::conflict(input_.name + " has lost the excluded field \"" + field +
+                            "\". If it was renamed, exclude its new name too. Then add --force");
+  }
   return core::ok();
 }
 

@@ -83,7 +83,6 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
       .complete = std::bind_front(&TableRead::complete, this)};
   if (const auto text = source_->definition(); !text.empty())
     wanted.state.definition = std::to_string(runtime::murmur64(text));
-  wanted.state.excluded = input_.excluded;
   wanted.state.synced_at = began_at_;
   wanted.has_files = input_.has_files();
   wanted.has_api_items = input_.kind == SyncInput::Kind::api;
@@ -269,6 +268,7 @@ rows::SampleRow TableRead::sample_row() {
 void TableRead::complete(tables::SyncState& state) {
   state.spellings = spellings_;
   state.items = items_;
+  state.excluded = excluded_fields_;
   state.key_types = types_of_key(schema_, state.key);
   state.masks.clear();
   for (const auto& field : input_.masks) {

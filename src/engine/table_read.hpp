@@ -103,7 +103,7 @@ class TableRead final : private core::InputObserver {
   core::Result<void> check_earlier_exclusions() const;
   void observe_masks(const rows::Row& row);
   core::Result<void> check_masks() const;
-  core::Result<void> check_exclusions(const Names& found) const;
+  core::Result<void> check_exclusions(const Names& found);
 
   // In table_deletes.cpp.
   /// Of the table, as the source has it.
@@ -138,8 +138,9 @@ class TableRead final : private core::InputObserver {
   rows::Schema schema_;  ///< of a file, only the names in its header
   tables::SyncSurvey survey_;
   SyncedTable result_;
-  std::string began_at_;  ///< SyncState::synced_at
-  Names omitted_;         ///< the excluded columns, as `schema_` had them
+  std::string began_at_;   ///< SyncState::synced_at
+  Names omitted_;          ///< the excluded columns, as `schema_` had them
+  Names excluded_fields_;  ///< the exclusions that concern this table, for its state
   bool adds_partition_ = false;
 
   const rows::Column* cursor_column_ = nullptr;

@@ -83,7 +83,7 @@ struct JobOptions {
     v.field("strict", strict, "With sync: fail a table at a warning, or if its columns have changed");
     v.field("timeout", timeout, "With sync: a run fails after this time; 0: no limit",
             {.least_bare = runtime::kForgetsByAge, .least = 0});
-    v.sections("tables", "With sync: one table of the job", "query", tables);
+    v.sections("tables", "With sync: one table of the job", "query, query_file, steps, name", tables);
   }
   friend bool operator==(const JobOptions&, const JobOptions&) = default;
 };

@@ -59,6 +59,33 @@ def test_a_field_of_a_file_is_excluded_in_any_case(tmp_path, destination, flags)
     assert b"shown" in content and b"secret" not in content
 
 
+@pytest.mark.parametrize("flag", ["--exclude-column=*.pin", "--mask=*.pin='x'"])
+def test_a_renamed_field_of_one_file_stays_hidden(tmp_path, flag):
+    for name in ("a.jsonl", "b.jsonl"):
+        csv_file(tmp_path, '{"id":1,"pin":"secret"}', name=name)
+    csv_file(tmp_path, '{"id":1}', name="c.jsonl")
+    command = [tmp_path, "*.jsonl", "out.db", flag]
+    for _ in range(2):
+        sync(*command)
+    csv_file(tmp_path, '{"id":1,"code":"secret"}', name="a.jsonl")
+    assert 'field "pin". If it was renamed' in refusal(*command)
+    assert b"secret" not in (tmp_path / "out.db").read_bytes()
+    sync(*command, "--force")
+    sync(*command)
+
+
+def test_a_mask_stays_when_the_last_row_with_its_field_is_deleted(db, tmp_path):
+    def command(*lines):
+        return tmp_path, csv_file(tmp_path, *lines, name="t.jsonl"), db.address("t"), "--key=id", "--mask=email='x'"
+
+    sync(*command('{"id":1,"email":"a@example.com"}', '{"id":2}'))
+    assert "--force" in refusal(*command('{"id":2}'))
+    assert sync(*command('{"id":2}'), "--force").counts == (0, 0, 1, 1)
+    sync(*command('{"id":2}'))
+    sync(*command('{"id":2,"email":"b@example.com"}'))
+    assert rows(db) == [(2, "x")]
+
+
 def test_a_flag_adds_to_the_exclusions_of_a_job(tmp_path):
     csv_file(tmp_path, "a,b,c", "1,2,3")
     settings = ["[actions.j]", "sync = true", 'from = ["t.csv"]', 'to = ["out.csv"]', 'exclude_columns = ["a"]']

@@ -212,7 +212,7 @@ def test_variables_keep_the_commas_of_their_entries(tmp_path, configure, out):
         "FLEXI_ACTIONS_SHOP_KEY": "orders:total,id",
         "FLEXI_ACTIONS_SHOP_WHERE": "orders:$.total IN (10, 300)",
         "FLEXI_ACTIONS_SHOP_MASKS": "users.name=substr($.name, 1, 2),orders.total=max($.total, 20)",
-        "FLEXI_ACTIONS_SHOP_STEPS": "remove $.password, $.email",
+        "FLEXI_ACTIONS_SHOP_TABLES_USERS_STEPS": "remove $.password, $.email",
     }
     keys = {table["name"]: table["key"] for table in sync(tmp_path, "shop", **settings)["tables"]}
     assert (keys["orders"], keys["users"]) == (["total", "id"], ["id"])
