@@ -29,7 +29,11 @@ struct Staging {
 };
 
 /// How long a run waits for another one that is writing its table.
-enum class Patience { limited, unlimited };
+enum class Patience {
+  limited,
+  for_rollback,  ///< the run's previous attempt may hold the lock until the server has undone it
+  unlimited,
+};
 
 /// Unless a load is complete, its writer has left out rows that need a wider column.
 enum class LoadOutcome {

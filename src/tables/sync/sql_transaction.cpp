@@ -124,6 +124,7 @@ class SqlTransaction final : public SinkTransaction {
     if (!ddl_commits()) notes_->discard();
     if ((retry == Retry::none || retry == Retry::widen) && attempt_.is_trial) return give_up_trial();
     expect_alterations();
+    attempt_.is_repeated = true;
     attempt_.fits_first |= retry == Retry::fit_first;
     attempt_.stages_all |= retry == Retry::stage_all;
     attempt_.waits_for_rows |= retry == Retry::wait;

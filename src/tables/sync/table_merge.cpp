@@ -47,8 +47,8 @@ Staging TableMerge::staging() const {
 }
 
 Result<void> TableMerge::lock() {
-  // Runs on different partitions are meant to overlap.
-  const auto patience = partition().is_set() ? Patience::unlimited : Patience::limited;
+  auto patience = attempt_.is_repeated ? Patience::for_rollback : Patience::limited;
+  if (partition().is_set()) patience = Patience::unlimited;  // runs on different partitions are meant to overlap
   FLEXI_TRY(session_.dialect.begin_merge(options_.table, task_.state_row, patience));
   stored_.partition = partition();
   FLEXI_TRY(stored_.table, session_.load_state(task_.state_row));

@@ -38,6 +38,7 @@ struct MergeAttempt {
   bool stages_all = false;   ///< otherwise not unchanged rows, nor those of a table that keeps none of its own
   bool is_trial = false;     ///< it changes nothing
   bool is_rehearsed = false;
+  bool is_repeated = false;     ///< an earlier one has ended with a Retry
   bool waits_for_rows = false;  ///< otherwise they may be loaded while the source is being read
 };
 

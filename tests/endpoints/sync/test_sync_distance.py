@@ -10,7 +10,7 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from distant_server import once_at
 from mirroring import run
 from mysql_mirror_support import binlog_server  # noqa: F401
-from sync_servers import BETWEEN_POSTGRES, SAME_ENGINE, numbers, source, target  # noqa: F401
+from sync_servers import BETWEEN_POSTGRES, SAME_ENGINE, ends, numbers, source, target  # noqa: F401
 from syncing import FLAGS, rows, syncing
 from waiting import eventually
 
@@ -36,6 +36,19 @@ def test_large_rows_arrive_over_a_slow_network(tmp_path, source, target, command
 def test_a_pause_does_not_restart_the_table(tmp_path, source, target):
     fill(source, 1_000)
     target.proxy.on_request = once_at(b"marked", lambda: time.sleep(6))
+    done = run(tmp_path, "sync", *FLAGS, source.address("t"), target.far("t"))
+    assert target.proxy.on_request.seen and "trying again" not in done.stderr
+    assert rows(target) == rows(source)
+
+
+@ends(("postgres", "mysql"))
+def test_a_new_column_waits_until_the_first_attempt_is_undone(tmp_path, source, target):
+    """The server frees a session's lock only after its rollback, which is long for a large table."""
+    fill(source, 10)
+    run(tmp_path, "sync", *FLAGS, source.address("t"), target.address("t"))
+    source.sql("ALTER TABLE t ADD n int DEFAULT 1")
+    quit_command = b"\x01\0\0\0\x01"
+    target.proxy.on_request = once_at(quit_command, lambda: time.sleep(4))
     done = run(tmp_path, "sync", *FLAGS, source.address("t"), target.far("t"))
     assert target.proxy.on_request.seen and "trying again" not in done.stderr
     assert rows(target) == rows(source)

@@ -122,7 +122,7 @@ class MysqlMerge final : public tables::MergeDialect {
   }
 
   Result<void> begin_merge(const std::string& table, const tables::StateRow&, tables::Patience patience) override {
-    FLEXI_TRY(lock_definition(*session_, table, patience == tables::Patience::unlimited));
+    FLEXI_TRY(lock_definition(*session_, table, patience != tables::Patience::limited));
     has_join_settings_ = session_->connection().is_mariadb();
     if (!has_join_settings_) return core::ok();
     FLEXI_TRY(session_->defer(kLookUpExistence));
