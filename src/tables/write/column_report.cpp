@@ -72,9 +72,10 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const ro
       add(column.causes.oversized_number,
           "It has too many digits for a decimal. For numbers, change the column to DOUBLE");
     else if (!column.causes.mixed_value.empty() && column.is_inferred_text)
-      add(column.causes.mixed_value, "The values before it have another type. To choose one, convert the column "
-                                     "yourself, or load all rows into a new table with "
-                                     "--cast");
+      add(column.causes.mixed_value,
+          "The values before it have another type. To choose one, convert the column "
+          "yourself, or load all rows into a new table with "
+          "--cast");
   }
   for (auto& note : notes.merged()) diagnostics.report(std::move(note));
 }
