@@ -56,7 +56,7 @@ void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column, b
   const bool may_be_code = first_text_.find_first_of("0123456789") != first_text_.npos;
   std::string then = ". `sync` restores the type once all values fit. After `copy` or in a flow,";
   if (may_be_code) then = ". Then";
-  if (is_key) then = ". A key stays text, so then";
+  if (is_key) then = ". A key stays text. To change that,";
   then += " convert the column yourself, or drop the table if you can load all its rows again";
   const auto add = [&](std::string_view cause, std::string_view remedy) {
     notes.add(cause, column, {"column-is-text"_code, problem(column), std::string(remedy) + then});

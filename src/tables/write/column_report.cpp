@@ -73,9 +73,8 @@ void ColumnReport::send(const core::Diagnostics& diagnostics, std::span<const ro
           "It has too many digits for a decimal. For numbers, change the column to DOUBLE");
     else if (!column.causes.mixed_value.empty() && column.is_inferred_text)
       add(column.causes.mixed_value,
-          "The values before it have another type. To choose one, convert the column "
-          "yourself, or load all rows into a new table with "
-          "--cast");
+          "The values before it have another type. To choose one, convert the column yourself, or load all rows into "
+          "a new table with --cast");
   }
   for (auto& note : notes.merged()) diagnostics.report(std::move(note));
 }
