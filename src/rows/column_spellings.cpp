@@ -48,6 +48,7 @@ ColumnSpellings::Form ColumnSpellings::Spelling::form() const {
   if (is_text()) return is_new && (numbers.has_numbers() || earlier == Form::widened) ? Form::widened : Form::text;
   if (fits_number && numbers.has_decimal_commas()) return Form::comma;
   if (fits_number && numbers.has_exact_digits()) return Form::exact;
+  if (fits_number && earlier == Form::comma && numbers.has_fractions() && !numbers.has_groups()) return Form::number;
   if (type() == Type::other) return Form::unknown;
   if (fits_boolean) return Form::boolean;
   if (fits_number && earlier == Form::comma && !numbers.has_fractions()) return earlier;
@@ -257,6 +258,10 @@ bool ColumnSpellings::must_keep(Form form) const {
 
 core::Result<void> ColumnSpellings::check_earlier_forms() const {
   for (const auto* column : columns_) {
+    if (const auto value = column->numbers.doubtful_point(); column->fits_number && !value.empty())
+      return core::invalid_argument(runtime::cell_problem(
+          column->name, value,
+          "is ambiguous, because earlier runs have read decimal commas (add ?decimal=. or ?decimal=, once)"));
     if (!column->is_text() || !must_keep(column->earlier)) continue;
     if (column->is_ambiguous())
       return core::invalid_argument(runtime::cell_problem(

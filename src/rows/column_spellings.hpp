@@ -70,7 +70,7 @@ class ColumnSpellings {
   std::vector<core::Diagnostic> notes() const;
   /// Of the columns whose values have shown one.
   Forms forms() const;
-  /// @return invalid_argument if a value has cost a column a form that it must keep
+  /// @return invalid_argument if a value has cost a column a form that it must keep, or if that form is in doubt
   core::Result<void> check_earlier_forms() const;
 
  private:

@@ -68,6 +68,8 @@ bool CommaNumbers::add(std::string_view cell, const runtime::CellOptions& option
   if (!fits_) return false;
   if (example_.empty()) example_ = cell;
   has_points_ |= point != cell.npos;
+  without_semicolons_.points |= !has_semicolons && point != cell.npos;
+  without_semicolons_.commas |= !has_semicolons && comma != cell.npos;
   if (comma == cell.npos) return true;
   shows_groups_ |= point != cell.npos;
   const bool may_be_group = fraction.size() == 3 && whole.size() <= 3 && whole != "0";
@@ -90,7 +92,8 @@ bool SpelledNumbers::add(const runtime::JsonMember& field, bool is_cell, const r
   const bool is_string = field.kind == runtime::JsonMember::Kind::string;
   if (is_string && (is_gap_word(text) || (known_.is_new && is_further_gap_word(text))))
     return options.null.empty() && add_gap(text);
-  if (is_cell) commas_.add(text, options);
+  // A number that is no string has been converted already, as before the steps.
+  if (is_cell && is_string) commas_.add(text, options);
   else commas_.reject();
   fits_points_ = fits_points_ && add_with_points(field, is_cell, options);
   return fits_points_ || commas_.fits();

@@ -32,15 +32,21 @@ class CommaNumbers {
   bool fits() const { return fits_; }
   /// Whether they have such commas, which can neither group thousands nor separate the items of a list.
   bool is_clear() const {
-    return fits_ && !example_.empty() && (is_known_ || shows_fraction_) && (is_known_ || !has_points_ || shows_groups_);
+    if (!fits_ || example_.empty() || has_unexplained_points()) return false;
+    return is_known_ || (shows_fraction_ && (!has_points_ || shows_groups_));
   }
+  /// Whether 1.125 would be read as 1125 only because of earlier runs, or of files with another delimiter.
+  bool has_unexplained_points() const { return fits_ && without_semicolons_.points && !without_semicolons_.commas; }
   const std::string& example() const { return example_; }
   static std::string respelled(std::string_view cell);
 
  private:
   bool fits_ = false, is_known_ = false;
   bool shows_fraction_ = false, has_points_ = false, shows_groups_ = false;
-  std::string example_;  ///< the first that has a comma or a point
+  struct {
+    bool points = false, commas = false;
+  } without_semicolons_;  ///< what the files with another delimiter have
+  std::string example_;   ///< the first that has a comma or a point
 };
 
 /// A column of numbers as people and programs write them: .5, 1,234,567, NA for a gap, or a double with more digits
@@ -66,6 +72,11 @@ class SpelledNumbers {
 
   bool has_numbers() const { return known_.has_numbers; }
   bool has_decimal_commas() const { return commas_.is_clear(); }
+  /// A value such as 1.125 that has another meaning if the earlier runs' decimal comma still holds. Empty: none.
+  std::string_view doubtful_point() const {
+    const bool is_doubtful = known_.has_decimal_commas && commas_.has_unexplained_points();
+    return is_doubtful ? std::string_view(commas_.example()) : "";
+  }
   bool has_gaps() const { return !gap_.empty() && known_.has_numbers; }
   bool has_groups() const { return known_.has_groups || !grouped_.empty(); }
   bool has_exact_digits() const { return known_.has_exact_digits; }

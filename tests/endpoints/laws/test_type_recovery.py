@@ -188,6 +188,44 @@ def test_a_decimal_comma_is_remembered(db, tmp_path, separator):
 
 
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("separator", [",", ";"])
+@pytest.mark.parametrize("flag", ["--where=$.id > 0", "--step=set $.other = 1", "--step=set $.n = round($.n, 3)"])
+def test_a_number_is_respelled_only_once_on_its_way_through_steps(db, tmp_path, separator, flag):
+    for key, night in enumerate(["1200,75", "1,250", "12,125"], 1):
+        load(tmp_path, db, {"n": [night]}, "--keep", flag, first_id=key, separator=separator)
+    assert numbers(db, "n") == [1200.75, 1.25, 12.125]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("flags", [[], ["--keep"], ["--where=$.id > 0"]], ids=["replace", "keep", "filter"])
+@pytest.mark.parametrize(("decimal_sign", "wanted"), [(".", 1.125), (",", 1125)])
+def test_a_remembered_comma_does_not_decide_what_a_point_means(db, tmp_path, flags, decimal_sign, wanted):
+    load(tmp_path, db, {"n": ["1.200,5"]}, *flags, separator=";")
+    assert "?decimal=" in refusal(tmp_path, csv_file(tmp_path, "id,n", "1,1.125"), db.address("t"), *flags)
+    assert numbers(db, "n") == [1200.5]
+    load(tmp_path, db, {"n": ["1.125"]}, *flags, options=f"?decimal={decimal_sign}")
+    assert numbers(db, "n") == [wanted]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+@pytest.mark.parametrize(("value", "options"), [("1.5", ""), ("1.125", "?decimal=.")])
+def test_a_decimal_point_replaces_the_remembered_comma(db, tmp_path, value, options):
+    load(tmp_path, db, {"n": ["1.200,5"]}, separator=";")
+    load(tmp_path, db, {"n": [value]}, options=options)
+    load(tmp_path, db, {"n": ["2.125"]})
+    assert numbers(db, "n") == [2.125]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("name", ["a.csv", "z.csv"])
+def test_a_decimal_comma_does_not_apply_to_a_file_with_another_delimiter(db, tmp_path, name):
+    csv_file(tmp_path, "id,n", "1,1.125", name="m.csv")
+    csv_file(tmp_path, "id;n", "2;1.200,5", name=name)
+    assert "column-is-text" in sync(tmp_path, "*.csv", db.address("t"), "--key=id").codes
+    assert rows(db) == [(1, "1.125"), (2, "1.200,5")]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 def test_the_state_keeps_its_form(db, tmp_path):
     load(tmp_path, db, {"n": [1, 2, "tbc"], "price": ["1200,75", 1, 2]})
     state = json.loads(db.sql("SELECT state FROM flexiconnect_syncs")[0][0])
