@@ -216,8 +216,16 @@ std::string advice_for_stream(const CustomActionOptions& action) {
   return "ADBC takes no stream, so copy it into a file or a table first, and sync that";
 }
 
+/// A followed source would take a missing file for an empty one, and hold back a last line that has no line end.
+Result<std::string> without_following(const std::string& url, const Endpoint& from) {
+  const bool is_followed = runtime::parse_switch(from.option("follow")).value_or(false);
+  if (!is_followed || (from.scheme != "file" && from.scheme != "s3")) return url;
+  return with_replaced_option(url, "follow", "no");
+}
+
 Result<SourceParts> records_parts(const CustomActionOptions& action, const Endpoint& from, bool divides_files) {
   auto entry = action.from.front();
+  FLEXI_TRY(entry.url, without_following(entry.url, from));
   FLEXI_TRY(entry.url, splits_response(action, from) ? with_default_option(entry.url, from, "detect", "no")
                                                      : with_table_detection(entry.url));
   FLEXI_TRY(open_source(entry, action.public_only));

@@ -147,7 +147,8 @@ class SourceRun {
       report_folders(is_first);
       if (is_first && !round.has_match) {
         const auto message = bucket_.address().name + ": no object matches";
-        if (!options_.reading.follow) return core::not_found(message + " (to wait for one, add follow=yes)");
+        const auto* advice = intake_.is_draining() ? "" : " (to wait for one, add follow=yes)";
+        if (!options_.reading.follow) return core::not_found(message + advice);
         intake_.report_notice(message + "; waiting for one");
       }
       const auto read = read_round(round);

@@ -416,3 +416,15 @@ def test_a_version_is_stored_once_in_any_spelling_of_its_time(tmp_path, flags):
     for time in ("2020-01-01 10:00:00", "2020-01-01T10:00:00.000000", "2020-01-01T10:00:00Z"):
         sync(tmp_path, csv_file(tmp_path, "id,v", f"1,{time}"), "lake/?format=csv", "--keep", *flags)
         assert [path.read_text().count("\n") for path in (tmp_path / "lake").glob("*.csv")] == [2]
+
+
+def test_a_followed_source_is_read_like_any_other(store, tmp_path):
+    def command(pattern, options="follow=yes"):
+        return tmp_path, store.url(pattern, options), "a.db", "--table=t", "--key=id", "--keep"
+
+    store.put("in/other.txt", b"x\n")
+    for pattern in ("in/*.csv", "in/a.csv"):
+        assert "follow=yes" not in refusal(*command(pattern))
+    store.put("in/a.csv", b"id\n1\n2")
+    assert sync(*command("in/*.csv")).counts == (2, 0, 0, 0)
+    assert sync(*command("in/*.csv", "")[:-1]).counts == (0, 0, 0, 2)

@@ -112,13 +112,17 @@ bool lacks_table(const std::string& url) {
          !applies_changes({.url = url});
 }
 
+Result<std::string> with_replaced_option(const std::string& url, const std::string& name, const std::string& value) {
+  FLEXI_TRY(const auto editable, editable_address(url));
+  return runtime::with_parameter(editable, name, value);
+}
+
 Result<std::string> with_option(const std::string& url, const std::string& name, const std::string& value) {
   FLEXI_TRY(const auto endpoint, Endpoint::parse(url));
   if (endpoint.option(name) == value) return url;
   if (!endpoint.option(name).empty())
     return endpoint.wrong("already has the option " + name + ": remove either that or --" + name);
-  FLEXI_TRY(const auto editable, editable_address(url));
-  return runtime::with_parameter(editable, name, value);
+  return with_replaced_option(url, name, value);
 }
 
 Result<std::string> with_table(const std::string& url, const std::string& table) {
@@ -136,8 +140,7 @@ Result<std::string> with_table(const std::string& url, const std::string& table)
 Result<std::string> with_schema(const std::string& url, const std::string& schema) {
   FLEXI_TRY(const auto database, Endpoint::parse(url));
   if (database.option("schema") != "public") return with_option(url, "schema", schema);
-  FLEXI_TRY(const auto editable, editable_address(url));
-  return runtime::with_parameter(editable, "schema", schema);
+  return with_replaced_option(url, "schema", schema);
 }
 
 Result<void> apply_table_options(services::broker::CustomActionOptions& action) {

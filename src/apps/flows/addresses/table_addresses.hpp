@@ -22,6 +22,8 @@ bool is_database(const std::string& url);
 /// Whether it is a database, and names neither a table nor a query, and carries no changes.
 bool lacks_table(const std::string& url);
 
+core::Result<std::string> with_replaced_option(const std::string& url, const std::string& name,
+                                               const std::string& value);
 // Both refuse an address that already has another value.
 core::Result<std::string> with_option(const std::string& url, const std::string& name, const std::string& value);
 core::Result<std::string> with_table(const std::string& url, const std::string& table);
