@@ -306,12 +306,20 @@ void TableRead::report_outdated_rows(std::int64_t count) const {
                                  "if those are wrong, run once without --cursor"});
 }
 
+void TableRead::report_missing_columns(const tables::Names& names) const {
+  if (names.empty()) return;
+  observer_.diagnostics->accept({"column-missing"_code,
+                                 input_.origin.name + ": its rows no longer have " + tables::comma_separated(names),
+                                 "if a column was renamed, restore its name in a step"});
+}
+
 SyncedTable TableRead::result(tables::SyncChanges changes) const {
   auto table = result_;
   const bool is_further_partition = job_.options.partition.is_set() && !survey_.state.columns.empty();
   table.is_new = changes.is_created && !is_further_partition;
   suggest_partition(changes);
   report_outdated_rows(changes.outdated);
+  report_missing_columns(changes.missing);
   changes.superseded += result_.changes.superseded;
   std::ranges::copy(result_.changes.remarks, std::back_inserter(changes.remarks));
   if (auto remark = remark_on_kept_rows(changes.kept); !remark.empty()) changes.remarks.push_back(std::move(remark));

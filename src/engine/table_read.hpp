@@ -81,6 +81,7 @@ class TableRead final : private core::InputObserver {
   FieldEdits stamp() const;
   void suggest_partition(const tables::SyncChanges& changes) const;
   void report_outdated_rows(std::int64_t count) const;
+  void report_missing_columns(const tables::Names& names) const;
   rows::SampleRow sample_row();
   void complete(tables::SyncState& state);
 

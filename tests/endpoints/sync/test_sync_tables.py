@@ -137,6 +137,13 @@ def test_drift_is_named_and_strict_stops_before_it(db, tmp_path):
     assert load(tmp_path, db, changed, "--strict").counts == (0, 0, 0, 1)
 
 
+def test_a_note_names_a_lost_column_once(db, tmp_path):
+    load(tmp_path, db, "id,old|1,x", "--key=id")
+    [note] = load(tmp_path, db, "id,n|1,1")["diagnostics"][-1:]
+    assert note["code"] == "column-missing" and "old" in note["problem"]
+    assert load(tmp_path, db, "id,n|1,2").codes == []
+
+
 def test_a_late_value_decides_the_type(db, tmp_path):
     lines = "|".join(f"{n},1.5{'0' * (n % 2)}" for n in range(9_000))
     load(tmp_path, db, f"id,n|{lines}|9000,many", "--key=id")
