@@ -347,6 +347,9 @@ FLEXI_CONDITION("publication-blocks-writes", warning, per_problem,
 FLEXI_CONDITION("query-not-encoded", warning, per_problem,
   "The `query` of an address has a `%` that was read as an escape, so other SQL runs than was written.",
   "Pass the SQL with `--query` or the action's `query`, or write `%25` for each `%`.")
+FLEXI_CONDITION("queue-not-served", warning, per_problem,
+  "Requests are queued for an action that has been removed or renamed, or that no longer has a `url`. They wait.",
+  "Restore the action until they are delivered, or set `renamed_from` on the action that has its `url`.")
 FLEXI_CONDITION("records-lost", warning, per_event,
   "A source has or may have lost records before they were read.",
   "Remove the cause that the warning names. It is often the server's retention.")

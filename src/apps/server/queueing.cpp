@@ -30,6 +30,11 @@ core::awaitable<Result<Sights>> sights_of(queues::rabbitmq::AmqpTransport* rabbi
   co_return all;
 }
 
+/// Whether the action takes over what is queued under its former name. The journal does that for destinations.
+bool has_former_queue(const services::broker::CustomActionOptions& action) {
+  return !action.renamed_from.empty() && !action.url.empty() && !action.has_own_consumer();
+}
+
 /// What the embedded queue does with actions that have attempts of their own.
 std::map<std::string, queues::embedded::QueueOptions, std::less<>> attempts_of(const services::broker::CustomActions& actions, const queues::embedded::QueueOptions& all) {
   std::map<std::string, queues::embedded::QueueOptions, std::less<>> own;
@@ -40,6 +45,7 @@ std::map<std::string, queues::embedded::QueueOptions, std::less<>> attempts_of(c
     if (retry.first.count() > 0) options.retry_delay = retry.first, options.max_retry_delay = std::max(options.max_retry_delay, retry.first);
     if (retry.longest.count() > 0) options.max_retry_delay = retry.longest, options.retry_delay = std::min(options.retry_delay, retry.longest);
     if (retry.attempts > 0 || retry.first.count() > 0 || retry.longest.count() > 0) own.emplace(name, options);
+    if (has_former_queue(action)) own.emplace(action.renamed_from, options);
   }
   return own;
 }
@@ -78,6 +84,7 @@ Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, St
                             std::vector<std::string> asked) {
   storage_ = &storage;
   embedded_ = settings.queue;
+  configured_.report_to(core::Diagnostics(process.diagnostics));
   try_again_as(settings.actions);
   if (storage.queue) {
     letters_ = storage.queue.get();
@@ -94,6 +101,9 @@ Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, St
     if (!action.url.empty()) options.actions.push_back(name);
     if (auto& retry = action.retry; retry.attempts > 0 || retry.first.count() > 0 || retry.longest.count() > 0) options.retries[name] = {retry.attempts, retry.first, retry.longest};
     if (action.has_own_consumer()) options.consumed_elsewhere.push_back(name);
+    if (!has_former_queue(action)) continue;
+    options.actions.push_back(action.renamed_from);
+    if (options.retries.contains(name)) options.retries[action.renamed_from] = options.retries.at(name);
   }
   for (auto& name : delivery_labels(settings.actions)) options.actions.push_back(std::move(name));
   queues_ = options.actions;
@@ -153,9 +163,12 @@ std::string Queueing::missing_queue(const services::broker::CustomActions& actio
 }
 
 void Queueing::try_again_as(const services::broker::CustomActions& actions) {
-  auto names = queued_names(actions);
-  for (auto& name : added_actions()) names.push_back(name);
-  configured_.replace(std::set<std::string>(names.begin(), names.end()));
+  ConfiguredActions::Names names;
+  for (const auto& name : queued_names(actions)) names.emplace(name, name);
+  for (const auto& name : added_actions()) names.emplace(name, name);
+  for (const auto& [name, action] : actions)
+    if (has_former_queue(action)) names.emplace(action.renamed_from, name);
+  configured_.replace(std::move(names));
   if (storage_->queue) storage_->queue->try_again_as(attempts_of(actions, embedded_));
 }
 
