@@ -80,6 +80,8 @@ struct Connector {
   const drivers::TemplateSupport* templates = nullptr;  ///< null: its destination's address can have no template
   /// Connects for `verify`. Null: it has no tables, and cannot be mirrored.
   core::Result<std::unique_ptr<tables::Database>> (*open_database)(const drivers::Endpoint& endpoint) = nullptr;
+  /// What remains of a checkpoint when its source starts again from the beginning. Null: nothing.
+  std::string (*reset_checkpoint)(const drivers::Endpoint& from, const std::string& checkpoint) = nullptr;
   /// A checkpoint from which a change source takes a new snapshot of one table.
   /// @return not_found if it has read no such table
   core::Result<std::string> (*reset_table)(const std::string& checkpoint, const std::string& table) = nullptr;

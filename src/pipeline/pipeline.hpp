@@ -68,7 +68,8 @@ class Pipeline {
   /// Ends the back-off and any Retry-After.
   core::Result<std::vector<std::string>> retry_now(const std::string& name);
   /// Makes a source read from its beginning.
-  core::Result<void> reset_source(const std::string& label, bool new_ids);
+  /// @return whether it is a change source
+  core::Result<bool> reset_source(const std::string& label, bool new_ids);
   /// Makes a change source take a new snapshot of these tables.
   core::Result<void> reset_tables(const std::string& label, const std::vector<std::string>& tables);
 

@@ -115,6 +115,8 @@ struct SourceSpec {
   KeptOrigin origin{};
   bool needs_control_events = false;
   bool may_keep_cells = false;  ///< no step or destination needs its rows as events
+  /// What a reset leaves of its checkpoint. Null: nothing.
+  std::function<std::string(const std::string& checkpoint)> reset_checkpoint{};
   /// The checkpoint from which it takes a new snapshot of one table. Null: it reads no tables.
   std::function<core::Result<std::string>(const std::string& checkpoint, const std::string& table)> reset_table{};
   std::function<void(const core::Error&)> on_failure{};  ///< null: the log receives them

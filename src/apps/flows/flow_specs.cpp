@@ -88,6 +88,7 @@ void describe_position(pipeline::SourceSpec& spec, const drivers::Endpoint& endp
   const bool is_pipe = connector.reads_pipe(endpoint);
   if (connector.position == Position::checkpoint && !is_pipe) spec.reset = Reset::checkpoint;
   if (connector.position == Position::reader_group && group.empty()) spec.reset = Reset::reader;
+  if (connector.reset_checkpoint) spec.reset_checkpoint = std::bind_front(connector.reset_checkpoint, endpoint);
   if (connector.reset_table && connector.reads_changes && connector.reads_changes(endpoint))
     spec.reset_table = [&connector](const std::string& checkpoint, const std::string& table) -> Result<std::string> {
       if (tables::SingleSnapshotPosition::parse(checkpoint))

@@ -19,6 +19,13 @@ std::string describe_progress(const std::string& checkpoint) {
   return progress && progress->has_rows() ? "after row " + std::to_string(progress->last()) : "the beginning";
 }
 
+/// The default name of a slot changes with the tables, and an abandoned slot would retain WAL without limit.
+std::string keep_slot(const drivers::Endpoint& from, const std::string& checkpoint) {
+  const auto position = ChangePosition::parse(checkpoint);
+  if (!position || from.option("changes").empty() || !from.option("slot").empty()) return {};
+  return ChangePosition{.slot = position->slot}.str();
+}
+
 bool reads_once(const drivers::Endpoint& from) {
   return from.option("cursor") == "none" || (from.option("cursor").empty() && !from.option("query").empty());
 }
@@ -81,6 +88,7 @@ const Connector kConnector{
     .can_peek = true,
     .reads_changes = [](const drivers::Endpoint& from) { return !from.option("changes").empty(); },
     .open_database = open_database,
+    .reset_checkpoint = keep_slot,
     .reset_table = reset_table,
     .is_finite = reads_once,
     .after_restore = after_restore,

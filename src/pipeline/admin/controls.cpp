@@ -149,7 +149,7 @@ Result<void> Pipeline::reset_tables(const std::string& label, const std::vector<
   });
 }
 
-Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
+Result<bool> Pipeline::reset_source(const std::string& label, bool new_ids) {
   std::lock_guard lock(impl_->administration);
   const auto found = std::ranges::find(impl_->sources, label, [](auto& source) { return source.spec.identity.label; });
   if (found == impl_->sources.end()) return impl_->unknown_endpoint(label);
@@ -161,7 +161,7 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
   if (new_ids && !source.spec.id_field.empty())
     return core::conflict(label + " takes its ids from `id=`, so they cannot be new");
   auto& journal = impl_->environment.journal;
-  return impl_->change_sources({source.id}, [&]() -> Result<core::Transaction> {
+  const auto clear_position = [&]() -> Result<core::Transaction> {
     FLEXI_TRY(const auto stored, journal.load());
     core::Transaction transaction{.sources = {*std::ranges::find(stored.sources, source.id, &core::SourceRow::id)}};
     auto& row = transaction.sources.front();
@@ -172,7 +172,7 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
             cursor.identity.label +
             " still has a backlog, which would hold messages twice: reset once it has drained, or with new ids");
     const auto generation = std::to_string(core::to_unix_micros(impl_->environment.scheduler.now()) / 1000);
-    row.checkpoint.clear();
+    row.checkpoint = source.spec.reset_checkpoint ? source.spec.reset_checkpoint(row.checkpoint) : "";
     if (source.spec.reset == SourceSpec::Reset::reader)
       row.reader = source.spec.reader(row.first_action) + "-" + generation;
     if (new_ids) {
@@ -185,7 +185,9 @@ Result<void> Pipeline::reset_source(const std::string& label, bool new_ids) {
     impl_->environment.log.warning("a source is read again from its beginning",
                                    {{"label", label}, {"new_ids", new_ids}});
     return transaction;
-  });
+  };
+  FLEXI_TRY(impl_->change_sources({source.id}, clear_position));
+  return source.spec.reset_table != nullptr;
 }
 
 }  // namespace flexi::pipeline

@@ -10,7 +10,7 @@ import uuid
 import pytest
 from change_support import Database, logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
 from copying import append_lines, copying, kill_behind_a_delivery, run_copy
-from flow_support import action, serve  # noqa: F401
+from flow_support import action, lines, serve  # noqa: F401
 from mirror_support import LOST_CHANGES
 from mirroring import run
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
@@ -191,6 +191,32 @@ def test_the_documented_steps_unblock_a_server(target, shop, server):
     server.cli("sources", "reset", "orders@shop", "--yes")
     server.cli("flows", "resume", "orders@shop")
     eventually(lambda: list(target.sql("SELECT n FROM t")) == [(3,)], "the table is copied again")
+
+
+def test_a_reset_keeps_the_slot_of_a_source_that_has_gained_a_table(shop, serve):
+    shop.sql("CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY); INSERT INTO a VALUES (1)")
+    shop.sql("INSERT INTO b VALUES (2)")
+
+    def flow(tables):
+        return action(sources=[{"name": "shop", "url": shop.url(f"?changes={tables}")}], to=["file:out.jsonl"])
+
+    def slots():
+        return list(shop.sql("SELECT slot_name FROM pg_replication_slots WHERE database = current_database()"))
+
+    def expect_rows(count):
+        eventually(lambda: len(lines(server.folder / "out.jsonl")) == count, f"{count} rows have arrived")
+        server.expect_ledger(stored=count)
+
+    server = serve(flow("a"))
+    expect_rows(1)
+    server.reload(flow("a,b"))
+    expect_rows(2)
+    before = slots()
+    assert "without a truncate" in server.http.post("/sources/reset", json={"label": "orders@shop"}).json()["message"]
+    expect_rows(4)
+    shop.sql("INSERT INTO a VALUES (3)")
+    expect_rows(5)
+    eventually(lambda: slots() == before, "no further slot remains")
 
 
 def test_the_named_statement_lets_a_restored_database_drain(target, shop, server):

@@ -77,7 +77,10 @@ Result<Reply> reset_source(Pipeline& pipeline, JsonObject& params, const CallCon
     FLEXI_TRY(pipeline.reset_tables(label, *names));
     return Reply{.message = "reset; a new snapshot replaces the rows of these tables"};
   }
-  FLEXI_TRY(pipeline.reset_source(label, new_ids.value_or(false)));
+  FLEXI_TRY(const bool reads_changes, pipeline.reset_source(label, new_ids.value_or(false)));
+  if (reads_changes)
+    return Reply{.message = "reset; a new snapshot begins, without a truncate. If a destination or consumer has kept "
+                            "rows that are gone, reset their table with --table afterwards"};
   return Reply{
       .message =
           new_ids.value_or(false)
