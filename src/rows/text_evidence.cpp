@@ -40,6 +40,7 @@ void TextEvidence::examine(std::string_view text, bool is_cell) {
   readable_ += (is_cell && !boolean_word(text).empty()) || is_typed_with({.dates = "dmy", .decimal = ","}) ||
                is_typed_with({.dates = "mdy", .decimal = "."});
   amounts_ += is_amount_with_sign(text);
+  quoted_ += !is_cell && runtime::is_json_number(text);
 }
 
 bool TextEvidence::is_doubtful() const {
@@ -63,6 +64,8 @@ void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column, b
   };
   if (!boolean_word(first_text_).empty())
     add("boolean", "For booleans, add ?types=" + std::string(column) + ":boolean");
+  else if (quoted_ == std::min(texts_, kExaminedTexts))
+    add("quoted", "For numbers, convert the strings with a step such as set $.price = number($.price)");
   else if (amounts_ > readable_) add("sign", kAmountRemedy);
   else if (readable_ > 0) add("format", "For numbers or dates, name their format with ?decimal= or ?dates=");
   else

@@ -42,6 +42,7 @@ class TextEvidence {
   std::size_t typed_ = 0, texts_ = 0;
   std::size_t readable_ = 0;  ///< examined texts that an option would make numbers or dates
   std::size_t amounts_ = 0;   ///< examined texts such as 5% or $5.00
+  std::size_t quoted_ = 0;    ///< examined texts that are numbers in JSON strings, which no option converts
   std::string first_text_;
 };
 

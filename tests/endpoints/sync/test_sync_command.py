@@ -287,6 +287,8 @@ def test_it_gives_no_advice_about_a_stored_position(tmp_path, make_api):
     assert "404" in error and "--restart" not in error
     said = run(tmp_path, "sync", csv_file(tmp_path, "n", *range(30), "tbc"), "a.db").stderr
     assert "column-is-text" in said and "?null=" in said and "--restart" not in said
+    quoted = csv_file(tmp_path, '{"n":1}', '{"n":"12"}', name="quoted.jsonl")
+    assert "number($.price)" in run(tmp_path, "sync", quoted, "a.db").stderr
 
 
 def test_a_file_in_a_new_folder_must_share_a_key(tmp_path, out):
