@@ -25,6 +25,14 @@ bool is_part_of_trace(std::string_view line) {
   return is_call || (names_exception && (word.size() == line.size() || line[word.size()] == ':'));
 }
 
+/// As in `shop.OutOfStock: sku 7`, or `StopIteration`.
+bool starts_with_class_name(std::string_view line) {
+  const auto is_in_name = [](unsigned char c) {
+    return std::isalnum(c) || c == '_' || c == '.' || c == '<' || c == '>';
+  };
+  return std::ranges::all_of(line.substr(0, line.find(": ")), is_in_name);
+}
+
 bool starts_with_time(std::string_view line) {
   const auto start = line.substr(0, 40);
   for (auto at = start.find(':', 2); at != start.npos && at + 2 < start.size(); at = start.find(':', at + 1))
@@ -46,6 +54,7 @@ class MultilineParser final : public RecordParser {
       if (entry_.bytes > 0 && !continues(line)) return finish();
       if (entry_.bytes == 0) value_.clear();
       value_.append(line.value).push_back('\n');
+      entry_lines_.add(line.value);
       entry_.bytes += line.bytes;
       entry_.line_ends += line.line_ends;
       entry_.unterminated = line.unterminated;
@@ -56,10 +65,13 @@ class MultilineParser final : public RecordParser {
   void reset() override { finish(); }
 
  private:
-  bool continues(const Parsed& line) const { return line.defect.empty() && continues_entry(line.value, by_time_); }
+  bool continues(const Parsed& line) const {
+    return line.defect.empty() && entry_lines_.continues_with(line.value, by_time_);
+  }
 
   Parsed finish() {
     lines_->reset();
+    entry_lines_ = {};
     entry_.value = std::string_view(value_).substr(0, entry_.bytes == 0 ? 0 : value_.find_last_not_of('\n') + 1);
     return std::exchange(entry_, {});
   }
@@ -67,13 +79,20 @@ class MultilineParser final : public RecordParser {
   const std::unique_ptr<RecordParser> lines_;
   const bool by_time_;
   Parsed entry_;
+  EntryLines entry_lines_;
   std::string value_;
 };
 
 }  // namespace
 
-bool continues_entry(std::string_view line, bool by_time) {
-  return line.empty() || (by_time ? !starts_with_time(line) : is_part_of_trace(line));
+bool EntryLines::continues_with(std::string_view line, bool by_time) const {
+  if (line.empty()) return true;
+  if (by_time) return !starts_with_time(line);
+  return is_part_of_trace(line) || (awaits_exception_ && starts_with_class_name(line));
+}
+
+void EntryLines::add(std::string_view line) {
+  if (!line.empty() && !line.starts_with(' ')) awaits_exception_ = line.ends_with("Traceback (most recent call last):");
 }
 
 std::unique_ptr<RecordParser> make_multiline_parser(TextForm form, bool by_time) {

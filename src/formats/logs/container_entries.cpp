@@ -66,6 +66,7 @@ class ContainerEntries final : public RecordParser {
     std::string_view defect{};
     std::int64_t last_second = 0;
     std::size_t blank_lines = 0, other_lines = 0;  ///< since its last line
+    EntryLines lines{};
   };
 
   bool has_piece() const {
@@ -101,9 +102,10 @@ class ContainerEntries final : public RecordParser {
       other = nullptr;
 
     runtime::append_unescaped(line_.erase(), message);
-    if (own && continues_entry(line_, by_time_)) extend(*own, message);
+    if (own && own->lines.continues_with(line_, by_time_)) extend(*own, message);
     else if (message.empty()) return;
     else own = &entries_.emplace_back(Entry{.begin = place, .head = std::string(json.substr(0, end))});
+    own->lines.add(line_);
     own->tail = json.substr(end);
     own->last_second = second;
     own->other_lines = 0;

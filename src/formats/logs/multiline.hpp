@@ -12,8 +12,17 @@ namespace flexi::formats {
 /// A longer entry is split, so that a file without entry starts is not held in memory.
 inline constexpr std::size_t kMaxEntryBytes = 1 << 20;
 
-/// @param by_time as for make_multiline_parser()
-bool continues_entry(std::string_view line, bool by_time);
+/// Decides which further lines belong to one entry.
+class EntryLines {
+ public:
+  /// @param by_time as for make_multiline_parser()
+  bool continues_with(std::string_view line, bool by_time) const;
+  /// For each line of the entry, also the first.
+  void add(std::string_view line);
+
+ private:
+  bool awaits_exception_ = false;  ///< Python names it after the frames, and it may have any name
+};
 
 /// Joins the lines of each stream of a container.
 /// @param lines yields objects that begin with time, stream and message, also for blank lines

@@ -136,9 +136,18 @@ def test_a_log_without_its_container_is_not_skipped(tmp_path):
 TRACES = [
     '\njava.io.IOException: "é"\n\tat a.B.c(B.java:1)\nCaused by: x\n\t... 2 more',
     '\nTraceback (most recent call last):\n  File "a.py", line 1\nValueError: no',
+    '\nTraceback (most recent call last):\n  File "a.py", line 1\n    order()\nshop.OutOfStock: sku 7',
+    '\nTraceback (most recent call last):\n  File "a.py", line 1\nStopIteration',
     "\n\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:5",
     "",
 ]
+
+
+def test_traces_stay_whole_in_a_plain_log(tmp_path):
+    entries = [f"{start}{trace}" for start in ("12:00 failed", "ERROR: failed") for trace in TRACES]
+    (tmp_path / "a.log").write_text("\n".join(entries) + "\n")
+    copied = run_copy(tmp_path, "a.log?multiline=yes", "-", "--step=select payload as text")
+    assert [record["text"] for record in json_lines(copied.stdout)] == entries
 
 
 @pytest.mark.parametrize("mode", ["yes", "time"])
