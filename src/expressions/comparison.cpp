@@ -48,6 +48,12 @@ std::optional<TimeValue> expected_time_of(const Value& text, const Document& doc
 
 bool may_be_time(std::string_view text) { return TimeValue::read(text) || has_four_digit_year(text); }
 
+bool is_unread_date(const Value& text, const Value& other, const Document& document) {
+  constexpr std::size_t kYearDigits = 4;
+  if (!has_four_digit_year(text.text) || text.text.find_first_not_of("0123456789") == kYearDigits) return false;
+  return !time_of(text, document) && time_of(other, document);
+}
+
 int compare_texts(const Value& left, const Value& right, const Document& document) {
   auto left_time = time_of(left, document);
   if (!left_time && left.cell == Value::Cell::no) return left.text.compare(right.text);

@@ -19,6 +19,9 @@ std::optional<TimeValue> expected_time_of(const Value& text, const Document& doc
 /// Whether time_of() reads it for any record.
 bool may_be_time(std::string_view text);
 
+/// Whether `text` is a date such as 03.04.2026 in an unknown order, and `other` is a time. Their bytes say nothing.
+bool is_unread_date(const Value& text, const Value& other, const Document& document);
+
 /// @return negative, zero or positive
 int compare_texts(const Value& left, const Value& right, const Document& document);
 /// For sorting and indexes, which need a transitive order. A time and another text compare by the time's sort key.

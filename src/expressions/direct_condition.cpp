@@ -61,6 +61,7 @@ std::optional<int> DirectCondition::Term::compare_with_time(const Value& value, 
   const auto own = time ? TimeValue::read(value.text) : std::nullopt;
   if (own && own->kind == time->kind) return own->compare(*time);
   if (value.cell != Value::Cell::no || !document.entry().cell_format.empty()) return std::nullopt;
+  if (expressions::may_be_time(value.text)) return std::nullopt;
   return value.text.compare(constant);
 }
 

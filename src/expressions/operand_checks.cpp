@@ -170,6 +170,10 @@ Result<std::optional<int>> compare(const Call& call, std::size_t other, Comparis
       return is_missing_cell(cell, call.document) && time_of(time, call.document);
     };
     if (comparison != Comparison::extremum && (lacks_time(left, right) || lacks_time(right, left))) return std::nullopt;
+    if (is_unread_date(left, right, call.document) || is_unread_date(right, left, call.document))
+      return operand_error(call, " compares " + describe(left) + " with " + describe(right) +
+                                     ", but only one is read as a time (write a date as 2026-04-03; for a field, add "
+                                     "?dates=dmy or ?dates=mdy to a CSV source, or use parse_time())");
     return std::optional(compare_texts(left, right, call.document));
   }
   FLEXI_TRY(const auto left_text, text_of(left, call.arena()));
