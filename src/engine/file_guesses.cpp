@@ -12,10 +12,18 @@ namespace {
 using SpellingForm = rows::ColumnSpellings::Form;
 
 constexpr std::pair<SpellingForm, std::string_view> kFormPrefixes[] = {
-    {SpellingForm::text, "text:"},       {SpellingForm::boolean, "boolean:"}, {SpellingForm::number, "number:"},
-    {SpellingForm::date, "date:"},       {SpellingForm::dmy, "dmy:"},         {SpellingForm::mdy, "mdy:"},
-    {SpellingForm::grouped, "grouped:"}, {SpellingForm::exact, "exact:"},     {SpellingForm::comma, "comma:"},
-    {SpellingForm::widened, "widened:"}};
+    {SpellingForm::text, "text:"},
+    {SpellingForm::boolean, "boolean:"},
+    {SpellingForm::number, "number:"},
+    {SpellingForm::date, "date:"},
+    {SpellingForm::dmy, "dmy:"},
+    {SpellingForm::mdy, "mdy:"},
+    {SpellingForm::grouped, "grouped:"},
+    {SpellingForm::exact, "exact:"},
+    {SpellingForm::comma, "comma:"},
+    {SpellingForm::widened, "widened:"},
+    {SpellingForm::dotted_dmy, "dotted-dmy:"},
+    {SpellingForm::undotted_mdy, "undotted-mdy:"}};
 
 std::string place_of_items(const std::string& path) { return path == "$" ? "at the top level" : "in " + path; }
 

@@ -29,15 +29,14 @@ void ColumnNames::add_record(rows::RowParser& parser, const rows::Row& row) {
 
 void InputColumns::observe_record(const core::Record& record, const core::Origin& origin) {
   select_file(origin.file);
-  if (has_header_ || sampled_records_ == kSampledRecordsPerFile) return;
+  if (current_.columns.is_header || sampled_records_ == kSampledRecordsPerFile) return;
   ++sampled_records_;
   current_.columns.add_record(parser_, rows::Row::of(record, origin));
 }
 
 void InputColumns::observe_header(std::string_view file, const core::FileHeader& header) {
   select_file(file);
-  has_header_ = true;
-  current_.columns = {.names = {header.begin(), header.end()}};
+  current_.columns = {.names = {header.begin(), header.end()}, .is_header = true};
 }
 
 std::vector<InputFile> InputColumns::take_files() {
@@ -55,14 +54,13 @@ void InputColumns::select_file(std::string_view file) {
 }
 
 void InputColumns::end_file() {
-  if (has_header_ || sampled_records_ > 0) {
+  if (current_.columns.is_header || sampled_records_ > 0) {
     const auto [entry, is_new] = files_.try_emplace(current_.columns, current_.name);
     // A marker must not stand for a blank export.
     if (!is_new && is_marker_file({.name = entry->second, .columns = entry->first})) entry->second = current_.name;
   }
   current_ = {};
   sampled_records_ = 0;
-  has_header_ = false;
 }
 
 }  // namespace flexi::engine

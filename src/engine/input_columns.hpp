@@ -16,7 +16,8 @@ namespace flexi::engine {
 /// The columns of a file or download, or of some rows.
 struct ColumnNames {
   std::set<std::string> names{};
-  bool has_text = false;  ///< a record has no fields, such as a log line
+  bool has_text = false;   ///< a record has no fields, such as a log line
+  bool is_header = false;  ///< so no record has a further name
 
   void add_record(rows::RowParser& parser, const rows::Row& row);
   bool is_blank() const { return names.empty() && !has_text; }
@@ -49,7 +50,6 @@ class InputColumns final : public core::InputObserver {
   // Of the current file.
   InputFile current_;
   std::size_t sampled_records_ = 0;
-  bool has_header_ = false;
 };
 
 }  // namespace flexi::engine

@@ -56,6 +56,7 @@ void SpoolIntake::respell(rows::ColumnSpellings::Scope scope) {
   if (parts_.steps) {
     auto dates = scope;
     dates.has_booleans = scope.has_dates = false;
+    dates.precedes_steps = true;
     before_steps_.emplace(dates);
   }
   before_spool_.emplace(scope);
@@ -156,6 +157,11 @@ bool SpoolIntake::push(std::string_view checkpoint) {
 
 Result<void> SpoolIntake::pass_inputs() {
   const bool must_wait = before_steps_ && before_steps_->may_respell();
+  // The value that has cost a column its form says more than a step that fails because of that.
+  if (auto checked = before_steps_ && !must_wait ? before_steps_->check_earlier_forms() : core::ok(); !checked) {
+    checked.error().message.insert(0, parts_.source_name + ": ");
+    return checked;
+  }
   if (!must_wait && waiting_inputs_.size() == 0) return run_steps();
   FLEXI_TRY(set_inputs_aside());
   return must_wait ? core::ok() : release_inputs();

@@ -183,9 +183,11 @@ Result<void> TableRead::drain(SpoolIntake& intake, const SyncObserver& observer)
 }
 
 Result<void> TableRead::check_input() {
+  auto files = files_.take_files();
+  if (auto warning = result_.filtered > 0 ? find_unfilterable_file(files, input_.steps) : std::nullopt)
+    observer_.diagnostics->accept(std::move(*warning));
   if (!may_have_rows()) return core::ok();
   const auto name = job_.sink->name_of(table_);
-  auto files = files_.take_files();
   const auto is_blank = [](const InputFile& file) { return file.columns.is_blank(); };
   if (result_.read == 0) std::erase_if(files, is_blank);
   rows::Schema old;
@@ -213,7 +215,8 @@ rows::ColumnSpellings::Scope TableRead::spelling_scope() const {
   scope.keeps_dates = !input_.steps.empty();  // a filter would compare them as text
   const bool is_taken_over =
       job_.options.is_forced && !scope.keeps_rows && !survey_.state.origin.is_same(input_.origin);
-  if (survey_.exists && !is_taken_over) scope.earlier = parse_forms(survey_.state.spellings);
+  const bool was_dropped = !survey_.exists && survey_.state.run > 0;
+  if (!was_dropped && !is_taken_over) scope.earlier = parse_forms(survey_.state.spellings);
   choose_new_columns(scope, survey_, !input_.steps.empty());
   return scope;
 }

@@ -124,4 +124,20 @@ find_unrelated_input(std::vector<InputFile> files, std::span<const std::string> 
   return std::nullopt;
 }
 
+std::optional<core::Diagnostic> find_unfilterable_file(std::span<const InputFile> files,
+                                                       std::span<const std::string> steps) {
+  std::set<std::string> names;
+  for (const auto& file : files) names.insert(file.columns.names.begin(), file.columns.names.end());
+  for (const auto& name : names) {
+    const auto filters = [&name](auto& step) { return step.starts_with("where ") && names_field(step, name); };
+    if (std::ranges::none_of(steps, filters)) continue;
+    for (const auto& [file, columns] : files)
+      if (columns.is_header && !columns.is_blank() && !columns.names.contains(name))
+        return core::Diagnostic{"field-never-found"_code,
+                                file + " has no column \"" + name + "\", so the filter takes it for NULL there",
+                                "if it was renamed, filter on both names with coalesce()"};
+  }
+  return std::nullopt;
+}
+
 }  // namespace flexi::engine

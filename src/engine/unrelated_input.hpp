@@ -25,7 +25,8 @@ struct UnrelatedInput {
   std::string problem;  ///< follows the file's name
 
   core::Diagnostic warning(const std::string& shown_file) const {
-    return {"columns-unrelated"_code, shown_file + " " + problem, "is it an error page, or a failed export?"};
+    return {"columns-unrelated"_code, shown_file + " " + problem,
+            "check whether it is an error page or a failed export"};
   }
 };
 
@@ -35,5 +36,9 @@ struct UnrelatedInput {
 core::Result<std::optional<UnrelatedInput>>
 find_unrelated_input(std::vector<InputFile> files, std::span<const std::string> expressions,
                      const std::string& old_name, const ReadOldRows& read_old_rows);
+
+/// A warning about a file whose header lacks a column that another file has, and that a `where` step reads.
+std::optional<core::Diagnostic> find_unfilterable_file(std::span<const InputFile> files,
+                                                       std::span<const std::string> steps);
 
 }  // namespace flexi::engine

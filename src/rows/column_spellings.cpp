@@ -24,6 +24,11 @@ bool is_number_form(SpelledForm form) {
          form == SpelledForm::exact;
 }
 
+bool is_ordered_form(SpelledForm form) {
+  return form == SpelledForm::dmy || form == SpelledForm::mdy || form == SpelledForm::dotted_dmy ||
+         form == SpelledForm::undotted_mdy;
+}
+
 }  // namespace
 
 std::string_view boolean_word(std::string_view text) {
@@ -32,12 +37,29 @@ std::string_view boolean_word(std::string_view text) {
   return {};
 }
 
+bool ColumnSpellings::Spelling::is_postponed() const {
+  return precedes_steps && fits_number && numbers.is_clear() && numbers.needs_new_column();
+}
+
+ColumnSpellings::Form ColumnSpellings::Spelling::date_form() const {
+  if (fits_dmy && !fits_mdy) return undotted.shows_order || earlier == Form::dmy ? Form::dmy : Form::dotted_dmy;
+  if (fits_mdy && !fits_dmy) return dotted.shows_order || earlier == Form::mdy ? Form::mdy : Form::undotted_mdy;
+  return is_ordered_form(earlier) ? earlier : Form::date;
+}
+
 bool ColumnSpellings::Spelling::is_ambiguous() const {
-  return !is_settled && fits_dmy && fits_mdy && depends_on_order && earlier != Form::dmy && earlier != Form::mdy;
+  if (is_settled || !(fits_dmy || fits_mdy)) return false;
+  switch (date_form()) {
+    case Form::date: return dotted.needs_order || undotted.needs_order;
+    case Form::dotted_dmy: return undotted.needs_order;
+    case Form::undotted_mdy: return dotted.needs_order;
+    default: return false;
+  }
 }
 
 SpelledDate::Order ColumnSpellings::Spelling::order() const {
-  return !fits_dmy || (fits_mdy && earlier == Form::mdy) ? SpelledDate::Order::mdy : SpelledDate::Order::dmy;
+  const bool is_month_first = date_form() == Form::mdy || date_form() == Form::undotted_mdy;
+  return is_month_first ? SpelledDate::Order::mdy : SpelledDate::Order::dmy;
 }
 
 bool ColumnSpellings::Spelling::is_text() const {
@@ -46,6 +68,7 @@ bool ColumnSpellings::Spelling::is_text() const {
 
 ColumnSpellings::Form ColumnSpellings::Spelling::form() const {
   if (is_text()) return is_new && (numbers.has_numbers() || earlier == Form::widened) ? Form::widened : Form::text;
+  if (is_postponed()) return Form::unknown;
   if (fits_number && numbers.has_decimal_commas()) return Form::comma;
   if (fits_number && numbers.has_exact_digits()) return Form::exact;
   if (fits_number && earlier == Form::comma && numbers.has_fractions() && !numbers.has_groups()) return Form::number;
@@ -53,12 +76,11 @@ ColumnSpellings::Form ColumnSpellings::Spelling::form() const {
   if (fits_boolean) return Form::boolean;
   if (fits_number && earlier == Form::comma && !numbers.has_fractions()) return earlier;
   if (fits_number) return numbers.has_groups() ? Form::grouped : Form::number;
-  if (fits_dmy != fits_mdy) return fits_dmy ? Form::dmy : Form::mdy;
-  return earlier == Form::dmy || earlier == Form::mdy ? earlier : Form::date;
+  return date_form();
 }
 
 Type ColumnSpellings::Spelling::type() const {
-  if (is_settled || stays_text || is_ambiguous()) return Type::other;
+  if (is_settled || stays_text || is_ambiguous() || is_postponed()) return Type::other;
   if (fits_number && (!numbers.is_respelled() || !numbers.is_clear())) return Type::other;
   if (fits_number) return numbers.has_fractions() ? Type::decimal : Type::integer;
   if (example.empty()) return Type::other;
@@ -122,6 +144,7 @@ ColumnSpellings::Spelling& ColumnSpellings::add_column(std::string_view name, co
     column.earlier = found->second;
   column.stays_text = scope_.keeps_rows && (column.earlier == Form::text || column.earlier == Form::widened);
   column.is_new = scope_.is_new && scope_.is_new(name) && !(scope_.has_cast && scope_.has_cast(name));
+  column.precedes_steps = scope_.precedes_steps;
   column.numbers =
       SpelledNumbers({.has_numbers = is_number_form(column.earlier),
                       .has_groups = column.earlier == Form::grouped,
@@ -157,10 +180,14 @@ void ColumnSpellings::add_value(Spelling& column, const runtime::JsonMember& fie
 
 void ColumnSpellings::add_date(Spelling& column, std::string_view text) const {
   const auto date = scope_.has_dates ? SpelledDate::parse(text) : std::nullopt;
-  column.fits_dmy &= date && date->exists(SpelledDate::Order::dmy) && options_.dates != "mdy";
-  column.fits_mdy &= date && date->exists(SpelledDate::Order::mdy) && options_.dates != "dmy";
+  const bool fits_dmy = date && date->exists(SpelledDate::Order::dmy) && options_.dates != "mdy";
+  const bool fits_mdy = date && date->exists(SpelledDate::Order::mdy) && options_.dates != "dmy";
+  column.fits_dmy &= fits_dmy;
+  column.fits_mdy &= fits_mdy;
   if (!date) return;
-  column.depends_on_order |= date->needs_order && date->first != date->second;
+  auto& notation = date->has_dots ? column.dotted : column.undotted;
+  notation.shows_order |= fits_dmy != fits_mdy;
+  notation.needs_order |= date->needs_order && date->first != date->second;
   column.has_clocks |= !date->clock.empty();
   column.has_days |= date->clock.empty() && scope_.adds_midnight;
   column.has_zones |= !date->zone.empty();

@@ -36,8 +36,23 @@ std::string_view boolean_word(std::string_view text);
 class ColumnSpellings {
  public:
   /// How a column's values are read. `grouped` numbers have commas between thousands, and `exact` ones have digits that
-  /// no double keeps. A `widened` column is text because of a word among its numbers.
-  enum class Form { unknown, text, widened, boolean, number, grouped, comma, exact, date, dmy, mdy };
+  /// no double keeps. A `widened` column is text because of a word among its numbers. 24.03.2022 and 3/24/2022 come
+  /// from different countries, so `dotted_dmy` and `undotted_mdy` say nothing about dates in the other notation.
+  enum class Form {
+    unknown,
+    text,
+    widened,
+    boolean,
+    number,
+    grouped,
+    comma,
+    exact,
+    date,
+    dmy,
+    mdy,
+    dotted_dmy,
+    undotted_mdy
+  };
   using Forms = std::map<std::string, Form>;
 
   struct Scope {
@@ -50,6 +65,8 @@ class ColumnSpellings {
     std::function<bool(std::string_view column)> has_cast{};
     /// SpelledNumbers::Known::is_new: the destination's column has no values with another meaning. Null: none is.
     std::function<bool(std::string_view column)> is_new{};
+    /// Steps may clean decimal commas and words such as N/A themselves, so those columns are left to a later pass.
+    bool precedes_steps = false;
   };
 
   explicit ColumnSpellings(Scope scope) : scope_(std::move(scope)) {}
@@ -74,20 +91,27 @@ class ColumnSpellings {
   core::Result<void> check_earlier_forms() const;
 
  private:
+  /// What the dates with one kind of separator have.
+  struct DateNotation {
+    bool shows_order = false, needs_order = false;
+  };
   struct Spelling {
     std::string name;
     std::uint64_t first_row = 0;  ///< that has a value; it counts from 1
     bool is_settled = false;      ///< it stays as it is
     bool fits_boolean = true, fits_number = true, fits_dmy = true, fits_mdy = true;
-    bool depends_on_order = false, has_clocks = false, has_days = false;
+    DateNotation dotted{}, undotted{};
+    bool has_clocks = false, has_days = false;
     bool has_zones = false, lacks_zones = false;
     std::string example{};  ///< of a value that inference takes for text
     std::string misfit{};   ///< the value that has made it text
     SpelledNumbers numbers{};
     Form earlier = Form::unknown;
     bool stays_text = false;  ///< like the rows that are kept
-    bool is_new = false;
+    bool is_new = false, precedes_steps = false;
 
+    bool is_postponed() const;
+    Form date_form() const;
     bool is_ambiguous() const;
     SpelledDate::Order order() const;
     Form form() const;

@@ -53,6 +53,7 @@ struct DateScanner {
              take_number(date.year, 4, 4);
     const auto separator = rest.substr(count_digits(), 1);
     const bool joins_numbers = separator == "/" || separator == "-" || separator == ".";
+    date.has_dots = separator == ".";
     if (take_number(date.year, 4, 4)) {
       const std::size_t digits = separator == "." ? 2 : 1;  // 2020.1.3 is a version
       return joins_numbers && take(separator) && take_number(date.first, digits, 2) && take(separator) &&

@@ -15,8 +15,9 @@ struct SpelledDate {
   int year = 0;
   unsigned first = 0, second = 0;  ///< the month and the day, unless `needs_order`
   bool needs_order = false;
-  std::string clock{};  ///< in ISO 8601; empty: it has none
-  std::string zone{};   ///< likewise
+  bool has_dots = false;  ///< between its numbers
+  std::string clock{};    ///< in ISO 8601; empty: it has none
+  std::string zone{};     ///< likewise
 
   static std::optional<SpelledDate> parse(std::string_view text);
   bool exists(Order order) const;

@@ -77,6 +77,8 @@ class SpelledNumbers {
     const bool is_doubtful = known_.has_decimal_commas && commas_.has_unexplained_points();
     return is_doubtful ? std::string_view(commas_.example()) : "";
   }
+  /// Whether they are numbers only because of Known::is_new.
+  bool needs_new_column() const { return has_decimal_commas() || is_further_gap_word(gap_); }
   bool has_gaps() const { return !gap_.empty() && known_.has_numbers; }
   bool has_groups() const { return known_.has_groups || !grouped_.empty(); }
   bool has_exact_digits() const { return known_.has_exact_digits; }

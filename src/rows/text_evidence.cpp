@@ -31,14 +31,17 @@ void TextEvidence::examine(std::string_view text, bool is_cell) {
   const bool spoils_booleans = !boolean_word(first_text_).empty() && boolean_word(text).empty();
   const auto is_gap = [](std::string_view word) { return is_gap_word(word) || is_further_gap_word(word); };
   const bool spoils_gaps = is_gap(first_text_) && !is_gap(text);
-  if (texts_ == 1 || spoils_booleans || spoils_gaps) first_text_ = text.substr(0, kKeptBytes);
   const runtime::JsonMember field{.name = {}, .kind = runtime::JsonMember::Kind::string, .text = text};
   const auto is_typed_with = [&](const runtime::CellOptions& options) {
     const auto type = infer_value(field, is_cell, options).type.type;
     return type != Type::text && type != Type::uuid;
   };
-  readable_ += (is_cell && !boolean_word(text).empty()) || is_typed_with({.dates = "dmy", .decimal = ","}) ||
-               is_typed_with({.dates = "mdy", .decimal = "."});
+  const bool is_readable =
+      (is_cell && !boolean_word(text).empty()) || is_typed_with({.dates = "dmy", .decimal = ","}) ||
+      is_typed_with({.dates = "mdy", .decimal = "."});
+  const bool spoils_format = !is_readable && readable_ == texts_ - 1;
+  if (texts_ == 1 || spoils_booleans || spoils_gaps || spoils_format) first_text_ = text.substr(0, kKeptBytes);
+  readable_ += is_readable;
   amounts_ += is_amount_with_sign(text);
   quoted_ += !is_cell && runtime::is_json_number(text);
 }
@@ -67,7 +70,10 @@ void TextEvidence::add_table_note(ColumnNotes& notes, std::string_view column, b
   else if (quoted_ == std::min(texts_, kExaminedTexts))
     add("quoted", "For numbers, convert the strings with a step such as set $.price = number($.price)");
   else if (amounts_ > readable_) add("sign", kAmountRemedy);
-  else if (readable_ > 0) add("format", "For numbers or dates, name their format with ?decimal= or ?dates=");
+  else if (readable_ == std::min(texts_, kExaminedTexts))
+    add("format", "For numbers or dates, name their format with ?decimal= or ?dates=");
+  else if (readable_ > 0)
+    add("both", "For numbers or dates, name a placeholder with ?null=, and their format with ?decimal= or ?dates=");
   else
     add("placeholder",
         "For numbers or dates, name a placeholder for missing values with ?null= or the column's type with ?types=");

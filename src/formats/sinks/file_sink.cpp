@@ -38,7 +38,7 @@ Result<void> remove_partitions(const TableFiles& table) {
   return core::ok();
 }
 
-/// So that a new day's partition does not get the values that the earlier days have masked.
+/// So that a new day's partition masks and reads its values as the earlier days have.
 Result<void> continue_last_partition(const TableFiles& table, tables::SyncState& state) {
   FLEXI_TRY(const auto partitions, table.list_partitions());
   for (auto files = partitions.rbegin(); files != partitions.rend(); ++files) {
@@ -47,6 +47,7 @@ Result<void> continue_last_partition(const TableFiles& table, tables::SyncState&
     state.masks = stored.sync.masks;
     state.excluded = stored.sync.excluded;
     state.columns = stored.sync.columns;
+    state.spellings = stored.sync.spellings;
     break;
   }
   return core::ok();

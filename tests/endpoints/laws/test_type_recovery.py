@@ -22,6 +22,10 @@ VALUES = {
     "flag": ["True", "False", "True"],
 }
 UNREAD_BY_MYSQL = ["zoned", "flag"]
+CLEANING_STEPS = [
+    "--step=set $.n = number(replace(replace($.n, '.', ''), ',', '.'), '.')",
+    "--step=set $.n = try_number(trim($.n), ',')",
+]
 
 
 def load(folder, database, columns, *flags, first_id=1, separator=",", options=""):
@@ -189,7 +193,7 @@ def test_a_decimal_comma_is_remembered(db, tmp_path, separator):
 
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("separator", [",", ";"])
-@pytest.mark.parametrize("flag", ["--where=$.id > 0", "--step=set $.other = 1", "--step=set $.n = round($.n, 3)"])
+@pytest.mark.parametrize("flag", ["--where=$.id > 0", "--step=set $.other = 1", *CLEANING_STEPS])
 def test_a_number_is_respelled_only_once_on_its_way_through_steps(db, tmp_path, separator, flag):
     for key, night in enumerate(["1200,75", "1,250", "12,125"], 1):
         load(tmp_path, db, {"n": [night]}, "--keep", flag, first_id=key, separator=separator)
@@ -226,10 +230,27 @@ def test_a_decimal_comma_does_not_apply_to_a_file_with_another_delimiter(db, tmp
 
 
 @pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+def test_a_step_gets_a_gap_as_earlier_releases_gave_it(db, tmp_path):
+    step = "--step=set $.n = iif($.n = 'N/A', 0, number($.n))"
+    for _ in range(2):
+        load(tmp_path, db, {"n": [1, "N/A"], "m": [2, "N/A"]}, step)
+        assert (numbers(db, "n"), numbers(db, "m")) == ([1, 0], [2, None])
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
+def test_a_night_without_passing_rows_forgets_no_comma(db, tmp_path):
+    for key, night in [(2, "19,99"), (1, "5,5"), (3, "1,250")]:
+        load(tmp_path, db, {"n": [night]}, "--keep", "--where=$.id > 1", first_id=key, separator=";")
+    assert numbers(db, "n") == [19.99, 1.25]
+
+
+@pytest.mark.parametrize("db", ["sqlite"], indirect=True)
 def test_the_state_keeps_its_form(db, tmp_path):
-    load(tmp_path, db, {"n": [1, 2, "tbc"], "price": ["1200,75", 1, 2]})
+    days = {"us": ["3/24/2024"] * 3, "de": ["24.03.2024"] * 3}
+    load(tmp_path, db, {"n": [1, 2, "tbc"], "price": ["1200,75", 1, 2], **days})
     state = json.loads(db.sql("SELECT state FROM flexiconnect_syncs")[0][0])
-    assert (state["made_text"], state["spellings"]) == (["n"], ["widened:n", "comma:price"])
+    assert state["made_text"] == ["n"]
+    assert state["spellings"] == ["dotted-dmy:de", "widened:n", "comma:price", "undotted-mdy:us"]
 
 
 def test_a_file_recovers_although_it_has_gaps(tmp_path):

@@ -9,6 +9,8 @@ from change_support import logical_server  # noqa: F401, I001  first: it extends
 from mirroring import run
 from mock_api import make_api  # noqa: F401
 from mysql_mirror_support import binlog_server  # noqa: F401
+from parquet_support import install_duckdb
+from program import BINARY
 from syncing import csv_file, db, refusal, rows, sync  # noqa: F401
 from workbooks import archive, tables_in, workbook
 
@@ -28,6 +30,56 @@ def stored(folder):
 def test_the_order_of_day_and_month_is_remembered(db, tmp_path):
     nights(tmp_path, db.address("t"), ["31/01/2012", "2012-01-31", "01/02/2012", "01/02/2012|13/02/2012"], *KEEP)
     assert [str(day) for (day,) in rows(db)] == ["2012-01-31", "2012-02-01", "2012-02-13"]
+
+
+@pytest.mark.parametrize(("shown", "other"), [("3/24/2012", "01.04.2012"), ("24.03.2012", "4/1/2012")])
+def test_the_order_of_one_country_is_not_applied_to_another(tmp_path, shown, other):
+    nights(tmp_path, "x.db", [shown], *KEEP)
+    assert "?dates=" in refusal(tmp_path, csv_file(tmp_path, "day", other), "x.db", *KEEP)
+    sync(tmp_path, "t.csv?dates=" + ("dmy" if "." in other else "mdy"), "x.db", *KEEP)
+    nights(tmp_path, "x.db", [shown.replace("24", "02")], *KEEP)
+    assert stored(tmp_path) == {"t": ["2012-03-02", "2012-03-24", "2012-04-01"]}
+    assert "dates-ambiguous" in sync(tmp_path, csv_file(tmp_path, "day", shown, other), "y.db").codes
+
+
+def test_a_new_partition_of_a_folder_remembers_the_spellings(tmp_path):
+    install_duckdb(BINARY)
+    for night, row in enumerate(["24.03.2012;19,99", "02.04.2012;1,250"]):
+        sync(tmp_path, csv_file(tmp_path, "day;n", row), "lake/?format=parquet", f"--partition=night={night}")
+    sync(tmp_path, "lake/", "out.jsonl", "--where=$.night = 1")
+    row = json.loads((tmp_path / "out.jsonl").read_text())
+    assert (row["day"], float(row["n"])) == ("2012-04-02", 1.25)
+
+
+@pytest.mark.parametrize(
+    ("cells", "condition"),
+    [
+        ("24.03.2012|02.04.2012|-", ">= '2012-04-01'"),
+        ("02.03.2012|02.04.2012", ">= '2012-04-01'"),
+        ("02.03.2012|02.04.2012", "BETWEEN '2012-04-01' AND '2012-04-30'"),
+        ("24.03.2012|02.04.2012", ">= '01.04.2012'"),
+        ("24.03.2012|02.04.2012", "= '02.04.2012'"),
+    ],
+)
+def test_a_date_is_not_compared_with_a_time_by_its_bytes(tmp_path, cells, condition):
+    name, flag = csv_file(tmp_path, "day", *cells.split("|")), f"--where=$.day {condition}"
+    assert "?dates=dmy" in refusal(tmp_path, name, "x.db", flag)
+    sync(tmp_path, f"{name}?dates=dmy&null=-", "x.db", flag)
+    assert stored(tmp_path) == {"t": ["2012-04-02"]}
+
+
+def test_a_file_that_lacks_the_column_of_a_filter_is_named(tmp_path):
+    csv_file(tmp_path, "id,total", "1,150", "2,50", name="a1.csv")
+    command = ["a*.csv", "x.db", "--table=t", "--where=$.total > 100"]
+    csv_file(tmp_path, "id,total,note", "3,300,x", name="a2.csv")
+    sync(tmp_path, *command)
+    csv_file(tmp_path, "id,amount", "4,300", name="a3.csv")
+    assert 'a3.csv has no column "total"' in run(tmp_path, "sync", *command).stderr
+
+
+def test_the_note_on_a_text_column_names_the_placeholder(tmp_path):
+    said = run(tmp_path, "sync", csv_file(tmp_path, "id;n", "1;1,5", "2;2,5", "3;-", "4;3,5"), "x.db").stderr
+    assert '"-" has made it a text column' in said and "?null=" in said
 
 
 def test_a_filter_gets_dates_every_night(tmp_path):
