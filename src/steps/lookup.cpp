@@ -180,7 +180,7 @@ class Lookup final : public EditStep {
         environment_->diagnostics.report("lookup-replaces-field"_code,
                                          "the lookup in " + path_ + " replaces the message's field " +
                                              expressions::excerpt(name),
-                                         "to keep both, write `as $.name`");
+                                         "to keep both, put the row into a field of its own, such as `as $.found`");
         return core::ok();
       }
     return core::ok();
