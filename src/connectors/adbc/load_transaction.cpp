@@ -82,7 +82,8 @@ class LoadTransaction final : public tables::SinkTransaction {
     StagingTask task{.old_columns = old_.columns,
                      .key = content_.key,
                      .cast = address_.cast,
-                     .keeps_rows = keeps_rows() || partition().is_set()};
+                     .keeps_rows = keeps_rows() || partition().is_set(),
+                     .on_table = [this](bool exists) { has_stage_ = exists; }};
     if (old_.survey.exists || !is_trial) {
       task.table = stage_;
       FLEXI_TRY(log_.create());
@@ -249,7 +250,7 @@ class LoadTransaction final : public tables::SinkTransaction {
     FLEXI_TRY(stage ? drop_table(*session, stage_) : core::ok());
     FLEXI_TRY(const auto records, LoadLog(*session, name_).read());
     // A run that has met a claim drops all staging tables before it has a record of its own.
-    if (table_ && !stage) return true;
+    if (has_stage_ && !stage) return true;
     return std::ranges::any_of(records, [&](const LoadRecord& record) {
       if (record.stage == stage_.table) return !stage;
       return record.state.run > std::max(old_.states.table.run, content_.survey.state.run);
@@ -270,6 +271,7 @@ class LoadTransaction final : public tables::SinkTransaction {
   tables::Comparison comparison_;
   tables::SyncChanges& changes_ = comparison_.changes;
   std::int64_t rows_elsewhere_ = 0;  ///< in other partitions
+  bool has_stage_ = false;           ///< unless another run has dropped it
   bool matches_rows_ = false;        ///< otherwise all old rows are replaced
 };
 

@@ -52,6 +52,11 @@ Result<OldTable> describe_old_table(Session& session, LoadLog& log, const TableN
   OldTable old;
   if (!records.empty()) old.survey.state = records.front().state;
   old.survey.was_interrupted = is_claim(old.survey.state);
+  if (!table && !records.empty()) {
+    // Either it has been dropped, or a whole run has created it between those two questions.
+    FLEXI_TRY(const auto created, find_table(session, name));
+    if (created) return overtaken();
+  }
   if (!table) return old;
   if (records.empty() || table->is_view)
     return core::conflict("sync has not created this table, and writes only its own through ADBC: drop it, or name "

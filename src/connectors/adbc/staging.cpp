@@ -25,6 +25,7 @@ class Stager {
     FLEXI_TRY(load());
     if (is_outdated_) {
       FLEXI_TRY(task_.table ? drop_table(session_, *task_.table) : core::ok());
+      task_.on_table(false);
       FLEXI_TRY(load());
     }
     if (refusal_) return *refusal_;
@@ -76,6 +77,7 @@ class Stager {
       return encode_all(queue, {});
     }
     FLEXI_TRY(create_table(session_, *task_.table, staged_.columns, staged_.key));
+    task_.on_table(true);
     Result<void> encoded = core::ok();
     std::jthread encoder([&](const std::stop_token& stop) {
       encoded = encode_all(queue, stop);

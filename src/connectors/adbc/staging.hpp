@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "connectors/adbc/load_columns.hpp"
@@ -15,6 +17,7 @@ struct StagingTask {
   tables::Names key{};  ///< as the user or the source has written it
   std::string cast{};
   bool keeps_rows = false;
+  std::function<void(bool exists)> on_table = [](bool) {};  ///< after it has been created or dropped
 };
 
 struct StagedRows {

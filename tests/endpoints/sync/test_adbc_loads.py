@@ -250,6 +250,24 @@ def test_a_frozen_run_cannot_publish_older_rows(tmp_path, postgres):
     assert rows(postgres) == [("newer",)]
 
 
+def test_a_run_whose_staging_table_disappears_before_its_load_tries_again(tmp_path, postgres):
+    """The trigger stands for another run, which has met an open claim."""
+    sync(tmp_path, csv_file(tmp_path, "v", "older"), postgres.address())
+    postgres.sql("""
+        CREATE SEQUENCE stages;
+        CREATE FUNCTION take_stage() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+          IF nextval('public.stages') = 1 THEN
+            EXECUTE 'ALTER TABLE ' || (SELECT min(object_identity) FROM pg_event_trigger_ddl_commands())
+                    || ' RENAME TO taken';
+          END IF;
+        END $$;
+        CREATE EVENT TRIGGER take_stage ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION take_stage()
+    """)
+    sync(tmp_path, csv_file(tmp_path, "v", "newer"), postgres.address())
+    assert "taken" in tables_of(postgres)
+    assert rows(postgres) == [("newer",)]
+
+
 def test_two_runs_that_are_about_to_publish_do_not_mix(tmp_path, postgres):
     def waiting(count):
         eventually(lambda: len(postgres.sql("SELECT 1 FROM pg_locks WHERE NOT granted")) == count, "it publishes")
