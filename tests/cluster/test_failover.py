@@ -239,6 +239,8 @@ def test_every_destination_outlives_a_frozen_owner(system, cluster, tmp_path):
         progress()
     nodes[0].expect_ledger(stored=fed.count)
     got = system.read(system.name)
+    if not system.fences:
+        got = list(dict.fromkeys(got))
     assert got == messages(0, fed.count) if system.in_order else sorted(got) == sorted(messages(0, fed.count))
 
 

@@ -22,6 +22,7 @@ ANSWER_SECONDS = 30
 class Kafka(System):
     scheme = "kafka"
     survives = REAL  # the imitation forgets all
+    fences = REAL  # the imitation lets a former producer commit its transaction
 
     def __init__(self, folder):
         super().__init__(folder)

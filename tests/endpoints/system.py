@@ -30,6 +30,7 @@ class System:
     # As a source: what our process had not taken when it was killed comes again, and nothing is stored twice.
     resumes = True
     stores_once = True  # as a destination: likewise
+    fences = True  # its server refuses the late writes of a former owner
     survives = True  # its server may be killed at any time and keeps what it had confirmed
     has_server = True
     has_templates = True
