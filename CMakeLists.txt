@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(flexiconnect VERSION 0.6.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Requirements)
 include(FlexiConnect)
+include(RuntimeLibraries)
 
 option(FLEXI_TESTS "Take in tests/ and bench/, which an image is built without" ON)
 option(FLEXI_FUZZ "Build the fuzz targets (wants clang and FLEXI_SANITIZE)" OFF)
@@ -14,6 +15,9 @@ add_subdirectory(schemas)
 add_subdirectory(src)
 if(FLEXI_TESTS)
   add_subdirectory(tests)
+else()  # for an image
+  install(TARGETS flexiconnect RUNTIME COMPONENT program)
+  install(FILES ${FLEXI_RUNTIME_LIBRARIES} DESTINATION lib/flexiconnect COMPONENT program)
 endif()
 if(FLEXI_TESTS AND NOT FLEXI_SANITIZE)
   add_subdirectory(bench)

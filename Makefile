@@ -22,9 +22,11 @@ deps: ## install the packages for building and running (apt, as root or with sud
 
 deps-essential: # the packages for `make test`
 	@tools/deps build essential
+	@tools/python -c pass
 
 deps-test: ## also install the packages for all tests and the linters
 	@tools/deps build test
+	@tools/python -c pass
 
 duckdb: ## fetch DuckDB's library, which Parquet requires, for the builds and for `make install`
 	@tools/duckdb build/lib/flexiconnect
@@ -63,7 +65,6 @@ test-programs: deps-test quick # the program, and the peers that the Python test
 	@ninja -C $(QUICK) test_programs
 
 test-services: test-programs ## test with one process per service, a real Kafka, a MongoDB replica set, and the newest server versions
-	@tools/deps services
 	@tools/test-services $(QUICK)/flexiconnect $(ARGS)
 
 soak: test-programs ## test 20 s outages, repeated kills, and random faults for MINUTES; SEED repeats a run
@@ -102,10 +103,10 @@ test-arm: deps-test arm ## test that archive and the formats under qemu-user
 	@tools/test-arm build/arm $(ARGS)
 
 test-packages: deps-test build # the package, the archive, the wheel and `make install`, of the release
-	@FLEXI_BINARY=$(CURDIR)/$(BUILD)/flexiconnect /usr/bin/python3 -m pytest tests/deploy/test_deb.py tests/deploy/test_install.py tests/deploy/test_wheel.py tests/deploy/test_package_logins.py -q -p no:cacheprovider
+	@FLEXI_BINARY=$(CURDIR)/$(BUILD)/flexiconnect tools/python -m pytest tests/deploy/test_deb.py tests/deploy/test_install.py tests/deploy/test_wheel.py tests/deploy/test_package_logins.py -q -p no:cacheprovider
 
 matrix: test-programs ## regenerate docs/reference/matrix.md from its test
-	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect /usr/bin/python3 -m pytest tests/system/test_matrix.py -q -p no:cacheprovider
+	@FLEXI_WRITE_MATRIX=1 FLEXI_BINARY=$(QUICK)/flexiconnect tools/python -m pytest tests/system/test_matrix.py -q -p no:cacheprovider
 
 reference: quick ## regenerate the reference of settings, commands, metrics and connector options
 	@tools/reference $(QUICK)/flexiconnect docs/reference
@@ -113,7 +114,6 @@ reference: quick ## regenerate the reference of settings, commands, metrics and 
 settings: reference
 
 check: deps-test ## test under the sanitizers, compile each header alone, and run each fuzz target for FUZZ_SECONDS (ARGS="asan tsan headers fuzz" selects)
-	@tools/deps instrumented
 	@tools/check $(FUZZ_SECONDS) $(ARGS)
 
 check-style: deps-test $(QUICK)/build.ninja ## check the formatting, lint and types of new files (ARGS selects files or folders)
@@ -125,8 +125,8 @@ fmt: deps-test ## format new files
 screenshots: deps-test quick ## save a screenshot of every view of the page in build/screenshots
 	@tools/screenshots $(QUICK)/flexiconnect build/screenshots
 
-profile: deps-test ## record the profile that optimises the release (cmake/release.profdata.tar.xz); about 10 minutes
-	@tools/deps bench instrumented
+profile: deps-test ## record the profile that optimises the release (cmake/release-profile.tar.xz)
+	@tools/deps bench
 	@cmake --preset release -B build/profile -DFLEXI_PROFILE=make -DFLEXI_TESTS=OFF
 	@ninja -C build/profile flexiconnect
 	@tools/profile build/profile/flexiconnect
@@ -137,7 +137,7 @@ bench-programs: # what bench measures, in the release build
 	@ninja -C $(BUILD) flexiconnect benchmarks
 
 bench: bench-programs ## measure every part beside its peer, and rewrite the results in docs/reference/benchmarks.md
-	@/usr/bin/python3 bench/run.py $(BUILD) --page docs/reference/benchmarks.md $(ARGS)
+	@bench/run.py $(BUILD) --page docs/reference/benchmarks.md $(ARGS)
 
 test-containers: deps-test $(BUILD)/build.ninja ## build the images without a registry, and test Compose and Swarm on a private Docker engine (docs/internals/test-suites.md)
 	@tools/deps containers

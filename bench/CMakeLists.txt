@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 find_package(SQLite3 REQUIRED)
-flexi_bench(sqlite_commit_bench SOURCES sqlite_commit_bench.cpp LINKS SQLite::SQLite3)
+flexi_bench(sqlite_commit_bench SOURCES sqlite_commit_bench.cpp LINKS SQLite3::SQLite3)
 
 # The whole path over each of our transports, and over grpc++ on both sides of the same.
 flexi_bench(path SOURCES path.cpp LINKS flexi_transport_http flexi_transport_grpc flexi_grpc_schemas flexi_transport_rpc flexi_queue_rabbitmq flexi_broker flexi_logger flexi_sqlite_stores flexi_allocator)

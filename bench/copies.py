@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Measures the pipeline beside mq-bridge and bare clients, and verifies every output. docs/reference/benchmarks.md
 describes the method."""

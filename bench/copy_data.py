@@ -47,13 +47,13 @@ def verify_file(output: pathlib.Path, given: pathlib.Path) -> None:
         sys.exit(f"{output} differs from {given}")
 
 
-def verify_messages(received: bytes, given: pathlib.Path) -> None:
+def verify_messages(received: bytes | bytearray, given: pathlib.Path) -> None:
     """Each message once, unchanged and in order, within any framing."""
     if MESSAGE.findall(received) != given.read_bytes().splitlines():
         sys.exit(f"the destination's messages differ from {given}")
 
 
-def verify_peer(received: bytes, given: pathlib.Path) -> None:
+def verify_peer(received: bytes | bytearray, given: pathlib.Path) -> None:
     """Each message once. The peer may reorder messages, and wraps the rows of a table."""
     if sorted(TEXT.findall(received)) != sorted(TEXT.findall(given.read_bytes())):
         sys.exit(f"the output of mq-bridge differs from {given}")

@@ -105,7 +105,7 @@ def children_cpu_seconds() -> float:
 
 
 def watch(
-    process: "subprocess.Popen[bytes]",
+    process: subprocess.Popen[bytes],
     start: float,
     complete: Callable[[], bool] | None,
     log: pathlib.Path,

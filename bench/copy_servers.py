@@ -77,7 +77,7 @@ class Server:
         self.system.put(name, [Message(message) for message in messages])
         return time.monotonic() - start
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         """The first `count` messages, in any framing."""
         return b"".join(message.body for message in self.system.read(name)[:count])
 
@@ -116,7 +116,7 @@ class Redis(Server):
         wire = Wire(self.system.port)
         return wire.pipeline(requests, lambda count: wire.wait_for(b"$", count))
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         self.system.client.xgroup_create(name, "bare", "0")
         fetch = self.command(*f"XREADGROUP GROUP bare bare COUNT {BATCH} STREAMS {name} >".encode().split())
         wire = Wire(self.system.port)
@@ -173,7 +173,7 @@ class Nats(Server):
         wire = self.connect()
         return wire.pipeline(requests, lambda count: wire.wait_for(b'"seq"', count))
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         consumer = {"durable_name": "bare", "ack_policy": "all", "max_ack_pending": 8 * BATCH}
         self.call(f"CONSUMER.DURABLE.CREATE.{name}.bare", json.dumps({"stream_name": name, "config": consumer}))
         wire = self.connect()
@@ -216,7 +216,7 @@ class Kafka(Server):
         producer.flush(TIMEOUT_SECONDS)
         return time.monotonic() - start
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         # librdkafka pauses for a second whenever its queue is full.
         queue = {"queued.min.messages": 10_000_000, "queued.max.messages.kbytes": 1 << 20, "fetch.wait.max.ms": 10}
         consumer = self.library.Consumer(
@@ -225,7 +225,7 @@ class Kafka(Server):
         consumer.subscribe([name])
         values: list[bytes] = []
         while len(values) < count and (records := consumer.consume(min(BATCH, count - len(values)), TIMEOUT_SECONDS)):
-            values += [record.value() for record in records]
+            values += [record.value() or b"" for record in records]
         consumer.close()
         return b"".join(values)
 
@@ -248,7 +248,7 @@ class Amqp(Server):
 
         super().__init__(system)
         self.spec, self.frame = pika.spec, pika.frame
-        self.parameters = pika.URLParameters(system.server.url)
+        self.parameters: Any = pika.URLParameters(system.server.url)
         self.parameters.heartbeat = 0
         self.observer = pika.BlockingConnection(self.parameters).channel()
 
@@ -259,6 +259,7 @@ class Amqp(Server):
         while not (decoded := self.frame.decode_frame(bytes(wire.data)))[0]:
             wire.receive()
         del wire.data[: decoded[0]]
+        assert isinstance(decoded[1], self.frame.Method)
         return decoded[1].method
 
     def connect(self, setup: Any) -> Wire:
@@ -291,7 +292,7 @@ class Amqp(Server):
 
         return wire.pipeline(requests, wait_confirmed)
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         wire = self.connect(self.spec.Basic.Qos(prefetch_count=BATCH))
         with wire.socket:
             wire.send(self.encode(self.spec.Basic.Consume(queue=name)))
@@ -302,7 +303,7 @@ class Amqp(Server):
 
     def count(self, name: str) -> int:
         time.sleep(0.02)  # each call interrupts the queue's process
-        return int(self.observer.queue_declare(name, passive=True).method.message_count)
+        return self.observer.queue_declare(name, passive=True).method.message_count or 0
 
     def destination(self, name: str) -> str:
         """The queue itself, as for the peer and the bare client: a topic exchange would cost the server more."""
@@ -337,7 +338,7 @@ class Postgres(Server):
         self.cursor.execute(f"ANALYZE {name}")
         return seconds
 
-    def read(self, name: str, count: int) -> bytes:
+    def read(self, name: str, count: int) -> bytes | bytearray:
         output = io.BytesIO()
         self.cursor.copy_expert(f"COPY (SELECT id, payload FROM {name} ORDER BY id LIMIT {count}) TO STDOUT", output)
         return output.getvalue()

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Syncs many small tables between two distant PostgreSQL databases, beside `pg_dump | psql`.
 docs/reference/benchmarks.md describes the method."""

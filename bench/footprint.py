@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Passes a table from end to end with `sync`, and reports each run's peak memory and temporary disk.
 docs/reference/benchmarks.md describes the method."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Copies a table between every pair of seven ends, beside the fastest other tool, and checks each output's rows and
 types. docs/reference/benchmarks.md describes the method."""

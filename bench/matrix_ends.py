@@ -16,7 +16,7 @@ from typing import Any
 from matrix_tables import Column, definition
 
 PACKAGES = (
-    "duckdb==2.0.0",
+    "duckdb==2.0.1",
     "pyarrow==27.0.0",
     "polars==2.2.0",
     "polars-runtime-32==2.2.0",
@@ -24,8 +24,8 @@ PACKAGES = (
     "adbc-driver-manager==1.13.0",
     "adbc-driver-postgresql==1.13.0",
     "adbc-driver-sqlite==1.13.0",
-    "typing-extensions==4.15.0",
-    "importlib-resources==6.5.2",
+    "typing-extensions==4.16.0",
+    "importlib-resources==7.1.0",
 )
 Readers = dict[str, Callable[[], Any]]  # each returns an Arrow table
 Writers = dict[str, Callable[[Any], object]]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """`flexiconnect mirror` on a pgbench database: the first copy beside `pg_dump | psql`, and a backlog beside
 PostgreSQL's own subscription. Further parts copy a table with two indexes, many tables over a slow link, and MariaDB

@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster import LOGGED_QUERY, Bench, Cluster
 from copy_data import size_of
@@ -30,8 +30,6 @@ PARTITIONS, MESSAGE_BYTES, WAL_MESSAGES = 16, 500, 100_000
 # With few calls at a time, the service limits the flow even if all processes share two cores.
 SERVICE_SECONDS, CALLS_PER_PART = 0.02, 1
 BUSY_PER_SECOND = 800
-
-Figures = TypeVar("Figures")
 
 
 class SlowService(http.server.BaseHTTPRequestHandler):
@@ -132,7 +130,7 @@ def query_rates(flow: Flow, processes: int, seconds: int) -> list[float]:
 def measure_flows(
     bench: Bench, kafka: kafka_server.Server, tables: postgresql.Server, rounds: int, seconds: int
 ) -> None:
-    def each_round(measure_flow: Callable[..., Figures], *arguments: int) -> list[Figures]:
+    def each_round[Figures](measure_flow: Callable[..., Figures], *arguments: int) -> list[Figures]:
         results = []
         for _ in range(rounds):
             with bench.cluster() as cluster:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Measures FlexiConnect beside its peers on one machine in one run, and prints ratios. `make bench` runs it.
 

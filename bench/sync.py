@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Loads a table into PostgreSQL with `sync`, and again after 1 % of its rows have changed, beside apitap.
 docs/reference/benchmarks.md describes the method."""

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Shows where the runs of sync.py spend their CPU time, and how much more cores could shorten them.
 It takes the arguments of sync.py. A thread's last sample can be SAMPLE_SECONDS old, so short runs are imprecise."""

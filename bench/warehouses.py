@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Loads Parquet into a database with `sync` through its ADBC driver, and exports it again, beside pyarrow with the same
 driver. docs/reference/benchmarks.md describes the method."""

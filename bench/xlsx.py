@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "$(dirname "$0")/../tools/python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Loads a workbook into Parquet and SQLite with `sync`, beside Polars with calamine. The workbook has the table
 `orders` of the matrix, with shared strings as Excel writes them. Python's start and imports are not timed."""
@@ -19,7 +19,7 @@ from matrix_tables import TABLES, Column, select_checksum, select_rows
 from processes import table
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
-PACKAGES = ("fastexcel==0.22.0", "xlsxwriter==3.3.7")
+PACKAGES = ("fastexcel==0.22.0", "xlsxwriter==3.3.8")
 
 
 def write_workbook(path: pathlib.Path, columns: list[Column], count: int) -> Any:

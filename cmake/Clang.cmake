@@ -1,3 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# The presets' compiler: clang 16 on Debian 12, clang 19 on Debian 13, and otherwise the system's clang.
-find_program(CMAKE_CXX_COMPILER NAMES clang++-16 clang++-19 clang++ REQUIRED)
+# For the fuzz targets, which need libFuzzer, and the build for Arm, which then needs no compiler of its own.
+find_program(CMAKE_CXX_COMPILER NAMES clang++-22 clang++ REQUIRED)
+if(NOT CMAKE_SYSROOT)  # with GCC's standard library, like the other builds
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc_folder})
+endif()

@@ -1,19 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 # Compiler settings, and the three functions that every folder's CMakeLists.txt is made of.
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} destroys temporaries in co_await expressions twice; use clang 16 (cmake --preset release) or GCC 13")
+# clang compiles only the fuzz targets and the build for Arm (cmake/Clang.cmake).
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "FlexiConnect needs GCC 16, but ${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Set CXX to GCC 16's g++, and remove ${CMAKE_BINARY_DIR}. See docs/getting-started/install.md.")
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and from CMake 3.28 on scanning would require clang-scan-deps
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(FLEXI_QUICK "Compile in a fraction of the time a program that is several times slower, for a first start and for tests" OFF)
 if(FLEXI_QUICK)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0")  # line tables would add a tenth to the time
-  add_link_options(-no-pie)  # the tests start thousands of processes, and each would relocate the whole program
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")  # the tests start thousands of processes, and each would relocate the whole program
 else()
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 endif()
@@ -34,12 +38,11 @@ if(CCACHE)
     execute_process(COMMAND sh -c [[echo "$1" >"$("$0" --get-config cache_dir)/flexiconnect-checkout"]] ${CCACHE} ${CMAKE_SOURCE_DIR} ERROR_QUIET)
   endif()
 endif()
-string(REGEX MATCH "^[0-9]+" compiler_version ${CMAKE_CXX_COMPILER_VERSION})
-find_program(LLD NAMES ld.lld-${compiler_version} ld.lld)
-if(LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  string(REGEX MATCH "lld[-0-9]*$" linker ${LLD})
-  add_link_options(-fuse-ld=${linker})
-endif()
+# GNU ld is several times slower, and cannot order the start-up functions. The compiler looks for lld only by its plain name.
+find_program(LLD NAMES ld.lld HINTS /usr/lib/llvm-22/bin REQUIRED)
+cmake_path(GET LLD PARENT_PATH linker_folder)
+set(CMAKE_LINKER_TYPE LLD)
+add_link_options(-B${linker_folder})
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url json)
@@ -51,18 +54,17 @@ target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION
 # Asio takes coroutine frames from aligned_alloc, which costs jemalloc seven times operator new, twenty times a request; no frame of
 # ours wants more than operator new's alignment.
 target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC BOOST_ASIO_DISABLE_BOOST_ALIGN)
-target_compile_options(flexi_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+target_compile_options(flexi_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # In a unity build, GCC takes each source for a header, and warns of its unnamed namespace.
+  # It also warns when the type of a C function with attributes is a template's argument (runtime/late_library.hpp).
+  target_compile_options(flexi_flags INTERFACE -Wno-subobject-linkage -Wno-ignored-attributes)
+else()
+  target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+endif()
 # Ids and stored digests must not depend on the processor. By default, Arm has an unsigned char, and rounds a * b + c only once.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(flexi_flags INTERFACE -fsigned-char -ffp-contract=off)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
-  # With modules enabled, clang-tidy 16 preprocesses a unit a second time, which is slow for one with many files.
-  if(compiler_version EQUAL 16)
-    target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-cxx-modules")
-  endif()
-  target_compile_options(flexi_flags INTERFACE -Wno-missing-field-initializers)
 endif()
 if(FLEXI_SANITIZE)
   target_compile_options(flexi_flags INTERFACE -fsanitize=${FLEXI_SANITIZE} -fno-omit-frame-pointer)
@@ -78,32 +80,7 @@ if(FLEXI_FUZZ)
   target_compile_options(flexi_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# The release is compiled by what `make profile` has counted under load: what runs often is inlined, what hardly ever runs stands apart. That is
-# a sixth of the CPU time of a call, and a fifth of the program's size. A function that was changed since is compiled as if nothing were known.
-set(FLEXI_PROFILE use CACHE STRING "use cmake/release.profdata.tar.xz, make: count for a new one, none")
-set_property(CACHE FLEXI_PROFILE PROPERTY STRINGS use make none)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT FLEXI_SANITIZE AND NOT FLEXI_QUICK AND NOT FLEXI_PROFILE STREQUAL "none")
-  # Functions of one file are known by its name, not by where it lies.
-  set(profile_options "SHELL:-mllvm -static-func-full-module-prefix=false")
-  if(FLEXI_PROFILE STREQUAL "make")
-    list(APPEND profile_options -g0 -fprofile-generate -fprofile-update=atomic -fprofile-list=${CMAKE_SOURCE_DIR}/cmake/unprofiled.txt)
-    target_link_options(flexi_flags INTERFACE -fprofile-generate)
-  else()
-    set(profile_archive ${CMAKE_SOURCE_DIR}/cmake/release.profdata.tar.xz)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${profile_archive})
-    file(SHA256 ${profile_archive} profile_hash)
-    string(SUBSTRING ${profile_hash} 0 12 profile_hash)  # another profile is another command line, so that everything is compiled by it
-    file(ARCHIVE_EXTRACT INPUT ${profile_archive} DESTINATION ${CMAKE_BINARY_DIR}/profile-${profile_hash})
-    list(APPEND profile_options -fprofile-use=${CMAKE_BINARY_DIR}/profile-${profile_hash}/release.profdata -Wno-backend-plugin)
-    # The kernel maps code in large blocks, so start-up functions that are spread over the program would make most of it resident.
-    if(LLD)
-      list(APPEND profile_options -ffunction-sections)
-      target_link_options(flexi_flags INTERFACE
-        "LINKER:--symbol-ordering-file=${CMAKE_BINARY_DIR}/profile-${profile_hash}/startup.order,--no-warn-symbol-ordering,-z,keep-text-section-prefix")
-    endif()
-  endif()
-  target_compile_options(flexi_flags INTERFACE ${profile_options})
-endif()
+include(Profile)
 target_link_libraries(flexi_flags INTERFACE Boost::headers Threads::Threads)
 
 # What a program of ours allocates with. Coroutine frames are larger than what glibc's cache per thread keeps: jemalloc takes a tenth to
@@ -116,7 +93,7 @@ endif()
 
 # Compiles up to 40 sources of a target as one unit, so that shared templates, above all Asio's, are compiled once. Names in unnamed
 # namespaces must therefore be unique within a library. All presets use the same units, so the quick build finds any clash.
-# The profile identifies a file-local function by its unit's name: a source that moves to another unit needs a new `make profile`.
+# The profile is kept by unit: a source that moves to another unit needs a new `make profile`.
 function(flexi_compile_together target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
 endfunction()
@@ -158,6 +135,7 @@ function(flexi_test name)
   target_link_libraries(${name} PRIVATE ${ARG_LINKS} GTest::gtest_main GTest::gmock)
   flexi_compile_together(${name})
   target_compile_options(${name} PRIVATE -O0)  # of the test alone, not of what it tests: that takes a third of the time
+  target_compile_options(${name} PRIVATE -Wno-dangling-else)  # GoogleTest's macros end in an else
   if(NOT name STREQUAL "core_test")
     target_precompile_headers(${name} REUSE_FROM core_test)
   endif()

@@ -22,6 +22,7 @@ function(flexi_install_program component prefix zsh_folder)
   set(program ${CMAKE_CROSSCOMPILING_EMULATOR} ${CMAKE_BINARY_DIR}/flexiconnect)
   set(doc ${prefix}share/doc/flexiconnect)
   install(TARGETS flexiconnect RUNTIME DESTINATION ${prefix}bin COMPONENT ${component})
+  install(FILES ${FLEXI_RUNTIME_LIBRARIES} DESTINATION ${prefix}lib/flexiconnect COMPONENT ${component})
   # The README, and what the manual links to outside docs/ and examples/.
   foreach(page README.md CHANGELOG.md LICENSE ARCHITECTURE.md CONTRIBUTING.md bench/README.md src/engine/README.md src/pipeline/README.md src/rows/README.md src/tables/README.md tests/released/README.md)
     get_filename_component(folder ${doc}/${page} DIRECTORY)

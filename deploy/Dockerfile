@@ -3,10 +3,21 @@
 #   docker build -f deploy/Dockerfile --target broker-service -t flexiconnect/broker-service .
 ARG DEBIAN=debian:bookworm-slim
 ARG CADDY=caddy:2
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 # What compiles stays here. ccache and apt keep what they had between builds.
 FROM ${DEBIAN} AS build
 WORKDIR /src
+# Behind a proxy that re-signs TLS, add --secret id=ca_file,src=FILE.
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY --from=micromamba /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY tools/toolchain tools/toolchain
+RUN --mount=type=secret,id=ca_file \
+    if [ -s /run/secrets/ca_file ]; then export MAMBA_SSL_VERIFY=/run/secrets/ca_file; fi \
+ && tools/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY tools/deps tools/deps
 RUN --mount=type=cache,id=flexiconnect-apt,target=/var/cache/apt,sharing=locked \
     --mount=type=cache,id=flexiconnect-apt-lists,target=/var/lib/apt/lists,sharing=locked \
@@ -20,7 +31,7 @@ COPY web web
 COPY src src
 RUN --mount=type=cache,id=flexiconnect-ccache,target=/root/.cache/ccache \
     cmake --preset release -DFLEXI_TESTS=OFF && ninja -C build/release flexiconnect \
- && install -D --strip --mode=0755 build/release/flexiconnect /out/usr/local/bin/flexiconnect \
+ && cmake --install build/release --component program --prefix /out/usr/local --strip \
  && install -D --mode=0644 LICENSE /out/usr/share/doc/flexiconnect/copyright \
  && install --mode=0644 src/services/authentication/password_list/LICENSE.passwords /out/usr/share/doc/flexiconnect
 # The packages of the libraries that it is linked with, and of those that it loads when it needs them, by name: the next stage installs these
@@ -29,7 +40,7 @@ RUN { objdump -p build/release/flexiconnect | awk '$1 == "NEEDED" { print $2 }' 
    && readelf -p .note.dlopen build/release/flexiconnect | grep -o 'lib[^"]*[.]so[^"]*'; } \
   | while read -r library; do dpkg-query -S "*-linux-gnu/$library" | sed -n '1s/:.*//p'; done | sort -u >/packages && cat /packages
 
-# DuckDB's library, for Parquet. Behind a proxy that re-signs TLS, add --secret id=ca_file,src=FILE.
+# DuckDB's library, for Parquet.
 FROM ${DEBIAN} AS duckdb
 RUN --mount=type=cache,id=flexiconnect-apt,target=/var/cache/apt,sharing=locked \
     --mount=type=cache,id=flexiconnect-apt-lists,target=/var/lib/apt/lists,sharing=locked \

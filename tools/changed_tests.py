@@ -52,7 +52,7 @@ class Selection:
     benchmarks: bool = False
     unknown_paths: list[str] = dataclasses.field(default_factory=list)
 
-    def add(self, other: "Selection") -> None:
+    def add(self, other: Selection) -> None:
         self.cpp_folders |= other.cpp_folders
         self.python |= other.python
         self.benchmarks |= other.benchmarks

@@ -48,12 +48,11 @@ def digest(file: Path) -> str:
 
 @functools.cache
 def toolchain_versions() -> str:
-    """The versions of clang and the system's headers; empty if they are unknown."""
+    """The versions of the compilers and the system's headers; empty if they are unknown."""
     if not shutil.which("dpkg-query"):
         return ""
-    return subprocess.run(
-        ["dpkg-query", "--show", "clang*", "*-dev"], capture_output=True, text=True, check=False
-    ).stdout
+    commands = (["dpkg-query", "--show", "clang*", "*-dev"], [os.environ.get("CXX", "c++"), "--version"])
+    return "".join(subprocess.run(command, capture_output=True, text=True, check=False).stdout for command in commands)
 
 
 class Check:

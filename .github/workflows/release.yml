@@ -12,12 +12,13 @@ jobs:
       image: debian:12
       options: --init
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git make python3
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/tools
       - run: make test-packages release release-arm
       - uses: actions/upload-artifact@v4
         with:

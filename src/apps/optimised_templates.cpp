@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // An unoptimised program spends two fifths of its time in these templates. The quick build compiles them here with
 // optimisation, and links this file first, because the linker keeps the first copy of a template's function.
-// Some are in core/precompiled_instances.hpp too, which only saves compiling them in each unit.
 
 #include <map>
 #include <string>

@@ -45,19 +45,15 @@ void Diagnostics::report(Code code, std::string problem, std::string remedy) con
   report({code, std::move(problem), std::move(remedy)});
 }
 
-}  // namespace flexi::core
-
-namespace flexi {
-
-template <core::CodeName Name>
-core::Code operator""_code() {
-  static const auto code = core::Code::find(Name.text);
+template <CodeName Name>
+Code listed_code() {
+  static const auto code = Code::find(Name.text);
   if (!code) std::abort();  // only the rows below instantiate it
   return *code;
 }
 
-#define FLEXI_CONDITION(name, ...) template core::Code operator""_code<name>();
+#define FLEXI_CONDITION(name, ...) template Code listed_code<name>();
 #include "core/conditions.inc"
 #undef FLEXI_CONDITION
 
-}  // namespace flexi
+}  // namespace flexi::core

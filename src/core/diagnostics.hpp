@@ -118,12 +118,17 @@ struct CodeName {
   char text[Size]{};
 };
 
+/// If the linker misses this function, add the code to src/core/conditions.inc.
+template <CodeName Name>
+Code listed_code();
+
 }  // namespace flexi::core
 
 namespace flexi {
 
-/// If the linker misses this function, add the code to src/core/conditions.inc.
 template <core::CodeName Name>
-core::Code operator""_code();
+core::Code operator""_code() {
+  return core::listed_code<Name>();
+}
 
 }  // namespace flexi

@@ -16,7 +16,7 @@ namespace flexi::core {
 template <class Owner>
 struct TextField {
   std::string_view name;
-  std::string Owner::*text;
+  std::string Owner::* text;
   /// Not of the contract: left out where it is empty, so that what older versions wrote, and what they know a message
   /// by, stays what it was.
   bool extra = false;

@@ -20,7 +20,7 @@ bool is_outage(const core::Error& error) {
 }
 
 std::string error_text(const core::Error& error) {
-  const bool says_more = error.message.find(error.detail) == std::string::npos;
+  const bool says_more = !error.message.contains(error.detail);
   return says_more ? error.message + " (" + error.detail + ")" : error.message;
 }
 

@@ -255,7 +255,7 @@ void SpoolIntake::reject(const core::Entry& input, core::Error error) {
 void SpoolIntake::fail_at(const core::Location& location, std::int64_t row, core::Error error) {
   if (failure_) return;
   const auto place = parts_.spool.place_of(location, static_cast<std::uint64_t>(row));
-  error.message.insert(0, (place.find(':') == place.npos ? parts_.source_name + ": " : "") + place + ": ");
+  error.message.insert(0, (!place.contains(':') ? parts_.source_name + ": " : "") + place + ": ");
   failure_ = std::move(error);
 }
 

@@ -30,7 +30,7 @@ bool names_field(std::string_view expression, const std::string& field) {
   const std::string forms[] = {"$." + field,        "$.\"" + field + "\"", "$['" + field + "']",
                                "> '" + field + "'", "->'" + field + "'",   "->>'" + field + "'"};
   const auto is_used = [expression](const std::string& form) {
-    return form.starts_with('$') ? has_word(expression, form) : expression.find(form) != expression.npos;
+    return form.starts_with('$') ? has_word(expression, form) : expression.contains(form);
   };
   return std::ranges::any_of(forms, is_used);
 }

@@ -125,7 +125,7 @@ void Document::set_root(const Value& value) {
   root_ = value;
   bytes_.reset();
   const auto type = record_.content_type;
-  if (!type.empty() && !type.starts_with("application/json") && type.find("+json") == type.npos)
+  if (!type.empty() && !type.starts_with("application/json") && !type.contains("+json"))
     record_.content_type = "application/json";
 }
 

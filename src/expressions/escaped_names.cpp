@@ -24,7 +24,7 @@ std::string_view decode_names(std::string_view json, std::string_view expression
     if (!name) continue;
     std::string in_sql;
     for (const char c : name.value().text) in_sql.append(c == '\'' ? 2 : 1, c);
-    if (expression.find(in_sql) == expression.npos) continue;
+    if (!expression.contains(in_sql)) continue;
     runtime::append_json_string(decoded.append(json.substr(copied, open - copied)), name.value().text);
     copied = close + 1;
   }

@@ -66,7 +66,7 @@ SyntaxError explain(SyntaxError error, std::span<const Token> tokens) {
   } else if (message.starts_with("no such column: ")) {
     const auto name = token.kind == Token::Kind::quoted_name ? token.value : message.substr(message.find(": ") + 2);
     message += " (a field is written $." + name + ", and text '" + name + "')";
-  } else if (message.find(" function") != message.npos) {
+  } else if (message.contains(" function")) {
     message += function_hint(token.value);
   }
   return error;

@@ -37,7 +37,7 @@ std::vector<WrittenCall> written_calls(std::string_view text) {
       ++open.back().arguments;
     }
     if (token.is("(")) open.push_back({.name = runtime::in_lower_case(previous->value), .begin = previous->offset});
-    if (token.kind == Token::Kind::string && token.value.find("${") != std::string::npos)
+    if (token.kind == Token::Kind::string && token.value.contains("${"))
       for (auto& call : open) call.has_placeholder = true;
     previous = &token;
   }

@@ -34,7 +34,7 @@ core::Result<void> check_pattern(std::string_view pattern) {
 }
 
 core::Result<void> check_replacement(std::string_view replacement) {
-  if (replacement.find("$1") == replacement.npos) return core::ok();
+  if (!replacement.contains("$1")) return core::ok();
   return core::invalid_argument(R"(a group is written \1 (for a literal $1, write '$' || '1'))");
 }
 

@@ -106,7 +106,7 @@ core::Result<std::shared_ptr<const Template>> compile_nullable_template(std::str
                                     expression.error().message);
     compiled->parts.emplace_back(placeholder->before, std::move(expression).value());
   }
-  if (text.find("{{") != text.npos) return core::invalid_argument("a {{ has no closing }}");
+  if (text.contains("{{")) return core::invalid_argument("a {{ has no closing }}");
   compiled->ending = text;
   compiled->null_text = null_text;
   compiled->escape = std::move(escape);

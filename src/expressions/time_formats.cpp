@@ -14,7 +14,7 @@ std::string basic_conversions(char conversion) {
       {"y", "Y"},     {"Bh", "b"}, {"e", "d"},    {"k", "H"},    {"l", "I"},     {"Auw", "a"},
       {"FDx", "Ymd"}, {"R", "HM"}, {"TX", "HMS"}, {"r", "IMSp"}, {"c", "YbdHMS"}};
   for (const auto& [letters, meaning] : kMeanings)
-    if (letters.find(conversion) != letters.npos) return std::string(meaning);
+    if (letters.contains(conversion)) return std::string(meaning);
   return {conversion};
 }
 
@@ -72,8 +72,7 @@ std::string problem_of_conversions(const std::string& conversions) {
 }  // namespace
 
 core::Result<void> check_has_conversion(std::string_view format) {
-  if (format.find('%') == format.npos)
-    return core::invalid_argument("a time format is written like '%Y-%m-%d %H:%M:%S'");
+  if (!format.contains('%')) return core::invalid_argument("a time format is written like '%Y-%m-%d %H:%M:%S'");
   return core::ok();
 }
 

@@ -60,7 +60,7 @@ core::Result<void> check_unit(std::string_view unit) {
 std::optional<Instant> match_time(const std::string& text, const std::string& format,
                                   const cctz::time_zone& zone = cctz::utc_time_zone()) {
   Instant time;
-  if (text.find('\0') != text.npos || !cctz::detail::parse(format, text, zone, &time.seconds, &time.fraction))
+  if (text.contains('\0') || !cctz::detail::parse(format, text, zone, &time.seconds, &time.fraction))
     return std::nullopt;
   const auto year = cctz::convert(time.seconds, zone).year();
   return year >= 0 && year <= 9999 ? std::optional(time) : std::nullopt;
@@ -140,7 +140,7 @@ core::Result<Value> format_time(const Call& call) {
   // Where no zone is named, a time without an offset is printed as it is.
   const auto format = call.text(1);
   const bool needs_offset =
-      call.arguments.size() > 2 || format.find_first_of("zZ") != format.npos || format.find("%s") != format.npos;
+      call.arguments.size() > 2 || format.find_first_of("zZ") != format.npos || format.contains("%s");
   FLEXI_TRY(const auto time, read_instant(call, needs_offset ? "" : "UTC"));
   FLEXI_TRY(const auto zone, load_zone(call.text(2, "UTC")));
   return call.string(time.format(std::string(format), zone));

@@ -69,7 +69,7 @@ ColumnCasts::Cast* ColumnCasts::best_for(const rows::Schema& table, const rows::
 
 bool ColumnCasts::apply_by_type(rows::DataType& type) {
   const rows::Column unnamed{.name = "", .native_type = type.str()};
-  if (const auto* cast = best_for({}, unnamed); cast && cast->subject.find('.') == std::string::npos) {
+  if (const auto* cast = best_for({}, unnamed); cast && !cast->subject.contains('.')) {
     auto name = std::move(type.name);
     type = cast->type;
     type.name = std::move(name);

@@ -34,8 +34,7 @@ const ContainerFormat* container_to_read(std::string_view name, std::string_view
   // Query engines write files without an extension. Other formats, such as .ods, are zip archives inside.
   const bool is_foreign = !check_extension(path) || foreign_format_of_path(path);
   for (const auto* format : container_formats())
-    if (head.starts_with(format->magic) && head.find('\0') != head.npos && !(format->has_tables && is_foreign))
-      return format;
+    if (head.starts_with(format->magic) && head.contains('\0') && !(format->has_tables && is_foreign)) return format;
   return nullptr;
 }
 

@@ -103,7 +103,7 @@ std::string shown(char delimiter) { return delimiter == '\t' ? "tab" : std::stri
 
 bool has_decimal_comma(const SampleRow& row) {
   return std::ranges::any_of(row.cells, [](auto& cell) {
-    return cell.find(',') != cell.npos && runtime::read_number(cell, {.decimal = ","});
+    return cell.contains(',') && runtime::read_number(cell, {.decimal = ","});
   });
 }
 
@@ -268,7 +268,7 @@ bool resembles_captions(const Sample& sample, std::size_t index) {
 char delimiter_within_cells(const Sample& sample) {
   for (const char delimiter : {';', ','}) {
     const auto has_it = [delimiter](const SampleRow& row) {
-      return row.cells.size() == 1 && row.cells.front().find(delimiter) != std::string::npos;
+      return row.cells.size() == 1 && row.cells.front().contains(delimiter);
     };
     if (sample.delimiter == '\t' && std::ranges::all_of(sample.rows, has_it)) return delimiter;
   }
@@ -292,7 +292,7 @@ std::optional<core::Diagnostic> doubt_about_header(const Sample& sample, std::si
 /// Stray quotes that join rows enclose both a delimiter and a line end, so a cell with only one of them was quoted.
 bool shows_quoting(const Sample& sample) {
   const auto is_quoted = [&sample](std::string_view cell) {
-    return (cell.find(sample.delimiter) == cell.npos) != (cell.find('\n') == cell.npos);
+    return (!cell.contains(sample.delimiter)) != (!cell.contains('\n'));
   };
   return std::ranges::any_of(sample.rows, [&](const SampleRow& row) {
     return sample.fits(row) && std::ranges::any_of(row.cells, is_quoted);

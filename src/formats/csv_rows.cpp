@@ -42,7 +42,7 @@ CsvRows::Row CsvRows::next(std::string_view text, More more) {
     if (!decoded || (!is_plain && !runtime::is_utf8(whole))) row.problem = Row::Problem::encoding;
     auto line = form_.without_line_end(whole);
     while (line.ends_with('\r')) line.remove_suffix(1);  // CR LF written in Windows' text mode is CR CR LF
-    if (!in_quotes && (is_plain || !syntax_.quotes || line.find('"') == line.npos)) {
+    if (!in_quotes && (is_plain || !syntax_.quotes || !line.contains('"'))) {
       split_plain(line);
       return finish(end);
     }

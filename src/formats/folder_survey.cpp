@@ -12,7 +12,7 @@ bool is_job_artifact(std::string_view path, std::string_view pattern) {
   constexpr std::string_view kNames[] = {"_SUCCESS",        "_temporary", "_metadata",    "_common_metadata",
                                          "_spark_metadata", "_delta_log", "_change_data", "_symlink_format_manifest",
                                          "__magic"};
-  if (path.find('_') == path.npos || pattern.starts_with('_') || pattern.find("/_") != pattern.npos) return false;
+  if (!path.contains('_') || pattern.starts_with('_') || pattern.contains("/_")) return false;
   for (const auto& part : std::filesystem::path(path)) {
     const std::string_view name = part.native();
     if (Partition::of(name) && !name.ends_with("_$folder$")) continue;

@@ -71,8 +71,7 @@ bool is_binary_input(std::string_view head, std::string_view path) {
   if (const auto foreign = foreign_format_of_path(path); foreign && !foreign->is_text)
     return is_binary_content(head) || std::ranges::any_of(head.substr(0, kSniffedBytes), is_binary_control);
   const auto name = path.substr(path.rfind('/') + 1);
-  const bool names_text =
-      format_of_path(path) != Format::lines || name.find("log") != name.npos || extension_of(name) == "txt";
+  const bool names_text = format_of_path(path) != Format::lines || name.contains("log") || extension_of(name) == "txt";
   return !names_text && runtime::start_of_text(head).encoding == runtime::Encoding::utf8 && is_binary_content(head);
 }
 

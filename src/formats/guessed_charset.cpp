@@ -21,7 +21,7 @@ struct WesternCharacter {
     const bool is_upper = (code >= 'A' && code <= 'Z') || (code >= U'À' && code <= U'Þ');
     return {is_upper ? code + 0x20 : code};
   }
-  bool is_in(std::u32string_view set) const { return set.find(code) != set.npos; }
+  bool is_in(std::u32string_view set) const { return set.contains(code); }
   bool is_accented() const { return code >= U'ß' && code != U'÷'; }
   bool is_letter() const { return is_accented() || (code >= 'a' && code <= 'z'); }
 };

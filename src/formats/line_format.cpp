@@ -26,7 +26,7 @@ bool is_ordinary_line(std::string_view value) {
 }
 
 bool survives_as_line(std::string_view value, bool starts_file) {
-  if (value.empty() || value.front() == '\0' || value.back() == '\r' || value.find('\n') != value.npos) return false;
+  if (value.empty() || value.front() == '\0' || value.back() == '\r' || value.contains('\n')) return false;
   if (starts_file) {
     if (is_binary_content(value)) return false;
     const auto start = runtime::start_of_text(value);
@@ -58,7 +58,7 @@ core::Result<void> LineEncoder::append(std::string& out, std::string_view value,
     out += "\"}}";
   } else if (survives_as_line(value, starts_file) && (!in_array || runtime::is_json(value))) {
     out += value;
-  } else if (format != Format::lines && runtime::is_json(value) && value.find("$message") == value.npos) {
+  } else if (format != Format::lines && runtime::is_json(value) && !value.contains("$message")) {
     runtime::append_without_whitespace(out, value);
   } else {
     out += R"({"$message":{"text":)";

@@ -18,9 +18,7 @@ namespace flexi::formats {
 /// The message in a line that is a valid envelope.
 std::optional<drivers::wire::Content> unwrap(std::string_view line);
 
-inline bool has_line_break(std::string_view text) {
-  return text.find('\n') != text.npos || text.find('\r') != text.npos;
-}
+inline bool has_line_break(std::string_view text) { return text.contains('\n') || text.contains('\r'); }
 
 /// Turns values into lines, CSV rows or the elements of a JSON array.
 struct LineEncoder {

@@ -19,7 +19,7 @@ bool is_part_of_trace(std::string_view line) {
   if (line.size() > 2 && line.front() == '#' && std::isdigit(static_cast<unsigned char>(line[1]))) return true;
   const auto word = line.substr(0, line.find_first_of(": "));
   const bool is_call = std::isalpha(static_cast<unsigned char>(line.front())) && line.ends_with(')') &&
-                       word.find('(') != word.npos && word.find('.') < word.find('(');
+                       word.contains('(') && word.find('.') < word.find('(');
   const bool names_exception =
       word.ends_with("Exception") || (word.ends_with("Error") && word != "Error") || word == "KeyboardInterrupt";
   return is_call || (names_exception && (word.size() == line.size() || line[word.size()] == ':'));

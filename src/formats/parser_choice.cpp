@@ -125,7 +125,7 @@ Result<void> choose_json(ParserChoice& choice, const TextHead& text) {
 Result<void> choose_lines(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
   // In logs and pipes, lone CRs usually redraw a progress line.
-  const bool has_feed = head.find('\n') != head.npos;
+  const bool has_feed = head.contains('\n');
   if (has_feed && (options.follow || path == "-")) choice.form.line_end = '\n';
   if (!has_feed && !is_all_there(text) && (options.follow || more == More::coming || choice.form.line_end != '\r'))
     return core::ok();

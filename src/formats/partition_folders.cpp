@@ -52,7 +52,7 @@ std::vector<Partition> partitions_in(std::string_view path) {
 }
 
 bool RawMember::is_named(std::string_view wanted) const {
-  if (name.find('\\') == name.npos) return name == wanted;
+  if (!name.contains('\\')) return name == wanted;
   std::string plain;
   runtime::append_unescaped(plain, name);
   return plain == wanted;
@@ -159,7 +159,7 @@ PartitionColumns PartitionFolders::columns_of(std::string_view path) const {
 }
 
 void PartitionFolders::check(std::string_view path, std::string_view schema, core::Intake& intake) {
-  if (table_ || has_found_ || path.find('=') == path.npos) return;
+  if (table_ || has_found_ || !path.contains('=')) return;
   const auto table = rows::Schema::parse(schema);
   if (!table) return;
   std::string fields;

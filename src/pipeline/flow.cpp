@@ -372,7 +372,9 @@ bool Flow::wait(std::chrono::milliseconds timeout, const std::function<bool()>& 
 }
 
 void Flow::notify() const {
-  { std::lock_guard lock(wait_mutex_); }  // a waiter is now either before its check or asleep
+  {
+    std::lock_guard lock(wait_mutex_);
+  }  // a waiter is now either before its check or asleep
   changed_.notify_all();
 }
 

@@ -74,7 +74,7 @@ std::string id_field_text(const core::Record& record, std::string_view field) {
   for (const auto& header : record.headers)
     if (header.name == field) return std::string(header.value.value_or(""));
   const auto value = record.value_bytes();
-  if (value.find('{') == value.npos || !runtime::is_json(value)) return {};
+  if (!value.contains('{') || !runtime::is_json(value)) return {};
   auto text = runtime::text_of_field(value, field);
   return text == "\"\"" || text == "null" ? std::string() : text;
 }

@@ -12,7 +12,7 @@ namespace {
 /// A cell such as 1e3 may be a code, but not among stored fractions that can no longer become text.
 bool continues_fractions(const InferredColumn* stored, std::string_view cell) {
   if (!stored || stored->type != InferredType{.type = Type::decimal, .is_rewritten = true}) return false;
-  return cell.find('.') == cell.npos && runtime::is_json_number(cell) && fits_machine_number(cell);
+  return !cell.contains('.') && runtime::is_json_number(cell) && fits_machine_number(cell);
 }
 
 /// Programs write a flag as true or as 1.

@@ -66,7 +66,7 @@ std::optional<DataType> listed_type(const Engine& engine, std::string native) {
   const auto listed = std::ranges::find(engine.types, name, &NativeType::name);
   if (listed == engine.types.end()) return std::nullopt;
 
-  const bool is_unsigned = native.find(" unsigned") != native.npos;
+  const bool is_unsigned = native.contains(" unsigned");
   const DataType type{.kind = is_unsigned ? listed->unsigned_kind.value_or(listed->kind) : listed->kind};
   if (open == native.npos || close == native.npos || close < open) return type;
   return DataType::parse(type.str() + native.substr(open, close - open + 1)).value_or(type);

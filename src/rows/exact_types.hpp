@@ -15,7 +15,7 @@ namespace flexi::rows {
 inline constexpr int kMaxDecimalDigits = 38;
 
 /// Whether DuckDB keeps this name, unless a sibling differs from it only in case.
-inline bool is_storable_name(std::string_view name) { return !name.empty() && name.find('\0') == name.npos; }
+inline bool is_storable_name(std::string_view name) { return !name.empty() && !name.contains('\0'); }
 /// False: a decimal has too many digits.
 bool can_store(const DataType& type);
 /// For parse_fields(). Empty: there are none.

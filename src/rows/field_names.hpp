@@ -19,7 +19,7 @@ class FieldNames {
   [[gnu::always_inline]] const char* for_each_field(runtime::JsonReader& reader, const char* at, auto visit) {
     if (!at || *at != '{') return nullptr;
     std::size_t count = 0;
-    const auto visit_field = [&](const char* field) __attribute__((always_inline))->const char* {
+    const auto visit_field = [&](const char* field) __attribute__((always_inline)) -> const char* {
       Name name;
       if (count < labels_.size() && labels_[count].begins(field)) [[likely]]
         name = {.text = {field + 1, labels_[count].size - kSyntaxBytes}, .end = field + labels_[count].size};

@@ -70,8 +70,7 @@ std::optional<InferredValue> infer_number_cell(std::string_view cell, const runt
   if (digits.empty() || !is_ascii_digit(digits.front()) || !is_ascii_digit(digits.back())) return std::nullopt;
   if (!std::ranges::all_of(digits, [](char c) { return is_ascii_digit(c) || c == '.' || c == ','; }))
     return std::nullopt;
-  const bool has_comma = digits.find(',') != digits.npos,
-             may_be_ip_address = !has_comma && std::ranges::count(digits, '.') == 3;
+  const bool has_comma = digits.contains(','), may_be_ip_address = !has_comma && std::ranges::count(digits, '.') == 3;
   if (has_pattern(digits.substr(0, 2), "00") && digits.front() == '0') return std::nullopt;
   if (may_be_ip_address || (has_comma && cells.decimal != "," && cells.decimal != ".")) return std::nullopt;
   auto number = runtime::read_number(cell, cells);

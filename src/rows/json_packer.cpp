@@ -54,7 +54,7 @@ bool JsonPacker::pack_values(std::string_view json) {
   const char* const end = at + json.size();
   auto label = labels_.cbegin();
   value_.clear();
-  const auto add = [&](const char*) __attribute__((always_inline))->const char* {
+  const auto add = [&](const char*) __attribute__((always_inline)) -> const char* {
     if (label == labels_.cend() || end - at < std::ssize(*label) || !is_same_text({at, label->size()}, *label))
       return nullptr;
     const char* const value = at + label->size();

@@ -39,10 +39,10 @@ struct JsonTokens::Impl {
   /// Of the last token.
   const char* add_contents(const char* at, int depth) {
     const auto index = tokens.size() - 1;
-    const auto add_member = [ this, depth ](std::string_view name, const char* value) __attribute__((always_inline)) {
+    const auto add_member = [this, depth](std::string_view name, const char* value) __attribute__((always_inline)) {
       return add(value, name, depth);
     };
-    const auto add_element = [ this, depth ](const char* value) __attribute__((always_inline)) {
+    const auto add_element = [this, depth](const char* value) __attribute__((always_inline)) {
       return add(value, {}, depth);
     };
     const char* end = nullptr;

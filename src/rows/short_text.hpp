@@ -3,6 +3,7 @@
 
 // Names and most values are so short that calling memcmp() costs more than comparing them.
 
+#include <bit>
 #include <cstdint>
 #include <string_view>
 
@@ -32,7 +33,7 @@ template <class Word>
 [[gnu::always_inline]] inline bool sorts_before(std::string_view a, std::string_view b) {
   if (a.size() < 8 || b.size() < 8) return a < b;
   const auto head_a = runtime::load_bits<std::uint64_t>(a.data()), head_b = runtime::load_bits<std::uint64_t>(b.data());
-  return head_a == head_b ? a < b : __builtin_bswap64(head_a) < __builtin_bswap64(head_b);
+  return head_a == head_b ? a < b : std::byteswap(head_a) < std::byteswap(head_b);
 }
 
 }  // namespace flexi::rows

@@ -36,7 +36,7 @@ std::optional<std::string> without_bare_exponent(std::string_view text) {
 /// Whether printf gives this text for a double, with %.17g or less, or with NumPy's %.18e.
 bool is_printed_double(std::string_view number) {
   using runtime::Printed;
-  if (number.find('.') == number.npos) return runtime::survives_as<double>(number, Printed::shortest);
+  if (!number.contains('.')) return runtime::survives_as<double>(number, Printed::shortest);
   const bool has_exponent = number.find_first_of("eE") != number.npos;
   return runtime::survives_as<double>(number, has_exponent ? Printed::expanded : Printed::any_length);
 }
@@ -112,7 +112,7 @@ bool SpelledNumbers::add_with_points(const runtime::JsonMember& field, bool is_c
     add_digits(number);
     return true;
   }
-  if (options.decimal.empty() && text.find(',') != text.npos) return add_grouped(text);
+  if (options.decimal.empty() && text.contains(',')) return add_grouped(text);
   if (is_string && has_points && without_bare_exponent(text)) {
     if (exponent_.empty()) exponent_ = text;
     return true;
@@ -148,7 +148,7 @@ bool SpelledNumbers::add_grouped(std::string_view text) {
   if (!runtime::PlainNumber::of(number) || !read || read.value() != number) return false;
   if (grouped_.empty()) grouped_ = text;
   const auto first_group = text.find(',') - (text.starts_with('-') ? 1 : 0);
-  const bool has_point = text.find('.') != text.npos;
+  const bool has_point = text.contains('.');
   shows_point_ |= has_point || std::ranges::count(text, ',') > 1;
   shows_short_group_ |= has_point || first_group < 3;
   add_digits(number);

@@ -48,7 +48,7 @@ void make_new_files_private() { output_policy().users_umask = ::umask(kPrivateUm
 void write_outputs_for_user() { output_policy().is_for_user = true; }
 
 void set_output_permissions(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (!output_policy().is_for_user || inherits_acl(path) || ::stat(path.c_str(), &status) != 0) return;
   const mode_t wanted = S_ISDIR(status.st_mode) ? ACCESSPERMS : DEFFILEMODE;
   const mode_t inherited = status.st_mode & S_ISGID;

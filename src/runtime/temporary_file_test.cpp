@@ -18,7 +18,7 @@ constexpr std::size_t kPieceBytes = 1 << 20, kPieces = 40;
 std::size_t unnamed_bytes() {
   std::size_t bytes = 0;
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(entry.path().c_str(), &status) == 0 && status.st_nlink == 0)
       bytes += static_cast<std::size_t>(status.st_size);
   }

@@ -60,7 +60,7 @@ bool CellMasks::take_result(const Value& result, drivers::changes::CellEdit& edi
   const auto type = layout_.event.fields[edit.column].column.type;
   if (result.kind != Value::Kind::string || (type != kTextOid && type != kVaryingOid)) return false;
   edit.text = result.text;
-  return result.text.find('\0') == std::string_view::npos && runtime::is_utf8(result.text);
+  return !result.text.contains('\0') && runtime::is_utf8(result.text);
 }
 
 bool CellMasks::apply(Document& event, core::CellSteps::Cells& cells) {

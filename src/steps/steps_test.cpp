@@ -415,8 +415,7 @@ TEST(Steps, AgreeWithAModel) {
     }
     auto outcome = run_steps(messages, texts);
     for (auto& output : outcome.outputs)  // a step writes a new name without escapes
-      while (output.find("ß") != output.npos)
-        output.replace(output.find("ß"), std::string_view("ß").size(), R"(\u00df)");
+      while (output.contains("ß")) output.replace(output.find("ß"), std::string_view("ß").size(), R"(\u00df)");
     EXPECT_EQ(outcome.outputs, expected) << testing::PrintToString(texts);
     EXPECT_EQ(outcome.errors.size(), failed) << testing::PrintToString(texts);
   }

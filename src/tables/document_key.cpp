@@ -14,7 +14,7 @@ std::string document_key(const runtime::JsonMember& id) {
   if (id.kind == runtime::JsonMember::Kind::string) {
     const bool is_like_object_id =
         text.size() == kObjectIdDigits && text.find_first_not_of("0123456789abcdef") == text.npos;
-    const bool needs_quotes = is_like_object_id || text.find('\0') != text.npos || runtime::is_json(text);
+    const bool needs_quotes = is_like_object_id || text.contains('\0') || runtime::is_json(text);
     return needs_quotes ? runtime::JsonWriter().value(text).take() : std::string(text);
   }
   // MongoDB treats numbers of equal value as one id, whatever their types.

@@ -20,7 +20,7 @@ bool Selection::matches(std::string_view pattern, std::string_view schema, std::
   for (const char c : pattern) escaped.append(c == '?' || c == '[' || c == '\\' ? "\\" : "").push_back(c);
   const auto fits = [&escaped](const std::string& name) { return ::fnmatch(escaped.c_str(), name.c_str(), 0) == 0; };
   return fits(display_name(schema, table)) ||
-         (pattern.find('.') != pattern.npos && fits(std::string(schema) + "." + std::string(table)));
+         (pattern.contains('.') && fits(std::string(schema) + "." + std::string(table)));
 }
 
 bool Selection::excludes(std::string_view schema, std::string_view table) const {

@@ -14,7 +14,7 @@ class Selection {
   /// Both are lists separated by commas.
   Selection(std::string_view include, std::string_view exclude);
 
-  static bool is_pattern(std::string_view name) { return name.find('*') != name.npos; }
+  static bool is_pattern(std::string_view name) { return name.contains('*'); }
   const std::vector<std::string>& included() const { return included_; }
   const std::vector<std::string>& excluded() const { return excluded_; }
   bool has_patterns() const;

@@ -49,7 +49,7 @@ bool keep_inode(const fs::path& path, struct stat& status) {
 
 void write_entries(const fs::path& folder, std::ostream& out) {
   for (const auto& entry : fs::directory_iterator(folder)) {
-    struct stat status {};
+    struct stat status{};
     if (keep_inode(entry.path(), status))
       out << status.st_ino << (S_ISDIR(status.st_mode) ? " d " : " f ") << entry.path().filename().string() << '\n';
   }
@@ -67,7 +67,7 @@ void write_content(int fd, const fs::path& path, std::ostream& out) {
 }
 
 void record(int fd, const fs::path& path) {
-  struct stat status {};
+  struct stat status{};
   if (!keep_inode(path, status)) return;
   const auto file = record_path(status), partial = file + ".new";
   std::ofstream out(partial, std::ios::binary);

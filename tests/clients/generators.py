@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 
 import go_programs
 import pypi
@@ -16,12 +17,12 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DESCRIPTION = ROOT / "schemas/openapi.yaml"
 PROGRAMS = pathlib.Path(__file__).parent / "programs"
-PYTHON = "/usr/bin/python3"
+PYTHON = sys.executable
 
 OPENAPI_GENERATOR = "7.27.0"
 OPENAPI_PYTHON_CLIENT = "openapi-python-client==0.29.1"
-PYTHON_LIBRARIES = ("pydantic==2.14.4", "urllib3==2.7.0", "python-dateutil==2.9.0.post0")
-DENO = "deno==2.9.6"
+PYTHON_LIBRARIES = ("pydantic==2.14.4", "urllib3==2.8.1", "python-dateutil==4.0.0")
+DENO = "deno==2.9.10"
 
 
 def run(*command, **options):
@@ -119,9 +120,7 @@ def typescript(folder):
 
 
 def go(folder):
-    compiler = go_programs.go()
-    if not compiler or go_programs.version_of(compiler) < (1, 23):
-        pytest.skip("the generated client requires Go 1.23")
+    compiler = go_programs.go() or pytest.skip("not run: no go")
     openapi_generator("go", folder)
     (folder / "main").mkdir()
     shutil.copy(PROGRAMS / "client.go", folder / "main")

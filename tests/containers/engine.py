@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A Docker engine of the tests' own: dockerd with its own socket, folders and network namespace, so that nothing on the machine is changed and
 everything, bridges and firewall rules too, is gone with it.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """All images of the container tests, made without a registry: Debian's base from debootstrap, stand-ins for other people's images from Debian's
 packages and Go's modules, and the product's own from deploy/Dockerfile. What is there already and of the same sources is left.
@@ -27,14 +27,15 @@ from engine import KEPT, ROOT, why_not  # noqa: E402
 
 BASE, SUITE = "debian:bookworm-slim", "bookworm"
 # The name in deploy/ of what each folder of standins/ stands in for.
-STANDINS = {"postgres": "postgres:15", "rabbitmq": "rabbitmq:4.2-management", "mongo": "mongo:8.0", "mailpit": "axllent/mailpit:v1.27", "caddy": "caddy:2"}
+STANDINS = {"postgres": "postgres:15", "rabbitmq": "rabbitmq:4.2-management", "mongo": "mongo:8.0", "mailpit": "axllent/mailpit:v1.27", "caddy": "caddy:2",
+            "micromamba": "mambaorg/micromamba:2"}
 SERVICES = ("broker-service", "authentication-service", "logger-service", "mail-service", "listener-service", "front-end")
 TARGETS = (*SERVICES, "micro-caddy")
 MAILPIT = "github.com/axllent/mailpit@v1.27.11"
 # As the real base image: no documentation, no translations, no package lists.
 SLIM = "rm -rf {0}/var/cache/apt/archives/*.deb {0}/var/lib/apt/lists/* {0}/usr/share/doc/* {0}/usr/share/man/* {0}/usr/share/locale/* {0}/var/log/*"
 SOURCES = ("http://deb.debian.org/debian {0} main", "http://deb.debian.org/debian {0}-updates main", "http://deb.debian.org/debian-security {0}-security main")
-INPUTS = (".dockerignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "cmake", "schemas", "src", "web", "tools/deps", "tools/duckdb",
+INPUTS = (".dockerignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "cmake", "schemas", "src", "web", "tools/deps", "tools/duckdb", "tools/toolchain",
           "deploy/Dockerfile", "deploy/Caddyfile")
 # Downloads in a build trust what this machine trusts.
 CA_FILE = "id=ca_file,src=/etc/ssl/certs/ca-certificates.crt"
@@ -109,7 +110,7 @@ def mailpit():
 
 def build_standin(folder, image):
     say(f"{image}: stand-in …")
-    programs = {"mongo": mongodb.ferretdb, "mailpit": mailpit}
+    programs = {"mongo": mongodb.ferretdb, "mailpit": mailpit, "micromamba": lambda: shutil.which("micromamba") or sys.exit("the images need micromamba")}
     with tempfile.TemporaryDirectory(prefix="flexi-standin-") as copy:
         context = shutil.copytree(HERE / "standins" / folder, pathlib.Path(copy) / folder)
         if folder in programs:

@@ -178,7 +178,7 @@ class Cluster:
         [server] = self.first.containers("mongo")
         uri = (self.folder / "secrets/mongo_uri").read_text().strip().replace("@mongo:", "@127.0.0.1:")
         read = "import pymongo, sys; print(*(e['data'] for e in pymongo.MongoClient(sys.argv[1]).logs.logs.find({'name': sys.argv[2]})), sep='\\n')"
-        done = subprocess.run(["nsenter", "--target", server.pid, "--net", "/usr/bin/python3", "-c", read, uri, mark], capture_output=True, text=True, timeout=120)
+        done = subprocess.run(["nsenter", "--target", server.pid, "--net", sys.executable, "-c", read, uri, mark], capture_output=True, text=True, timeout=120)
         assert done.returncode == 0, done.stderr
         return done.stdout.split()
 
@@ -208,7 +208,7 @@ class Load:
         self.cluster, self.mark = cluster, "m" + secrets.token_hex(4)
         self.out = cluster.folder / f"{self.mark}.jsonl"
         at = f"https://{cluster.first.address}"
-        command = ["/usr/bin/python3", HERE / "open_loop.py", "--rate", rate, "--logins", logins, "--mark", self.mark, "--broker", at, "--host", BROKER, "--page", at,
+        command = [sys.executable, HERE / "open_loop.py", "--rate", rate, "--logins", logins, "--mark", self.mark, "--broker", at, "--host", BROKER, "--page", at,
                    "--page-host", PAGE, "--api-key", cluster.key, "--out", self.out]
         self.process = subprocess.Popen(cluster.first.engine.inside(*command), preexec_fn=with_parent)
         self.lines = None

@@ -37,7 +37,7 @@ def complaints(text):
     """Of a file with one or more resources; unknown fields count."""
     code = ("import sys, yaml, kubernetes_validate as k\nfor d in yaml.safe_load_all(sys.stdin):\n  try: k.validate(d, '1.37', strict=True)\n"
             "  except Exception as e: print(d.get('kind'), getattr(e, 'path', ''), str(e).splitlines()[0])")
-    done = subprocess.run(["/usr/bin/python3", "-c", code], input=text, env=os.environ | {"PYTHONPATH": str(validator())}, capture_output=True, text=True, timeout=120)
+    done = subprocess.run([sys.executable, "-c", code], input=text, env=os.environ | {"PYTHONPATH": str(validator())}, capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stderr
     return done.stdout.splitlines()
 

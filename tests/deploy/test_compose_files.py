@@ -15,7 +15,7 @@ COMPOSE, OVERRIDE = ROOT / "deploy/compose.yaml", ROOT / "tests/containers/overr
 SERVICES = {"broker-service": "broker", "authentication-service": "authentication", "logger-service": "logger", "mail-service": "mail", "listener-service": "listener",
             "front-end": "front-end"}
 TARGETS = ["up", "up-build", "down", "service-build", "start", "stop", "logs", "ps", "push", "images", "secrets"]
-COMPOSE_V2 = "github.com/compose-spec/compose-go/v2/cmd@v2.6.0"  # what Compose v2 reads its files with
+COMPOSE_V2 = "github.com/compose-spec/compose-go/v2/cmd@v2.18.0"  # what Compose v2 reads its files with
 
 
 def run(*words, **how):

@@ -82,7 +82,7 @@ def test_the_command_runs_the_readme(scripts):
 
 
 def test_uvx_runs_it(home, wheel, start):
-    folder = pypi.folder_of("uv==0.14.0", "--no-deps")
+    folder = pypi.folder_of("uv==0.14.1", "--no-deps")
     assert folder, "uv could not be installed"
     subprocess.run(["install", folder / "bin/uv", folder / "bin/uvx", home], check=True)
     uvx = [home / "uvx", "--offline", "--no-config", f"--python={sys.executable}", "--from", wheel]

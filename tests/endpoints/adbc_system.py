@@ -65,7 +65,7 @@ class Clickhouse:
     def __init__(self, folder):
         if SANITIZER:
             pytest.skip("sanitizers refuse RTLD_DEEPBIND, which chDB needs")
-        self.folder, self.package = folder, installed("chdb-core==26.11.1")
+        self.folder, self.package = folder, installed("chdb-core==26.12.0")
         # This build of the driver needs Python's symbols, so an empty library links the two.
         self.driver = driver = folder.with_name("_chdb.so")
         libraries = [self.package / "chdb/_chdb.abi3.so", f"-l:{sysconfig.get_config_var('INSTSONAME')}"]

@@ -17,7 +17,7 @@ from waiting import eventually
 @functools.cache
 def load_duckdb():
     install_duckdb(BINARY)
-    folder = pypi.folder_of("duckdb==2.0.0", "--no-deps", "--no-compile")
+    folder = pypi.folder_of("duckdb==2.0.1", "--no-deps", "--no-compile")
     assert folder, "DuckDB's client could not be installed"
     sys.path.append(str(folder))
     import duckdb

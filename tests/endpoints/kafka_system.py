@@ -33,7 +33,7 @@ class Kafka(System):
     @staticmethod
     def missing():
         if importlib.util.find_spec("confluent_kafka") is None:
-            return "python3-confluent-kafka is not installed"
+            return "confluent-kafka is missing: run the tests with tools/python"
         if SANITIZER == "tsan":
             return "ThreadSanitizer crashes in threads that librdkafka starts by C11's thrd_create"
         if REAL:

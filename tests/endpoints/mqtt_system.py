@@ -54,9 +54,7 @@ class Mqtt(System):
 
     @staticmethod
     def missing() -> str:
-        return (
-            "" if paho and shutil.which("mosquitto") else "mosquitto or python3-paho-mqtt is missing: tools/deps test"
-        )
+        return "" if paho and shutil.which("mosquitto") else "mosquitto or paho-mqtt is missing: tools/deps test"
 
     def start(self) -> None:
         file = self.folder / "mosquitto.conf"
@@ -94,9 +92,7 @@ class Mqtt(System):
         self.reader.loop_stop()
         self.kill()
 
-    def client(
-        self, name: str, take: "collections.abc.Callable[[paho.MQTTMessage], object]", topics: str
-    ) -> "paho.Client":
+    def client(self, name: str, take: collections.abc.Callable[[paho.MQTTMessage], object], topics: str) -> paho.Client:
         """Subscribed, also after a restart of the server, with a thread of its own."""
         client = paho.Client(name, protocol=paho.MQTTv5)
         self.subscribed_at.pop(name, None)
@@ -149,7 +145,7 @@ class Mqtt(System):
         return list(self.came[name])
 
     @staticmethod
-    def read_one(message: "paho.MQTTMessage") -> Message:
+    def read_one(message: paho.MQTTMessage) -> Message:
         properties = getattr(message.properties, "UserProperty", [])
         headers = tuple((name, value.encode()) for name, value in properties if name != "key")
         return Message(message.payload, dict(properties).get("key", "").encode(), headers)

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """NATS: subjects of JetStream's streams, and those of core NATS."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import pathlib

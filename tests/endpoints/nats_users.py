@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Users of NATS by signed tokens, as `nsc` makes them. Source: github.com/nats-io/nkeys and jwt, version 2"""
 
-from __future__ import annotations
-
 import base64
 import binascii
 import json

@@ -42,7 +42,7 @@ class Redis(System):
 
     @staticmethod
     def missing() -> str:
-        return "" if redis and shutil.which(SERVER) else "redis-server or python3-redis is missing: tools/deps test"
+        return "" if redis and shutil.which(SERVER) else "redis-server or its client is missing: tools/deps test"
 
     def start(self) -> None:
         options = {

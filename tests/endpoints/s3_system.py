@@ -26,7 +26,7 @@ class S3(System):
     @staticmethod
     def missing():
         if not importlib.util.find_spec("botocore"):
-            return "python3-botocore is missing: tools/deps test"
+            return "botocore is missing: run the tests with tools/python"
         return "" if SERVER is Mock or shutil.which("micromamba") else "micromamba installs SeaweedFS, and is missing"
 
     def source(self, name):

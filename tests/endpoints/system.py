@@ -2,8 +2,6 @@
 """A foreign system that messages come from and go to. Each has a module here, `<scheme>_system.py`, with a class that
 test_conformance.py finds by itself."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 

@@ -1,3 +1,3 @@
 module flexiconnect/tests/go
 
-go 1.19
+go 1.27

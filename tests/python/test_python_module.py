@@ -160,7 +160,7 @@ flexiconnect.mirror(shop, mirror, once=True)
 flexiconnect.verify(shop, mirror)
 flexiconnect.copy("orders.csv", copy, create=True)
 """
-    assert "Traceback" not in start_python(code, "sqlalchemy==2.1.10").communicate(timeout=300)[1]
+    assert "Traceback" not in start_python(code, "sqlalchemy==2.1.11").communicate(timeout=300)[1]
     for name in ("mirror.db", "copy.db"):
         assert sql(name, "SELECT count(*) FROM orders") == [(2,)]
 

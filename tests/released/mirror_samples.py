@@ -85,7 +85,7 @@ class Mirror:
     def count_applied_rows(self, table):
         try:
             return len(self.target.rows(table, COLUMNS))
-        except (psycopg2.Error, pymysql.Error, sqlite3.Error):  # its snapshot has not begun
+        except psycopg2.Error, pymysql.Error, sqlite3.Error:  # its snapshot has not begun
             return 0
 
     def hold_snapshot(self):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Records what a released version makes of generated addresses.
 
@@ -160,7 +160,7 @@ def build_recorder(sources: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     includes = [f"-I{sources / 'src'}", f"-I{pathlib.Path(__file__).resolve().parent}"]
     link[link.index("-o") + 1] = str(recorder)
     link = [str(folder / "recorder.cpp") if word.endswith("main.cpp.o") else word for word in link]
-    subprocess.run([*link, "-std=c++20", *includes], cwd=build, check=True)
+    subprocess.run([*link, "-std=c++23", *includes], cwd=build, check=True)
     return recorder
 
 

@@ -211,7 +211,7 @@ class StepsWorld {
   static bool is_in_order(const std::vector<std::string>& values) {
     double latest = 0, latest_output = 0;
     for (const auto& value : values) {
-      const bool is_output = value.find('.') != value.npos;
+      const bool is_output = value.contains('.');
       const double number = std::stod(value);
       if (number < (is_output ? std::exchange(latest_output, number) : latest)) return false;
       latest = std::max(latest, number);

@@ -5,6 +5,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -31,6 +32,8 @@ class Tree:
         for name in TOOL:
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, root / name)
+        (root / "tools/python").write_text(f'#!/bin/sh\nexec {sys.executable} "$@"\n')
+        (root / "tools/python").chmod(0o755)
         self.write_faults("old")
         self.configure()
         self.git("init", "--quiet")
@@ -49,7 +52,7 @@ class Tree:
         (build / "build.ninja").write_text("build build.ninja cmake_object_order_depends_target_core: phony\n")
         entry = {
             "directory": str(build),
-            "command": "clang++-16 -std=c++20 -o src/core/CMakeFiles/core.dir/old.cpp.o -c old.cpp",
+            "command": "g++ -std=c++23 -o src/core/CMakeFiles/core.dir/old.cpp.o -c old.cpp",
             "file": str(self.root / "src/core/old.cpp"),
         }
         (build / "compile_commands.json").write_text(json.dumps([entry]))

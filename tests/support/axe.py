@@ -3,7 +3,7 @@
 
 import pypi
 
-PACKAGE = "axe-playwright-python==0.1.8"
+PACKAGE = "axe-playwright-python==0.1.10"
 FILE = "axe_playwright_python/axe.min.js"
 RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
 

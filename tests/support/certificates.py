@@ -38,7 +38,7 @@ class Authority:
     def file(self, name: str) -> pathlib.Path:
         return self.folder / name
 
-    def sign(self, name: str, names: str, days: int = 2) -> "dict[str, pathlib.Path]":
+    def sign(self, name: str, names: str, days: int = 2) -> dict[str, pathlib.Path]:
         """@param names of the certificate, e.g. "DNS:localhost,IP:127.0.0.1"; with negative days it has expired"""
         openssl(
             self.folder,
@@ -67,7 +67,7 @@ class Authority:
         openssl(self.folder, "x509", "-req", "-in", f"{name}.csr", *signing, "-out", f"{name}.pem")
         return {"certificate": self.file(f"{name}.pem"), "key": self.file(f"{name}.key")}
 
-    def believed(self, shown: "dict[str, pathlib.Path] | None" = None) -> ssl.SSLContext:
+    def believed(self, shown: dict[str, pathlib.Path] | None = None) -> ssl.SSLContext:
         """For clients: believes this authority alone."""
         context = ssl.create_default_context(cafile=str(self.file(f"{self.name}.pem")))
         if shown:

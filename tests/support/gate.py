@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A gate between two parts: a TCP proxy on a free port that can cut, refuse, delay, freeze and corrupt, and heal.
 

@@ -1,41 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs in Go: the newest Go of this machine, and the tests' own programs, built once."""
+"""The tests' own programs in Go, built once."""
 
 import fcntl
-import functools
-import glob
 import hashlib
 import os
 import pathlib
-import re
+import shutil
 import subprocess
 
 SOURCES = pathlib.Path(__file__).resolve().parents[1] / "go"
 BUILD_SECONDS = 300
-PLACES = ("/usr/local/go/bin/go", "/usr/lib/go/bin/go", "/usr/lib/go-*/bin/go")
 
 
-def version_of(program: str) -> tuple[int, ...]:
-    """(1, 19, 8) of "go version go1.19.8 linux/amd64"; nothing where it does not run."""
-    try:
-        said = subprocess.run([program, "version"], capture_output=True, text=True, timeout=60).stdout
-    except OSError:
-        return ()
-    found = re.search(r"go(\d+(?:\.\d+)*)", said)
-    return tuple(int(part) for part in found.group(1).split(".")) if found else ()
-
-
-@functools.cache
 def go() -> str | None:
-    """The newest one: Debian's is too old for some of what the tests build."""
-    on_path = [str(pathlib.Path(folder) / "go") for folder in os.get_exec_path()]
-    found = {
-        os.path.realpath(program)
-        for pattern in (*on_path, *PLACES)
-        for program in glob.glob(pattern)
-        if os.access(program, os.X_OK)
-    }
-    return max(found, key=version_of, default=None)
+    return shutil.which("go")
 
 
 def environment() -> dict[str, str]:
@@ -52,11 +30,9 @@ def program(name: str) -> tuple[pathlib.Path | None, str | None]:
     """tests/go/<name>, built into the user's cache; or why there is none."""
     compiler = go()
     if not compiler:
-        return None, "not run: no go (apt install golang-go)"
-    sources = sorted((SOURCES / name).glob("*.go"))
-    digest = hashlib.sha256(
-        b"".join(source.read_bytes() for source in sources) + str(version_of(compiler)).encode()
-    ).hexdigest()[:16]
+        return None, "not run: no go (install Go 1.27)"
+    sources = [SOURCES / "go.mod", *sorted((SOURCES / name).glob("*.go"))]
+    digest = hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()[:16]
     folder = (
         pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"))
         / "flexiconnect-tests"

@@ -24,7 +24,7 @@ def why_not():
     try:
         import grpc  # noqa: F401
     except ImportError:
-        return "not run: no grpcio (package python3-grpcio)"
+        return "not run: no grpcio (run the tests with tools/python)"
     return None
 
 
@@ -124,8 +124,8 @@ def interop_with_our_client(endpoint, case):
 
 
 # Go tools: the gRPC project's interoperability peers, the client that people use by hand, and the conformance suite of HTTP/2.
-GO_TOOLS = {"client": "google.golang.org/grpc/interop/client@v1.85.0", "server": "google.golang.org/grpc/interop/server@v1.85.0",
-            "grpcurl": "github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3",
+GO_TOOLS = {"client": "google.golang.org/grpc/interop/client@v1.86.0", "server": "google.golang.org/grpc/interop/server@v1.86.0",
+            "grpcurl": "github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.4",
             "h2spec": "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible"}
 
 

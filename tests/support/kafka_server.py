@@ -93,7 +93,7 @@ class Server:
             "kafka.tools.StorageTool", "format", f"--cluster-id={cluster}", "--config", str(self.settings), *login
         ).wait()
 
-    def run(self, main: str, *words: str) -> "subprocess.Popen[bytes]":
+    def run(self, main: str, *words: str) -> subprocess.Popen[bytes]:
         with (self.folder / "kafka.log").open("ab") as log:
             command = [
                 "java",

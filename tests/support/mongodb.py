@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A MongoDB of a test's own on a free port, in a temporary folder: mongod from PATH or conda-forge, else FerretDB with SQLite, built by go.
 
@@ -36,12 +36,11 @@ import time
 
 import conda_forge
 from go_programs import environment as go_environment
-from go_programs import go, version_of
+from go_programs import go
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised, server_folder
 
 FERRETDB = "github.com/FerretDB/FerretDB@v1.24.2"
-MIN_GO = (1, 21)  # the first that fetches the newer toolchain which FerretDB requires
 BUILD_SECONDS = 600  # 75 from nothing, with everything to be fetched
 START_SECONDS = 60
 STOP_SECONDS = 20
@@ -68,9 +67,9 @@ def mongod():
 
 def why_not():
     """Why there can be no server here; none: there can, unless the build fails."""
-    if mongod() or (go() and version_of(go()) >= MIN_GO):
+    if mongod() or go():
         return None
-    return "not run: no MongoDB here (install mongod, micromamba, or a Go newer than Debian 12's for FerretDB; or set FLEXI_TEST_MONGO_URI)"
+    return "not run: no MongoDB here (install mongod, micromamba, or Go for FerretDB; or set FLEXI_TEST_MONGO_URI)"
 
 
 def cannot():

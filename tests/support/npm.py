@@ -10,7 +10,7 @@ import subprocess
 INSTALL_SECONDS = 300
 
 
-def modules_of(package: str) -> "pathlib.Path | None":
+def modules_of(package: str) -> pathlib.Path | None:
     """The node_modules with "name@version", fetched once into the user's cache; None: it can't be had."""
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests"
     cache.mkdir(parents=True, exist_ok=True)
@@ -23,7 +23,7 @@ def modules_of(package: str) -> "pathlib.Path | None":
             command = ["npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", str(new), package]
             try:
                 subprocess.run(command, capture_output=True, timeout=INSTALL_SECONDS, check=True)
-            except (OSError, subprocess.SubprocessError):
+            except OSError, subprocess.SubprocessError:
                 return None
             new.rename(folder)
     return folder / "node_modules"

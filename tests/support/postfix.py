@@ -69,7 +69,7 @@ class Postfix:
         """`idle`: seconds after which it closes a connection."""
         self.options = {"destination": destination, "certificate": certificate, "key": key, "idle": idle}
 
-    def __enter__(self) -> "Postfix":
+    def __enter__(self) -> Postfix:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="flexi-postfix-"))
         self.folder.chmod(0o755)
         self.ports = Ports()

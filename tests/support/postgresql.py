@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A PostgreSQL of a test's own: Debian's server on a free port, in a temporary folder, never the system's service.
 

@@ -6,6 +6,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 
 INSTALL_SECONDS = 300
 
@@ -19,7 +20,7 @@ def folder_of(package, *options):
         if not folder.exists():
             new = folder.with_suffix(".new")
             shutil.rmtree(new, ignore_errors=True)
-            command = ["/usr/bin/python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *options, "--target", str(new), package]
+            command = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", *options, "--target", str(new), package]
             try:
                 if subprocess.run(command, capture_output=True, timeout=INSTALL_SECONDS).returncode != 0:
                     return None
@@ -38,8 +39,8 @@ def venv_of(*packages):
     with (folder / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / "installed").exists():  # a marker, because a virtual environment cannot be renamed
-            subprocess.run(["/usr/bin/python3", "-m", "venv", "--clear", "--without-pip", venv], check=True)
-            pip = ["/usr/bin/python3", "-m", "pip", f"--python={venv}/bin/python", "--disable-pip-version-check"]
+            subprocess.run([sys.executable, "-m", "venv", "--clear", "--without-pip", venv], check=True)
+            pip = [sys.executable, "-m", "pip", f"--python={venv}/bin/python", "--disable-pip-version-check"]
             try:
                 subprocess.run([*pip, "install", "--quiet", *packages], timeout=3 * INSTALL_SECONDS, check=True)
             except subprocess.SubprocessError:

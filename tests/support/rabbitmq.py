@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A RabbitMQ of a test's own: Debian's rabbitmq-server on free ports, in a temporary folder, never the system's service.
 
@@ -84,7 +84,7 @@ SUSPEND_CLASSIC_QUEUES = """
 Queues = [Pid || Queue <- rabbit_amqqueue:list(), Pid <- [amqqueue:get_pid(Queue)], is_pid(Pid)],
 [catch sys:suspend(Pid, 10000) || Queues =/= [], Pid <- rabbit_channel:list_local() ++ Queues]
 """
-EVALUATE = """#!/usr/bin/python3 -IS
+EVALUATE = """#!INTERPRETER -IS
 import socket, sys, time
 question = sys.argv[1].strip().removesuffix(".").encode()
 with socket.socket(socket.AF_UNIX) as server:
@@ -225,7 +225,7 @@ def prepare(made):
     exports = "".join(f"export {name}='{value}'\n" for name, value in erlang_environment(made).items())
     scripts = {
         made["ctl"]: f"#!/bin/sh\n{exports}exec {SCRIPTS}/rabbitmqctl \"$@\"\n",
-        made["eval"]: EVALUATE.replace("SOCKET", repr(str(folder / EVALUATOR))),
+        made["eval"]: EVALUATE.replace("INTERPRETER", sys.executable).replace("SOCKET", repr(str(folder / EVALUATOR))),
         folder / "evaluator": SERVE_EVALUATOR.replace("SOCKET", str(folder / EVALUATOR)),
     }
     for path, text in scripts.items():

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Takes webhooks on this machine, each once by its webhook-id, and appends what came to a file before it answers.
 

@@ -8,12 +8,13 @@ import json
 import pathlib
 import queue
 import subprocess
+import sys
 import threading
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 SERVER = ROOT / "src/mailers/smtp/smtp_test_server.py"
-PYTHON = pathlib.Path("/usr/bin/python3")
+PYTHON = pathlib.Path(sys.executable)
 
 
 def why_not():

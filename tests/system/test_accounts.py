@@ -18,7 +18,7 @@ from conftest import EXAMPLE_USER, ON_SERVICES, ROOT, embedded_only, envelope, e
 from test_custom_actions import Service
 from ways_in import generated_grpc
 
-jwt = pytest.importorskip("jwt", reason="not run: no python3-jwt here")
+jwt = pytest.importorskip("jwt", reason="not run: no PyJWT here")
 
 ADMIN = {"FLEXI_AUTHENTICATION_ADMINISTRATORS": "ADMIN@example.com"}
 QUICK = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}

@@ -66,7 +66,7 @@ class RpcService:
 
 @pytest.fixture
 def grpc_service():
-    pytest.importorskip("grpc", reason="not run: python3-grpcio is missing")
+    pytest.importorskip("grpc", reason="not run: grpcio is missing")
     made = GrpcService()
     yield made
     made.close()

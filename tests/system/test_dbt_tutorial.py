@@ -15,7 +15,7 @@ from transcript import Transcript
 pytestmark = pytest.mark.slow
 
 PAGE = ROOT / "docs/tutorials/dbt.md"
-DBT = ("dbt-core==1.10.23", "dbt-postgres==1.10.2", "dbt-duckdb==1.10.1")
+DBT = ("dbt-core==1.12.8", "dbt-postgres==1.11.0", "dbt-duckdb==1.12.0")
 # Only `dbt --version` asks for the latest release, and nothing here runs it.
 DBT_SETTINGS = {"DBT_SEND_ANONYMOUS_USAGE_STATS": "false", "DBT_VERSION_CHECK": "false", "DBT_USE_COLORS": "false"}
 

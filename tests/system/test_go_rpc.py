@@ -307,7 +307,7 @@ class ContractsLogger:
 
 @pytest.fixture
 def contracts_logger():
-    pytest.importorskip("grpc", reason="not run: python3-grpcio is missing")
+    pytest.importorskip("grpc", reason="not run: grpcio is missing")
     made = ContractsLogger()
     yield made
     made.close()
@@ -340,7 +340,7 @@ def test_a_logger_with_the_contracts_grpc_alone(make_instance, contracts_logger,
 
 
 def test_who_has_no_service_for_logs_is_passed_over(make_instance, unique):
-    pytest.importorskip("grpc", reason="not run: python3-grpcio is missing")
+    pytest.importorskip("grpc", reason="not run: grpcio is missing")
     stranger = ContractsLogger("some.Other")
     ours = make_instance(role="logger", settings={"FLEXI_STORAGE": "embedded"}).start()
     with broker_of(make_instance, stranger.url, ours.url, FLEXI_BROKER_LOG_STORED_ORDER="grpc,http").client() as client:

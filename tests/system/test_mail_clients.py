@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+import sys
 
 import npm
 import pypi
@@ -90,8 +91,8 @@ def check_mail(http, to):
 
 
 def test_django(http, given, authority):
-    folder = pypi.folder_of("django==5.2.7", "--no-compile") or pytest.skip("not run: pip cannot install Django")
-    run("/usr/bin/python3", "-c", DJANGO, json.dumps(given), PYTHONPATH=folder, SSL_CERT_FILE=authority.file("ca.pem"))
+    folder = pypi.folder_of("django==6.1.4", "--no-compile") or pytest.skip("not run: pip cannot install Django")
+    run(sys.executable, "-c", DJANGO, json.dumps(given), PYTHONPATH=folder, SSL_CERT_FILE=authority.file("ca.pem"))
     check_mail(http, given["to"])
 
 

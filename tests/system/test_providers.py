@@ -296,7 +296,7 @@ def test_oidc_provider(visit):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not shutil.which("mvn"), reason="not run: Keycloak needs Java and Maven (tools/deps services)")
+@pytest.mark.skipif(not shutil.which("mvn"), reason="not run: Keycloak needs Java and Maven")
 def test_keycloak(visit, tmp_path):
     def submit(browser, page):
         assert page.is_success and page.request.method == "GET", page.text

@@ -179,7 +179,7 @@ def test_plain_text_at_a_port_of_tls_is_told_so(make_instance: typing.Callable[.
     assert asked.returncode == 3 and "wrong version number" in asked.stderr, asked
 
 
-def wrong_files(authority: Authority, local: Files, case: str) -> "tuple[dict[str, object], str]":
+def wrong_files(authority: Authority, local: Files, case: str) -> tuple[dict[str, object], str]:
     other = authority.sign("other", "DNS:localhost")
     if case == "missing":
         return tls(

@@ -11,6 +11,8 @@ from tool_tree import ROOT, tree  # noqa: F401
 def bare(tree):
     """A system with only a shell and fakes on its PATH."""
     tree.fake("id", "echo 1000")
+    tree.fake("cmake")
+    tree.fake("c++")
     for program in ("bash", "grep", "mktemp"):
         (tree.root / "build/bin" / program).symlink_to(shutil.which(program))
     tree.environment |= {"PATH": str(tree.root / "build/bin"), "TMPDIR": str(tree.root / "build")}
@@ -18,7 +20,7 @@ def bare(tree):
 
 
 def fake_apt(tree, offered):
-    tree.fake("dpkg-query", "[[ $3 == clang-* || $3 == libboost1* ]] || echo installed")
+    tree.fake("dpkg-query", "[[ $3 == lld* || $3 == libboost1* ]] || echo installed")
     tree.fake("apt-get")
     tree.fake(
         "apt-cache",
@@ -28,25 +30,23 @@ def fake_apt(tree, offered):
 
 
 def test_without_dpkg_only_the_build_programs_are_required(bare):
-    for program in ("cmake", "pkg-config", "protoc", "capnp"):
+    for program in ("pkg-config", "protoc", "capnp"):
         bare.fake(program)
-    assert "missing: ninja clang++." in bare.run("tools/deps", "build", status=1)
+    assert "missing: ninja." in bare.run("tools/deps", "build", status=1)
     bare.fake("ninja")
-    bare.fake("clang++")
     assert bare.run("tools/deps", "build", "test") == ""
     fake_apt(bare, "")
     assert bare.run("tools/deps", "build", DEPS="no") == ""
     assert bare.calls() == []
 
 
-def test_a_wrong_purpose_and_a_missing_test_runner_are_named(bare):
+def test_a_wrong_purpose_and_a_missing_compiler_are_named(bare):
     for purposes in ([], ["build", "tset"]):
         assert "name one or more of" in bare.run("tools/deps", *purposes, status=2)
-    bare.write("xdist.py", "raise ImportError")
-    assert "pytest-xdist" in bare.run("tools/deps", "build", "test", status=1)
+    assert "GCC 16" in bare.run("tools/deps", "build", "test", status=1, CXX="g++-16")
 
 
-@pytest.mark.parametrize("offered", ["clang-16 libboost1.81-dev", "clang-19 libboost1.83-dev"])
+@pytest.mark.parametrize("offered", ["lld-22 libboost1.81-dev", "lld libboost1.83-dev"])
 def test_the_suggested_command_names_this_releases_packages(bare, offered):
     fake_apt(bare, offered)
     assert bare.run("tools/deps", "build", status=1).endswith(f"--no-install-recommends {offered}\n")
@@ -64,7 +64,7 @@ def test_all_packages_that_a_release_lacks_are_named(bare):
     fake_apt(bare, "")
     bare.fake("id", "echo 0")
     output = bare.run("tools/deps", "build", status=1)
-    assert "clang-16|clang-19 libboost1.81-dev|libboost1.83-dev" in output
+    assert "lld-22|lld libboost1.81-dev|libboost1.83-dev" in output
     assert "DEPS=no" in output
 
 

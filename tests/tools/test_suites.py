@@ -196,7 +196,7 @@ def test_the_files_selected_for_a_sanitizer_exist(tree, sanitizer):
 
 def test_neither_the_cache_nor_a_precompiled_header_hides_a_missing_include(tree):
     tree.fake("ninja")
-    command = f"clang++-16 -std=c++20 -I{tree.root}/src -o src/core/CMakeFiles/core.dir/a.cpp.o -c a.cpp"
+    command = f"g++ -std=c++23 -I{tree.root}/src -o src/core/CMakeFiles/core.dir/a.cpp.o -c a.cpp"
     tree.write("build/quick/compile_commands.json", json.dumps([{"command": command}]))
     tree.write("src/core/reply.hpp", "#pragma once\nstruct Reply {};\n")
     for name in "abc":

@@ -5,6 +5,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -16,6 +17,7 @@ class ToolTree:
         self.root = root
         self.environment = {"PATH": f"{root}/build/bin:{os.environ['PATH']}", "HOME": str(root / "build/home")}
         shutil.copytree(ROOT / "tools", root / "tools")
+        self.write("tools/python", f'#!/bin/sh\nexec {sys.executable} "$@"\n')
         self.write(".gitignore", "/build/\n__pycache__/\n")
         self.write("build/calls")
         self.run("git", "init", "--quiet", "--initial-branch=main")

@@ -151,8 +151,8 @@ void add_requests(Commands& commands) {
   add_tail(commands);
   add_receipt(commands);
   const auto add = [&](const char* name, const char* what, int (*ask)(const Target&)) {
-    commands.add_target(commands.add(
-        commands.app, name, what, [&commands, ask] { return ask(commands.reached()); }, kAsk));
+    commands
+        .add_target(commands.add(commands.app, name, what, [&commands, ask] { return ask(commands.reached()); }, kAsk));
   };
   add("ledger", "Account for all messages; exit code 1 if some are missing", ledger);
   add_bench(commands);

@@ -123,8 +123,8 @@ void print_verdict(const Verdict& verdict, const std::string& command) {
   if (command.empty()) return;
   std::cout
       << "If the mirror is stopped or waiting, let it catch up first. Otherwise stop it, and copy these tables again"
-      << (command.find("_PASSWORD}") == command.npos ? "" : ", with the passwords in these environment variables")
-      << ":\n  " << printable(command)
+      << (!command.contains("_PASSWORD}") ? "" : ", with the passwords in these environment variables") << ":\n  "
+      << printable(command)
       << "\nGive it the mirror's own --include, --exclude and --step flags. Otherwise the mirror gets other tables, or "
          "rows without their masks and filters."
       << "\nIf the mirror was made with --once, repeat that command instead."

@@ -39,7 +39,7 @@ std::string comparable_url(std::string url) {
 }
 
 bool is_loopback_url(const std::string& url) {
-  return comparable_url(url).find("://127.") != url.npos || url.find("://[::1]") != url.npos;
+  return comparable_url(url).find("://127.") != url.npos || url.contains("://[::1]");
 }
 
 int run_valid(const LoadedSettings& loaded, const Commands::Run& run) {

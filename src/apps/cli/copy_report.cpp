@@ -153,8 +153,7 @@ void CopyReport::failure(const core::Error& error) {
   if (failures_.size() == kMaxFailures) failures_.clear();
   if (!failures_.insert(error.message).second) return;
   // The detail has its own line, because the message may end with SQL.
-  const auto detail =
-      error.message.find(error.detail) == std::string::npos ? "  (" + printable(error.detail) + ")\n" : "";
+  const auto detail = !error.message.contains(error.detail) ? "  (" + printable(error.detail) + ")\n" : "";
   std::cerr << erase_line() + ("flexiconnect: " + printable_lines(error.message)) + "\n" + detail + hint_for(error);
 }
 

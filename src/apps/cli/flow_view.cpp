@@ -80,7 +80,7 @@ void add_job_details(FittedRow& row, const json::object& job) {
   const auto time = [&job](const char* name) { return text(job, name).substr(0, 19) + "Z"; };
   const auto result = text(job, "last_result");
   const bool has_failed = text(job, "last_run_failed") == "true";
-  if (has_failed && row.details.find(result) == std::string::npos) add_detail(row, "the last run failed: " + result);
+  if (has_failed && !row.details.contains(result)) add_detail(row, "the last run failed: " + result);
   if (!job.contains("last_success_at")) add_detail(row, "no success yet");
   else add_detail(row, "last success " + time("last_success_at") + (has_failed ? "" : " (" + result + ")"));
   if (job.contains("next_run_at")) add_detail(row, "next run " + time("next_run_at"));

@@ -32,7 +32,7 @@ Names followed_by(Names first, const Names& second) {
 
 /// Of "VALUE" for all tables, and "TABLE:VALUE".
 Names merge_choices(Names configured, const Names& given) {
-  const auto is_general = [](const std::string& text) { return text.find(':') == text.npos; };
+  const auto is_general = [](const std::string& text) { return !text.contains(':'); };
   if (std::ranges::any_of(given, is_general)) return given;
   // A setting may list the columns of one key.
   if (!given.empty() && configured.size() > 1 && std::ranges::all_of(configured, is_general))

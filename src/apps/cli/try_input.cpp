@@ -114,8 +114,7 @@ core::Result<void> read_sample(const TryInput& input, const services::broker::Cu
   // A hook or caller sends text as one message. One JSON value is one message too, unless the source's format may
   // unpack it.
   const bool has_records =
-      is_json ? has_source && !action.steps.empty() && options.find("format=") != options.npos &&
-                    options.find("sv") == options.npos
+      is_json ? has_source && !action.steps.empty() && options.contains("format=") && !options.contains("sv")
               : !action.from.empty() || runtime::is_json(whole.substr(0, whole.find('\n')));
   if (!is_large && (input.is_whole || !has_records))
     return collector.add({.value = whole}, {.file = is_file ? std::string_view(input.file) : ""});
@@ -135,8 +134,7 @@ core::Result<core::Batch> TryInput::read(const services::broker::CustomActionOpt
                                          const core::Diagnostics& diagnostics) const {
   for (const auto* pairs : {&headers, &origin})
     for (const auto& pair : *pairs)
-      if (pair.find('=') == pair.npos)
-        return core::invalid_argument("--header and --origin take NAME=VALUE, not " + pair);
+      if (!pair.contains('=')) return core::invalid_argument("--header and --origin take NAME=VALUE, not " + pair);
   SampleCollector collector(*this, host, diagnostics);
   if (is_live && action.from.empty())
     return core::invalid_argument("--live needs an action with a source: name a file, or a retained message with --id");

@@ -10,7 +10,7 @@ runtime::Problems check_alerts(const services::alerts::AlertOptions& options) {
   runtime::Problems problems;
   for (auto& url : options.to) {
     if (url.starts_with(kMailto)) {
-      if (url.find('@') == url.npos)
+      if (!url.contains('@'))
         problems.push_back({"to", "\"" + url + "\" has no e-mail address: write mailto:you@example.com"});
     } else if (is_own_service(url)) {
       problems.push_back({"to", "action:, log: and mail: are destinations of actions: write mailto:you@example.com, or "

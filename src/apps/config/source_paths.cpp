@@ -10,8 +10,7 @@ namespace flexi::apps {
 void resolve_source_paths(std::vector<runtime::NamedAddress>& sources) {
   std::string previous;
   for (auto& entry : sources) {
-    if (!previous.empty() && entry.is_plain() && entry.url.find("://") == std::string::npos &&
-        continues_address(previous, entry.url)) {
+    if (!previous.empty() && entry.is_plain() && !entry.url.contains("://") && continues_address(previous, entry.url)) {
       previous += "," + entry.url;
       continue;
     }

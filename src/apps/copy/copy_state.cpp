@@ -64,7 +64,7 @@ Result<std::string> make_temporary_folder() {
 /// A record beside an output may have been written by anyone, so the folder that it names must be our own and agree
 /// with it.
 bool is_usable(const std::string& folder, const CopyRecord& record) {
-  struct stat status {};
+  struct stat status{};
   if (::stat((folder + "/flexiconnect.db").c_str(), &status) != 0 || status.st_uid != ::geteuid()) return false;
   const auto earlier = CopyRecord::load(folder);
   return earlier && record.is_same_copy(*earlier);

@@ -45,10 +45,7 @@ Result<std::string> run_scheduled_copy(Settings settings, const Job& job, const 
   };
   const CopyObserver observer{
       .progress = [](const Copied&) {},
-      .notice =
-          [&](std::string_view text) {
-            log.info(text, {{"action", job.name}});
-          },
+      .notice = [&](std::string_view text) { log.info(text, {{"action", job.name}}); },
       .diagnostics = std::make_shared<runtime::DiagnosticLog>(forward, settings.silence_warnings),
       .is_cancelled = [&stop] { return stop.stop_requested(); }};
   FLEXI_TRY(const auto copied, copy(settings, request_of_job(job.actions.at(job.name)), observer));

@@ -83,7 +83,7 @@ const Connector* const kConnectors[] = {
 };
 
 /// "file:, nats:": the schemes of the connectors that have this factory.
-std::string schemes_with(auto Connector::*factory) {
+std::string schemes_with(auto Connector::* factory) {
   std::string names;
   for (auto* connector : kConnectors)
     if (connector->*factory)

@@ -106,8 +106,7 @@ core::Result<void> check_callable(const CustomActions& actions, const std::strin
 std::string show_step_error(const steps::StepError& error, std::span<const std::string> texts) {
   if (error.column == 0) return error.text();
   auto line = texts[error.step - 1];
-  std::ranges::replace_if(
-      line, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(line, [](unsigned char c) { return c < ' '; }, ' ');
   return error.text() + "\n    " + line + "\n    " + std::string(error.column - 1, ' ') + "^";
 }
 

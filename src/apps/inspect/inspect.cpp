@@ -40,7 +40,7 @@ bool are_parts_of_one_table(const std::vector<SourceTable>& files) {
   const auto is_part = [](const SourceTable& file) {
     const auto folder = std::filesystem::path(file_path_of(file.url).value_or("")).parent_path().filename().string();
     const bool is_numbered = file.table.find_first_not_of("0123456789") >= 4 || file.table.starts_with("part-");
-    return is_numbered || folder.find('=') != folder.npos;
+    return is_numbered || folder.contains('=');
   };
   return files.size() > kMaxFilesAsTables || std::ranges::all_of(files, is_part);
 }

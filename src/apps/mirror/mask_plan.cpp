@@ -32,7 +32,7 @@ bool is_personal_word(const std::string& word) {
                                          "iban",   "ip",   "latitude", "login", "longitude", "mail",
                                          "mobile", "ssn",  "tel",      "token", "zip"};
   return word.ends_with("name") || std::ranges::count(kWords, word) > 0 ||
-         std::ranges::any_of(kParts, [&word](auto part) { return word.find(part) != word.npos; });
+         std::ranges::any_of(kParts, [&word](auto part) { return word.contains(part); });
 }
 
 }  // namespace

@@ -123,7 +123,7 @@ class MaskedDatabase final : public tables::Database {
       table.objects.push_back({.kind = tables::kComputedKind, .name = name, .definition = {}});
     std::erase_if(table.columns, [&use](const rows::Column& column) {
       // The mirror generates such a column from the masked values.
-      const auto is_input = [&column](auto& name) { return column.generated.find(name) != std::string::npos; };
+      const auto is_input = [&column](auto& name) { return column.generated.contains(name); };
       return use.unrepeatable.contains(column.name) || std::ranges::any_of(use.masked, is_input);
     });
   }

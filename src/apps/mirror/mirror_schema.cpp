@@ -163,7 +163,7 @@ tables::Omissions find_omissions(const OmissionsReport::Catalogs& catalogs,
 
 bool is_full_text_index(const rows::NativeObject& omission) {
   const auto sql = runtime::in_lower_case(omission.definition);
-  return sql.find("fulltext key") != sql.npos || sql.find("using fts") != sql.npos;
+  return sql.contains("fulltext key") || sql.contains("using fts");
 }
 
 Result<std::string> save_script(const std::string& script, const std::string& folder) {

@@ -44,7 +44,7 @@ tables::SyncOrigin origin_at(const Endpoint& from, const std::string& address, c
 /// @param name empty: it is a query
 Result<SourcePart> sql_part(const std::string& url, const std::string& name) {
   FLEXI_TRY(const auto from, Endpoint::parse(url));
-  const auto schema = name.find('.') == name.npos && from.option("schema") != "public" ? from.option("schema") : "";
+  const auto schema = !name.contains('.') && from.option("schema") != "public" ? from.option("schema") : "";
   SourcePart part{.url = url,
                   .input = {.name = name,
                             .origin = origin_at(from, database_of(from), tables::display_name(schema, name))}};
@@ -124,7 +124,7 @@ Result<std::string> with_default_option(const std::string& url, const Endpoint& 
   if (!from.option(name).empty()) return url;
   if (!from.scheme.starts_with("http")) return with_option(url == "-" ? "file:-" : url, name, value);
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
-  return url + (expanded.find('#') == expanded.npos ? "#" : "&") + name + "=" + value;
+  return url + (!expanded.contains('#') ? "#" : "&") + name + "=" + value;
 }
 
 /// That of a file or folder. A pattern takes its folder's.
@@ -158,7 +158,7 @@ Result<std::vector<SourceTable>> tables_to_sync(const runtime::NamedAddress& ent
   if (divides_files && !reads_partitions(entry.url)) return tables_in_files(entry, action.public_only);
   FLEXI_TRY(const auto from, Endpoint::parse(entry.url));
   const bool is_workbook = formats::extension_of(from.path).starts_with("xls") && !reads_several_files(entry.url) &&
-                           from.path.find('*') == std::string::npos;
+                           !from.path.contains('*');
   if (!is_workbook || action.job.table.empty()) return std::vector<SourceTable>();
   FLEXI_TRY(auto sheets, tables_in_files(entry, action.public_only));
   const auto wanted = runtime::in_lower_case(action.job.table);
@@ -174,7 +174,7 @@ Result<void> identify_content(SourcePart& part, runtime::NamedAddress entry, boo
   const auto whole = origin_at(file, canonical_address(part.url), chosen);
   formats::ListedTable content{.member = file.option("member"), .sheet = file.option("sheet")};
   auto& origin = part.input.origin;
-  if (content.member.find('/') != std::string::npos) origin.digests = whole.digests;
+  if (content.member.contains('/')) origin.digests = whole.digests;
   else if (origin.digests != whole.digests) std::ranges::copy(whole.digests, std::back_inserter(origin.digests));
   if (content.member.empty() && content.sheet.empty()) {
     entry.url = part.url;

@@ -141,10 +141,7 @@ JobOutcome run_scheduled_sync(Settings settings, const Job& job, const std::stop
     return timeout.count() > 0 && std::chrono::steady_clock::now() - began >= timeout;
   };
   const engine::SyncObserver observer{
-      .notice =
-          [&](std::string_view text) {
-            log.info(text, {{"action", job.name}});
-          },
+      .notice = [&](std::string_view text) { log.info(text, {{"action", job.name}}); },
       .is_cancelled = [&] { return stop.stop_requested() || has_timed_out(); },
       .diagnostics = std::make_shared<runtime::DiagnosticLog>(forward, settings.silence_warnings)};
   const auto synced = sync(settings, {.action = action}, observer);

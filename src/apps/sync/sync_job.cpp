@@ -102,7 +102,7 @@ Result<void> choose_spellings(SourcePart& part, const std::string& cast) {
   part.input.spellings = {.has_cast = std::bind_front(matches_any, casts)};
   std::erase_if(casts, [](const tables::Cast& each) {
     const auto type = runtime::in_lower_case(each.type);
-    return type.find("text") == type.npos && type.find("char") == type.npos;
+    return !type.contains("text") && !type.contains("char");
   });
   part.input.spellings->is_text = std::bind_front(matches_any, casts);
   return core::ok();

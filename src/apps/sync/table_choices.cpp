@@ -81,7 +81,7 @@ class TableChoices {
 
   Result<void> apply_keys(tables::Names given, const services::broker::CustomActionOptions& action) {
     // A setting's text is divided at its commas.
-    if (const auto all = tables::comma_separated(given); given.size() > 1 && all.find(':') == all.npos) given = {all};
+    if (const auto all = tables::comma_separated(given); given.size() > 1 && !all.contains(':')) given = {all};
     return for_each_choice("--key", given, [&](SourcePart& part, const std::string& text, bool names_table) {
       if (part.input.child && !names_table) return false;
       const auto key = text == "none" ? tables::Names() : runtime::parse_list(text);
@@ -160,7 +160,7 @@ class TableChoices {
 
   /// "VALUE" is for all tables, and "TABLE:VALUE" overrides it.
   Result<void> for_each_choice(const std::string& flag, tables::Names given, const Choose& choose) {
-    const auto is_general = [](const std::string& text) { return text.find(':') == text.npos; };
+    const auto is_general = [](const std::string& text) { return !text.contains(':'); };
     if (std::ranges::count_if(given, is_general) > 1)
       return core::invalid_argument(flag + " is given twice: name each one's table, as in orders:id" +
                                     (flag == "--key" ? ", or separate the columns of one key by commas" : ""));

@@ -32,12 +32,12 @@ std::map<std::string, std::string> database_options_of(const drivers::Endpoint& 
 bool names_secret(std::string_view option) {
   constexpr std::string_view kWords[] = {"authorization", "credential", "key", "pass", "pwd", "secret", "token"};
   const auto name = runtime::in_lower_case(option);
-  return std::ranges::any_of(kWords, [&name](auto word) { return name.find(word) != name.npos; });
+  return std::ranges::any_of(kWords, [&name](auto word) { return name.contains(word); });
 }
 
 /// Removes the values of secret parameters from a URI, or from a list such as "host=db password='a b'".
 void extract_secret_parameters(std::string& uri, Secrets& secrets) {
-  const char separator = uri.find('?') < uri.find('=') ? '&' : uri.find(';') != uri.npos ? ';' : ' ';
+  const char separator = uri.find('?') < uri.find('=') ? '&' : uri.contains(';') ? ';' : ' ';
   for (auto equals = uri.find('='); equals != uri.npos; equals = uri.find('=', equals + 1)) {
     const auto name = uri.find_last_of("?&; :", uri.find_last_not_of("= ", equals)) + 1;
     const auto value = std::min(uri.find_first_not_of(' ', equals + 1), uri.size());

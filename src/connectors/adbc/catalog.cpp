@@ -33,7 +33,7 @@ const Token& catalog_member(const Token& object, std::string_view name) {
 CatalogTable read_catalog_table(const std::string& schema, const Token& object) {
   const auto type = runtime::in_lower_case(catalog_member(object, "table_type").text);
   CatalogTable table{.name = {schema, std::string(catalog_member(object, "table_name").text)},
-                     .is_view = type.find("view") != type.npos || type == "index" || type == "trigger"};
+                     .is_view = type.contains("view") || type == "index" || type == "trigger"};
   for (const auto* column : children_of(catalog_member(object, "table_columns")))
     table.native_types.emplace(catalog_member(*column, "column_name").text,
                                catalog_member(*column, "xdbc_type_name").text);

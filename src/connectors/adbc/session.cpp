@@ -38,7 +38,7 @@ bool may_pass(Status status, std::string_view sqlstate, const std::string& messa
   constexpr std::string_view kMistakes[] = {"authentication", "password",       "login failed",   "does not exist",
                                             "pg_hba.conf",    "unable to open", "not a database", "invalid",
                                             "missing",        "db::exception",  "chdb_"};
-  const auto is_said = [text = runtime::in_lower_case(message)](auto words) { return text.find(words) != text.npos; };
+  const auto is_said = [text = runtime::in_lower_case(message)](auto words) { return text.contains(words); };
   if (!sqlstate.empty() && !sqlstate.starts_with("HY"))
     return std::ranges::count(kOutageClasses, sqlstate.substr(0, 2)) > 0;
   if (std::ranges::any_of(kOutages, is_said)) return true;
@@ -115,13 +115,12 @@ core::Error Session::error_of(Status status, const char* message, const DriverEr
   if (observer && observer->is_stopping()) return core::cancelled("the run was interrupted");
   const std::string said = message ? message : "the driver has failed without a reason";
   auto text = address_.without_secrets(said).substr(0, kMaxMessageBytes);
-  std::ranges::replace_if(
-      text, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+  std::ranges::replace_if(text, [](char c) { return c == '\n' || c == '\t'; }, ' ');
   text.erase(text.find_last_not_of(' ') + 1);
   const auto sqlstate = details && details->sqlstate[0] ? std::string_view(details->sqlstate, 5) : "";
   if (vendor_ && !vendor_->has_server) status = Status::unknown;
   auto error = may_pass(status, sqlstate, said) ? core::unavailable(text) : core::invalid_argument(text);
-  if (said.find("not a valid DuckDB") != said.npos) error.code = kNoFileHeader;
+  if (said.contains("not a valid DuckDB")) error.code = kNoFileHeader;
   return error;
 }
 

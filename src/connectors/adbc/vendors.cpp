@@ -265,7 +265,7 @@ const Vendor kOtherVendor{.first_rows = "SELECT {rest}", .nests_any_query = fals
 const Vendor& vendor_named(std::string_view reported_name) {
   const auto name = runtime::in_lower_case(reported_name);
   for (const auto& vendor : kVendors)
-    if (name.find(vendor.name) != name.npos) return vendor;
+    if (name.contains(vendor.name)) return vendor;
   return kOtherVendor;
 }
 

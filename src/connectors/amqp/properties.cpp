@@ -19,8 +19,8 @@ namespace {
 
 struct TextProperty {
   std::string_view header;
-  std::string Message::*received;
-  amqp_bytes_t amqp_basic_properties_t::*sent;
+  std::string Message::* received;
+  amqp_bytes_t amqp_basic_properties_t::* sent;
   amqp_flags_t flag;
 };
 

@@ -80,7 +80,7 @@ class Subscription final : private drivers::amqp::ChannelUser {
     if (!stream_) stream_.emplace();
     amqp_table_entry_t argument{bytes_of(kStreamOffset), offset};
     FLEXI_TRY(auto reply, consume({1, &argument}));
-    if (reply.code == AMQP_PRECONDITION_FAILED && reply.text.find(kStreamOffset) != std::string::npos) {
+    if (reply.code == AMQP_PRECONDITION_FAILED && reply.text.contains(kStreamOffset)) {
       stream_.reset();
       FLEXI_TRY(reply, consume(amqp_empty_table));
     }

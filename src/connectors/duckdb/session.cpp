@@ -57,15 +57,15 @@ core::Error error_of(const char* message) {
     if (text.starts_with(kind)) return core::invalid_argument(line);
   for (const auto* kind : {"Catalog", "Binder", "Parser"})
     if (text.starts_with(kind)) return core::not_found(line);
-  if (text.find("not a valid DuckDB") != text.npos) return core::not_found("the file is not a DuckDB database");
-  if (text.find("Could not set lock") != text.npos)
+  if (text.contains("not a valid DuckDB")) return core::not_found("the file is not a DuckDB database");
+  if (text.contains("Could not set lock"))
     return core::unavailable("the database is locked by another program: close it there", line);
   return core::unavailable(line);
 }
 
 /// A failed commit gives only the words of its cause.
 bool is_out_of_memory(const core::Error& error) {
-  const auto is_mentioned = [&error](const char* words) { return error.message.find(words) != std::string::npos; };
+  const auto is_mentioned = [&error](const char* words) { return error.message.contains(words); };
   return error.kind == core::ErrorKind::unavailable &&
          std::ranges::any_of(std::array{"failed to allocate", "could not allocate", "failed to pin"}, is_mentioned);
 }

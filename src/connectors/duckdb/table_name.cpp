@@ -48,7 +48,7 @@ std::string TableName::registry_name() const {
 
 core::Result<TableName> TableNaming::resolve(Session& session, const std::string& name) const {
   TableName result{.schema = schema, .table = name};
-  if (!is_by_source && name.find('.') != name.npos) {
+  if (!is_by_source && name.contains('.')) {
     FLEXI_TRY(const auto namesakes, session.query("SELECT 1 FROM duckdb_columns()" + result.where() + " LIMIT 1"));
     if (namesakes.empty()) {
       const auto parts = parts_of_name(name);

@@ -41,7 +41,7 @@ Result<std::size_t> ByteInput::read(std::span<char> output) {
   constexpr std::size_t kCompressedReadBytes = 64 * 1024;
   while (!detected_) {
     FLEXI_TRY(const bool more, fill(kMagicBytes));
-    const bool may_become_magic = unread_.size() < kMagicBytes && unread_.find('\n') == unread_.npos;
+    const bool may_become_magic = unread_.size() < kMagicBytes && !unread_.contains('\n');
     if (more && may_become_magic) continue;
     if (unread_.empty() || (may_become_magic && !at_end_)) return std::size_t{0};
     decompressor_ = Decompressor::make(compression_of_content(unread_));

@@ -145,7 +145,7 @@ class FileDestination final : public core::Destination {
                                : runtime::open_or_create(path_, O_RDWR | kFlags, runtime::FileRole::output));
     // A write-only pipe or device.
     if (!file && errno == EACCES) file = OpenFile(::open(path_.c_str(), O_WRONLY | O_CREAT | kFlags, 0644));
-    struct stat status {};
+    struct stat status{};
     if (!file || ::fstat(file.fd(), &status) != 0) return failure();
     if (path_ == "-" || !S_ISREG(status.st_mode)) {
       file_ = OpenFile();
@@ -313,7 +313,7 @@ class FileDestination final : public core::Destination {
   /// Renames "orders.jsonl" to "orders.jsonl.2026-12-21", or to "orders.jsonl.2026-12-21.1" if that exists.
   Result<void> rotate() {
     if (options_.max_bytes == 0 && !options_.daily) return core::ok();
-    struct stat status {};
+    struct stat status{};
     if (::fstat(file_.fd(), &status) != 0) return failure();
     if (!head_known_) {
       FLEXI_TRY(read_head());  // the next file has the same columns

@@ -85,7 +85,7 @@ class LocalFileSet final : public formats::FileSet {
   std::string scratch_folder() const override { return folder(); }
 
   Result<void> begin() override {
-    const bool is_folder = layout_.pattern.find('*') != std::string::npos;
+    const bool is_folder = layout_.pattern.contains('*');
     const auto created =
         is_folder ? runtime::create_folders(layout_.inner_state_path(), runtime::FileRole::output) : core::ok();
     if (!created) return drivers::lasting_error(created.error().message);
@@ -134,8 +134,7 @@ class LocalFileSet final : public formats::FileSet {
   bool has_usable_parent() const {
     const std::filesystem::path own = real_path(folder() + (layout_.is_partition ? ".." : "."));
     const auto parent = real_path(own / "..");
-    struct statx inner {
-    }, outer{};
+    struct statx inner{}, outer{};
     if (::statx(AT_FDCWD, own.c_str(), 0, 0, &inner) != 0 || ::statx(AT_FDCWD, parent.c_str(), 0, 0, &outer) != 0)
       return false;
     const bool is_mounted = (inner.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 ||
@@ -178,7 +177,7 @@ class LocalFileSet final : public formats::FileSet {
       const auto target = is_main ? path_->staged() : std::filesystem::path(folder() + name);
       if (!is_main) copy_permissions(target, waiting_path(name));
       if (std::rename(waiting_path(name).c_str(), target.c_str()) != 0) return write_failure(folder() + name);
-      const bool is_nested = name.find('/') != name.npos;
+      const bool is_nested = name.contains('/');
       if (is_nested && !runtime::sync_folder(target.parent_path())) return write_failure(folder() + name);
       FLEXI_TRY(is_main ? path_->publish() : core::ok());
     }

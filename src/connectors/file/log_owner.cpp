@@ -59,7 +59,7 @@ std::vector<std::string> kubernetes_name_parts(const std::string& name) {
 /// The kubelet writes NAMESPACE_POD_UID/CONTAINER/0.log, and links POD_NAMESPACE_CONTAINER-ID.log to it.
 core::Result<ContainerFacts> find_container(const std::filesystem::path& log) {
   auto docker = read_docker_config(log);
-  if (docker || log.filename().string().find("-json.log") != std::string::npos) return docker;
+  if (docker || log.filename().string().contains("-json.log")) return docker;
   if (const auto parts = kubernetes_name_parts(log.filename()); !parts.empty() && parts[2].size() > kContainerIdDigits)
     return ContainerFacts{.name = parts[2].substr(0, parts[2].rfind('-', parts[2].find('.'))),
                           .pod = parts[0],

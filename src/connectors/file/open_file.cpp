@@ -26,7 +26,7 @@ core::Timestamp time_of(const statx_timestamp& time) {
 }
 
 std::optional<FileStatus> status_at(int folder, const char* path, int flags) {
-  struct statx status {};
+  struct statx status{};
   if (::statx(folder, path, flags, STATX_BASIC_STATS | STATX_BTIME, &status) != 0) return std::nullopt;
   using std::to_string;
   return FileStatus{.identity = to_string(status.stx_dev_major) + '.' + to_string(status.stx_dev_minor) + '.' +
@@ -50,7 +50,7 @@ std::string identity_of(const OpenFile& file) { return status_of(file).value_or(
 std::string identity_of(const std::string& path) { return status_of(path).value_or(FileStatus()).identity; }
 
 std::int64_t size_of(const OpenFile& file) {
-  struct stat status {};
+  struct stat status{};
   return ::fstat(file.fd(), &status) == 0 ? status.st_size : 0;
 }
 
@@ -93,7 +93,7 @@ bool is_readable(const OpenFile& file, std::chrono::milliseconds timeout) {
 
 std::optional<bool> has_writer(const OpenFile& file) {
   // Network file systems refuse leases for reasons of their own.
-  struct statfs system {};
+  struct statfs system{};
   if (::fstatfs(file.fd(), &system) != 0 ||
       std::ranges::count(kNetworkFileSystems, static_cast<std::uint32_t>(system.f_type)) > 0)
     return std::nullopt;

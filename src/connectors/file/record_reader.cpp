@@ -80,7 +80,7 @@ Result<void> RecordReader::parse(More more, LastRecord last) {
     core::report_header(context_.intake, context_.origin_file, choice_.header(format_, context_.options));
   // Complete lines wait here only if an earlier one has left a bracket open.
   if (more == More::stalled && format_ == formats::Format::json && !refused_ && !context_.partition.empty() &&
-      choice_.parser && buffer_.text().find('\n') != std::string_view::npos && has_writer(file_) != true)
+      choice_.parser && buffer_.text().contains('\n') && has_writer(file_) != true)
     return about(core::invalid_argument("the JSON value is not closed: complete or correct it"), buffer_.lines() + 1);
   if (more == More::none && !refused_ && choice_.parser && !choice_.parser->missing_end().empty())
     return about(core::invalid_argument(std::string(choice_.parser->missing_end()) + ": the file is incomplete"),

@@ -55,7 +55,7 @@ std::string without_wildcards(std::string_view text) {
 }
 
 void copy_permissions(const fs::path& from, const fs::path& to) {
-  struct stat former {};
+  struct stat former{};
   if (::stat(from.c_str(), &former) != 0) return;
   if (::chown(to.c_str(), former.st_uid, former.st_gid) != 0)
     std::ignore = ::chown(to.c_str(), ::geteuid(), former.st_gid);

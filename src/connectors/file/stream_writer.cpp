@@ -16,7 +16,7 @@ using formats::LineEncoder;
 StreamWriter::StreamWriter(OpenFile stream, std::string name, LineEncoder encoder)
     : stream_(std::move(stream)), name_(std::move(name)), encoder_(std::move(encoder)) {
   // O_NONBLOCK would also affect the other processes that share standard output.
-  struct stat status {};
+  struct stat status{};
   if (::fstat(stream_.fd(), &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode)))
     write_flags_ = RWF_NOWAIT;
 }

@@ -33,7 +33,7 @@ Result<bool> check_target_path(const std::string& path, std::size_t fixed_bytes)
   for (auto end = fixed_bytes; end != path.npos;) {
     end = path.find('/', end + 1);
     const auto part = path.substr(0, end);
-    struct stat status {};
+    struct stat status{};
     if (::lstat(part.c_str(), &status) != 0) return false;
     if (S_ISLNK(status.st_mode))
       return core::invalid_argument(part + " is a symbolic link, which a template does not follow");

@@ -66,7 +66,7 @@ PartialFile::~PartialFile() {
 Result<void> PartialFile::append(std::string_view bytes) {
   if (!file_) {
     ::unlink(partial_path_.c_str());
-    struct stat former {};
+    struct stat former{};
     const bool replaces = ::stat(path_.c_str(), &former) == 0;
     const auto first_role = replaces ? runtime::FileRole::state : role_;  // the former file may be private
     file_ = OpenFile(runtime::open_or_create(partial_path_, O_WRONLY | O_EXCL | O_CLOEXEC, first_role));

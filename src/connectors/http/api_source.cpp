@@ -98,7 +98,7 @@ std::string ApiSource::with_shared_parameters(std::string url, const ChildOption
     const bool is_first_page =
         parameter->name == child.reading.page_param && (parameter->value == "0" || parameter->value == "1");
     if ((is_first_page || is_login_parameter(parameter->name)) && !runtime::find_parameter(url, parameter->name))
-      url.append(url.find('?') == url.npos ? "?" : "&").append(parameter->text);
+      url.append(!url.contains('?') ? "?" : "&").append(parameter->text);
   }
   return url;
 }

@@ -53,7 +53,7 @@ std::string detect_format(const Response& response, std::string_view url, std::s
   constexpr std::pair<std::string_view, const char*> kTypes[] = {
       {"ndjson", "jsonl"}, {"jsonl", "jsonl"},        {"json", "json"},
       {"/csv", "csv"},     {"/tab-separated", "tsv"}, {"html", "whole"}};
-  const bool is_binary = bytes.find('\0') != bytes.npos;
+  const bool is_binary = bytes.contains('\0');
   for (const auto* container : formats::container_formats())
     if (is_binary && bytes.starts_with(container->magic)) return std::string(container->name);
   auto named = format_of_name(runtime::without_query(url));

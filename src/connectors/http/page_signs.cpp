@@ -60,7 +60,7 @@ bool names_next_page(std::string_view word) {
   return is_among(word, {"next", "nexturl", "nexturi", "nexthref", "nexttoken", "nextoffset", "nextmarker",
                          "nextrecordsurl", "scrollid", "scrollparam", "lastevaluatedkey"}) ||
          word.starts_with("nextpage") || word.starts_with("nextcursor") || word.ends_with("nextlink") ||
-         word.find("continuation") != word.npos;
+         word.contains("continuation");
 }
 
 bool is_next_relation(const expressions::Member& link) {

@@ -9,8 +9,8 @@ namespace flexi::connectors::http {
 namespace {
 
 constexpr std::uint64_t kVersion = 1;
-constexpr std::string Position::*kTexts[] = {&Position::page, &Position::parameter, &Position::etag};
-constexpr std::uint64_t Position::*kNumbers[] = {
+constexpr std::string Position::* kTexts[] = {&Position::page, &Position::parameter, &Position::etag};
+constexpr std::uint64_t Position::* kNumbers[] = {
     &Position::pages_before,    &Position::sequence,     &Position::taken,           &Position::taken_digest,
     &Position::previous_digest, &Position::looping_next, &Position::unmodified_polls};
 

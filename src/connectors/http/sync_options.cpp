@@ -110,8 +110,7 @@ void SyncOptions::describe(runtime::OptionVisitor& v) {
 Result<void> SyncOptions::compile(const Endpoint& from, const Options& reading) {
   if (since_param.empty() && (since_format != "auto" || since_value != kSince))
     return core::invalid_argument("options since_format and since_value require since_param");
-  if (since_value.find(kSince) == since_value.npos)
-    return core::invalid_argument("option since_value must contain {since}");
+  if (!since_value.contains(kSince)) return core::invalid_argument("option since_value must contain {since}");
   if (since_param.starts_with("$.")) {
     if (!reading.body.starts_with('{'))
       return core::invalid_argument("since_param is a field of the request, so the option body must be a JSON object");

@@ -44,9 +44,8 @@ Result<Address::Properties> extract_properties(drivers::Endpoint& endpoint) {
     // librdkafka also accepts topic properties with this prefix.
     const auto word = " " + name.substr(name.starts_with("topic.") ? 6 : 0) + " ";
     for (const auto& [names, reason] : kReserved)
-      if (names.find(word) != names.npos)
-        return endpoint.wrong("option " + option + " cannot be set: " + std::string(reason));
-    if (name == "partition.assignment.strategy" && value.find("cooperative") != value.npos)
+      if (names.contains(word)) return endpoint.wrong("option " + option + " cannot be set: " + std::string(reason));
+    if (name == "partition.assignment.strategy" && value.contains("cooperative"))
       return endpoint.wrong("option " + option + " must be range or roundrobin");
     if (name == "linger.ms") name = "queue.buffering.max.ms";  // the alias under which the producer sets its default
     properties[name] = value;
@@ -95,7 +94,7 @@ Result<Address> Address::parse(drivers::Endpoint endpoint, const runtime::Descri
     describe(v);
   }));
   auto topic = endpoint.path.substr(endpoint.path.starts_with('/') ? 1 : 0);  // "kafka:///orders" means localhost
-  if (topic.empty() || topic.find('/') != topic.npos)
+  if (topic.empty() || topic.contains('/'))
     return endpoint.wrong("names no topic: write " + endpoint.scheme + "://localhost:9092/orders");
   if (auto problem = tls.problem(endpoint.scheme == "kafkas"); !problem.empty()) return endpoint.wrong(problem);
   if (!librdkafka.is_there())

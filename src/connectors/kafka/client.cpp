@@ -123,7 +123,7 @@ Result<std::string> Client::probe(const Address& address, rd_kafka_type_t type) 
   auto found = client.partition_count(Clock::now() + kTopicCreation);
   // Waiting longer does not help with a certificate.
   if (!found && found.error().kind == core::ErrorKind::unavailable &&
-      client.events_->last_reason.find("certificate") == std::string::npos)
+      !client.events_->last_reason.contains("certificate"))
     found = client.partition_count(deadline);
   FLEXI_TRY(const auto count, std::move(found));
   return std::to_string(count) + (count == 1 ? " partition" : " partitions");

@@ -31,7 +31,7 @@ core::Result<void> TopicSet::select(const std::map<std::string, std::int32_t>& e
     for (std::int32_t partition = 0; is_selected && partition < count; ++partition) slot_of(topic, partition);
   }
   for (const auto& name : patterns_)
-    if (name.find('*') == name.npos && !selected.contains(name))
+    if (!name.contains('*') && !selected.contains(name))
       return core::not_found("this login sees no topic " + name + drivers::suggestion(name, others));
   if (selected.empty()) return core::not_found("this login sees no topic that matches");
   names_ = std::move(selected);

@@ -67,7 +67,7 @@ core::Result<Address> Address::of(drivers::Endpoint endpoint, const runtime::Des
   Address address{endpoint.name, endpoint.scheme + "://", endpoint.path.substr(0, slash),
                   endpoint.path.substr(std::min(slash + 1, endpoint.path.size()))};
   if (address.database.empty() || address.database.find_first_of(". \"$") != std::string::npos ||
-      endpoint.path.find('\0') != std::string::npos)
+      endpoint.path.contains('\0'))
     return endpoint.wrong("names no database: write mongodb://user:password@host/database/collection");
   if (!endpoint.user.empty())
     address.uri += runtime::percent_encode(endpoint.user) +

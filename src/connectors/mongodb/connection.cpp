@@ -24,7 +24,7 @@ constexpr std::int32_t kBatchDocuments = 4096;
 
 core::Error driver_error(const std::string& name, const bson_error_t& error) {
   const std::string words = error.message;
-  if (words.find("uthentication failed") != words.npos || error.domain == MONGOC_ERROR_SCRAM)
+  if (words.contains("uthentication failed") || error.domain == MONGOC_ERROR_SCRAM)
     return core::permission_denied(
         name + ": the server refuses the login. If the user is defined in the database admin, add ?authSource=admin",
         words);

@@ -200,7 +200,7 @@ void Connection::set_callbacks() {
   mosquitto_log_callback_set(client, [](mosquitto*, void* connection, int level, const char* text) {
     auto& complaint = of(connection).complaint_;
     // It repeats itself.
-    if (level == MOSQ_LOG_ERR && complaint.find(text) == complaint.npos) complaint.append(" ").append(text);
+    if (level == MOSQ_LOG_ERR && !complaint.contains(text)) complaint.append(" ").append(text);
   });
   mosquitto_publish_v5_callback_set(client, [](mosquitto*, void* connection, int number, int reason,
                                                const mosquitto_property*) {

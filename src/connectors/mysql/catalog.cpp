@@ -85,7 +85,7 @@ Column Column::of(std::string name, std::string declared) {
   column.data_type = column.declared.substr(0, column.declared.find_first_of("( "));
   column.family = family_of_type(column.data_type);
   std::sscanf(column.declared.c_str() + column.data_type.size(), "(%u,%u", &column.length, &column.scale);
-  column.is_unsigned = column.family != Family::text && column.declared.find(" unsigned") != std::string::npos;
+  column.is_unsigned = column.family != Family::text && column.declared.contains(" unsigned");
   return column;
 }
 
@@ -158,7 +158,7 @@ std::string ZeroDates::applied_to(const std::string& statement) const {
     const auto tokens = tables::ddl_tokens(line, kEngine);
     const auto clause = std::ranges::find(tokens, "default", &tables::DdlToken::keyword);
     const auto value = tables::DdlCursor({clause, tokens.end()}).peek(1).text;
-    const bool is_zero = value.starts_with("0000-") || value.find("-00") != value.npos;
+    const bool is_zero = value.starts_with("0000-") || value.contains("-00");
     const auto at = line.find(kDefault);
     if (is_zero && at != line.npos && tables::DdlCursor(tokens).is("date datetime timestamp", 1))
       line.erase(at, kDefault.size() + value.size() + 1);

@@ -97,7 +97,7 @@ core::Result<std::string> read_exact_body(Connection& connection, const ProgramK
 std::string parsing_modes(const std::string& sql_mode) {
   std::string modes;
   for (const std::string mode : {"ANSI_QUOTES", "HIGH_NOT_PRECEDENCE", "NO_BACKSLASH_ESCAPES", "PIPES_AS_CONCAT"})
-    if (sql_mode.find(mode) != sql_mode.npos) modes += " " + mode;
+    if (sql_mode.contains(mode)) modes += " " + mode;
   return modes;
 }
 
@@ -106,7 +106,7 @@ core::Result<bool> may_see_triggers(Connection& connection, const std::string& d
   return std::ranges::any_of(grants, [&database](const auto& row) {
     auto grant = row[0];
     std::erase(grant, '\\');
-    const auto has = [&grant](const std::string& text) { return grant.find(text) != grant.npos; };
+    const auto has = [&grant](const std::string& text) { return grant.contains(text); };
     return (has(" TRIGGER") || has(" ALL PRIVILEGES")) &&
            (has(" ON *.*") || has(" ON " + quoted_name(database) + ".*"));
   });

@@ -52,7 +52,7 @@ drivers::Endpoint with_own_option_names(drivers::Endpoint endpoint) {
   const auto given = std::exchange(endpoint.options, {});
   for (const auto& [name, value] : given) {
     const auto word = " " + simplified_option(name + "=" + value) + " ";
-    const auto is_in = [&word](std::string_view list) { return list.find(word) != list.npos; };
+    const auto is_in = [&word](std::string_view list) { return list.contains(word); };
     if (name == "reconnect" || is_in(kNeedlessOptions)) continue;
     const auto* mode = std::ranges::find_if(kTlsModes, is_in, &TlsMode::spellings);
     if (mode == std::end(kTlsModes)) endpoint.options.emplace_back(own_option_name(name), value);

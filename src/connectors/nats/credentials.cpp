@@ -24,7 +24,7 @@ std::vector<std::string> sections_of(const std::string& text) {
   std::vector<std::string> sections;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);)
-    if (line.find("---") != line.npos && line.find("BEGIN") != line.npos) lines >> sections.emplace_back();
+    if (line.contains("---") && line.contains("BEGIN")) lines >> sections.emplace_back();
   return sections;
 }
 

@@ -84,8 +84,7 @@ Result<json::value> call_api(Client& client, const std::string& operation, const
   if (status == 0) return Result<json::value>(BOOST_OUTCOME_V2_NAMESPACE::success(std::move(reply)));
   const auto description = text_at(reply, "/error/description");
   const auto message = name + ": " + operation + ": " + description;
-  if (description.find("workqueue") != description.npos)
-    return core::with_code(kWorkQueueConflict, core::invalid_argument(message));
+  if (description.contains("workqueue")) return core::with_code(kWorkQueueConflict, core::invalid_argument(message));
   return status == 404   ? core::not_found(message)
          : status == 503 ? core::unavailable(message)
                          : core::invalid_argument(message);

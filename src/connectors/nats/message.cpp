@@ -60,7 +60,7 @@ void for_each_header(std::string_view block, auto visit) {
 
 /// Joins each line that begins with white space to the previous one. Source: RFC 5322, section 2.2.3
 std::string_view unfold(std::string_view block, std::string& buffer) {
-  if (block.find("\n ") == block.npos && block.find("\n\t") == block.npos) return block;
+  if (!block.contains("\n ") && !block.contains("\n\t")) return block;
   buffer.clear();
   for (std::size_t end; (end = block.find("\r\n")) != block.npos; block.remove_prefix(end + 2)) {
     if (!buffer.empty()) buffer += end > 0 && is_space(block.front()) ? " " : "\r\n";

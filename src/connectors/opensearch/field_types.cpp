@@ -26,7 +26,7 @@ void visit_scalars(JsonNode& node, const std::string& path, const auto& visit) {
 
 /// One name that the server refuses would keep all others from being mapped.
 bool is_mappable(std::string_view path) {
-  return !path.empty() && path.find_first_of("_. ") != 0 && !path.ends_with('.') && path.find("..") == path.npos;
+  return !path.empty() && path.find_first_of("_. ") != 0 && !path.ends_with('.') && !path.contains("..");
 }
 
 /// What searches and aggregations make of a value that the server accepts. Empty: they see the value itself.

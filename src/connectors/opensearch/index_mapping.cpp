@@ -57,7 +57,7 @@ const IndexMapping::Field* IndexMapping::find(std::string_view path) const {
 
 bool IndexMapping::would_guess(std::string_view path) const {
   if (!is_guessing_ || find(path)) return false;
-  while (path.find('.') != path.npos) {
+  while (path.contains('.')) {
     path = path.substr(0, path.rfind('.'));
     if (const auto* parent = find(path)) return parent->is_guessing;
   }

@@ -151,7 +151,7 @@ std::string_view OperationReader::document_of(Fields fields) {
 }
 
 std::string_view OperationReader::on_one_line(std::string_view json) {
-  if (json.find('\n') == json.npos) return json;
+  if (!json.contains('\n')) return json;
   const auto line = arena_.allocate<char>(json.size());
   std::ranges::replace_copy(json, line.begin(), '\n', ' ');
   return {line.data(), line.size()};

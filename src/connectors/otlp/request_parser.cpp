@@ -140,9 +140,9 @@ core::Result<void> parse_request(std::string_view bytes, Encoding encoding, Expo
   FLEXI_TRY(const auto binary, json_to_binary(bytes));
   FLEXI_TRY(const bool has_records, parse_binary(binary, request));
   // Unknown fields are ignored, so anything else would be accepted and dropped.
-  if (request.resource_logs().empty() && bytes.find('"') != bytes.npos && bytes.find("\"resourceLogs\"") == bytes.npos)
+  if (request.resource_logs().empty() && bytes.contains('"') && !bytes.contains("\"resourceLogs\""))
     return core::invalid_argument("the body has no resourceLogs");
-  if (!has_records && bytes.find("\"body\"") != bytes.npos)
+  if (!has_records && bytes.contains("\"body\""))
     return core::invalid_argument("the records must be in resourceLogs[].scopeLogs[].logRecords[]");
   return core::ok();
 }

@@ -295,7 +295,7 @@ class IntegerCursorReader {
 
   /// @return as Intake::add()
   bool add_text(std::string_view text, const core::Origin& origin) {
-    if (!origin.has_cells && text.find("$message") != text.npos) {
+    if (!origin.has_cells && text.contains("$message")) {
       if (const auto content = drivers::wire::content_of(core::Json{std::string(text)})) {
         std::string headers;
         return intake_.add(drivers::wire::view_of(content.value(), headers), origin);

@@ -83,7 +83,7 @@ Result<void> check_provider_options(const drivers::Endpoint& endpoint, const std
   if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
     return endpoint.wrong("option client_encoding must be utf8; the server converts from the database's encoding");
   constexpr std::size_t kMaxNameBytes = 63;
-  if (const auto schema = endpoint.option("schema"); schema.size() > kMaxNameBytes || schema.find('.') != schema.npos)
+  if (const auto schema = endpoint.option("schema"); schema.size() > kMaxNameBytes || schema.contains('.'))
     return endpoint.wrong("option schema must be one name of up to 63 bytes, without a dot");
   return check_source_schema(endpoint);
 }
@@ -130,12 +130,12 @@ void TableAddress::Tls::describe(runtime::OptionVisitor& v) {
 Result<TableAddress> TableAddress::of(const drivers::Endpoint& endpoint, const Tls& tls) {
   const auto slash = endpoint.path.find('/');
   const auto table = slash == endpoint.path.npos ? std::string() : endpoint.path.substr(slash + 1);
-  if (slash == 0 || table.empty() || table.find('/') != table.npos)
+  if (slash == 0 || table.empty() || table.contains('/'))
     return endpoint.wrong("names no table: write postgres://user:password@host/database/table, or schema.table (in "
                           "copy, you can add --table NAME instead)");
   FLEXI_TRY(auto address, of_database(endpoint, tls));
   const auto schema = endpoint.option("schema");
-  address.set_table(schema.empty() || table.find('.') != table.npos ? table : schema + "." + table);
+  address.set_table(schema.empty() || table.contains('.') ? table : schema + "." + table);
   return address;
 }
 

@@ -160,9 +160,9 @@ bool AppendCommand::may_repeat_ids(const Pass& pass) const {
     const auto sent = pass.newest.find(entry.first);
     if (sent == pass.newest.end() || entry.second.lowest > sent->second.position) return false;
     return entry.second.lowest < sent->second.position ||
-           std::ranges::any_of(entry.second.at_lowest, [&sent](auto fingerprint) {
-             return sent->second.fingerprints.contains(fingerprint);
-           });
+           std::ranges::any_of(
+               entry.second.at_lowest,
+               [&sent](auto fingerprint) { return sent->second.fingerprints.contains(fingerprint); });
   });
 }
 

@@ -166,13 +166,13 @@ core::Error Session::classify(std::string_view reply) {
   if (code == "MOVED") redirect(reply.substr(reply.rfind(' ') + 1));  // "MOVED 3999 127.0.0.1:6381"
   if (code == "READONLY") preferred_host_ = (preferred_host_ + 1) % server_.hosts.size();
   // Inside a script, the server names neither the command nor the key.
-  if (reply.find("access one of the keys") != reply.npos || reply.find("can't run this command") != reply.npos ||
-      reply.find("can't access") != reply.npos)
+  if (reply.contains("access one of the keys") || reply.contains("can't run this command") ||
+      reply.contains("can't access"))
     message +=
         " (docs/connectors/redis.md lists the commands that the user needs, on the stream and on flexiconnect:*)";
   if (code == "MOVED") return core::with_code(kMoved, core::unavailable(message));
-  if (reply.find("Protocol error") != reply.npos) return core::with_code(kProtocolError, core::unavailable(message));
-  if (reply.find("'type' command") != reply.npos) return core::with_code(kTypeDenied, core::permission_denied(message));
+  if (reply.contains("Protocol error")) return core::with_code(kProtocolError, core::unavailable(message));
+  if (reply.contains("'type' command")) return core::with_code(kTypeDenied, core::permission_denied(message));
   if (code == "NOAUTH" || code == "WRONGPASS" || code == "NOPERM") return core::permission_denied(message);
   if (code == "WRONGTYPE") return not_a_stream(server_.name);
   if (code == "NOGROUP" || code == "UNBLOCKED") return core::not_found(message);

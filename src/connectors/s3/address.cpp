@@ -14,7 +14,7 @@ namespace {
 
 bool is_word(std::string_view text, std::string_view punctuation) {
   return !text.empty() && std::ranges::all_of(text, [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) || punctuation.find(c) != text.npos;
+    return std::isalnum(static_cast<unsigned char>(c)) || punctuation.contains(c);
   });
 }
 

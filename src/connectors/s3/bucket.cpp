@@ -115,8 +115,7 @@ core::Error Bucket::error_of(const Response& response, const std::string& permis
   else if (code == "AccessDenied") reason += " (it needs the permission " + permission + ")";
   else if (!region.empty() && region != address_.region && response.status <= 400)
     reason = "the bucket is in another region: add region=" + region;
-  std::ranges::replace_if(
-      reason, [](unsigned char c) { return !std::isprint(c); }, '?');
+  std::ranges::replace_if(reason, [](unsigned char c) { return !std::isprint(c); }, '?');
 
   auto error = response.error(reason);
   if (known != std::end(kKnownErrors)) error.kind = known->kind;

@@ -146,8 +146,7 @@ Result<std::unique_ptr<core::Destination>> make_destination(const drivers::Endpo
   FLEXI_TRY(auto address, Address::of(to, [&options](runtime::OptionVisitor& v) { options.describe(v); }));
   if (to.path.size() > kMaxTargetKeyBytes)
     return to.wrong("the key has more than " + std::to_string(kMaxTargetKeyBytes) + " bytes");
-  if (to.path.find('*') != std::string::npos)
-    return to.wrong("a destination cannot be a pattern: name a folder or an object");
+  if (to.path.contains('*')) return to.wrong("a destination cannot be a pattern: name a folder or an object");
   auto destination =
       formats::make_object_destination(std::make_unique<BucketStore>(std::move(address)), to.path, std::move(options));
   if (!destination) return to.wrong(destination.error().message);

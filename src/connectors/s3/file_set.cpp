@@ -25,7 +25,7 @@ class ObjectSet final : public formats::FileSet {
     const auto& pattern = layout_.pattern;
     const auto prefix = layout_.folder + pattern.substr(0, pattern.find_first_of("*?[\\"));
     Call call{.query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", prefix}}};
-    if (pattern.find('/') == pattern.npos) call.query["delimiter"] = "/";
+    if (!pattern.contains('/')) call.query["delimiter"] = "/";
     etags_.clear();
     for (Names names;;) {
       FLEXI_TRY(const auto response, send(call, "s3:ListBucket"));

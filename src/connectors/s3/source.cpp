@@ -65,7 +65,7 @@ class Lister {
     root_ = pattern.substr(0, folder_bytes);
     const bool is_plain_folder = rules == formats::FolderRules::partitioned && pattern != path_ && below == "**";
     Call call{.query = {{"list-type", "2"}, {"encoding-type", "url"}, {"prefix", prefix}}, .cancelled = cancelled_};
-    if (below.find('/') == below.npos && !below.starts_with("**")) call.query["delimiter"] = "/";
+    if (!below.contains('/') && !below.starts_with("**")) call.query["delimiter"] = "/";
     for (;;) {
       FLEXI_TRY(auto page, read_page(call));
       std::erase_if(page.objects, [&](auto& object) {
@@ -105,7 +105,7 @@ class Lister {
 
   /// Needs no permission to list.
   Result<std::optional<ListedObject>> find_named() {
-    if (path_.empty() || path_.ends_with('/') || path_.find('*') != path_.npos) return std::nullopt;
+    if (path_.empty() || path_.ends_with('/') || path_.contains('*')) return std::nullopt;
     FLEXI_TRY(const auto response, bucket_.inspect(client_, path_, cancelled_));
     if (response.status == 416) return ListedObject{.key = path_};
     if (const auto code = error_code(response); code == "NoSuchKey" || code == "AccessDenied") return std::nullopt;

@@ -7,4 +7,4 @@ flexi_library(flexi_connector_sqlite
           structure.cpp cursor_values.cpp merge_dialect.cpp application_catalog.cpp queued_inserts.cpp surveyed_rows.cpp
           cell_encoder.cpp stored_rows.cpp
   LINKS flexi_formats flexi_table_sync flexi_changes flexi_content flexi_endpoint flexi_sqlite flexi_tables
-  PRIVATE_LINKS SQLite::SQLite3)
+  PRIVATE_LINKS SQLite3::SQLite3)

@@ -38,7 +38,7 @@ class FileDatabase final : public tables::Database, public SqliteApplicationCata
         live_(std::move(live)) {}
 
   Result<std::string> identity() override {
-    struct stat status {};
+    struct stat status{};
     if (::stat(address_.path.c_str(), &status) != 0) return core::not_found(address_.name + ": there is no such file");
     return "sqlite " + std::to_string(status.st_dev) + " " + std::to_string(status.st_ino);
   }

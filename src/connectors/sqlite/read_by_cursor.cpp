@@ -28,7 +28,7 @@ namespace {
 constexpr std::size_t kMaxTieHashes = tables::kMaxRowsOfOpenDays;
 
 std::uint64_t file_identity(const std::string& path) {
-  struct statx status {};
+  struct statx status{};
   ::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &status);
   return row_hash(std::array{integer_value(static_cast<std::int64_t>(status.stx_ino)),
                              integer_value(status.stx_btime.tv_sec), integer_value(status.stx_btime.tv_nsec)});

@@ -24,7 +24,7 @@ bool is_database_path(const std::string& text) {
   std::string head(formats::kSqliteHeader.size(), ' ');
   if (std::ifstream(path).read(head.data(), std::ssize(head)).gcount() > 0) return head == formats::kSqliteHeader;
   const auto extension = runtime::in_lower_case(path.extension().string());
-  return text.find('*') == text.npos &&
+  return !text.contains('*') &&
          (extension == ".sqlite" || extension == ".sqlite3" || extension == ".db" || extension == ".db3");
 }
 

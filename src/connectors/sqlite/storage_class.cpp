@@ -30,7 +30,7 @@ Result<Value> stored_number(std::string_view text, const Column& column, bool ma
 
   double real = 0;
   const bool is_in_range = std::from_chars(text.begin(), text.end(), real).ec == std::errc();
-  const bool is_short = text.size() <= kDigitsOfDouble && text.find('e') == text.npos && text.find('E') == text.npos;
+  const bool is_short = text.size() <= kDigitsOfDouble && !text.contains('e') && !text.contains('E');
   if (is_in_range && is_short) return real_value(real);
   const bool becomes_integer =
       column.affinity == Affinity::numeric && std::abs(real) >= 0x1p53 && std::abs(real) < 0x1p63;

@@ -168,7 +168,7 @@ class SqliteStore final : public tables::TableStore, public tables::ReplacingSto
 
   Result<void> check_new_column(std::string_view name, std::size_t index) const override {
     constexpr std::size_t kMaxColumns = 2'000;
-    if (name.find('\0') != name.npos) return core::invalid_argument("a field's name has a NUL character: rename it");
+    if (name.contains('\0')) return core::invalid_argument("a field's name has a NUL character: rename it");
     if (index < kMaxColumns) return core::ok();
     return core::invalid_argument("the field " + quoted_name(name) + " needs a column, but a table has at most 2,000");
   }

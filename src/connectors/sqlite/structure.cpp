@@ -59,7 +59,7 @@ class SqliteStructure final : public tables::StructureDialect {
     auto planned = tables::TablePlan::of({source, mirror, quoted_name, text_literal}, neighbours);
     const bool is_native = source.engine == kEngine;
     const auto statement = runtime::in_lower_case(tables::object_text(source, tables::kStatementKind));
-    const bool reuses_keys = is_native && statement.find("autoincrement") == statement.npos;
+    const bool reuses_keys = is_native && !statement.contains("autoincrement");
     for (auto& object : std::exchange(planned.objects, {})) {
       const auto name = mirror.table + (object.name.empty() ? "" : "." + object.name);
       const auto omit = [&](const char* kind, const char* sql) { planned.omissions.push_back({kind, name, sql}); };

@@ -44,7 +44,7 @@ constexpr std::pair<std::string_view, Type> kDeclaredTypes[] = {
 constexpr std::string_view kAutoPrefix = "DECIMAL_REAL(", kWholeAutoType = "DECIMAL_AUTO";
 
 Affinity affinity_of(std::string_view declared) {
-  const auto has = [type = runtime::in_lower_case(declared)](const char* part) { return type.find(part) != type.npos; };
+  const auto has = [type = runtime::in_lower_case(declared)](const char* part) { return type.contains(part); };
   if (has("int")) return Affinity::numeric;
   if (has("char") || has("clob") || has("text")) return Affinity::text;
   if (has("blob") || declared.empty()) return Affinity::none;

@@ -71,7 +71,7 @@ std::size_t Splitter::take_json(std::string_view input, bool has_ended) {
 }
 
 void Splitter::emit_json(std::string_view text) {
-  if (text.front() == '{' && text.find('\n') == text.npos) return emit_(text, {});
+  if (text.front() == '{' && !text.contains('\n')) return emit_(text, {});
   compact_.clear();
   runtime::append_without_whitespace(compact_, text);
   if (text.front() == '{') return emit_(compact_, {});

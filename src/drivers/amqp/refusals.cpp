@@ -10,7 +10,7 @@ std::optional<std::size_t> max_message_size_of(const MethodReply& refusal) {
   constexpr std::string_view kWhat = "message size ", kMost = "max size ";
   const std::string_view text = refusal.text;
   const auto at = text.rfind(kMost);
-  if (refusal.code != 406 || text.find(kWhat) == text.npos || at == text.npos) return std::nullopt;
+  if (refusal.code != 406 || !text.contains(kWhat) || at == text.npos) return std::nullopt;
   std::size_t most = 0;
   const auto [end, ec] = std::from_chars(text.data() + at + kMost.size(), text.data() + text.size(), most);
   if (ec != std::errc() || most == 0) return std::nullopt;

@@ -58,14 +58,13 @@ void write_node(runtime::JsonWriter& json, const JsonNode& node) {
 
 }  // namespace
 
-// Inlined within their unit, so that comparisons with constant names need no call.
-[[gnu::always_inline]] const JsonMember* find_member(const Members& object, std::string_view name) {
+const JsonMember* find_member(const Members& object, std::string_view name) {
   for (const auto& member : object)
     if (member.name == name) return &member;
   return nullptr;
 }
 
-[[gnu::always_inline]] std::string_view member_text(const Members& object, std::string_view name) {
+std::string_view member_text(const Members& object, std::string_view name) {
   const auto* found = find_member(object, name);
   return !found || found->kind == JsonMember::Kind::null ? std::string_view() : found->text;
 }

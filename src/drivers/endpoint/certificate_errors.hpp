@@ -28,7 +28,7 @@ inline bool is_about_certificate(const std::string& words) {
       "server certificate for",
       "host name verification failed",
       "certificate subject name"};
-  return std::ranges::any_of(kSigns, [&](auto sign) { return words.find(sign) != words.npos; });
+  return std::ranges::any_of(kSigns, [&](auto sign) { return words.contains(sign); });
 }
 
 /// A failure to connect that explain_certificate_error() understands.

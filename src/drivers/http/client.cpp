@@ -41,8 +41,7 @@ core::Error transfer_error(CURLcode code, std::string reason) {
   if (code == CURLE_PEER_FAILED_VERIFICATION)
     return core::unavailable("the server's certificate is not trusted: " + reason +
                              " (check the host name, or set ca_file to its authority)");
-  if (reason.find(" alert ") != reason.npos &&
-      (reason.find("certificate") != reason.npos || reason.find("unknown ca") != reason.npos))
+  if (reason.contains(" alert ") && (reason.contains("certificate") || reason.contains("unknown ca")))
     return core::unavailable("the server requires a client certificate that it trusts: " + reason +
                              " (set certificate_file and key_file)");
   if (code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE)

@@ -36,7 +36,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(std::map<st
     state = sqlstate_in(words);
     auto error = to_error(state, words);
     if (state == "55000") error.message = "the database does not accept connections";
-    if (words.find("fe_sendauth") != words.npos) state = "28P01";  // libpq has no password to send
+    if (words.contains("fe_sendauth")) state = "28P01";  // libpq has no password to send
     return error;
   }
   PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
@@ -242,7 +242,7 @@ Result<std::set<std::string>> BlockingConnection::wait_for_notice(milliseconds p
 }
 
 std::string quoted_literal(std::string_view text) {
-  std::string literal = text.find('\\') == text.npos ? "'" : "E'";
+  std::string literal = !text.contains('\\') ? "'" : "E'";
   for (const char c : text) literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
   return literal + '\'';
 }

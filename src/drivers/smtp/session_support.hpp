@@ -36,7 +36,7 @@ class ScriptedSession {
 
  private:
   static core::Result<std::string> read_address(std::string_view text) {
-    if (text.find('@') == std::string_view::npos) return core::invalid_argument("no address");
+    if (!text.contains('@')) return core::invalid_argument("no address");
     return std::string(text);
   }
 

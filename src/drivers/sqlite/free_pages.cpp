@@ -76,7 +76,7 @@ core::Result<PageCounts> PageCounts::of(Connection& connection) {
 }
 
 std::int64_t allocated_bytes(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return ::stat(path.c_str(), &status) == 0 ? status.st_blocks * S_BLKSIZE : 0;
 }
 

@@ -24,7 +24,7 @@ constexpr std::int64_t kMinCommitBytes = 16 << 10, kMinDeallocatedBytes = 64 << 
 SpaceGuard::SpaceGuard(std::string path) : path_(std::move(path)), wal_path_(path_ + "-wal") {}
 
 SpaceGuard::Usage SpaceGuard::measure() const {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(path_.c_str(), &disk) != 0 || disk.f_blocks == 0 || disk.f_frsize == 0) return {};
   const auto bytes_of = [&disk](std::uint64_t blocks) {
     const std::uint64_t most = core::DiskSpace::kUnlimited / disk.f_frsize;

@@ -4,6 +4,7 @@
 #include <sqlite3.h>
 #include <sys/file.h>
 
+#include <bit>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -51,7 +52,7 @@ struct WalChecksum {
   void add(std::string_view bytes) {
     const auto word_at = [&](std::size_t offset) {
       const auto word = big_endian_at(bytes, offset);
-      return is_big_endian ? word : __builtin_bswap32(word);
+      return is_big_endian ? word : std::byteswap(word);
     };
     for (std::size_t offset = 0; offset + 8 <= bytes.size(); offset += 8) {
       first += word_at(offset) + second;

@@ -47,7 +47,7 @@ CallerHeaders split_caller(std::string_view caller) {
 CallerHeaders caller_for_service(const core::Request& request, const core::CallContext& context) {
   if (context.caller.empty()) return {};
   const auto action = std::string_view(request.action).substr(0, request.action.find('@'));
-  const bool is_built_in = core::find_action(action) || action.find('.') != action.npos;
+  const bool is_built_in = core::find_action(action) || action.contains('.');
   return is_built_in ? CallerHeaders() : split_caller(context.caller);
 }
 

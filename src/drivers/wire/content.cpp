@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view kMember = "$message", kBegin = "{\"$message\":";
 
 /// Whether a reader would take it for an object of payload_of.
-bool looks_wrapped(std::string_view json) { return json.find("\"$message\"") != json.npos; }
+bool looks_wrapped(std::string_view json) { return json.contains("\"$message\""); }
 
 /// Said of JSON, it says nothing new.
 bool is_json_type(std::string_view type) { return type.substr(0, type.find(';')) == "application/json"; }
@@ -177,8 +177,7 @@ Result<Content> content_of(const core::Json& payload) {
 }
 
 std::string key_of(const core::Json& payload) {
-  if (!looks_wrapped(std::string_view(payload.text).substr(0, kBegin.size() + 16)) ||
-      payload.text.find("\"key\"") == std::string::npos)
+  if (!looks_wrapped(std::string_view(payload.text).substr(0, kBegin.size() + 16)) || !payload.text.contains("\"key\""))
     return {};
   auto content = content_of(payload);
   return content ? std::move(content.value().key) : std::string();

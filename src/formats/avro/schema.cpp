@@ -99,7 +99,7 @@ Result<void> read_logical_type(Type& type) {
 }
 
 std::string qualified_name(std::string_view name, std::string_view space) {
-  return space.empty() || name.find('.') != name.npos ? std::string(name) : std::string(space).append(".").append(name);
+  return space.empty() || name.contains('.') ? std::string(name) : std::string(space).append(".").append(name);
 }
 
 }  // namespace

@@ -75,7 +75,7 @@ std::string debezium_text(std::int64_t count, const Type& type) {
 
 std::optional<std::int64_t> debezium_count(std::string_view text, const Type& type) {
   namespace changes = drivers::changes;
-  const bool is_negative = text.find('-') != text.npos;
+  const bool is_negative = text.contains('-');
   if (type.logical != Logical::time && (text == "infinity" || text == "-infinity")) {
     if (type.logical == Logical::date) return is_negative ? changes::kNegativeInfiniteDate : changes::kInfiniteDate;
     if (type.logical == Logical::elapsed) return is_negative ? INT64_MIN : INT64_MAX;

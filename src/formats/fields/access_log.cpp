@@ -63,7 +63,7 @@ class AccessLogFields final : public FieldParser {
  public:
   core::Result<void> parse(std::string_view text, core::Timestamp, std::string& json) override {
     text = without_line_ends(text);
-    if (text.find('\n') != text.npos) return core::invalid_argument("has several lines: split it into lines first");
+    if (text.contains('\n')) return core::invalid_argument("has several lines: split it into lines first");
     const auto client = take_token(text), ident = take_token(text);
     const auto time_end = text.find("] \"");
     if (time_end == text.npos || time_end < kAccessTimeBytes + 2 ||

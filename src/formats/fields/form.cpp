@@ -67,14 +67,14 @@ class FormFields final : public FieldParser {
     decoded_.clear();
     text = without_line_ends(text);
     text.remove_prefix(std::min(text.size(), text.find_first_not_of("\r\n")));
-    FLEXI_TRY(text.starts_with("--") && text.find('\n') != text.npos ? read_multipart(text) : read_urlencoded(text));
+    FLEXI_TRY(text.starts_with("--") && text.contains('\n') ? read_multipart(text) : read_urlencoded(text));
     return write_cell_object(cells_, json);
   }
 
  private:
   core::Result<void> read_urlencoded(std::string_view text) {
     const bool is_json = (text.starts_with('{') || text.starts_with('[')) && runtime::is_json(text);
-    if (is_json || (!text.empty() && text.find('=') == text.npos))
+    if (is_json || (!text.empty() && !text.contains('=')))
       return core::invalid_argument("is not a form, such as name=Ada&city=London");
     while (const auto field = runtime::take_parameter(text)) {
       const auto& name = decoded_.emplace_back(runtime::form_decode(field->name));

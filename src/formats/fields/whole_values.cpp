@@ -44,7 +44,7 @@ std::string wider_value_of(std::string_view name) {
 std::string value_pattern_of(const std::string& name) {
   if (auto wider = wider_value_of(name); !wider.empty()) return wider;
   if (name == "QS" || name == "QUOTEDSTRING") return R"(\w'|%{QS})";  // an apostrophe opens nothing
-  const bool is_time = name.find("TIME") != name.npos || name.find("DATE") != name.npos;
+  const bool is_time = name.contains("TIME") || name.contains("DATE");
   return (is_time && name != "ISO8601_TIMEZONE" ? R"(\d*?%{)" : "%{") + name + "}";
 }
 
@@ -206,7 +206,7 @@ bool WholeValues::correct(std::string_view text, std::span<std::string_view> gro
   constexpr std::size_t kMaxCuts = 64;
   auto cut = impl_->find_cut(text, groups);
   if (!cut) return true;
-  if (text.find(kMarkPrefix) != text.npos) return false;
+  if (text.contains(kMarkPrefix)) return false;
   std::string marked(text);
   std::vector<Impl::Cut> cuts;  // the latest first
   for (; cut; cut = impl_->find_cut(marked, groups)) {

@@ -23,7 +23,7 @@ Path parse_path(std::string_view text) {
 
 std::string path_text(const Path& path) {
   std::string text = "$";
-  for (const auto& name : path) text += name.find('.') == name.npos ? "." + name : ".\"" + name + '"';
+  for (const auto& name : path) text += !name.contains('.') ? "." + name : ".\"" + name + '"';
   return text;
 }
 

@@ -127,7 +127,7 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
     return !entry.name.empty();
   };
   const auto take_severity = [&](const JsonMember& member) {
-    return member.text.find('\0') == text.npos && !(entry.severity = severity_of(member)).empty();
+    return !member.text.contains('\0') && !(entry.severity = severity_of(member)).empty();
   };
   const auto take_trace = [&](const JsonMember& member) {
     return (line.trace = core::trace_id_from(runtime::in_lower_case(member.text)).value_or(core::TraceId{})) !=
@@ -146,7 +146,7 @@ LogLine LogLineParser::line_of(std::string_view text, std::vector<JsonMember> me
     read_nested(members, nested_parser_, "log", "level", take_severity);
   extract(members, {"time", "timestamp", "ts", "@timestamp", "@t", "t", "created_at"}, [&](auto& member) {
     line.time = parse_log_time(member.text);
-    line.has_unread_time |= !line.time && member.kind == Kind::string && member.text.find(':') != text.npos;
+    line.has_unread_time |= !line.time && member.kind == Kind::string && member.text.contains(':');
     return line.time.has_value();
   });
   if (!extract(members, {"trace_id", "traceId", "traceID", "trace.id", "TraceId", "@tr"}, take_trace))

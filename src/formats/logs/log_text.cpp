@@ -29,7 +29,7 @@ std::optional<core::Timestamp> parse_epoch_time(std::string_view text) {
 }  // namespace
 
 std::string_view as_log_text(std::string_view text, std::string& buffer) {
-  if (text.find('\0') == text.npos && runtime::is_utf8(text)) return text;
+  if (!text.contains('\0') && runtime::is_utf8(text)) return text;
   buffer.clear();
   while (!text.empty()) {
     const auto lead = static_cast<unsigned char>(text.front());

@@ -33,7 +33,7 @@ std::size_t unquote(std::string_view text, std::string& value) {
 std::size_t unquote_single(std::string_view text, std::string_view separators, std::string& value) {
   for (std::size_t at = 1; at < text.size(); ++at) {
     const char next = at + 1 < text.size() ? text[at + 1] : separators.front();
-    if (text[at] == '\'' && separators.find(next) != separators.npos) return at + 1;
+    if (text[at] == '\'' && separators.contains(next)) return at + 1;
     if (text[at] == '\'' && text[at - 1] == '=') return 0;  // it opens the next value
     if (text[at] == '\\' && (next == '\'' || next == '\\')) ++at;
     value += text[at];
@@ -59,8 +59,7 @@ bool Logfmt::parse(std::string_view text, Mode mode, std::string_view separators
     }
     const auto name = rest.substr(0, rest.find_first_of(name_ends));
     rest.remove_prefix(name.size());
-    if (mode == Mode::detect ? !rest.starts_with('=') || !is_logfmt_name(name)
-                             : name.empty() || name.find('"') != name.npos)
+    if (mode == Mode::detect ? !rest.starts_with('=') || !is_logfmt_name(name) : name.empty() || name.contains('"'))
       return false;
     if (!rest.starts_with('=')) {
       add(name, "true");
@@ -78,7 +77,7 @@ bool Logfmt::parse(std::string_view text, Mode mode, std::string_view separators
     const auto size =
         is_quoted ? unquote(rest, unescaped_.emplace_back()) : std::min(rest.find_first_of(separators), rest.size());
     if (is_quoted && size == 0) return false;
-    if (const auto quoted = rest.substr(0, size); is_quoted && quoted.find("\\u") != quoted.npos)
+    if (const auto quoted = rest.substr(0, size); is_quoted && quoted.contains("\\u"))
       if (parser_.parse(json_.assign("{\"\":").append(quoted).append("}")))
         unescaped_.back() = parser_.members().front().text;
     add(name, is_quoted ? unescaped_.back() : rest.substr(0, size));

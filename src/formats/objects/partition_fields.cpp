@@ -42,7 +42,7 @@ void PartitionFields::find_partitions(std::string_view key) {
   std::erase_if(partitions_, [this](auto& partition) {
     auto entry = "," + partition.name + ":";
     std::erase(entry, ' ');
-    return types_.find(entry) != std::string::npos;
+    return types_.contains(entry);
   });
 }
 

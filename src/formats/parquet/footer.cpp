@@ -24,7 +24,7 @@ constexpr std::size_t kMaxSchemaElements = 16'384, kMaxSchemaDepth = 100;
 
 /// Source: parquet-format, "File format"
 core::Result<void> check_frame(int fd) {
-  struct stat status {};
+  struct stat status{};
   char head[4] = {};
   struct {
     std::uint32_t footer_bytes;

@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::vector<flexi::rows::Row> accepted;
   GroupEncoder with_other_types(std::make_shared<std::vector<DataType>>(fixed), 0);
   std::vector<Field> row;
-  while (input.find('\n') != input.npos) {
+  while (input.contains('\n')) {
     input.remove_prefix(input.find('\n') + 1);
     const auto line = input.substr(0, input.find('\n'));
     const flexi::rows::Row record{.value = line, .is_csv_row = line.starts_with(' ')};

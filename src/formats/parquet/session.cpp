@@ -41,8 +41,7 @@ core::Error Session::failure(const char* message) const {
   text.resize(std::min({text.size(), text.find('\n'), kMaxMessageBytes}));
   for (const auto& quoted : {" '" + path_ + "'", " \"" + path_ + "\""})
     if (const auto at = text.find(quoted); at != text.npos) text.erase(at, quoted.size());
-  std::ranges::replace_if(
-      text, [](char c) { return c < ' ' || c > '~'; }, '?');  // it may quote damaged bytes
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');  // it may quote damaged bytes
   return core::invalid_argument(std::move(text));
 }
 

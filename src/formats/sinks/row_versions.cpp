@@ -21,8 +21,7 @@ void assign_order(std::string& order, std::string_view value) {
   constexpr std::size_t kDigits = 20, kMaxBytes = 48;
   const auto digits = std::min(value.find_first_not_of("0123456789"), value.size());
   order.assign(kDigits - std::min(digits, kDigits), '0').append(value.substr(0, kMaxBytes));
-  std::ranges::replace_if(
-      order, [](unsigned char c) { return c < ' ' || c > '}'; }, '}');
+  std::ranges::replace_if(order, [](unsigned char c) { return c < ' ' || c > '}'; }, '}');
 }
 
 /// A time counts by its value, because a migration or another exporter may change its spelling.

@@ -19,7 +19,7 @@ bool begins_like_escape(std::string_view text) {
 }  // namespace
 
 void unescape_text(std::string& text) {
-  if (text.find("_x") == text.npos) return;
+  if (!text.contains("_x")) return;
   std::string plain, units;
   for (std::string_view rest = text; !rest.empty();) {
     // JSON's escapes are UTF-16 code units too.

@@ -128,8 +128,7 @@ NumberFormat NumberFormat::parse(std::string_view code) {
     return {Meaning::code, std::move(symbols)};
   }
   // Some programs leave a unit without quotes, as in 0.00 USD.
-  if (has_any("#?") || (has_any("0") && symbols.find("s.0") == symbols.npos && symbols.find(':') == symbols.npos) ||
-      symbols == "standard")
+  if (has_any("#?") || (has_any("0") && !symbols.contains("s.0") && !symbols.contains(':')) || symbols == "standard")
     return {};
   if (has_any("hs")) return {has_any("dy") ? Meaning::timestamp : Meaning::clock};
   return {has_any("dmy") ? Meaning::date : Meaning::number};

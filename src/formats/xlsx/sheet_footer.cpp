@@ -21,7 +21,7 @@ bool has_note_label(std::string_view text) {
 
 bool reads_as_note(const SheetRow& row) {
   const auto text = runtime::trimmed(row.text_of(row.cells.front()));
-  const bool has_label = text.ends_with(':') || text.find(": ") != text.npos || text.starts_with("http");
+  const bool has_label = text.ends_with(':') || text.contains(": ") || text.starts_with("http");
   return row.cells.size() == 1 && (has_note_label(text) || has_label || std::ranges::count(text, ' ') >= 3);
 }
 

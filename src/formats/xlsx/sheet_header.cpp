@@ -131,7 +131,7 @@ bool has_numbered_columns(const SheetRow& row) {
 
 bool is_web_or_mail_address(std::string_view text) {
   if (text.starts_with("http://") || text.starts_with("https://")) return true;
-  return !text.starts_with('@') && text.find('.', text.find('@')) != text.npos && text.find(' ') == text.npos;
+  return !text.starts_with('@') && text.find('.', text.find('@')) != text.npos && !text.contains(' ');
 }
 
 /// Whether each cell has the kind of the one below it, and one of them is unlikely as a name.

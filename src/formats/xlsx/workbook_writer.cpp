@@ -119,7 +119,7 @@ Result<void> check_sheet_ends(const runtime::TemporaryFile& file) {
       tail += bytes;
       tail.erase(0, tail.size() - std::min(tail.size(), kTailBytes));
     }
-    if (tail.find("</worksheet>") == tail.npos) return core::invalid_argument("a sheet is incomplete");
+    if (!tail.contains("</worksheet>")) return core::invalid_argument("a sheet is incomplete");
   }
   return core::ok();
 }

@@ -31,7 +31,7 @@ constexpr std::size_t kUnpackedPieceBytes = 64 << 10;
 
 std::int64_t default_unpacked_limit(int fd) {
   constexpr std::int64_t kMaxRatio = 200, kAlwaysAllowed = 256 << 20;
-  struct stat status {};
+  struct stat status{};
   return ::fstat(fd, &status) == 0 ? std::max(kAlwaysAllowed, kMaxRatio * status.st_size) : kAlwaysAllowed;
 }
 

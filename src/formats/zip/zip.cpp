@@ -34,7 +34,7 @@ bool is_hidden_member(const std::string& name) {
 /// A text of no known format, which does not describe the archive.
 bool is_plain_member(const std::string& name) {
   const auto file = runtime::in_lower_case(name.substr(name.rfind('/') + 1));
-  const bool is_notice = file.find("readme") != file.npos || file.starts_with("licen") || file.starts_with("copying");
+  const bool is_notice = file.contains("readme") || file.starts_with("licen") || file.starts_with("copying");
   return !is_notice && !file.ends_with(".zip") && !foreign_format_of_path(name) && check_extension(name);
 }
 

@@ -27,7 +27,7 @@ std::string hint(CURLcode code, const Dialogue& dialogue, const SmtpOptions& opt
            "network";
   if (code == CURLE_PEER_FAILED_VERIFICATION)
     return ": its certificate is not trusted, or is another host's; see smtp.host and smtp.ca_file";
-  if (dialogue.code() == 530 && dialogue.words().find("STARTTLS") != std::string::npos)
+  if (dialogue.code() == 530 && dialogue.words().contains("STARTTLS"))
     return "; set smtp.encryption (MAIL_ENCRYPTION) to tls";
   return {};
 }

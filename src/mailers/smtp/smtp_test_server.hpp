@@ -24,7 +24,7 @@ class TestServer {
  public:
   /// @param arguments smtp_test_server.py says what there are
   explicit TestServer(std::vector<std::string> arguments = {}) {
-    std::vector<char*> words{const_cast<char*>("/usr/bin/python3"), const_cast<char*>(SMTP_SERVER_SCRIPT)};
+    std::vector<char*> words{const_cast<char*>(PYTHON_PROGRAM), const_cast<char*>(SMTP_SERVER_SCRIPT)};
     for (auto& argument : arguments) words.push_back(argument.data());
     words.push_back(nullptr);
     int in[2], out[2];
@@ -33,7 +33,7 @@ class TestServer {
     if (pid_ == 0) {
       ::dup2(in[0], 0);
       ::dup2(out[1], 1);
-      ::execv("/usr/bin/python3", words.data());
+      ::execv(PYTHON_PROGRAM, words.data());
       ::_exit(127);
     }
     ::close(in[0]);

@@ -186,7 +186,7 @@ class Reconciler {
   std::vector<core::RowId> match_cursors(const FlowSpec& spec, const core::FlowRow& flow) {
     const auto& destinations = spec.destinations;
     auto matches = match_endpoints(destinations, stored_.cursors, flow.id);
-    const auto is_only = [&destinations](std::string EndpointIdentity::*field, const EndpointIdentity& identity) {
+    const auto is_only = [&destinations](std::string EndpointIdentity::* field, const EndpointIdentity& identity) {
       return std::count_if(destinations.begin(), destinations.end(),
                            [&](auto& other) { return other.identity.*field == identity.*field; }) == 1;
     };

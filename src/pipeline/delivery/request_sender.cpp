@@ -42,7 +42,7 @@ struct BatchLine {
 bool is_plain_text(const drivers::wire::Content& content) {
   const auto& text = content.bytes;
   return (content.type.empty() || content.type.starts_with("text/plain")) && !text.empty() && runtime::is_utf8(text) &&
-         text.find('\0') == text.npos;
+         !text.contains('\0');
 }
 
 /// A value becomes a `$message` envelope if it looks like one, or is neither JSON nor plain text outside an array.

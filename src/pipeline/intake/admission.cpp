@@ -40,7 +40,7 @@ Result<void> Admission::look_up(std::span<const std::string_view> ids) {
   return core::ok();
 }
 
-void Admission::count(const Targets& targets, std::int64_t CursorCounts::*field, std::uint64_t amount) {
+void Admission::count(const Targets& targets, std::int64_t CursorCounts::* field, std::uint64_t amount) {
   if (amount == 0) return;
   for (const auto target : targets) transaction_.change(target).added.*field += static_cast<std::int64_t>(amount);
 }

@@ -78,7 +78,7 @@ class Admission {
   core::Result<bool> set_aside_conflict(core::Entry entry, const std::string& hops);
   Verdict accept(const CallerMessage& message, const core::Entry& entry, const Targets& targets);
   Verdict repeat(const CallerMessage& message, const core::Entry& entry, const std::vector<Disposition>& dispositions);
-  void count(const Targets& targets, std::int64_t core::CursorCounts::*field, std::uint64_t amount);
+  void count(const Targets& targets, std::int64_t core::CursorCounts::* field, std::uint64_t amount);
 
   Flow& flow_;
   core::Transaction& transaction_;

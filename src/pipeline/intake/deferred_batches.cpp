@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kMaxDeferredBatches = 100'000, kMaxSpilledBytesInMemory = 64 << 20;
 
 bool may_grow_to(const runtime::TemporaryFile& file, std::size_t bytes) {
-  struct statfs disk {};
+  struct statfs disk{};
   if (::fstatfs(file.fd(), &disk) != 0) return false;
   if (disk.f_type == TMPFS_MAGIC && bytes > kMaxSpilledBytesInMemory) return false;
   return bytes <= disk.f_bavail * static_cast<std::size_t>(disk.f_bsize);

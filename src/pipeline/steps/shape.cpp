@@ -61,8 +61,7 @@ bool matches_label(const std::string& text) {
   const auto tokens = expressions::tokenize(text).value();
   bool follows_action = false;
   for (const auto& token : tokens) {
-    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.find('@') != std::string::npos)
-      return true;
+    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.contains('@')) return true;
     follows_action =
         token.is("action") ||
         (follows_action && token.is_any({"=", "==", "!=", "<>", "is", "not", "like", "glob", "in", "when", "(", ","}));
@@ -101,7 +100,7 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
     const auto use = impl->row_filter.emplace(impl->when).use();
     if (!use.names_row || use.tests_operation) impl->row_filter.reset();
   }
-  impl->quotes_on_purpose = shape.find("json_quote") != shape.npos;
+  impl->quotes_on_purpose = shape.contains("json_quote");
   impl->names_label = matches_label(when) || matches_label(shape);
   if (diagnostics.is_enabled()) impl->losses.emplace(impl->when.get(), impl->shape.get(), diagnostics);
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));

@@ -135,7 +135,7 @@ void ShapeLossDetector::check_result(expressions::Document& document, std::strin
     diagnostics_.report("shape-quotes-text"_code, "shape yields text, which is delivered in quotes, as JSON",
                         "for bare text, use the step `text`");
   }
-  const bool may_lack = !found_null_ && json.find("null") != json.npos;
+  const bool may_lack = !found_null_ && json.contains("null");
   const bool may_round = !found_rounding_ && std::ranges::any_of(extractions_, &Extraction::converts) &&
                          (is_sampled || has_long_number(document.record().value_bytes()));
   if (extractions_.empty() || (!may_lack && !may_round)) return;
@@ -148,7 +148,7 @@ void ShapeLossDetector::check_result(expressions::Document& document, std::strin
       diagnostics_.report("shape-adds-null"_code, "shape turns the missing field " + path.text + " into null",
                           "the step `select` leaves it out");
     }
-    if (!value || !converts || value->to_integer() || json.find(value->text) != json.npos) continue;
+    if (!value || !converts || value->to_integer() || json.contains(value->text)) continue;
     const bool is_changed =
         value->kind == expressions::Value::Kind::number || value->kind == expressions::Value::Kind::boolean;
     if (!is_changed || found_rounding_) continue;

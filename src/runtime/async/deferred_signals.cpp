@@ -34,7 +34,7 @@ void defer_signal(int signal) {
 
 void replace_handlers(SignalHandler expected, SignalHandler wanted) {
   for (const int signal : {SIGINT, SIGTERM}) {
-    struct sigaction action {};
+    struct sigaction action{};
     if (::sigaction(signal, nullptr, &action) != 0 || action.sa_handler != expected) continue;
     action.sa_handler = wanted;
     action.sa_flags = SA_RESTART | SA_NODEFER;

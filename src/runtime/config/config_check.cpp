@@ -25,7 +25,7 @@ bool fits(std::chrono::milliseconds value, const OptionVisitor::Extra& extra) { 
 class Checker final : public EachField<Checker> {
  public:
   void visit(const std::string& key, const auto& value, std::string_view, const Extra& extra) {
-    if (key.find('.') != key.npos || fits(value, extra)) return;
+    if (key.contains('.') || fits(value, extra)) return;
     problems.push_back({key, "must be " + allowed(key, value, extra) + ", not " +
                                  (extra.one_of ? "\"" + text_of(value) + "\"" : readable(key, value))});
   }

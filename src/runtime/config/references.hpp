@@ -12,7 +12,7 @@
 
 namespace flexi::runtime {
 
-inline bool has_references(std::string_view text) { return text.find("${") != text.npos; }
+inline bool has_references(std::string_view text) { return text.contains("${"); }
 /// Whether the text is one reference and nothing else.
 inline bool is_reference(std::string_view text) { return text.starts_with("${") && text.find('}') == text.size() - 1; }
 /// As find_first_of(), but skips references.

@@ -191,7 +191,7 @@ std::string public_key_of(const std::string& certificate_file) {
 std::string Tls::stamp() const {
   std::string all;
   for (auto* file : {&files_.certificate_file, &files_.key_file, &files_.ca_file}) {
-    struct stat now {};
+    struct stat now{};
     if (file->empty() || ::stat(file->c_str(), &now) != 0) continue;
     for (auto part : {static_cast<std::int64_t>(now.st_ino), static_cast<std::int64_t>(now.st_size),
                       static_cast<std::int64_t>(now.st_mtim.tv_sec), static_cast<std::int64_t>(now.st_mtim.tv_nsec)})

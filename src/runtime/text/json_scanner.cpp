@@ -94,7 +94,7 @@ bool has_repeated_name(std::string_view json) {
       last_string = json.substr(start, at - start);
     } else if (json[at] == ':') {
       auto& name = names.emplace_back(std::exchange(last_string, {}));
-      if (name.find('\\') == name.npos) continue;
+      if (!name.contains('\\')) continue;
       append_unescaped(unescaped.emplace_front(), name);
       name = unescaped.front();
     } else if (json[at] == '{') {

@@ -143,8 +143,8 @@ std::vector<std::pair<std::string, std::string>> letters_of(std::string_view tex
         std::uint8_t letter[6];
         const auto length = ::u8_uctomb(letter, character, sizeof letter);
         if (length <= 0 || !::uc_is_alpha(character) || ::uc_is_upper(character)) continue;
-        const std::string text(reinterpret_cast<char*>(letter), static_cast<std::size_t>(length));
-        if (auto plain = folded(text); plain != text) all[plain] += text;
+        const std::string accented(reinterpret_cast<char*>(letter), static_cast<std::size_t>(length));
+        if (auto plain = folded(accented); plain != accented) all[plain] += accented;
       }
     return all;
   }();

@@ -104,7 +104,7 @@ std::size_t append_utf16(std::string& utf8, std::string_view bytes, Encoding enc
 
 core::Result<std::string> decode_text(std::string bytes, OtherBytes others) {
   FLEXI_TRY(auto text, to_utf8(std::move(bytes), others));
-  if (text.find('\n') == text.npos) std::replace(text.begin(), text.end(), '\r', '\n');
+  if (!text.contains('\n')) std::replace(text.begin(), text.end(), '\r', '\n');
   return text;
 }
 

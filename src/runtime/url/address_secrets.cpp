@@ -25,7 +25,7 @@ bool names_credential(std::string_view parameter) {
   constexpr std::string_view kWords[] = {"auth", "code", "credential", "jwt", "key",
                                          "pass", "pwd",  "secret",     "sig", "token"};
   const auto name = in_lower_case(parameter);
-  return std::any_of(std::begin(kWords), std::end(kWords), [&name](auto word) { return name.find(word) != name.npos; });
+  return std::any_of(std::begin(kWords), std::end(kWords), [&name](auto word) { return name.contains(word); });
 }
 
 /// Any option of a driver may be a secret, or hold one.
@@ -70,8 +70,7 @@ std::string mask_option_fragment(std::string_view fragment) {
     const auto option = fragment.substr(0, find_outside_references(fragment, "&", 1));
     const auto prefix = option.substr(0, option.find('=') + 1), value = option.substr(prefix.size());
     const bool is_secret =
-        (prefix.find("header") != prefix.npos || prefix.ends_with("secret=") || prefix.ends_with("body=")) &&
-        !is_reference(value);
+        (prefix.contains("header") || prefix.ends_with("secret=") || prefix.ends_with("body=")) && !is_reference(value);
     masked.append(prefix).append(is_secret                  ? "***"
                                  : prefix.ends_with("url=") ? mask_plain_address(value, nullptr)
                                                             : value);

@@ -39,11 +39,11 @@ std::string percent_escape(char byte) {
 }
 
 std::string percent_encode(std::string_view text, std::string_view keep) {
-  return with_escapes(text, [keep](char c) { return !boost::urls::unreserved_chars(c) && keep.find(c) == keep.npos; });
+  return with_escapes(text, [keep](char c) { return !boost::urls::unreserved_chars(c) && !keep.contains(c); });
 }
 
 std::string percent_encode_only(std::string_view text, std::string_view characters) {
-  return with_escapes(text, [characters](char c) { return characters.find(c) != characters.npos; });
+  return with_escapes(text, [characters](char c) { return characters.contains(c); });
 }
 
 std::string percent_encode_if(std::string_view text, bool (*is_encoded)(unsigned char)) {

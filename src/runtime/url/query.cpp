@@ -26,7 +26,7 @@ std::optional<std::string_view> find_parameter(std::string_view url, std::string
 }
 
 void append_parameter(std::string& url, std::string_view name, std::string_view value) {
-  url += (url.find('?') == url.npos ? "?" : "&") + percent_encode(name) + "=" + percent_encode(value);
+  url += (!url.contains('?') ? "?" : "&") + percent_encode(name) + "=" + percent_encode(value);
 }
 
 std::string with_parameter(std::string url, std::string_view name, std::string_view value) {

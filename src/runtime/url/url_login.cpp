@@ -25,8 +25,7 @@ std::size_t end_of_names(std::string_view rest) {
 bool has_word_as_port(std::string_view rest) {
   const auto host = rest.substr(0, rest.find_first_of("/?,["));
   const auto colon = host.find(':');
-  return colon != host.npos && host.find_first_not_of("0123456789", colon + 1) != host.npos &&
-         host.find("${") == host.npos;
+  return colon != host.npos && host.find_first_not_of("0123456789", colon + 1) != host.npos && !host.contains("${");
 }
 
 /// Source: RFC 3986, 2.1 (percent-encoding) and 2.2 (reserved characters)

@@ -73,7 +73,7 @@ HostPort split_host_port(std::string_view text) {
 
 std::string join_host_port(std::string_view host, std::uint16_t port) {
   const std::string name(host);
-  return (host.find(':') == host.npos ? name : "[" + name + "]") + ":" + std::to_string(port);
+  return (!host.contains(':') ? name : "[" + name + "]") + ":" + std::to_string(port);
 }
 
 std::optional<std::uint16_t> parse_port(std::string_view text) {

@@ -71,7 +71,7 @@ bool survives_as(std::string_view json, Printed printed) {
   // Most programs print the shortest form. That of a large whole number has more digits than identify it.
   char shortest[kMaxValueText];
   const std::string_view usual(shortest, std::to_chars(shortest, std::end(shortest), value).ptr);
-  if (json == usual && json.find('.') != json.npos) return true;
+  if (json == usual && json.contains('.')) return true;
   const auto digits = significant_digits(json);
   constexpr std::size_t kMaxExpandedDigits = 120;
   const auto prints_them = [&](auto... precision) {

@@ -65,7 +65,7 @@ Result<Credentials::Verified> read_identity(const Result<core::Reply>& answer, b
 void add_token_field(core::Json& params, const std::string& token) {
   const auto object = runtime::JsonObject::parse(params.text);
   if (!object || object.value().has("token")) return;
-  const bool is_empty = params.text.find('"') == std::string::npos;
+  const bool is_empty = !params.text.contains('"');
   std::string field = is_empty ? "\"token\":" : ",\"token\":";
   runtime::append_json_string(field, token);
   params.text.insert(params.text.rfind('}'), field);

@@ -34,7 +34,7 @@ core::Result<Rule> Rule::parse(const std::vector<std::string>& callers) {
       rule.named_keys.insert(word);
     else if (word.starts_with(kNamedRole) && core::is_role_name(word.substr(kNamedRole.size())))
       rule.roles.insert(word.substr(kNamedRole.size()));
-    else if (word.find(core::kKeyPrefix) != word.npos)
+    else if (word.contains(core::kKeyPrefix))
       return core::invalid_argument("contains a key: write its name instead, as key:NAME");
     else if (word != "administrators")
       return core::invalid_argument(

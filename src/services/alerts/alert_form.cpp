@@ -38,7 +38,7 @@ Form form_of(std::string_view name, std::string_view url) {
       {"//discord.com/", Form::discord},      {"//discordapp.com/", Form::discord},  {"//ntfy.sh/", Form::ntfy},
       {".api.powerplatform.com", Form::teams}};
   for (auto& [host, form] : kHosts)
-    if (url.find(host) != url.npos) return form;
+    if (url.contains(host)) return form;
   return Form::json;
 }
 

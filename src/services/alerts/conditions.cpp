@@ -79,7 +79,7 @@ bool is_explained(const dom::object& system, const std::string& label, const Fil
   const bool is_built_in = label == "log" || label == "mail";
   return std::ranges::any_of(failures, [&](const Condition& failure) {
     const auto& cause = failure.cause;
-    if (cause.find("://") == cause.npos)
+    if (!cause.contains("://"))
       return cause == "mongodb" ? label == "log"
              : cause == "smtp"  ? label == "mail"
                                 : is_built_in || cause == "storage" || cause == "rabbitmq";

@@ -38,7 +38,7 @@ inline std::vector<dom::object> rows_of(const dom::object& system, const char* n
 inline std::string failure_cause(const dom::object& end, const std::string& kind) {
   const auto name = text_of(end, kind.c_str()), label = text_of(end, "label");
   // Unlike an address, a name is unique only within its action.
-  return name.find(':') == name.npos && !label.empty() ? label : name;
+  return !name.contains(':') && !label.empty() ? label : name;
 }
 
 }  // namespace flexi::services::alerts

@@ -70,7 +70,7 @@ core::Request mail_request(const AuthenticationOptions& options, const MailKind&
 }  // namespace
 
 std::string link_address(std::string link_url, std::string_view action, std::string_view token) {
-  if (link_url.find("{token}") == std::string::npos) link_url += "#action={action}&token={token}";
+  if (!link_url.contains("{token}")) link_url += "#action={action}&token={token}";
   boost::replace_all(link_url, "{action}", action);
   boost::replace_all(link_url, "{token}", token);
   return link_url;

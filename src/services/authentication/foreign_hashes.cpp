@@ -137,7 +137,7 @@ Spelling from_keycloak(std::string_view text) {
 Spelling known_hash(std::string_view given) {
   auto hash = runtime::trimmed(given);
   // "{bcrypt}$2a$…" of Spring, Dovecot and LDAP.
-  if (hash.starts_with("{") && hash.find("}$") != hash.npos) hash.remove_prefix(hash.find("}$") + 1);
+  if (hash.starts_with("{") && hash.contains("}$")) hash.remove_prefix(hash.find("}$") + 1);
   // Django's name of the kind stands before the usual text, which begins with a "$"
   if (hash.starts_with("bcrypt$$")) hash.remove_prefix(7);
   if (hash.starts_with("argon2$argon2")) hash.remove_prefix(6);

@@ -62,7 +62,7 @@ TEST(ForeignHashes, TheNextLoginMakesOneOfOurs) {
   const PasswordHasher hasher({.cost = 4}, metrics);
   for (const std::string hash : kHashes)
     EXPECT_EQ(hasher.is_current(*known_hash(hash)),
-              hash.find("$2") != hash.npos && hash.find("$2x") == hash.npos && !hash.starts_with(kBcryptOfSha256))
+              hash.contains("$2") && !hash.contains("$2x") && !hash.starts_with(kBcryptOfSha256))
         << hash;
 }
 

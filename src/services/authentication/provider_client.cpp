@@ -78,7 +78,7 @@ Result<ProviderClient::Known> ProviderClient::discover(const CallContext& contex
   if (!is_secure_url(read.authorization_url) || !is_secure_url(read.token_url) || !is_secure_url(read.keys_url))
     return provider_unavailable("its discovery document lacks an endpoint, or has one without HTTPS");
   const auto methods = runtime::text_of_field(document, "token_endpoint_auth_methods_supported");
-  read.takes_basic = methods.empty() || methods.find("client_secret_basic") != methods.npos;
+  read.takes_basic = methods.empty() || methods.contains("client_secret_basic");
   read.sends_issuer = runtime::text_of_field(document, "authorization_response_iss_parameter_supported") == "true";
   FLEXI_TRY(const auto keys, fetch({.url = read.keys_url}, context));
   read.keys = read_provider_keys(keys);

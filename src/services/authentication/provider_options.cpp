@@ -28,7 +28,7 @@ void ProviderOptions::describe(runtime::OptionVisitor& visitor) {
 
 runtime::Problems ProviderOptions::validate() const {
   runtime::Problems problems;
-  const auto is_usable = [](const std::string& url) { return is_secure_url(url) && url.find('?') == url.npos; };
+  const auto is_usable = [](const std::string& url) { return is_secure_url(url) && !url.contains('?'); };
   if (!is_usable(issuer))
     problems.push_back({"issuer", "must be an https:// address without a query, such as https://accounts.google.com"});
   if (client_id.empty()) problems.push_back({"client_id", "is required"});

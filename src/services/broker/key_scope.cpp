@@ -12,7 +12,7 @@ namespace flexi::services::broker {
 
 core::MessageId scoped_id(std::string_view key, std::string_view caller) {
   const auto name = core::caller_name(caller);
-  if (auto id = core::MessageId::from_key(key, name); id && name.find('~') == name.npos) return std::move(id).value();
+  if (auto id = core::MessageId::from_key(key, name); id && !name.contains('~')) return std::move(id).value();
   const auto digest = digest_of({.action = std::string(name), .payload = core::Json{std::string(key)}});
   return core::MessageId::from_key(runtime::to_hex(digest.bytes), name.substr(0, name.find(':') + 1)).value();
 }

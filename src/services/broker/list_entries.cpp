@@ -31,7 +31,7 @@ bool continues_step(std::string_view entry, std::string_view rest) {
 
 bool continues_key(std::string_view entry, std::string_view rest) {
   const auto next = runtime::trimmed(rest.substr(0, rest.find_first_of(",\n")));
-  return entry.find(':') != entry.npos && !next.empty() && next.find(':') == next.npos;
+  return entry.contains(':') && !next.empty() && !next.contains(':');
 }
 
 }  // namespace flexi::services::broker

@@ -72,7 +72,7 @@ struct Matcher {
     return false;
   }
 
-  bool any(std::size_t compound, int index, int HtmlElement::*next) const {
+  bool any(std::size_t compound, int index, int HtmlElement::* next) const {
     for (; index != HtmlElement::kNone && budget.steps > 0;
          index = html.elements[static_cast<std::size_t>(index)].*next)
       if (run(compound, index)) return true;

@@ -46,7 +46,7 @@ runtime::JsonObject read_with_python(const std::string& mime) {
   ::close(::mkstemp(path.data()));
   std::ofstream(path, std::ios::binary) << mime;
   const std::string command =
-      "/usr/bin/python3 -c \"import email,email.policy,json,sys\n"
+      "python3 -c \"import email,email.policy,json,sys\n"
       "m=email.message_from_binary_file(open(sys.argv[1],'rb'),policy=email.policy.default)\n"
       "p=list(m.iter_parts())\n"
       "print(json.dumps(dict(subject=m['subject'],sender=m['from'].addresses[0].display_name,sender_spec=m['from'].addresses[0].addr_spec,"
@@ -102,7 +102,7 @@ std::string attachments_by_python(const std::string& mime) {
   ::close(::mkstemp(path.data()));
   std::ofstream(path, std::ios::binary) << mime;
   const std::string command =
-      "/usr/bin/python3 -c \"import email,email.policy,sys\n"
+      "python3 -c \"import email,email.policy,sys\n"
       "m=email.message_from_binary_file(open(sys.argv[1],'rb'),policy=email.policy.default)\n"
       "b=m.get_body(('html','plain'))\n"
       "w=[m.get_content_type(),b.get_content_type(),b.get_content().strip(),str(m['cc']),str(m['reply-to']),str(m['bcc'])]\n"

@@ -190,7 +190,7 @@ std::string text_in_utf8(std::string bytes, std::string_view charset) {
   const auto name = runtime::in_lower_case(charset);
   const bool is_known = runtime::is_one_byte_charset(name) || runtime::is_many_byte_charset(name) ||
                         name == "iso-2022-jp" || name == "utf-16" || name == "utf-16le" || name == "utf-16be";
-  if (is_known && name.find('/') == std::string::npos) {
+  if (is_known && !name.contains('/')) {
     if (auto text = runtime::to_utf8(bytes, name)) return std::move(text).value();
   }
   if (runtime::is_utf8(bytes)) return bytes;
@@ -208,8 +208,7 @@ std::string decode_header_text(std::string_view value) {
       rest.remove_prefix(1);
     }
   }
-  std::replace_if(
-      decoded.begin(), decoded.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  std::replace_if(decoded.begin(), decoded.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return decoded;
 }
 

@@ -35,7 +35,7 @@ std::string_view modifier_behind(std::string_view text, bool is_image) {
   if (before.find_first_not_of(" \t\r\n") == std::string::npos)
     return has_variable ? ":x-link-more" : is_image ? ":x-link-image" : ":x-link";
   const auto query = before.find('?');
-  if (query == std::string::npos || before.find('#') != std::string::npos) return ":x-link-path";
+  if (query == std::string::npos || before.contains('#')) return ":x-link-path";
   return before.find('=', before.find_last_of("?&")) == std::string::npos ? ":x-link-query" : ":x-link-parameter";
 }
 

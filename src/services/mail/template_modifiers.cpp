@@ -58,7 +58,7 @@ class Encoded final : public ctemplate::TemplateModifier {
       const auto c = static_cast<unsigned char>(in[i]);
       const bool encoded = runtime::leading_escape({in + i, size - i}).has_value();
       const bool letter = c < 0x80 && std::isalnum(c);
-      if (c == '&' && plain_.find('&') != std::string_view::npos) out->Emit("&amp;");
+      if (c == '&' && plain_.contains('&')) out->Emit("&amp;");
       else if (encoded || letter || plain_.find(in[i]) != std::string_view::npos) out->Emit(in[i]);
       else out->Emit(runtime::percent_escape(in[i]));
     }

@@ -16,7 +16,7 @@ using core::Result;
 
 namespace {
 
-constexpr std::string EndpointIdentity::*kIdentityFields[] = {
+constexpr std::string EndpointIdentity::* kIdentityFields[] = {
     &EndpointIdentity::name,          &EndpointIdentity::kind,       &EndpointIdentity::address,
     &EndpointIdentity::base,          &EndpointIdentity::display,    &EndpointIdentity::label,
     &EndpointIdentity::plain_display, &EndpointIdentity::plain_label};

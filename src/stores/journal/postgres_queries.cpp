@@ -146,9 +146,7 @@ Result<std::vector<core::SpanRow>> PostgresQueries::find_spans(std::uint64_t pos
   return select("SELECT s.* FROM generate_series(0, 62) w, LATERAL (SELECT flow, batch, low, high FROM "
                 "flexi_journal_spans WHERE width = w AND low BETWEEN " +
                     wanted + " - (1::bigint << w) AND " + wanted + " AND high >= " + wanted + " OFFSET 0) s",
-                p, [](Fields& f) {
-                  return core::SpanRow{f.number(), f.offset(), f.offset() * 4, f.offset() * 4 + 3};
-                });
+                p, [](Fields& f) { return core::SpanRow{f.number(), f.offset(), f.offset() * 4, f.offset() * 4 + 3}; });
 }
 
 /// OFFSET 0 keeps the planner to one index lookup per id. Its statistics lag behind a table that grows quickly.

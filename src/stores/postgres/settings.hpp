@@ -30,7 +30,7 @@ struct PostgresSettings {
   /// Whether `text` is the DSN of one.
   static bool names(std::string_view text) {
     return text.starts_with("postgresql://") || text.starts_with("postgres://") ||
-           (text.find('=') != text.npos && text.find('/') > text.find('='));
+           (text.contains('=') && text.find('/') > text.find('='));
   }
   std::string where() const {
     const auto info = drivers::postgres::Conninfo::parse(postgres.dsn);

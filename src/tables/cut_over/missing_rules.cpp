@@ -25,7 +25,7 @@ std::set<std::string> columns_losing_nocase(const Schema& source, const Schema& 
   for (const auto& column : source.columns) {
     const auto* own = find_in_any_case(mirror, column.name);
     if (!own || own->type != Type::text || !structure.has(Rule::Kind::ignores_case, column.name)) continue;
-    if (!own->native_type.ends_with("citext") && own->native_type.find(" COLLATE ") == std::string::npos)
+    if (!own->native_type.ends_with("citext") && !own->native_type.contains(" COLLATE "))
       names.insert(runtime::in_lower_case(column.name));
   }
   return names;

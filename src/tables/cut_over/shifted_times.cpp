@@ -15,7 +15,7 @@ constexpr const char* kZonePlaceholder = "Area/City";
 /// An abbreviation such as CET says nothing about daylight saving time.
 bool identifies_zone(const std::string& name) {
   const bool is_offset = name.size() == 6 && (name[0] == '+' || name[0] == '-') && name[3] == ':';
-  return is_offset || name.find('/') != name.npos;
+  return is_offset || name.contains('/');
 }
 
 /// The mirror's names.

@@ -127,8 +127,7 @@ TEST_F(Snapshots, ALostOneIsReplaced) {
 /// @return 0 if it is still waiting after a day
 int seconds_until_expiry(runtime::ServerActivity activity, std::chrono::seconds timeout) {
   const auto start = runtime::SilenceLimit::Clock::now();
-  runtime::SilenceLimit limit(
-      timeout, [activity] { return activity; }, start);
+  runtime::SilenceLimit limit(timeout, [activity] { return activity; }, start);
   for (int second = 1; second < 86'400; ++second)
     if (limit.has_expired(start + std::chrono::seconds(second))) return second;
   return 0;

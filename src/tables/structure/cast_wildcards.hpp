@@ -9,9 +9,7 @@
 namespace flexi::tables {
 
 /// Whether the subject of a cast has a * but no table. It then matches only that very name, such as count(*).
-inline bool has_misplaced_wildcard(std::string_view subject) {
-  return subject.find('*') != subject.npos && subject.find('.') == subject.npos;
-}
+inline bool has_misplaced_wildcard(std::string_view subject) { return subject.contains('*') && !subject.contains('.'); }
 
 /// For such a cast that has matched nothing.
 inline core::Diagnostic misplaced_wildcard(const std::string& subject, const std::string& type) {

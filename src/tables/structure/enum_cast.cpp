@@ -73,7 +73,7 @@ std::optional<EnumCast> EnumCast::of(const std::vector<Cast>& casts, const Schem
 
 bool is_enum_label(std::string_view text) {
   constexpr std::size_t kMaxBytes = 63;
-  return text.size() <= kMaxBytes && text.find('\0') == text.npos;
+  return text.size() <= kMaxBytes && !text.contains('\0');
 }
 
 std::vector<std::string> listed_labels(DdlCursor condition, std::string_view column) {

@@ -20,7 +20,7 @@ struct Cast {
 
   /// @param list separated by commas
   static core::Result<std::vector<Cast>> parse(std::string_view list);
-  bool names_column() const { return subject.find('.') != subject.npos; }
+  bool names_column() const { return subject.contains('.'); }
   /// 0: it does not apply. The cast with the highest rank wins.
   int rank(const Schema& table, const Column& column) const;
   /// Likewise, for a field of rows. They have one table, so the field's name is enough.

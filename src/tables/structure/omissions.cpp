@@ -50,8 +50,7 @@ void announce_omissions(core::Intake& intake, const std::function<core::Result<s
 
 std::string as_sql_comment(std::string_view text) {
   auto comment = "-- " + std::string(text);
-  std::ranges::replace_if(
-      comment, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(comment, [](unsigned char c) { return c < ' '; }, ' ');
   return comment;
 }
 

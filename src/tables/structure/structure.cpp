@@ -207,7 +207,7 @@ class StructureParser {
     if (kind == "identity" || (kind == "default" && sql.is("nextval"))) add(Kind::identity);
     else if (kind == "default") add(Kind::default_value, sql.rest());
     else if (kind == "comment") add(Kind::comment, sql.rest());
-    if (kind == "identity" && object.definition.find("INCREMENT 1 ") == std::string::npos) add(Kind::other);
+    if (kind == "identity" && !object.definition.contains("INCREMENT 1 ")) add(Kind::other);
     begin(object.definition);
     next_.name = name;
     if (kind == "table_comment") add(Kind::comment, sql.rest());

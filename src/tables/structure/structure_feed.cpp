@@ -16,8 +16,7 @@ void replace_invalid_text(std::string& text) {
   for (auto line = text.begin(); line != text.end();) {
     const auto end = std::find(line + 1, text.end(), '\n');
     if (!runtime::is_utf8(std::string_view(line, end)))
-      std::ranges::replace_if(
-          line, end, [](unsigned char c) { return c >= 0x80; }, '?');
+      std::ranges::replace_if(line, end, [](unsigned char c) { return c >= 0x80; }, '?');
     line = end;
   }
 }

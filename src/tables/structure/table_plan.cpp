@@ -217,8 +217,7 @@ class TablePlanner {
     const auto& reference = rule.parent;
     const auto* parent = find_parent(display_name(reference.schema, reference.table));
     if (!parent) return omit(kWithoutParent, rule);
-    if (!dialect_.has_set_default && reference.actions.find("SET DEFAULT") != std::string::npos)
-      return omit("foreign keys", rule);
+    if (!dialect_.has_set_default && reference.actions.contains("SET DEFAULT")) return omit("foreign keys", rule);
     if (reference.is_deferred && !dialect_.has_deferred_keys) omit_part("the deferral of foreign keys", rule);
     const auto& referenced = reference.columns.empty() ? parent->definition.key : reference.columns;
     auto sql = "FOREIGN KEY (" + column_list(pair_.mirror, rule.columns) + ") REFERENCES " + parent->sql + " (" +

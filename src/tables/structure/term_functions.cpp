@@ -22,7 +22,7 @@ bool may_have_case(const Term& value) {
 }
 
 bool is_declared(const Term& value, std::string_view part) {
-  return value.source && value.source->native_type.find(part) != std::string::npos;
+  return value.source && value.source->native_type.contains(part);
 }
 
 /// An ENUM holds nothing but its labels, whatever was written to it.

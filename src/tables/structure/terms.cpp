@@ -104,8 +104,8 @@ Term Terms::name(const DdlToken& token) {
 }
 
 Term Terms::string(const std::string& text) {
-  const bool may_be_damaged = from_.loses_wide_characters && text.find('?') != text.npos;
-  if (text.find('\0') != text.npos || may_be_damaged) return fail();
+  const bool may_be_damaged = from_.loses_wide_characters && text.contains('?');
+  if (text.contains('\0') || may_be_damaged) return fail();
   return {.sql = pair_.literal(text), .type = Type::text, .kind = Term::Kind::string, .text = text};
 }
 

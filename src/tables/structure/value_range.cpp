@@ -76,7 +76,7 @@ bool is_time_of_day(std::string_view text) {
 }
 
 bool is_canonical_address(const std::string& text) {
-  const int family = text.find(':') == text.npos ? AF_INET : AF_INET6;
+  const int family = !text.contains(':') ? AF_INET : AF_INET6;
   in6_addr address{};
   char printed[INET6_ADDRSTRLEN] = "";
   return ::inet_pton(family, text.c_str(), &address) == 1 && ::inet_ntop(family, &address, printed, sizeof printed) &&
@@ -125,7 +125,7 @@ bool ValueRange::contains(std::string_view text) const {
     case Form::compact_uuid: return has_form(text, "ffffffffffffffffffffffffffffffff");
     case Form::address: return is_canonical_address(std::string(text));
     case Form::json: return !text.starts_with('"');  // that is what text becomes which is no JSON
-    case Form::binary_json: return text.find("\\u0000") == text.npos && !runtime::has_repeated_name(text);
+    case Form::binary_json: return !text.contains("\\u0000") && !runtime::has_repeated_name(text);
     case Form::list: return false;
     case Form::all: break;
   }

@@ -257,7 +257,7 @@ Result<Value> Converter::read(std::string_view text, const ColumnRules& column) 
 
 Result<Value> Converter::read_number(std::string_view text, const ColumnRules& column) {
   const bool is_plain = runtime::is_json_number(text);
-  if (is_plain && (cells_.decimal.empty() || cells_.decimal == "." || text.find('.') == text.npos))
+  if (is_plain && (cells_.decimal.empty() || cells_.decimal == "." || !text.contains('.')))
     return Value{Value::Kind::number, text};
   const bool takes_flags = column.typing == Typing::client || column.type == Type::integer;
   const bool is_literal = takes_flags && (text == "true" || text == "false");

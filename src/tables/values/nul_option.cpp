@@ -16,7 +16,7 @@ void NulOption::describe(runtime::OptionVisitor& v) {
 }
 
 std::optional<std::string> NulOption::of_text(std::string_view text) const {
-  if (!is_set() || text.find('\0') == text.npos) return std::nullopt;
+  if (!is_set() || !text.contains('\0')) return std::nullopt;
   std::string result;
   for (const char c : text) {
     if (c != '\0') result += c;
@@ -26,7 +26,7 @@ std::optional<std::string> NulOption::of_text(std::string_view text) const {
 }
 
 std::optional<std::string> NulOption::of_json(std::string_view json) const {
-  if (!is_set() || json.find(kEscapedNul) == json.npos) return std::nullopt;
+  if (!is_set() || !json.contains(kEscapedNul)) return std::nullopt;
   std::string result;
   while (!json.empty()) {
     if (json.starts_with(kEscapedNul)) {

@@ -72,9 +72,8 @@ struct SortedSides {
 
   Result<void> load(Database& source_database, Database& mirror_database, const ColumnMapping& mapping,
                     const RowChoice& choice) {
-    auto loaded = std::async(std::launch::async, [&] {
-      return mirror.load({mirror_database, mapping, mapping.mirror}, choice);
-    });
+    auto loaded =
+        std::async(std::launch::async, [&] { return mirror.load({mirror_database, mapping, mapping.mirror}, choice); });
     FLEXI_TRY(source.load({source_database, mapping, mapping.source}, choice));
     return loaded.get();
   }

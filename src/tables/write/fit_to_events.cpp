@@ -76,7 +76,7 @@ Schema with_fields_of(const ChangeEvent& event, const ConnectType& row, Schema d
 }
 
 Result<void> check_event_names(const Schema& definition) {
-  const auto is_invalid = [](const std::string& name) { return name.empty() || name.find('\0') != name.npos; };
+  const auto is_invalid = [](const std::string& name) { return name.empty() || name.contains('\0'); };
   if (definition.columns.empty() || std::ranges::any_of(definition.columns, is_invalid, &Column::name))
     return core::invalid_argument("the event's schema must name its fields");
   for (const auto& name : definition.key)

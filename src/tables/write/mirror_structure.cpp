@@ -117,7 +117,7 @@ Result<void> MirrorStructure::remove_references(const std::string& table) {
     FLEXI_TRY(store_.lock_definition(child));
     FLEXI_TRY(auto entry, store_.load_entry(child));
     auto kept = added_objects(entry);
-    std::erase_if(kept, [&reference](auto& object) { return object.sql.find(reference) != std::string::npos; });
+    std::erase_if(kept, [&reference](auto& object) { return object.sql.contains(reference); });
     FLEXI_TRY(keep_only(child, entry, kept));
   }
   return core::ok();

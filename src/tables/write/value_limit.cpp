@@ -55,7 +55,7 @@ bool has_huge_number(std::string_view json) {
 
 bool fits_binary_json(const runtime::JsonMember& field) {
   const auto text = field.text;
-  if (field.kind == runtime::JsonMember::Kind::string && !runtime::is_json(text)) return text.find('\0') == text.npos;
+  if (field.kind == runtime::JsonMember::Kind::string && !runtime::is_json(text)) return !text.contains('\0');
   return !has_invalid_escape(text) && !has_huge_number(text) && !runtime::has_repeated_name(text);
 }
 

@@ -23,7 +23,7 @@ bool may_leave_base_path(std::string_view path) {
   auto decoded = runtime::percent_decode(runtime::percent_decode(path)) + "/";
   std::ranges::replace_if(
       decoded, [](unsigned char c) { return c <= ' ' || c == '\\' || c == ';' || c == '?' || c == '#'; }, '/');
-  return path.starts_with("//") || decoded.find("/../") != decoded.npos;
+  return path.starts_with("//") || decoded.contains("/../");
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ void ReceivedRequest::remove_credentials(std::string_view signature_header) {
   namespace net = runtime::net;
   std::erase_if(headers, [signature_header](const auto& header) {
     const auto name = runtime::in_lower_case(header.first);
-    const bool is_signature = name.find("-signature") != name.npos || boost::beast::iequals(name, signature_header);
+    const bool is_signature = name.contains("-signature") || boost::beast::iequals(name, signature_header);
     return !is_signature && net::is_credential_origin(std::string(net::kHeaderOrigin) + name);
   });
   std::string kept;

@@ -118,9 +118,8 @@ Result<void> check_slack(const std::vector<std::string>& keys, const HeaderOf& h
   constexpr std::string_view kName = "X-Slack-Signature";
   const auto given = header(kName), timestamp = header("X-Slack-Request-Timestamp");
   if (given.empty()) return missing(kName);
-  if (!fits_one(keys, {given}, [&](auto& key) {
-        return "v0=" + runtime::to_hex(hmac_sha256(key, {"v0:", timestamp, ":", body}));
-      }))
+  if (!fits_one(keys, {given},
+                [&](auto& key) { return "v0=" + runtime::to_hex(hmac_sha256(key, {"v0:", timestamp, ":", body})); }))
     return does_not_fit(kName);
   return check_time(timestamp, now, Future::refused);
 }
@@ -140,7 +139,7 @@ Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf
   if (id.empty()) return missing("webhook-id");
   // What is signed could else be read as another id, time and body.
   // Source: Standard Webhooks, "Signature scheme"
-  if (id.find('.') != id.npos) return core::unauthenticated("webhook-id must not contain a dot");
+  if (id.contains('.')) return core::unauthenticated("webhook-id must not contain a dot");
   std::vector<std::string_view> given;
   split(list, ' ', [&given](std::string_view part) { given.push_back(part); });
   if (!fits_one(keys, given, [&](auto& key) { return standard_signature(key, id, timestamp, body); }))

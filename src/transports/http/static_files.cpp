@@ -24,7 +24,7 @@ bool accepts_gzip(std::string_view list) {
 }
 
 bool etag_matches(std::string_view header, std::string_view etag) {
-  return header == "*" || (!header.empty() && header.find(etag) != header.npos);
+  return header == "*" || (!header.empty() && header.contains(etag));
 }
 
 }  // namespace

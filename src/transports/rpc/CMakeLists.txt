@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+set(FOUND_LIBATOMIC ON)  # GCC has it, but rejects the package's own check, which declares a built-in function again
 find_package(CapnProto CONFIG REQUIRED)
 # Debian's package says they are in another folder than they are.
 find_program(CAPNP_COMPILER capnp REQUIRED)
@@ -21,12 +22,8 @@ add_custom_command(
           --src-prefix=${generated} -I ${CAPNP_INCLUDE_DIRECTORY} ${schema}
   DEPENDS ${schema})
 add_library(flexi_rpc_schema STATIC ${generated}/flexiconnect.capnp.c++)
-target_include_directories(flexi_rpc_schema SYSTEM PUBLIC ${generated})
+target_include_directories(flexi_rpc_schema SYSTEM PUBLIC ${generated} capnp_shim)
 target_link_libraries(flexi_rpc_schema PUBLIC CapnProto::capnp-rpc PRIVATE flexi_flags)
-# Whoever compiles Cap'n Proto's headers wants it: this folder's sources and tests, and nobody else.
-target_compile_options(flexi_rpc_schema PUBLIC "SHELL:-include ${CMAKE_CURRENT_SOURCE_DIR}/capnp_clang16_shim.h")
-# KJ_IF_MAYBE and KJ_ASSERT_NONNULL are made of them.
-target_compile_options(flexi_rpc_schema PUBLIC -Wno-gnu-statement-expression)
 set_source_files_properties(${generated}/flexiconnect.capnp.c++ PROPERTIES LANGUAGE CXX COMPILE_OPTIONS -w)
 
 flexi_library(flexi_transport_rpc

@@ -62,7 +62,7 @@ class Case:
 
 
 def is_excepted(*names):
-    return any(all(map(fnmatch.fnmatch, names, patterns)) for patterns in EXCEPTIONS)
+    return any(all(map(fnmatch.fnmatch, names, patterns, strict=True)) for patterns in EXCEPTIONS)
 
 
 def generated_cases(chance, forms):
@@ -127,7 +127,9 @@ class SqlEnd:
             return literal(value)[:11] + "'" if column == "day" and value else literal(value)
 
         names = ["id", "c", *VALUES]
-        self.sql("INSERT INTO t VALUES " + ", ".join(f"({', '.join(map(cell, names, row))})" for row in rows))
+        self.sql(
+            "INSERT INTO t VALUES " + ", ".join(f"({', '.join(map(cell, names, row, strict=True))})" for row in rows)
+        )
 
     def selected(self, cases):
         def constant(value):

@@ -79,7 +79,9 @@ def test_rows_arrive_in_few_statements(request, tmp_path, engine, command, arran
     wanted = [(row["id"], *(row.get(name, default) for name in names)) for row in rows if row["id"] not in bad]
     assert list(database.sql(f"SELECT id, {', '.join(names)} FROM t ORDER BY id")) == wanted
     if before is not None:
-        is_excepted = any(all(map(fnmatch.fnmatch, [command, engine, arrangement], line)) for line in EXCEPTIONS)
+        is_excepted = any(
+            all(map(fnmatch.fnmatch, [command, engine, arrangement], line, strict=True)) for line in EXCEPTIONS
+        )
         statements = statements_of(database, engine) - before
         assert (statements > MAX_STATEMENTS + STATEMENTS_PER_BAD_ROW * len(bad)) == is_excepted, statements
 

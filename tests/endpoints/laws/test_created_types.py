@@ -114,7 +114,7 @@ def comparable(value):
 
 
 def is_excepted(*names):
-    return any(all(map(fnmatch.fnmatch, names, patterns)) for patterns in EXCEPTIONS)
+    return any(all(map(fnmatch.fnmatch, names, patterns, strict=True)) for patterns in EXCEPTIONS)
 
 
 @pytest.mark.parametrize(("command", "source", "destination"), ROUTES)

@@ -62,7 +62,7 @@ def forms_for(end, source):
     """By the names of their columns."""
 
     def is_excepted(name):
-        return any(all(map(fnmatch.fnmatch, [end, source, name], patterns)) for patterns in EXCEPTIONS)
+        return any(all(map(fnmatch.fnmatch, [end, source, name], patterns, strict=True)) for patterns in EXCEPTIONS)
 
     return {name: form for form in FORMS if not is_excepted(name := "_".join(form))}
 

@@ -53,7 +53,7 @@ def is_excepted(*names):
     def matches(name, patterns):
         return any(fnmatch.fnmatch(name, pattern) for pattern in patterns)
 
-    return any(all(map(matches, names, line)) for line in EXCEPTIONS)
+    return any(all(map(matches, names, line, strict=True)) for line in EXCEPTIONS)
 
 
 def cases_of(source, destination, columns):

@@ -23,7 +23,7 @@ from listening import PORTS, connect
 from otlp_system import export_request
 from rabbitmq import make_certificates
 
-SDK = "opentelemetry-exporter-otlp==1.27.0"
+SDK = "opentelemetry-exporter-otlp==1.46.2"
 TRACE = "0af7651916cd43dd8448eb211c80319c"
 SENDER = """
 import importlib, logging, sys

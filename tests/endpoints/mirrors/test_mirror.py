@@ -108,7 +108,7 @@ def test_source_and_mirror_end_equal(kinds, request, make_gate, tmp_path):
         return Table(made) if kind == "postgres" else Collection(made, f"{kinds}-{fixture}")
 
     rng = random.Random(SEED)
-    source, mirror = map(side, kinds.split("-"), ("shop", "other"))
+    source, mirror = map(side, kinds.split("-"), ("shop", "other"), strict=True)
     gates = [make_gate(("127.0.0.1", each.port)) for each in (source, mirror)]
     (source_url, _), (_, mirror_url) = source.urls(), mirror.urls()
     urls = [

@@ -115,7 +115,7 @@ class Client:
     def accepts(self, statement):
         try:
             self.cursor.execute(statement.format(**TYPES[self.engine]))
-        except (psycopg2.Error, pymysql.Error, sqlite3.Error):
+        except psycopg2.Error, pymysql.Error, sqlite3.Error:
             return False
         return True
 

@@ -29,7 +29,7 @@ def json_rows(folder, *arguments):
 @pytest.mark.parametrize("route", ["-".join(route) for route in itertools.product(ENDS, [*ENDS, "xlsx"])])
 @pytest.mark.extended_unless(route=[f"{source}-{to}" for source, to in zip(ENDS, [*ENDS[1:], ENDS[0]], strict=True)])
 def test_no_row_is_json(request, tmp_path, route):
-    source, destination = map(open_history_end, [request] * 2, route.split("-"), ["in", "out"])
+    source, destination = map(open_history_end, [request] * 2, route.split("-"), ["in", "out"], strict=True)
     for night in ("first", "second"):
         rows = [{"id": number, "name": night if number % 2 else "same"} for number in range(ROWS)]
         source.put(COLUMNS, rows)

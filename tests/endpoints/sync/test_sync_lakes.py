@@ -187,7 +187,7 @@ def test_other_programs_read_a_table_by_its_folder(tmp_path, shop):
     for change in ("SELECT 1", "INSERT INTO t VALUES (3, 3, 'c')", "ALTER TABLE t ADD n integer DEFAULT 7"):
         shop.sql(change)
         sync(tmp_path, shop.address(), "lake/?format=parquet", *KEEP)
-    packages = ["polars==2.2.0", "polars-runtime-32==2.2.0", "pyarrow==27.0.0", "duckdb==2.0.0"]
+    packages = ["polars==2.2.0", "polars-runtime-32==2.2.0", "pyarrow==27.0.0", "duckdb==2.0.1"]
     folders = [str(pypi.folder_of(package, "--no-compile")) for package in packages]
     code = """
 import duckdb, polars, pyarrow.parquet

@@ -133,7 +133,7 @@ Result<std::unique_ptr<connectors::http::Api>> make_guarded_api(const std::strin
       oauth.token_url.empty() != oauth.client_id.empty() || oauth.token_url.empty() != oauth.client_secret.empty())
     return core::invalid_argument("oauth requires token_url, client_id and client_secret");
   FLEXI_TRY(auto resolved, resolve_webhook(url, options.login));
-  if (resolved.address.url.find('#') != std::string::npos)
+  if (resolved.address.url.contains('#'))
     return core::invalid_argument("what follows # must be options, as in #every=1m (for a literal #, write %23)");
   if (!runtime::net::parse_url(resolved.address.url, scheme, 1))
     return core::invalid_argument("is not a valid URL: check its host and port, and percent-encode its path and query");

@@ -86,8 +86,7 @@ Result<core::Mail> mail_of(const core::Mail& pattern, const std::string& message
     FLEXI_TRY(*address, fill_pattern(*address, message, true));
   }
   FLEXI_TRY(mail.subject, fill_pattern(pattern.subject, message, false));
-  std::ranges::replace_if(
-      mail.subject, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+  std::ranges::replace_if(mail.subject, [](char c) { return c == '\r' || c == '\n'; }, ' ');
   FLEXI_TRY(mail.message, pattern.message.empty() && pattern.template_name.empty()
                               ? message
                               : fill_pattern(pattern.message, message, false));

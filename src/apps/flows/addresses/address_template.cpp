@@ -32,9 +32,7 @@ Result<std::string> shown_webhook_path(const MaskedTemplate& masked, const Endpo
   std::string shown;
   for (auto path = runtime::split_url(url).target; path.starts_with('/');) {
     const std::string segment(runtime::take_segment(path));
-    shown += masked.unmask(segment) != segment || endpoint.name.find(segment) != std::string::npos
-                 ? segment
-                 : kSecretSegment;
+    shown += masked.unmask(segment) != segment || endpoint.name.contains(segment) ? segment : kSecretSegment;
   }
   return shown;
 }

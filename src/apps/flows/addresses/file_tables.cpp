@@ -37,14 +37,14 @@ Result<std::string> with_reading_option(const std::string& url, const std::strin
     return from.option(name).empty() ? with_option(url == "-" ? "file:-" : url, name, value)
                                      : runtime::with_parameter(url, name, value);
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
-  return url + (expanded.find('#') == expanded.npos ? "#" : "&") + name + "=" + runtime::percent_encode(value);
+  return url + (!expanded.contains('#') ? "#" : "&") + name + "=" + runtime::percent_encode(value);
 }
 
 Result<SourceTables> tables_in_bucket(const std::string& url, const Endpoint& from) {
   SourceTables objects;
   formats::ReadOptions reading;
   FLEXI_TRY(const auto bucket, connectors::s3::Address::of(from, [&reading](auto& v) { reading.describe(v); }));
-  if (reading.follow || from.path.find("**") != std::string::npos) return objects;
+  if (reading.follow || from.path.contains("**")) return objects;
   const auto folder = from.path.substr(0, from.path.rfind('/', from.path.find('*')) + 1);
   const auto pattern = from.path.substr(folder.size());
   FLEXI_TRY(const auto names, connectors::s3::make_file_set(bucket, {.folder = folder, .pattern = pattern})->list());
@@ -69,8 +69,7 @@ std::vector<std::string> names_of_contents(const std::vector<formats::ListedTabl
     if (of_stem[runtime::in_lower_case(name)] > 1) name.insert(0, table.member.substr(0, table.member.rfind('/') + 1));
     if (name.empty() || of_member[table.member] > 1)
       name.append(name.empty() ? "" : "_").append(runtime::trimmed(table.sheet));
-    std::ranges::replace_if(
-        name, [](char c) { return c == '.' || c == '/'; }, '_');
+    std::ranges::replace_if(name, [](char c) { return c == '.' || c == '/'; }, '_');
     names.push_back(std::move(name));
   }
   return names;
@@ -166,7 +165,7 @@ Result<std::vector<formats::ListedTable>> list_contents(runtime::NamedAddress fi
 Result<SourceTables> tables_in_files(const runtime::NamedAddress& source, bool public_only) {
   FLEXI_TRY(const auto from, Endpoint::parse(source.url));
   const bool is_in_bucket = from.scheme == "s3";
-  if (reads_several_files(source.url) || (is_in_bucket && from.path.find('*') != std::string::npos)) {
+  if (reads_several_files(source.url) || (is_in_bucket && from.path.contains('*'))) {
     FLEXI_TRY(const auto files, is_in_bucket ? tables_in_bucket(source.url, from) : tables_of_source(source.url));
     return with_distinct_names(tables_in_each(files, public_only), from);
   }

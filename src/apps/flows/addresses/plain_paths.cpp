@@ -35,7 +35,7 @@ std::string plain_address_of(const std::string& text) {
   auto options = question == text.npos ? "" : text.substr(question);
   // Messages say "add ?null=n/a"
   for (auto at = find_option(options); at != options.npos; at = find_option(options)) options[at] = '&';
-  const bool has_format = options.find("&format=") != options.npos;
+  const bool has_format = options.contains("&format=");
   const auto* database = has_format ? nullptr : connector_claiming(path);
   if (!has_format && !database) options.insert(0, "&format=auto");
   auto address =
@@ -46,7 +46,7 @@ std::string plain_address_of(const std::string& text) {
 }  // namespace
 
 bool is_plain_path(const std::string& text) {
-  if (text == "-" || text.find("://") != text.npos) return false;
+  if (text == "-" || text.contains("://")) return false;
   const auto endpoint = Endpoint::parse(text);
   return !endpoint || (!connector_of(endpoint.value()) && connectors::file::status_of(text));
 }
@@ -58,7 +58,7 @@ const Connector* connector_claiming(const std::string& path) {
 }
 
 std::string address_of_argument(const std::string& text) {
-  if (text.find("{{") != text.npos && connectors::file::status_of(text)) {  // the braces are part of its name
+  if (text.contains("{{") && connectors::file::status_of(text)) {  // the braces are part of its name
     auto address = plain_address_of(text);
     for (auto at = address.find("{{"); at != address.npos; at = address.find("{{")) address.replace(at, 2, "%7B%7B");
     return address;
@@ -71,14 +71,14 @@ bool continues_address(const std::string& previous, const std::string& text) {
   const auto path = runtime::without_query(text);
   constexpr std::string_view kPathStarts[] = {"/", "./", "../", "~/"};
   if (std::ranges::any_of(kPathStarts, [&path](auto start) { return path.starts_with(start); })) return false;
-  const bool has_options = previous.find('?') != previous.npos;
+  const bool has_options = previous.contains('?');
   if (!has_options) {
-    if (previous.find(':') == previous.npos) return false;
+    if (!previous.contains(':')) return false;
     if (const auto parts = runtime::split_url(previous); parts.has_authority && parts.path.empty()) return true;
-    if (previous.starts_with("file:") && previous.find('.') == previous.npos) return true;
+    if (previous.starts_with("file:") && !previous.contains('.')) return true;
   }
   // As in changes=orders,audit.log.
-  if (path.ends_with(".log")) return has_options && previous.find("://") != previous.npos;
+  if (path.ends_with(".log")) return has_options && previous.contains("://");
   constexpr std::string_view kPathEnds[] = {"/",    ".csv",  ".tsv",     ".txt", ".json",   ".jsonl",  ".ndjson", ".gz",
                                             ".zst", ".avro", ".parquet", ".db",  ".sqlite", ".duckdb", ".xlsx"};
   return std::ranges::none_of(kPathEnds, [&path](auto end) { return path.ends_with(end); });

@@ -48,7 +48,7 @@ std::size_t statement_size(std::string_view sql) {
 /// Empty: there is none.
 std::string_view accidental_escape(std::string_view written) {
   const bool is_damaged = runtime::has_broken_escape(written) || !runtime::is_utf8(runtime::percent_decode(written));
-  const bool has_plain_space = written.find(' ') != written.npos;
+  const bool has_plain_space = written.contains(' ');
   for (auto at = written.find('%'); at != written.npos; at = written.find('%', at + 1)) {
     const auto decoded = runtime::leading_escape(written.substr(at));
     if (!decoded) continue;

@@ -32,7 +32,7 @@ bool names_table_by_option(const Endpoint& database) {
 Result<std::string> editable_address(const std::string& url) {
   if (runtime::find_outside_references(url, "?") < url.size()) return url;
   FLEXI_TRY(const auto expanded, runtime::expand_address(url));
-  return expanded.find('?') == expanded.npos ? url : expanded;
+  return !expanded.contains('?') ? url : expanded;
 }
 
 Result<std::vector<SourceTable>> tables_of_files(const Endpoint& from, const std::string& pattern) {
@@ -176,9 +176,10 @@ Result<std::vector<SourceTable>> tables_of_source(const std::string& url) {
   FLEXI_TRY(const auto from, Endpoint::parse(url));
   const auto path = file_path_of(url);
   if (reads_several_files(url)) return tables_of_files(from, *path);
+  const services::broker::CustomActionOptions reading{.from = {{.url = url}}};
   std::string table;
   if (path) table = table_of_file(*path);
-  else if (is_database(url) && !carries_changes({.from = {{.url = url}}})) table = table_in_address(from);
+  else if (is_database(url) && !carries_changes(reading)) table = table_in_address(from);
   if (table.empty()) return std::vector<SourceTable>();
   return std::vector{SourceTable{.url = url, .table = table}};
 }

@@ -120,8 +120,8 @@ std::string encode_partition_value(std::string_view value) {
 bool has_deep_value(const TemplateSupport& support, std::string_view expression) {
   const auto tokens = tokens_in_braces(expression);
   const auto has_separator = [&support](const expressions::Token& token) {
-    return token.kind == expressions::Token::Kind::string && token.value.find('%') != std::string::npos &&
-           token.value.find(support.level_separator) != std::string::npos;
+    return token.kind == expressions::Token::Kind::string && token.value.contains('%') &&
+           token.value.contains(support.level_separator);
   };
   if (support.levels != Levels::none && is_formatted_time(tokens)) return std::ranges::any_of(tokens, has_separator);
   return support.levels == Levels::topics && is_source_topic(tokens, support.level_separator);

@@ -192,7 +192,7 @@ void FlowMonitor::sample() {
 }
 
 double FlowMonitor::rate_of(const std::map<std::string, Counters>& all, const std::string& label,
-                            Rate Counters::*rate) {
+                            Rate Counters::* rate) {
   const auto found = all.find(label);
   return found == all.end() ? 0 : (found->second.*rate).per_second();
 }

@@ -57,7 +57,7 @@ class FlowMonitor {
   void sample_quota(const pipeline::QuotaStatus& row, core::Timestamp now);
   /// @param second the action's figures for this sample
   void sample_destination(const pipeline::DestinationStatus& row, Minute& second);
-  static double rate_of(const std::map<std::string, Counters>& all, const std::string& label, Rate Counters::*rate);
+  static double rate_of(const std::map<std::string, Counters>& all, const std::string& label, Rate Counters::* rate);
 
   const std::function<pipeline::Status()> status_;
   runtime::Metrics& metrics_;

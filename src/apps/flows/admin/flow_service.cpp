@@ -195,8 +195,7 @@ core::awaitable<Result<void>> FlowService::replay(core::DeadLetterKey key, std::
 }
 
 core::awaitable<Result<void>> FlowService::discard(core::DeadLetterKey key, CallContext context) {
-  return run_fresh(
-      changes_, [this, key = std::move(key)] { return pipeline_.discard(key); }, std::move(context));
+  return run_fresh(changes_, [this, key = std::move(key)] { return pipeline_.discard(key); }, std::move(context));
 }
 
 core::awaitable<Result<core::DeadLettersSwept>> FlowService::sweep(core::DeadLetterSweep what, CallContext context) {
@@ -213,8 +212,7 @@ core::awaitable<Result<std::optional<core::Receipt>>> FlowService::find_receipt(
 
 core::awaitable<Result<std::vector<core::Receipt>>> FlowService::find_receipts(core::MessageId id,
                                                                                CallContext context) {
-  return run_fresh(
-      queries_, [this, id = std::move(id)] { return pipeline_.find_receipts(id); }, std::move(context));
+  return run_fresh(queries_, [this, id = std::move(id)] { return pipeline_.find_receipts(id); }, std::move(context));
 }
 
 core::awaitable<Result<std::vector<core::Account>>> FlowService::accounts(CallContext context) {

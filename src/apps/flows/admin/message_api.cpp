@@ -41,7 +41,7 @@ Result<std::vector<runtime::FieldCondition>> read_field_conditions(const std::st
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
     FLEXI_TRY(auto condition, runtime::FieldCondition::parse(line));
-    if (condition.name.find('[') != std::string::npos)
+    if (condition.name.contains('['))
       return core::invalid_argument("field cannot reach into an array: search for its value as a word instead");
     conditions.push_back(std::move(condition));
   }

@@ -90,7 +90,7 @@ Result<void> add_mask(RulesByTable& rules, const char* row, std::string_view tex
 Result<void> add_row_filter(RulesByTable& rules, const char* row, std::string_view text) {
   const auto colon = text.find(':');
   const auto table = ruled_table_name(text.substr(0, colon));
-  if (colon == text.npos || table.empty() || table.find("$.") != table.npos)
+  if (colon == text.npos || table.empty() || table.contains("$."))
     return core::invalid_argument("write TABLE:CONDITION, as in orders:$.total > 100");
   if (table == steps::kEveryTable) return core::invalid_argument("only masks take *: name the table");
   FLEXI_TRY(const auto condition, expression_on(row, text.substr(colon + 1), expressions::Use::condition));

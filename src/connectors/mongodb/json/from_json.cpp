@@ -60,8 +60,7 @@ struct JsonConverter::Impl {
 
   /// The JSON is valid, so simdjson throws nothing.
   Result<void> append(Document& to, const std::string& name, ondemand::value value, int depth) {
-    if (name.find('\0') != name.npos)
-      return core::invalid_argument("a field's name contains NUL, which MongoDB does not allow");
+    if (name.contains('\0')) return core::invalid_argument("a field's name contains NUL, which MongoDB does not allow");
     if (depth > kMaxNesting)
       return core::invalid_argument("it is nested more than 100 levels deep, which is MongoDB's limit");
     const auto token = runtime::trimmed(value.raw_json_token());
@@ -114,7 +113,7 @@ Result<void> JsonConverter::append(Document& to, std::string_view name, std::str
 
 Result<void> JsonConverter::append(Document& to, std::string_view name, const runtime::JsonMember& value) {
   using Kind = runtime::JsonMember::Kind;
-  if (value.kind == Kind::array || value.kind == Kind::object || name.find('\0') != name.npos)
+  if (value.kind == Kind::array || value.kind == Kind::object || name.contains('\0'))
     return append(to, name, value.kind == Kind::string ? "null" : value.text);
   value.kind == Kind::string ? void(to.text(name, value.text))
                              : impl_->append_literal(to, std::string(name), value.text);

@@ -100,7 +100,7 @@ std::optional<double> exact_double(std::string_view text) {
 
 std::optional<bson_decimal128_t> exact_decimal(std::string_view text) {
   bson_decimal128_t decimal{};
-  if (significant_digits(text).size() > 34 || text.size() >= 100 || text.find('\0') != text.npos) return std::nullopt;
+  if (significant_digits(text).size() > 34 || text.size() >= 100 || text.contains('\0')) return std::nullopt;
   return bson_decimal128_from_string(std::string(text).c_str(), &decimal) ? std::optional(decimal) : std::nullopt;
 }
 

@@ -15,7 +15,7 @@ std::string definition_digest(const std::string& text) {
 std::string expiry_digest(const rows::Schema& definition) {
   std::string rules;
   for (const auto& object : definition.objects)
-    if (object.definition.find("\"expireAfterSeconds\":") != std::string::npos) rules += object.definition;
+    if (object.definition.contains("\"expireAfterSeconds\":")) rules += object.definition;
   return definition_digest(rules);
 }
 

@@ -100,7 +100,7 @@ bool EventWriter::add_payload(View document) {
   if (field.type() == BSON_TYPE_BINARY) return add_record({.value = field.bytes()}, {});
   const bool is_valid = field.type() == BSON_TYPE_UTF8 || append_extended_json(value_.erase(), field);
   const auto text = field.type() == BSON_TYPE_UTF8 ? field.bytes() : value_;
-  if (text.find("$message") != text.npos)
+  if (text.contains("$message"))
     if (const auto content = drivers::wire::content_of(core::Json{std::string(text)}))
       return add_record(drivers::wire::view_of(content.value(), headers_), {});
   return add_record({.value = text}, is_valid ? "" : kInvalidText);

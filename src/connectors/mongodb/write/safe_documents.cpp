@@ -51,7 +51,7 @@ bool fits_index(View document, View index) {
   for (auto field = index["key"].view().first(); field; field.next()) {
     const auto path = field.name();
     // Geospatial, text, hashed and wildcard indexes.
-    if (field.type() == BSON_TYPE_UTF8 || path.find('$') != path.npos) return false;
+    if (field.type() == BSON_TYPE_UTF8 || path.contains('$')) return false;
     const auto value = indexed_value(document, path);
     bytes += id_bytes(value).size();
     if (value.type() != BSON_TYPE_ARRAY) continue;

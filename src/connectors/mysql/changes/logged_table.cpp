@@ -38,7 +38,7 @@ std::string address_text(const std::string& bytes) {
     ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), buffer, sizeof buffer);
   std::string text = buffer;
   const auto zero = (":" + text + ":").find(":0:");
-  if (zero == text.npos || text.find("::") != text.npos) return text;
+  if (zero == text.npos || text.contains("::")) return text;
   return text.replace(zero, 1, zero == 0 || zero + 1 == text.size() ? ":" : "");
 }
 

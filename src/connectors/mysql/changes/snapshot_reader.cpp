@@ -38,7 +38,7 @@ bool is_splittable(const PlannedTable& planned) {
   const auto& table = planned.table;
   if (planned.needs_one_view) return false;
   for (const auto* action : {" CASCADE", " SET NULL"})
-    if (planned.create_statement.find(action) != std::string::npos) return false;
+    if (planned.create_statement.contains(action)) return false;
   if (!has_ordered_key(table) || table.unique_keys.size() > 1 || table.storage_engine != "InnoDB") return false;
   const auto& first = *table.find(table.key.front());
   return first.family == Family::integer && first.data_type != "year";

@@ -122,7 +122,7 @@ std::string ColumnTypes::own_type(const rows::Column& column, std::string_view e
     return {};
   if (name == "uuid" || name.starts_with("inet")) return is_mariadb_ ? name : "";
   if (name == "geomcollection") return "geometrycollection";
-  if (native.find('?') != native.npos) return {};  // the catalog's form of an ENUM member outside the BMP
+  if (native.contains('?')) return {};  // the catalog's form of an ENUM member outside the BMP
   if (type.family != Family::text ||
       (split != native.npos && collations_.contains(native.substr(split + kCollate.size()))))
     return native;

@@ -85,7 +85,7 @@ std::string_view LiteralRow::value_of(const Column* column) const {
 }
 
 bool lacks_empty_label(std::string_view type) {
-  const auto is_absent = [type](auto label) { return type.find(label) == type.npos; };
+  const auto is_absent = [type](auto label) { return !type.contains(label); };
   return type.starts_with("enum(") && std::ranges::all_of(std::array{"('')", "('',", ",'',", ",'')"}, is_absent);
 }
 

@@ -244,7 +244,7 @@ core::Error WriteSession::failure_of(const Statement& statement, core::Error err
   if (statement.table.empty() || !is_error_of_row(connection_.error_number(), connection_.sql_state()))
     return of_unknown_row(core::unavailable(error.message));
   // The server's words for TableWriter::conflict_clause().
-  if (connection_.server_message().find("18446744073709551615 + ") == std::string::npos)
+  if (!connection_.server_message().contains("18446744073709551615 + "))
     return refusal_by(statement.table, error.message);
   return refusal_by(
       statement.table,

@@ -360,8 +360,7 @@ class ChangeSource final : public core::Source {
 /// Slots are shared by all databases of a server, and an action may have several sources.
 std::string default_slot(const std::string& reader, const std::string& database, const std::string& tables) {
   auto name = runtime::in_lower_case(reader.substr(0, 50));
-  std::ranges::replace_if(
-      name, [](char c) { return kSlotCharacters.find(c) == kSlotCharacters.npos; }, '_');
+  std::ranges::replace_if(name, [](char c) { return !kSlotCharacters.contains(c); }, '_');
   if (reader.starts_with(tables::kMirrorReaderPrefix)) return name;
   return name + "_" + std::to_string(runtime::murmur64(reader + "\n" + database + "\n" + tables) % 1'000'000'000);
 }

@@ -49,10 +49,10 @@ Result<tables::ControlEvent> read_settled_event(Capture& capture) {
 /// These errors close the connection, so they have no SQLSTATE.
 core::Error explain_broken_snapshot(core::Error error) {
   const auto words = error.message + " " + error.detail;
-  if (words.find("statement pooling") != words.npos)
+  if (words.contains("statement pooling"))
     return core::invalid_argument("the pooler is in statement mode, which cannot hold a snapshot: use its transaction "
                                   "mode, or the host and port of PostgreSQL itself");
-  if (words.find("conflict with recovery") != words.npos)
+  if (words.contains("conflict with recovery"))
     error.message = "the standby has cancelled the snapshot to replay the primary's changes: turn on its "
                     "hot_standby_feedback, or raise its max_standby_streaming_delay";
   return error;
@@ -121,8 +121,7 @@ class SnapshotSource final : public core::Source {
 
   Result<void> read(const tables::SnapshotAttempt& attempt) const {
     auto& intake = attempt.intake;
-    FLEXI_TRY(auto catalog, Catalog::open(
-                                address_, [&intake] { return intake.stopping(); }, intake.stall_timeout()));
+    FLEXI_TRY(auto catalog, Catalog::open(address_, [&intake] { return intake.stopping(); }, intake.stall_timeout()));
     std::map<std::uint32_t, core::TableProgress> progress;
     Capture capture{.intake = intake,
                     .catalog = catalog,

@@ -85,7 +85,7 @@ core::Result<std::map<std::uint32_t, TableState>> TableState::read(Catalog& cata
 std::uint64_t TableState::digest(std::string_view kinds, const TableVersion& limits) const {
   std::string text;
   for (const auto& fact : facts_)
-    if (kinds.find(fact.kind) != kinds.npos && fact.column <= limits.last_column && fact.oid <= limits.last_oid)
+    if (kinds.contains(fact.kind) && fact.column <= limits.last_column && fact.oid <= limits.last_oid)
       text.append(fact.text).push_back('\0');
   return runtime::murmur64(text);
 }

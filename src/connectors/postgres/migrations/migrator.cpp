@@ -28,7 +28,7 @@ AND (relname = $2::text OR (lower(relname) = lower($2::text) AND relkind IN ('r'
 
 bool names_type(const std::string& message, const std::string& type) {
   const auto name = type.starts_with("character") ? type : type.substr(0, type.find_first_of("( ["));
-  return message.find(name) != message.npos;
+  return message.contains(name);
 }
 
 bool is_missing_partition(const Schema& actual, const rows::NativeObject& object) {
@@ -51,7 +51,7 @@ std::string refusal_remedy(const MirroredTable& table, const Schema& actual, con
   for (const auto& kind : object_kinds())
     for (const auto& object : actual.objects)
       if (object.kind == kind.name && !sqlstate.empty() && kind.violations.find(sqlstate) != kind.violations.npos &&
-          message.find(object.name) != message.npos)
+          message.contains(object.name))
         add(object_statement(kind.drop, table.name, object));
   for (const auto& object : table.definition.objects)
     if (sqlstate == "23514" && is_missing_partition(actual, object))

@@ -119,7 +119,7 @@ std::optional<rows::NativeObject> native_form(const tables::TablePlan::Object& o
     case Rule::Kind::index: return {{"index", name, sql}};
     case Rule::Kind::unique:
       // A framework's later migrations drop it as a constraint.
-      if (sql.rfind('(') == 0 && sql.ends_with("\")") && sql.find(" DESC") == sql.npos)
+      if (sql.rfind('(') == 0 && sql.ends_with("\")") && !sql.contains(" DESC"))
         return {{"unique", quoted_name(name), "UNIQUE " + sql}};
       return {{"unique_index", name, sql}};
     default: return std::nullopt;

@@ -41,7 +41,7 @@ RowJson::RowJson(const RowSchema& schema, Session session) {
     const auto name = "t." + pg::quoted_name(column.name);
     select_list_ += ", " + (is_printed ? name : "to_json(" + name + ")") + " AS column_" + std::to_string(index);
     if (column.is_array) bounds += " OR " + has_explicit_bounds(name);
-    has_cells &= is_printed && column.name.find(kEnvelopeName) == std::string::npos;
+    has_cells &= is_printed && !column.name.contains(kEnvelopeName);
     layout.event.add({.name = column.name, .type = type}, {}, false);
     layout.native_types.push_back(column.native_type);
   }
@@ -62,7 +62,7 @@ bool RowJson::read(std::string_view fields) {
 }
 
 bool RowJson::to_cells(std::string_view fields, std::string& cells) const {
-  if (cell_layout_.empty() || text_.has_json_null(fields) || fields.find(kEnvelopeName) != fields.npos) return false;
+  if (cell_layout_.empty() || text_.has_json_null(fields) || fields.contains(kEnvelopeName)) return false;
   cells.assign(cell_count_).append(fields);
   return true;
 }

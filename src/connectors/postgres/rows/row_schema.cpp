@@ -110,7 +110,7 @@ void RowSchema::omit(std::span<const std::string> names) {
 }
 
 std::string_view RowSchema::text(std::string_view json_nulls) {
-  if (json_nulls.find('1') == json_nulls.npos) return text_;
+  if (!json_nulls.contains('1')) return text_;
   if (json_nulls == last_nulls_) return text_with_nulls_;
   auto marked = schema_;
   for (std::size_t i = 0; i < json_nulls.size(); ++i)

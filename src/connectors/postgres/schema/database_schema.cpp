@@ -152,7 +152,7 @@ Result<void> DatabaseSchema::read_details(SchemaSession& session) {
 Result<void> DatabaseSchema::read_quoted_definitions(SchemaSession& session) {
   constexpr int kFirstVersionWithTheseKeywords = 17;
   const auto may_have_keyword = [](const SchemaObject& object) {
-    const auto has = [&object](const char* word) { return object.definition.find(word) != std::string::npos; };
+    const auto has = [&object](const char* word) { return object.definition.contains(word); };
     return object.traits().handling == Handling::required && (has("json") || has("system_user") || has("merge_action"));
   };
   if (version >= kFirstVersionWithTheseKeywords || std::ranges::none_of(objects, may_have_keyword)) return core::ok();

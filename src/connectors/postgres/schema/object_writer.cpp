@@ -17,7 +17,7 @@ void add_in_removal_order(const SchemaObject& object, ObjectSet& seen, ObjectLis
   for (const auto* dependent : object.dependents) add_in_removal_order(*dependent, seen, ordered);
   ordered.push_back(&object);
   // Without a restrictive policy, the others would show more rows.
-  if (object.keyword != "POLICY" || object.definition.find(" AS RESTRICTIVE ") == std::string::npos) return;
+  if (object.keyword != "POLICY" || !object.definition.contains(" AS RESTRICTIVE ")) return;
   for (const auto* sibling : object.subject->dependents)
     if (sibling->keyword == "POLICY" && sibling->subject == object.subject)
       add_in_removal_order(*sibling, seen, ordered);
@@ -44,7 +44,7 @@ std::vector<std::string> refused_table_statements(const SchemaPair& pair) {
     for (const auto& omission : tables::stored_omissions(entry)) {
       if (omission.kind != tables::kRefusedKind || !options.tables.contains(name)) continue;
       const auto& sql = omission.definition;
-      const bool is_constraint = sql.starts_with("CREATE UNIQUE") || sql.find(" ADD CONSTRAINT ") != sql.npos;
+      const bool is_constraint = sql.starts_with("CREATE UNIQUE") || sql.contains(" ADD CONSTRAINT ");
       if (!options.is_silenced(is_constraint ? "constraint-missing"_code : "definition-incomplete"_code))
         statements.push_back(sql);
     }

@@ -32,8 +32,7 @@ Result<bool> ask_destination(const SchemaMoveOptions& options, Result<bool> (*qu
 bool blocks_mirror(const SchemaPair& pair, const SchemaObject& present) {
   if (!pair.moved_table(present)) return false;
   if (present.kind == "forced row-level security") return pair.roles.is_ordinary(pair.roles.current());
-  return present.state.find(" ENABLE ALWAYS ") != std::string::npos ||
-         present.state.find(" ENABLE REPLICA ") != std::string::npos;
+  return present.state.contains(" ENABLE ALWAYS ") || present.state.contains(" ENABLE REPLICA ");
 }
 
 Result<void> drop_mirror_blockers(SchemaPair& pair, ObjectWriter& writer) {

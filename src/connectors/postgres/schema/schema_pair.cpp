@@ -174,7 +174,7 @@ Result<Equivalence> SchemaPair::compare(const SchemaObject& wanted, const Schema
   if (texts.first == texts.second || is_column_type(wanted)) return Equivalence::equal;
   if (wanted.traits().handling == Handling::compared) {
     // A cast changes the expressions, and sequences are checked by their values.
-    const auto is_counter = [](const std::string& sql) { return sql.find(" DEFAULT nextval(") != sql.npos; };
+    const auto is_counter = [](const std::string& sql) { return sql.contains(" DEFAULT nextval("); };
     if (is_counter(texts.first) && is_counter(texts.second)) return Equivalence::equal;
     if (wanted.subject && !has_same_column_types(*wanted.subject)) return Equivalence::equal;
   }

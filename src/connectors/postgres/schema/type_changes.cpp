@@ -56,7 +56,7 @@ Result<void> check_composite_type(const SchemaPair& pair, const SchemaObject& pr
   const auto* wanted = pair.source.find(present.key());
   if (!wanted || !wanted->definition.starts_with("CREATE TYPE " + wanted->identity + " AS (")) return core::ok();
   // The mirror does not copy the collations of fields.
-  if (wanted->definition.find(" COLLATE ") != std::string::npos) return core::ok();
+  if (wanted->definition.contains(" COLLATE ")) return core::ok();
   if (wanted->definition == present.definition || !pair.is_column_type(*wanted)) return core::ok();
   return core::conflict("the type " + present.name +
                         " has other fields than on the source. No table was changed. Repeat its ALTER TYPE on the "

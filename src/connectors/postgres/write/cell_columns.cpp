@@ -17,7 +17,7 @@ bool has_source_type(const Mirror& mirror, const Column& column, const std::stri
   if (column.base_type.starts_with("money")) return false;  // its text depends on the server's locale
   // In changes, their -0 becomes 0, and a change of a keyless row must find the same text.
   if (type == "real[]" || type == "double precision[]") return false;
-  if (type.find('.') == type.npos) return type == column.declared_type;
+  if (!type.contains('.')) return type == column.declared_type;
   if (type != column.declared_type && type != "public." + column.declared_type) return false;
   // A type with the same name may have other fields, or round. A missing label is an error.
   const auto limit = mirror.limits.find(column.name);

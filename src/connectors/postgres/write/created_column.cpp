@@ -113,7 +113,7 @@ std::string column_name_for(std::string_view field) {
   constexpr std::array<std::string_view, 6> kSystemColumns{"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"};
   std::string name(field);
   if (std::ranges::count(kSystemColumns, field.substr(0, field.find_last_not_of('_') + 1)) > 0) name += '_';
-  if (!name.empty() && name.size() <= kMaxNameBytes && name.find('\0') == name.npos) return name;
+  if (!name.empty() && name.size() <= kMaxNameBytes && !name.contains('\0')) return name;
   return tables::shortened_column_name(name, field);
 }
 

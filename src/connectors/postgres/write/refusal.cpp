@@ -68,8 +68,7 @@ bool may_concern_one_record(std::string_view sqlstate) {
 
 std::string_view nul_advice(std::string_view sqlstate, std::string_view reason) {
   // The server names the bytes, unless it refuses an escape in JSON.
-  const bool is_nul =
-      sqlstate == "22021" ? reason.ends_with("0x00") : sqlstate == "22P05" && reason.find("0x") == reason.npos;
+  const bool is_nul = sqlstate == "22021" ? reason.ends_with("0x00") : sqlstate == "22P05" && !reason.contains("0x");
   return is_nul ? " (for NUL characters, add nul=replace or nul=remove to the destination's address)" : "";
 }
 

@@ -26,7 +26,7 @@ bool holds_several_dates(const Column& column) {
   const auto& type = column.base_type;
   return (column.category == 'A' || column.category == 'R') &&
          (type.starts_with("date") || type.starts_with("timestamp") ||
-          (type.starts_with("ts") && type.find("range") != type.npos));
+          (type.starts_with("ts") && type.contains("range")));
 }
 
 rows::Type value_type_of(const Column& column) {

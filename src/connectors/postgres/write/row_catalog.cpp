@@ -49,7 +49,7 @@ bool is_common_type(std::string_view name) {
   constexpr std::string_view kNames =
       ",smallint,integer,bigint,numeric,real,double precision,boolean,text,character varying,character,bytea,uuid,json,"
       "jsonb,date,timestamp with time zone,timestamp without time zone,";
-  return name.find(',') == name.npos && kNames.find("," + std::string(name) + ",") != kNames.npos;
+  return !name.contains(',') && kNames.find("," + std::string(name) + ",") != kNames.npos;
 }
 
 bool is_citext_cast(const tables::Alteration::ColumnChange& change) {

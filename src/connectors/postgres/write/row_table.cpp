@@ -196,8 +196,7 @@ class RowTable final : public BatchedTable {
       error.kind = core::ErrorKind::permission_denied;
       error.message =
           "the role lacks a privilege: it needs INSERT" + (unique.empty() ? "" : further) + " on " + address_.table;
-      if (fields.message.find("row-level security") != std::string::npos)
-        error.message = "a row security policy refuses the row";
+      if (fields.message.contains("row-level security")) error.message = "a row security policy refuses the row";
     } else if (sqlstate == "57014" && !session_.connection().has_waited_for_lock()) {
       error.message += ": FlexiConnect allows a statement about 3 s, so look for a lock or a slow trigger";
     } else if (!core::is_transient(error.kind)) {

@@ -79,7 +79,7 @@ bool has_short_fraction(std::string_view number, int scale) {
 }
 
 bool fits_seconds(std::string_view text, int scale) {
-  if (text.find('.') == text.npos) return true;
+  if (!text.contains('.')) return true;
   const auto fraction = text.substr(text.rfind('.') + 1);
   if (std::ssize(fraction) <= scale) return true;
   return fraction.substr(0, fraction.find_first_not_of(kDecimalDigits))
@@ -106,7 +106,7 @@ std::vector<std::string> elements_of_cell(std::string_view text) {
     end = runtime::closing_quote(text, at + 1);
     auto& element = elements.emplace_back(text.substr(at + 1, end - at - 1));
     ++end;
-    if (element.find('\\') == element.npos) continue;
+    if (!element.contains('\\')) continue;
     if (runtime::JsonMembers json; json.parse("{\"v\":\"" + element + "\"}")) element = json.members().front().text;
   }
   return elements;

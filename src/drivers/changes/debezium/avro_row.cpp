@@ -33,7 +33,7 @@ ConnectType connect_type_of(const JsonNode& declared) {
   if (physical == "array") return {.kind = ConnectType::Kind::array, .children = {connect_type_of(avro["items"])}};
   const auto name = connect_name_of(avro, physical);
   if (physical == "long") physical = "int64";
-  if (physical == "record" || physical.find('.') != physical.npos) physical = "struct";
+  if (physical == "record" || physical.contains('.')) physical = "struct";
   constexpr auto kString = JsonNode::Kind::string;
   auto type = ConnectType::of({.kind = JsonNode::Kind::object,
                                .children = {{"type", kString, physical}, {"name", kString, name}}});

@@ -47,7 +47,7 @@ Envelope::Envelope(std::string_view connector, const WrittenFormat& format, std:
       std::string(prefix).append(".").append(has_schema_ ? schema : database).append(".").append(table);
   for (const char c : name)
     if (const bool continues_character = (c & 0xc0) == 0x80; !continues_character)
-      topic_ += kAllowed.find(c) == kAllowed.npos ? '_' : c;
+      topic_ += !kAllowed.contains(c) ? '_' : c;
   runtime::JsonWriter json;
   json.begin_object()
       .field("version", kOwnVersion)

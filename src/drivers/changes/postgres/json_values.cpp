@@ -70,7 +70,7 @@ void append_typed_text(auto& out, std::string_view text, ValueType type) {
 
 char unescaped(char c) {
   constexpr std::string_view kLetters = "bfnrtv", kControls = "\b\f\n\r\t\v";
-  return kLetters.find(c) == kLetters.npos ? c : kControls[kLetters.find(c)];
+  return !kLetters.contains(c) ? c : kControls[kLetters.find(c)];
 }
 
 /// @return what it has appended

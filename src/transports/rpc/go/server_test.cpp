@@ -19,7 +19,7 @@ constexpr std::string_view kJsonAnswer =
 
 /// What has come, until it holds `wanted`, or the server has closed, or 20 s are over.
 std::string received(const RawPeer& peer, std::string_view wanted, std::string text = {}) {
-  for (char bytes[65536]; text.find(wanted) == text.npos || wanted.empty();) {
+  for (char bytes[65536]; !text.contains(wanted) || wanted.empty();) {
     pollfd readable{peer.fd(), POLLIN, 0};
     if (::poll(&readable, 1, 20'000) != 1) return text + "[nothing more came]";
     const auto n = ::recv(peer.fd(), bytes, sizeof bytes, 0);
@@ -201,7 +201,7 @@ TEST_F(GoServer, AStopAnswersWhatRunsAndRefusesWhatComes) {
       char bytes[65536];
       const auto n = ::recv(client->fd(), bytes, sizeof bytes, MSG_DONTWAIT);
       if (n > 0) answers.append(bytes, static_cast<std::size_t>(n));
-      return answers.find("the server is stopping") != answers.npos;
+      return answers.contains("the server is stopping");
     });
     handler->released = true;
     co_await scope.join();

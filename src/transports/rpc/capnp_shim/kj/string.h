@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Included before everything else in this folder: clang 16 takes Cap'n Proto 0.9's comparisons of texts, rewritten by
-// the rules of C++20, for ambiguous.
+// Adds the comparisons of texts that Cap'n Proto 0.9's own headers lack since C++20.
 #pragma once
 
-#include <kj/string.h>
+#include_next <kj/string.h>
 
 namespace kj {
 inline bool operator==(const char* a, const StringPtr& b) { return b.operator==(StringPtr(a)); }

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: Apache-2.0
+# GCC's runtime libraries are newer than Debian's, so the program brings its own, in lib/flexiconnect. They are not linked statically,
+# because Debian's C++ libraries and DuckDB would then use a second copy, and exceptions pass between them and the program.
+set(FLEXI_RUNTIME_LIBRARIES "")
+if(CMAKE_CROSSCOMPILING)  # it uses those of its sysroot
+  return()
+endif()
+
+# A folder of their own, because the compiler's may hold other libraries, which must not replace the system's.
+set(CMAKE_BUILD_RPATH ${CMAKE_BINARY_DIR}/runtime)
+set(CMAKE_INSTALL_RPATH $ORIGIN/../lib/flexiconnect)
+file(MAKE_DIRECTORY ${CMAKE_BUILD_RPATH})
+separate_arguments(compiler_flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
+foreach(name libstdc++.so.6 libgcc_s.so.1)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${compiler_flags} -print-file-name=${name}
+                  OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${name}.new ${library} WORKING_DIRECTORY ${CMAKE_BUILD_RPATH} COMMAND_ERROR_IS_FATAL ANY)
+  file(RENAME ${CMAKE_BUILD_RPATH}/${name}.new ${CMAKE_BUILD_RPATH}/${name})  # a running program keeps the former file
+  list(APPEND FLEXI_RUNTIME_LIBRARIES ${CMAKE_BUILD_RPATH}/${name})
+endforeach()
