@@ -41,8 +41,7 @@ endif()
 # GNU ld is several times slower, and cannot order the start-up functions. The compiler looks for lld only by its plain name.
 find_program(LLD NAMES ld.lld HINTS /usr/lib/llvm-22/bin REQUIRED)
 cmake_path(GET LLD PARENT_PATH linker_folder)
-set(CMAKE_LINKER_TYPE LLD)
-add_link_options(-B${linker_folder})
+add_link_options(-B${linker_folder} -fuse-ld=lld)
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url json)
