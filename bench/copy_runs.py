@@ -17,6 +17,10 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/support"))
+
+from pidfd import pidfd_open  # noqa: E402
+
 TIMEOUT_SECONDS = 600
 POLL_SECONDS = 0.003
 MEMORY_POLL_SECONDS = 0.02  # each poll takes time from a process that uses all cores
@@ -116,7 +120,7 @@ def watch(
     """The clock stops when the destination has all messages or, without `complete`, when the process exits. One that
     does not end by itself is then stopped."""
     cpu_before, peak, disk = children_cpu_seconds(), 0.0, 0.0
-    ended = os.pidfd_open(process.pid)
+    ended = pidfd_open(process.pid)
     try:
         while True:
             running = process.poll() is None

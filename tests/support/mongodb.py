@@ -37,6 +37,7 @@ import time
 import conda_forge
 from go_programs import environment as go_environment
 from go_programs import go
+from pidfd import pidfd_open
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised, server_folder
 
@@ -259,7 +260,7 @@ def serve(made, watched_pid):
     ends = [reading]
     if watched_pid:
         try:
-            ends.append(os.pidfd_open(watched_pid))
+            ends.append(pidfd_open(watched_pid))
         except ProcessLookupError:
             return
     else:

@@ -35,6 +35,7 @@ import time
 import uuid
 
 import conda_forge
+from pidfd import pidfd_open
 from rabbitmq import PR_SET_PDEATHSIG, Ports, make_certificates
 from supervised import Supervised, server_folder
 
@@ -258,7 +259,7 @@ def serve(made, watched_pid):
     ends = [reading]
     if watched_pid:
         try:
-            ends.append(os.pidfd_open(watched_pid))
+            ends.append(pidfd_open(watched_pid))
         except ProcessLookupError:
             return
     else:

@@ -35,6 +35,7 @@ import time
 
 import certificates
 import conda_forge
+from pidfd import pidfd_open
 from supervised import Supervised, server_folder
 
 PREFIX = conda_forge.prefix("rabbitmq-server")
@@ -326,7 +327,7 @@ def serve(made, watched_pid):
     ends = [reading]
     if watched_pid:
         try:
-            ends.append(os.pidfd_open(watched_pid))
+            ends.append(pidfd_open(watched_pid))
         except ProcessLookupError:
             return
     else:
