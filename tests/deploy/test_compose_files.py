@@ -86,7 +86,7 @@ def test_every_service_has_a_target(composed, stages):
         target = service["build"]["target"]
         assert target in stages and target == ("micro-caddy" if name == "caddy" else name)
         assert service["image"] == f"${{IMAGES:-flexiconnect}}/{target}:${{TAG:-latest}}"
-    assert {service["build"]["target"] for service in composed["services"].values() if "build" in service} | {"build", "duckdb", "flexiconnect"} == set(stages)
+    assert {service["build"]["target"] for service in composed["services"].values() if "build" in service} | {"micromamba", "build", "duckdb", "flexiconnect"} == set(stages)
 
 
 def test_each_target_runs_its_service(stages):

@@ -94,7 +94,7 @@ class Mqtt(System):
 
     def client(self, name: str, take: collections.abc.Callable[[paho.MQTTMessage], object], topics: str) -> paho.Client:
         """Subscribed, also after a restart of the server, with a thread of its own."""
-        client = paho.Client(name, protocol=paho.MQTTv5)
+        client = paho.Client(paho.CallbackAPIVersion.VERSION2, name, protocol=paho.MQTTv5)
         self.subscribed_at.pop(name, None)
         client.on_connect = lambda *_: client.subscribe(topics, qos=1)
         client.on_subscribe = lambda *_: self.subscribed_at.update({name: self.process})

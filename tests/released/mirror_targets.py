@@ -79,7 +79,7 @@ class Mongodb:
 
     def uuid_of(self, name):
         [listed] = self.database.list_collections(filter={"name": name})
-        return listed["info"]["uuid"].hex
+        return listed["info"]["uuid"].hex()
 
     def save(self):
         collections = {

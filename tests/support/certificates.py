@@ -6,6 +6,7 @@ import pathlib
 import ssl
 import subprocess
 
+AUTHORITY_USAGE = ("-addext", "keyUsage=keyCertSign,cRLSign")  # Python rejects an authority without it
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
 
 
@@ -24,6 +25,7 @@ class Authority:
             folder,
             "req",
             "-x509",
+            *AUTHORITY_USAGE,
             *KEY,
             "-days",
             "2",

@@ -2,6 +2,7 @@
 """HTTP clients for tests. httpx reads all certificate authorities anew for each client, 50 ms of work; here they are
 read once."""
 
+import json as json_module
 import socket
 
 import httpx
@@ -20,5 +21,15 @@ def connect_without_delay(*arguments, connect=socket.create_connection, **option
 socket.create_connection = connect_without_delay
 
 
+class Client(httpx.Client):
+    def build_request(self, method, url, *, json=None, content=None, headers=None, **options):
+        """Writes JSON with spaces and escapes. httpx writes it without, which would hide that a payload was rewritten."""
+        if json is not None:
+            content = json_module.dumps(json).encode()
+            headers = httpx.Headers(headers)
+            headers.setdefault("Content-Type", "application/json")
+        return super().build_request(method, url, content=content, headers=headers, **options)
+
+
 def http_client(url, timeout=30, verify=AUTHORITIES, **options):
-    return httpx.Client(base_url=url, timeout=timeout, trust_env=False, verify=verify, **options)
+    return Client(base_url=url, timeout=timeout, trust_env=False, verify=verify, **options)

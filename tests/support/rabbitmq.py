@@ -197,7 +197,7 @@ def make_certificates(folder):
 
     for ca, leaves in (("ca", ("server", "client")), ("other-ca", ("other-client",))):
         key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
-        openssl("req", "-x509", *key, "-days", "2", "-subj", f"/CN={ca}", "-keyout", f"{ca}.key", "-out", f"{ca}.pem")
+        openssl("req", "-x509", *certificates.AUTHORITY_USAGE, *key, "-days", "2", "-subj", f"/CN={ca}", "-keyout", f"{ca}.key", "-out", f"{ca}.pem")
         for leaf in leaves:
             openssl("req", *key, "-subj", f"/CN={leaf}", "-addext", "subjectAltName=DNS:localhost", "-keyout", f"{leaf}.key", "-out", f"{leaf}.csr")
             openssl("x509", "-req", "-in", f"{leaf}.csr", "-CA", f"{ca}.pem", "-CAkey", f"{ca}.key", "-CAcreateserial", "-days", "2",

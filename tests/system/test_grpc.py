@@ -332,8 +332,7 @@ def test_reflection_teaches_the_services_to_a_stranger(stubs, caller, version):
         pool.Add(file)
     service = pool.FindServiceByName("flexiconnect.v1.Logger")
     method = service.methods_by_name["WriteLog"]
-    factory = message_factory.MessageFactory(pool)
-    entry, reply = (factory.GetPrototype(kind) for kind in (method.input_type, method.output_type))
+    entry, reply = (message_factory.GetMessageClass(kind) for kind in (method.input_type, method.output_type))
     call = caller.channel.unary_unary(f"/{service.full_name}/{method.name}", entry.SerializeToString, reply.FromString)
     assert call(entry(name="n", data="d"), timeout=10).message == "logged"
 

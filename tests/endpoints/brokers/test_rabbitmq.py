@@ -182,7 +182,7 @@ def test_properties_and_header_types_are_kept_between_queues(vhost, channel, tmp
         "number": -17,
         "flag": True,
         "null": None,
-        "time": datetime.datetime(2020, 1, 2),
+        "time": datetime.datetime(2020, 1, 2, tzinfo=datetime.UTC),
         "table": {"list": [1, "b", None]},
     }
     headers |= {"type": "a header", "reply-to": 5, "correlation-id": "another header"}  # named like properties
