@@ -11,6 +11,9 @@ endif()
 set(CMAKE_UNITY_BUILD_RELOCATABLE ON)
 list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_LIST_DIR}/with-relative-paths ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 
+# Where ByteBuffer::append() is inlined for a short array, GCC warns of its branch for long texts, which is never taken there.
+target_compile_options(flexi_flags INTERFACE -Wno-array-bounds)
+
 if(FLEXI_PROFILE STREQUAL "make")
   target_compile_options(flexi_flags INTERFACE -g0 -fprofile-generate -fprofile-update=atomic -ftest-coverage)
   target_link_options(flexi_flags INTERFACE -fprofile-generate)

@@ -27,13 +27,13 @@ SDK = "opentelemetry-exporter-otlp==1.46.2"
 TRACE = "0af7651916cd43dd8448eb211c80319c"
 SENDER = """
 import importlib, sys
-from opentelemetry._logs import SeverityNumber
-from opentelemetry.sdk._logs import LoggerProvider
-from opentelemetry.sdk._logs.export import BatchLogRecordProcessor
+from opentelemetry.logs import SeverityNumber
+from opentelemetry.sdk.logs import LoggerProvider
+from opentelemetry.sdk.logs.export import BatchLogRecordProcessor
 from opentelemetry.sdk.resources import Resource
 from opentelemetry.sdk.trace import TracerProvider
 provider = LoggerProvider(Resource({"service.name": "shop", "host.name": "web-1"}))
-provider.add_log_record_processor(BatchLogRecordProcessor(importlib.import_module(f"opentelemetry.exporter.otlp.proto.{sys.argv[1]}._log_exporter").OTLPLogExporter()))
+provider.add_log_record_processor(BatchLogRecordProcessor(importlib.import_module(f"opentelemetry.exporter.otlp.proto.{sys.argv[1]}.log_exporter").OTLPLogExporter()))
 log = provider.get_logger("cart")
 with TracerProvider().get_tracer("t").start_as_current_span("s") as span:
     for n in range(600):
