@@ -68,8 +68,10 @@ class Clickhouse:
         self.folder, self.package = folder, installed("chdb-core==26.12.0")
         # This build of the driver needs Python's symbols, so an empty library links the two.
         self.driver = driver = folder.with_name("_chdb.so")
-        libraries = [self.package / "chdb/_chdb.abi3.so", f"-l:{sysconfig.get_config_var('INSTSONAME')}"]
-        subprocess.run(["ld", "-shared", "-o", driver, f"-rpath={self.package}/chdb", *libraries], check=True)
+        python_folder, version = sysconfig.get_config_vars("LIBDIR", "LDVERSION")
+        libraries = [self.package / "chdb/_chdb.abi3.so", f"{python_folder}/libpython{version}.so.1.0"]
+        search_path = f"-rpath={self.package}/chdb:{python_folder}"
+        subprocess.run(["ld", "-shared", "-o", driver, search_path, *libraries], check=True)
         self.address = functools.partial(adbc_address, driver, f"chdb://{folder}")
 
     def sql(self, statement):
