@@ -22,9 +22,6 @@ endif()
 
 # The counts of each unit are unpacked beside its object file, where GCC looks for them.
 set(archive ${CMAKE_CURRENT_LIST_DIR}/release-profile.tar.xz)
-if(NOT EXISTS ${archive})
-  return()
-endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${archive})
 file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${CMAKE_BINARY_DIR})
 file(SHA256 ${archive} archive_hash)
