@@ -15,7 +15,8 @@ from transcript import Transcript
 pytestmark = pytest.mark.slow
 
 PAGE = ROOT / "docs/tutorials/dbt.md"
-DBT = ("dbt-core==1.12.8", "dbt-postgres==1.11.0", "dbt-duckdb==1.12.0")
+# dbt-core 1.12 downloads a parser from outside PyPI while it is installed.
+DBT = ("dbt-core==1.11.17", "dbt-postgres==1.11.0", "dbt-duckdb==1.12.0")
 # Only `dbt --version` asks for the latest release, and nothing here runs it.
 DBT_SETTINGS = {"DBT_SEND_ANONYMOUS_USAGE_STATS": "false", "DBT_VERSION_CHECK": "false", "DBT_USE_COLORS": "false"}
 
