@@ -30,10 +30,11 @@ def folder_of(package, *options):
     return folder
 
 
-def venv_of(*packages):
-    """A virtual environment with each "name==version", created once in the user's cache; None: they can't be had."""
+def venv_of(*packages, overrides=()):
+    """A virtual environment with each "name==version", created once in the user's cache; None: they can't be had.
+    `overrides` are installed afterwards, whatever versions the packages ask for."""
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests"
-    folder = cache / "+".join(packages).replace("==", "-")
+    folder = cache / "+".join([*packages, *overrides]).replace("==", "-")
     folder.mkdir(parents=True, exist_ok=True)
     venv = folder / "venv"
     with (folder / "lock").open("w") as lock:
@@ -42,7 +43,8 @@ def venv_of(*packages):
             subprocess.run([sys.executable, "-m", "venv", "--clear", "--without-pip", venv], check=True)
             pip = [sys.executable, "-m", "pip", f"--python={venv}/bin/python", "--disable-pip-version-check"]
             try:
-                subprocess.run([*pip, "install", "--quiet", *packages], timeout=3 * INSTALL_SECONDS, check=True)
+                for wanted in filter(None, (packages, overrides)):
+                    subprocess.run([*pip, "install", "--quiet", *wanted], timeout=3 * INSTALL_SECONDS, check=True)
             except subprocess.SubprocessError:
                 return None
             (folder / "installed").touch()

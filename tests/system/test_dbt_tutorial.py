@@ -17,6 +17,7 @@ pytestmark = pytest.mark.slow
 PAGE = ROOT / "docs/tutorials/dbt.md"
 # dbt-core 1.12 downloads a parser from outside PyPI while it is installed.
 DBT = ("dbt-core==1.11.17", "dbt-postgres==1.11.0", "dbt-duckdb==1.12.0")
+DBT_OVERRIDES = ("mashumaro==3.17",)  # the version that dbt-core 1.11 asks for fails on Python 3.14
 # Only `dbt --version` asks for the latest release, and nothing here runs it.
 DBT_SETTINGS = {"DBT_SEND_ANONYMOUS_USAGE_STATS": "false", "DBT_VERSION_CHECK": "false", "DBT_USE_COLORS": "false"}
 
@@ -28,7 +29,7 @@ def warehouse(request):
 
 @pytest.fixture
 def transcript(tmp_path, warehouse, postgresql, pg_database):
-    venv = pypi.venv_of(*DBT)
+    venv = pypi.venv_of(*DBT, overrides=DBT_OVERRIDES)
     assert venv, f"{DBT} could not be installed"
     server = f"postgres://postgres:{PASSWORD}@127.0.0.1:{postgresql.port}"
     shop = postgresql.add_database()
