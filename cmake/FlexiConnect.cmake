@@ -59,7 +59,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # It also warns when the type of a C function with attributes is a template's argument (runtime/late_library.hpp).
   target_compile_options(flexi_flags INTERFACE -Wno-subobject-linkage -Wno-ignored-attributes)
 else()
-  target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
+  target_compile_options(flexi_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp" -Wno-c2y-extensions)  # Boost uses __COUNTER__
 endif()
 # Ids and stored digests must not depend on the processor. By default, Arm has an unsigned char, and rounds a * b + c only once.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

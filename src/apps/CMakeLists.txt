@@ -24,7 +24,7 @@ endforeach()
 add_executable(flexiconnect $<$<BOOL:${FLEXI_QUICK}>:optimised_templates.cpp> main.cpp)
 set_source_files_properties(optimised_templates.cpp PROPERTIES COMPILE_OPTIONS -O2)
 target_link_libraries(flexiconnect PRIVATE flexi_apps_cli flexi_allocator)
-set_target_properties(flexiconnect PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+set_target_properties(flexiconnect PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} BUILD_WITH_INSTALL_RPATH ON)
 
 flexi_test(apps_test SOURCES backup/backup_test.cpp flows/addresses/endpoint_names_test.cpp flows/adapters/queue_destination_test.cpp server/custom_actions_test.cpp server/data_directory_test.cpp server/letter_rules_test.cpp server/loop_back_test.cpp config/settings_test.cpp flows/admin/job_status_test.cpp LINKS flexi_apps_backup)
 flexi_test(transfer_test SOURCES transfer/export_file_test.cpp transfer/transfer_test.cpp LINKS flexi_apps_transfer)
