@@ -11,8 +11,8 @@ endif()
 set(CMAKE_UNITY_BUILD_RELOCATABLE ON)
 list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_LIST_DIR}/with-relative-paths ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 
-# Where ByteBuffer::append() is inlined for a short array, GCC warns of its branch for long texts, which is never taken there.
-target_compile_options(flexi_flags INTERFACE -Wno-array-bounds)
+# After inlining, GCC warns falsely of Asio's allocator for coroutines, and of the branch for long texts in ByteBuffer::append().
+target_compile_options(flexi_flags INTERFACE -Wno-mismatched-new-delete -Wno-array-bounds -Wno-stringop-overread)
 
 if(FLEXI_PROFILE STREQUAL "make")
   target_compile_options(flexi_flags INTERFACE -g0 -fprofile-generate -fprofile-update=atomic -ftest-coverage)

@@ -68,6 +68,16 @@ def test_install_and_uninstall(tmp_path):
     assert files_in(tmp_path / "stage") == {"opt/my tools/bin/other"}
 
 
+def test_the_program_uses_its_own_runtime_libraries_and_never_the_working_directory(tmp_path):
+    run(ROOT / "tools/install", BINARY.parent, tmp_path)
+    program = tmp_path / "bin/flexiconnect"
+    loaded = run("ldd", program)
+    for name in ("libstdc++.so.6", "libgcc_s.so.1"):
+        assert f"{name} => {tmp_path}/bin/../lib/flexiconnect/{name} " in loaded
+    for each in (program, BINARY):
+        assert "runpath: [$ORIGIN/../lib/flexiconnect]" in run("readelf", "--dynamic", each)
+
+
 def test_what_a_recipe_leaves_in_the_clone_is_not_installed(tmp_path):
     script = tmp_path / "install.cmake"
     script.write_text(

@@ -17,6 +17,7 @@ from readme_examples import check_readme
 pytestmark = pytest.mark.slow
 
 NOBODY = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
+PYTHON = os.path.realpath(sys.executable)  # other users may be unable to reach the virtual environment
 PROGRAM = """
 import flexiconnect
 flexiconnect.sync("orders.parquet", "shop.duckdb", key="id")
@@ -55,8 +56,8 @@ def output(process):
 
 @pytest.fixture(scope="module")
 def scripts(home, wheel, start):
-    output(start([sys.executable, "-m", "venv", "--without-pip", "venv"]))
-    output(start([sys.executable, "-m", "pip", "--python=venv/bin/python", "install", "--no-index", wheel]))
+    output(start([PYTHON, "-m", "venv", "--without-pip", "venv"]))
+    output(start([PYTHON, "-m", "pip", "--python=venv/bin/python", "install", "--no-index", wheel]))
     return home / "venv/bin"
 
 
@@ -85,5 +86,5 @@ def test_uvx_runs_it(home, wheel, start):
     folder = pypi.folder_of("uv==0.14.1", "--no-deps")
     assert folder, "uv could not be installed"
     subprocess.run(["install", folder / "bin/uv", folder / "bin/uvx", home], check=True)
-    uvx = [home / "uvx", "--offline", "--no-config", f"--python={sys.executable}", "--from", wheel]
+    uvx = [home / "uvx", "--offline", "--no-config", f"--python={PYTHON}", "--from", wheel]
     assert "orders: 1 row" in output(start([*uvx, "flexiconnect", "inspect", "orders.csv"]))
