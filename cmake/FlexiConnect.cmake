@@ -33,6 +33,9 @@ if(CCACHE)
   set(compiler_environment CCACHE_SLOPPINESS=pch_defines,time_macros)
   # For the first build: a cache miss runs no separate preprocessor, and the compiler's heap uses huge pages and larger caches.
   list(APPEND compiler_environment CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # for a compiler that it cannot tell by name, a header's new time stamp is a miss
+    list(APPEND compiler_environment CCACHE_COMPILERTYPE=gcc)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${compiler_environment} ${CCACHE})
   if(FLEXI_QUICK)  # for tools/with-build-cache
     execute_process(COMMAND sh -c [[echo "$1" >"$("$0" --get-config cache_dir)/flexiconnect-checkout"]] ${CCACHE} ${CMAKE_SOURCE_DIR} ERROR_QUIET)
