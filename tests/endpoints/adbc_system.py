@@ -62,10 +62,12 @@ class ThroughAdbc:
 class Clickhouse:
     """ClickHouse's engine in a folder, which one process at a time can open."""
 
+    release = "chdb-core==26.12.0"
+
     def __init__(self, folder):
         if SANITIZER:
             pytest.skip("sanitizers refuse RTLD_DEEPBIND, which chDB needs")
-        self.folder, self.package = folder, installed("chdb-core==26.12.0")
+        self.folder, self.package = folder, installed(self.release)
         # This build of the driver needs Python's symbols, so an empty library links the two.
         self.driver = driver = folder.with_name("_chdb.so")
         python_folder, version = sysconfig.get_config_vars("LIBDIR", "LDVERSION")

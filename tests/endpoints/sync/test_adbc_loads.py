@@ -134,7 +134,8 @@ def test_names_stay_names(request, tmp_path, warehouse):
 
 
 @pytest.mark.slow
-def test_a_query_that_chdb_cannot_stream_is_not_retried(request, tmp_path):
+def test_a_query_that_chdb_cannot_stream_is_not_retried(request, tmp_path, monkeypatch):
+    monkeypatch.setattr("adbc_system.Clickhouse.release", "chdb-core==26.11.1")  # later ones stream this query
     address = open_database(request, "adbc_clickhouse").address()
     said = refusal(tmp_path, address, "t.csv", "--query=SELECT 1 AS x, count() AS n GROUP BY x WITH TOTALS")
     assert "chdb_" in said
