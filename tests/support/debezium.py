@@ -8,7 +8,7 @@ import subprocess
 import maven
 import postgresql
 
-VERSION = "3.7.1.Final"
+VERSION = "3.8.0.Final"
 ARTIFACTS = [f"io.debezium:debezium-{name}:{VERSION}" for name in ("api", "embedded", "connector-postgres")]
 BINLOG_ARTIFACTS = [f"io.debezium:debezium-connector-{name}:{VERSION}" for name in ("mysql", "mariadb")]
 JAVA = [
@@ -27,8 +27,8 @@ class Debezium:
             f"debezium-connectors-{VERSION}",
             *ARTIFACTS,
             *BINLOG_ARTIFACTS,
-            "org.mongodb:bson:5.15.0",
-            "org.slf4j:slf4j-simple:1.7.36",
+            "org.mongodb:bson:5.17.0",
+            "org.slf4j:slf4j-simple:2.0.20",
         )
         program = pathlib.Path(__file__).with_name("Debezium.java")
         self.process = subprocess.Popen(

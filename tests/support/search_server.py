@@ -19,8 +19,8 @@ VERSION = {"opensearch": "2.19.6", "elasticsearch": "7.17.29"}[PRODUCT]
 ARTIFACTS = [
     f"org.{PRODUCT}:{PRODUCT}:{VERSION}",
     f"org.{PRODUCT}.plugin:transport-netty4-client:{VERSION}",
-    "org.apache.logging.log4j:log4j-core:2.25.4",
-    "org.apache.logging.log4j:log4j-api:2.25.4",
+    "org.apache.logging.log4j:log4j-core:2.26.1",
+    "org.apache.logging.log4j:log4j-api:2.26.1",
 ]
 
 

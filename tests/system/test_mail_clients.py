@@ -97,7 +97,7 @@ def test_django(http, given, authority):
 
 
 def test_nodemailer(http, given, authority):
-    run_node("nodemailer@7.0.9", NODEMAILER, given, NODE_EXTRA_CA_CERTS=authority.file("ca.pem"))
+    run_node("nodemailer@11.4.4", NODEMAILER, given, NODE_EXTRA_CA_CERTS=authority.file("ca.pem"))
     check_mail(http, given["to"])
 
 

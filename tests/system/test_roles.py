@@ -188,7 +188,7 @@ def test_there_is_no_audience_or_discovery_until_they_are_configured(visit, tmp_
 
 @pytest.mark.extended
 def test_express_finds_the_key_and_checks_roles(visit):
-    packages = ("express@4.22.3", "express-oauth2-jwt-bearer@1.10.0")
+    packages = ("express@5.3.0", "express-oauth2-jwt-bearer@1.10.0")
     modules = [npm.modules_of(name) or pytest.skip(f"not run: npm cannot install {name}") for name in packages]
     visitor = visit(FLEXI_AUTHENTICATION_TOKEN_AUDIENCE="shop")
     staff, customer, server = visitor.add_user(), visitor.add_user(), visitor.server

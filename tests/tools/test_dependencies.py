@@ -46,6 +46,13 @@ def test_a_wrong_purpose_and_a_missing_compiler_are_named(bare):
     assert "GCC 16" in bare.run("tools/deps", "build", "test", status=1, CXX="g++-16")
 
 
+def test_a_missing_python_is_named(tree):
+    shutil.copy(ROOT / "tools/python", tree.root / "tools")
+    tree.write(".python-version", "3.99")
+    tree.write("tests/requirements.txt")
+    assert "python3.99 is missing" in tree.run("tools/python", "-m", "pytest", status=1)
+
+
 @pytest.mark.parametrize("offered", ["lld-22 libboost1.81-dev", "lld libboost1.83-dev"])
 def test_the_suggested_command_names_this_releases_packages(bare, offered):
     fake_apt(bare, offered)

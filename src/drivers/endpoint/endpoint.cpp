@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ranges>
 
 #include "runtime/config/config.hpp"
 #include "runtime/config/masked_template.hpp"
@@ -131,6 +132,16 @@ Result<Endpoint> Endpoint::parse(std::string_view url) {
   return parsed;
 }
 
+std::string Endpoint::option(std::string_view key) const {
+  std::string found;
+  for (const auto& [given, value] : options) {
+    if (given != key) continue;
+    const bool adds_up = key == "null" && !found.empty() && !value.empty();
+    found = adds_up ? found + '\n' + value : value;
+  }
+  return found;
+}
+
 Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
   if (inspect) {
     inspect(describe);
@@ -138,8 +149,8 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
   }
   runtime::ConfigSources sources;
   const auto known = runtime::list_settings(describe);
-  for (auto& [option, value] : options) {
-    const auto is_named = [&name = option](const runtime::SettingInfo& setting) { return setting.key == name; };
+  for (const auto& option : std::views::keys(options)) {
+    const auto is_named = [&](const runtime::SettingInfo& setting) { return setting.key == option; };
     const auto setting = std::find_if(known.begin(), known.end(), is_named);
     if (setting == known.end() && option == "events")
       return wrong("has no option \"events\": it belongs on the change source (PostgreSQL, MySQL or MongoDB), "
@@ -159,7 +170,7 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
       return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": the options are " + names) +
                    (nearest ? "; did you mean " + *nearest + "?" : ""));
     }
-    sources.flags.emplace_back(setting->flag, value);
+    sources.flags.emplace_back(setting->flag, this->option(option));
   }
   auto problems = runtime::read_config(describe, sources);
   if (problems.empty()) problems = runtime::check_described(describe);

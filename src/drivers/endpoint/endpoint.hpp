@@ -35,12 +35,9 @@ struct Endpoint {
   /// Fills an Options struct from the options, as settings are read: with units and bounds, and an unknown one names
   /// the nearest.
   core::Result<void> read_options(const runtime::Describe& describe) const;
-  /// The value of an option as written; empty if it is not given.
-  std::string option(std::string_view key) const {
-    for (const auto& [given, value] : options)
-      if (given == key) return value;
-    return {};
-  }
+  /// The value of an option as written; empty if it is not given. If it is repeated, the last value counts, except that
+  /// the values of `null` add up, one on each line.
+  std::string option(std::string_view key) const;
   /// The hosts with a port each.
   std::vector<std::string> hosts_or(std::string_view host, std::uint16_t port) const;
   /// As an error about it begins: "kafka://one:9092/orders: "

@@ -89,5 +89,18 @@ TEST(Endpoint, OptionsAreReadLikeSettings) {
   EXPECT_EQ(read("x2://h/t?count=70").error().message, "x2://h/t: option count must be 1 to 10, not 70");
 }
 
+TEST(Endpoint, ARepeatedOptionHasOneValueForEveryReader) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"table=a&table=b", "b"}, {"table=a&table=", ""}, {"null=NA&null=-", "NA\n-"}, {"null=NA&null=", ""}};
+  for (const auto& [query, expected] : cases) {
+    const auto endpoint = Endpoint::parse("x2://h/t?" + query).value();
+    const auto& name = endpoint.options.front().first;
+    std::string described;
+    ASSERT_TRUE(endpoint.read_options([&](runtime::OptionVisitor& v) { v.field(name, described, "An option"); }));
+    EXPECT_EQ(described, expected) << query;
+    EXPECT_EQ(endpoint.option(name), expected) << query;
+  }
+}
+
 }  // namespace
 }  // namespace flexi::drivers

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <chrono>
 #include <cstdio>
+#include <ranges>
 
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
@@ -91,7 +92,7 @@ void CellOptions::describe(OptionVisitor& v) {
   v.field("decimal", decimal,
           "The decimal separator of numbers, a point or a comma; the other one may group thousands. strict refuses "
           "1.234 as ambiguous");
-  v.field("null", null, "A text that means a missing value, such as n/a");
+  v.field("null", null, "A text that means a missing value, such as n/a. Repeat the option for several");
 }
 
 Result<void> CellOptions::check() const {
@@ -100,6 +101,11 @@ Result<void> CellOptions::check() const {
   if (!decimal.empty() && decimal != "." && decimal != "," && decimal != "strict")
     return core::invalid_argument("option decimal must be a point, a comma or strict");
   return core::ok();
+}
+
+bool CellOptions::is_placeholder(std::string_view text) const {
+  const auto is_text = [text](const auto& line) { return std::string_view(line) == text; };
+  return std::ranges::any_of(std::views::split(null, '\n'), is_text);
 }
 
 bool is_json_number(std::string_view text) { return !text.empty() && json_number_size(text) == text.size(); }

@@ -14,11 +14,13 @@
 namespace flexi::runtime {
 
 struct CellOptions {
-  std::string dates{}, decimal{}, null{};
+  std::string dates{}, decimal{};
+  std::string null{};  ///< the placeholders, one on each line
   void describe(OptionVisitor& v);
   /// @return invalid_argument
   core::Result<void> check() const;
-  bool is_null(std::string_view cell) const { return !null.empty() && trimmed(cell) == null; }
+  bool is_null(std::string_view cell) const { return !null.empty() && is_placeholder(trimmed(cell)); }
+  bool is_placeholder(std::string_view text) const;
 };
 
 /// Whether the text is a number in JSON's syntax.

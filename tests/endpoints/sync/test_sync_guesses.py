@@ -82,6 +82,18 @@ def test_the_note_on_a_text_column_names_the_placeholder(tmp_path):
     assert '"-" has made it a text column' in said and "?null=" in said
 
 
+@pytest.mark.parametrize("flags", [[], ["--where=$.id > 0"], ["--step=set $.n = $.n + 0"]])
+@pytest.mark.parametrize("options", ["?null=-&null=tbc", "?null=-?null=tbc"])
+def test_every_placeholder_counts(tmp_path, db, options, flags):
+    sync(tmp_path, csv_file(tmp_path, "id,n", "1,5", "2,-", "3,tbc") + options, db.address(), "--key=id", *flags)
+    assert rows(db) == [(1, 5), (2, None), (3, None)]
+
+
+def test_the_report_names_the_table_that_a_repeated_option_selects(tmp_path):
+    said = run(tmp_path, "sync", csv_file(tmp_path, "id", "1"), "sqlite:x.db?table=a&table=b", "--json").stdout
+    assert [table["name"] for table in json.loads(said)["tables"]] == list(stored(tmp_path)) == ["b"]
+
+
 def test_a_filter_gets_dates_every_night(tmp_path):
     nights(tmp_path, "x.db", ["01/31/2012", "02/02/2012", "02/01/2012|02/01/2011"], SINCE)
     assert stored(tmp_path) == {"t": ["2012-02-01"]}
