@@ -33,9 +33,13 @@ struct ScanHorizon {
 /// The rows from a cursor's position on. Both texts are SQL.
 struct CursorBound {
   std::string value, lowest;
+  bool may_be_zero_date = false;  ///< which stands for no value
 
   /// It includes the rows without a value.
-  std::string condition() const { return "(" + value + " >= " + lowest + " OR " + value + " IS NULL)"; }
+  std::string condition() const {
+    const auto or_zero = may_be_zero_date ? " OR " + value + " = 0" : "";
+    return "(" + value + " >= " + lowest + " OR " + value + " IS NULL" + or_zero + ")";
+  }
 };
 
 /// One attempt to read a table. Its findings go to the diagnostics of the Intake.

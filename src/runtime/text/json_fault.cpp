@@ -32,6 +32,8 @@ std::string cause(std::string_view text, std::size_t at, const boost::system::er
     return "a comma before " + std::string(found) + " is not allowed";
   for (std::string_view quote : {"'", "\xE2\x80\x9C", "\xE2\x80\x9D", "\xE2\x80\x9E", "\xE2\x80\x98", "\xE2\x80\x99"})
     if (found == quote) return "strings must be quoted with \", not with " + std::string(found);
+  for (std::string_view word : {"NaN", "Infinity"})
+    if (text.substr(at).starts_with(word)) return "JSON has no " + std::string(word) + ": write null, or a string";
   return "unexpected " + std::string(found);
 }
 

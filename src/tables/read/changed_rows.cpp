@@ -62,7 +62,7 @@ std::optional<CursorBound> ChangedRows::bound() const {
   } else {
     return std::nullopt;
   }
-  return CursorBound{.value = value, .lowest = bound};
+  return CursorBound{.value = value, .lowest = bound, .may_be_zero_date = dialect.has_zero_dates && !from_number_};
 }
 
 void ChangedRows::observe(std::span<const runtime::JsonMember> row) {

@@ -73,6 +73,7 @@ struct Dialect {
   char name_quote = '"';
   std::string_view utc_suffix = "+00";
   std::string_view comparable_time{};  ///< a function, where times are stored in several forms
+  bool has_zero_dates = false;
 };
 
 /// One that is not listed follows the standard.

@@ -33,6 +33,20 @@ def test_it_reads_what_has_changed_and_a_full_run_repairs_the_rest(db, out, tmp_
     assert sync(*command).counts == (0, 1, 1, 2)
 
 
+@pytest.mark.parametrize("db", ["mysql"], indirect=True)
+@pytest.mark.parametrize("column", ["date", "datetime", "datetime(6) NOT NULL", "timestamp NULL"])
+@pytest.mark.parametrize("index", ["", ", INDEX (changed)"])
+@pytest.mark.parametrize("option", ["", "?zero_dates=null"])
+def test_a_zero_date_is_no_value(db, out, tmp_path, column, index, option):
+    db.sql(f"CREATE TABLE t (id integer PRIMARY KEY, n integer, changed {column}{index})")
+    db.sql("SET sql_mode = ''; INSERT INTO t VALUES (1, 0, '2020-01-01'), (2, 0, '2024-01-01'), (3, 0, '0000-00-00')")
+    command = [tmp_path, db.address() + option, out.address(), "--cursor=changed"]
+    sync(*command)
+    db.sql("SET sql_mode = ''; UPDATE t SET n = 1 WHERE id = 3; INSERT INTO t VALUES (4, 1, '0000-00-00')")
+    assert sync(*command)["read"] == 3
+    assert rows(out, "id, n") == [(1, 0), (2, 0), (3, 1), (4, 1)]
+
+
 @pytest.mark.parametrize("db", ["postgres", "mysql"], indirect=True)
 @pytest.mark.parametrize("cursor", ["id", "changed"])
 def test_it_finds_a_late_commit(db, out, tmp_path, cursor):

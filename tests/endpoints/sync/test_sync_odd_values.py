@@ -54,4 +54,11 @@ def test_the_word_that_makes_a_column_text_is_named(tmp_path, before):
 @pytest.mark.parametrize("line", [2, 500])
 def test_a_line_that_was_cut_off_is_called_so(tmp_path, output, line):
     source = csv_file(tmp_path, *(f'{{"id":{n}}}' for n in range(1, line)), '{"id":', '{"id":0}', name="t.jsonl")
-    assert f"t.jsonl:{line}: it is not a valid JSON object" in refusal(tmp_path, source, output)
+    said = refusal(tmp_path, source, output)
+    assert f"t.jsonl:{line}: it is not a valid JSON object" in said and "ends too soon" in said
+
+
+@pytest.mark.parametrize("word", ["NaN", "Infinity", "-Infinity"])
+def test_a_number_that_only_python_writes_is_named(tmp_path, word):
+    source = csv_file(tmp_path, '{"id": 1, "x": 1.5}', f'{{"id": 2, "x": {word}}}', name="t.jsonl")
+    assert f"JSON has no {word.lstrip('-')}" in refusal(tmp_path, source, "t.db")
