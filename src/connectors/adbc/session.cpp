@@ -31,10 +31,10 @@ constexpr std::string_view kNoFileHeader = "no-file-header";
 /// Drivers often give no SQLSTATE, and one status for an outage and for a mistake.
 bool may_pass(Status status, std::string_view sqlstate, const std::string& message) {
   constexpr std::string_view kOutageClasses[] = {"08", "40", "53", "57"};
-  // "storage path" is all that chDB says if another process has its folder open.
-  constexpr std::string_view kOutages[] = {"database is locked",    "could not set lock",    "cannot lock file",
-                                           "connection refused",    "closed the connection", "connection reset",
-                                           "share one storage path"};
+  // The last two are all that chDB 26.11 and 26.12 say if another process has its folder open.
+  constexpr std::string_view kOutages[] = {"database is locked",     "could not set lock",    "cannot lock file",
+                                           "connection refused",     "closed the connection", "connection reset",
+                                           "share one storage path", "chdb_connect failed"};
   constexpr std::string_view kMistakes[] = {"authentication", "password",       "login failed",   "does not exist",
                                             "pg_hba.conf",    "unable to open", "not a database", "invalid",
                                             "missing",        "db::exception",  "chdb_"};
