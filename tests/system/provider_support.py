@@ -24,7 +24,7 @@ from http_client import http_client
 from rabbitmq import Ports
 
 CLIENT_ID, CLIENT_SECRET = "shop", "a secret: with+signs%"
-OIDC_PROVIDER, KEYCLOAK = "oidc-provider@9.17.0", "26.8.4"
+OIDC_PROVIDER, KEYCLOAK = "oidc-provider@9.17.0", "26.4.7"
 # Its own pages load a font from the internet, so this has a page of its own.
 OIDC_PROVIDER_SCRIPT = """
 const [module, client] = process.argv.slice(1);
