@@ -33,7 +33,7 @@ def debezium_rate(folder: pathlib.Path, connector: str, events: int, settings: d
         f"io.debezium:debezium-{name}:{VERSION}"
         for name in ("api", "embedded", "storage-file", f"connector-{connector}")
     ]
-    classes = maven.classpath(f"debezium-{connector}-{VERSION}", *artifacts, "org.slf4j:slf4j-simple:2.0.20")
+    classes = maven.classpath(f"debezium-{connector}-{VERSION}", *artifacts, "org.slf4j:slf4j-simple:1.7.36")
     properties = settings | {
         "name": "peer",
         "topic.prefix": "peer",

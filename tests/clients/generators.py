@@ -19,7 +19,7 @@ DESCRIPTION = ROOT / "schemas/openapi.yaml"
 PROGRAMS = pathlib.Path(__file__).parent / "programs"
 PYTHON = sys.executable
 
-OPENAPI_GENERATOR = "7.29.0"
+OPENAPI_GENERATOR = "7.27.0"
 OPENAPI_PYTHON_CLIENT = "openapi-python-client==0.29.1"
 PYTHON_LIBRARIES = ("pydantic==2.14.4", "urllib3==2.8.1", "python-dateutil==4.0.0")
 DENO = "deno==2.9.10"

@@ -28,7 +28,7 @@ class Debezium:
             *ARTIFACTS,
             *BINLOG_ARTIFACTS,
             "org.mongodb:bson:5.17.0",
-            "org.slf4j:slf4j-simple:2.0.20",
+            "org.slf4j:slf4j-simple:1.7.36",
         )
         program = pathlib.Path(__file__).with_name("Debezium.java")
         self.process = subprocess.Popen(

@@ -55,7 +55,7 @@ def why_not() -> str:
 def classpath() -> str:
     """Where Maven keeps the server's classes; the first time it fetches them."""
     return maven.classpath(
-        f"kafka-{VERSION}", f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:2.0.20"
+        f"kafka-{VERSION}", f"org.apache.kafka:kafka_2.13:{VERSION}", "org.slf4j:slf4j-simple:1.7.36"
     )
 
 
