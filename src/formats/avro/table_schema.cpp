@@ -59,33 +59,33 @@ class TypeNotation {
 }  // namespace
 
 rows::Type common_type_of(const Type& type) {
-  using Common = rows::Type;
-  if (type.per_second > 1'000'000) return Common::text;  // databases would round nanoseconds
-  if (type.debezium_name == kZonedTimestamp) return Common::timestamptz;
+  using Family = rows::Type;
+  if (type.per_second > 1'000'000) return Family::text;  // databases would round nanoseconds
+  if (type.debezium_name == kZonedTimestamp) return Family::timestamptz;
   switch (type.logical) {
-    case Logical::elapsed: return Common::text;
+    case Logical::elapsed: return Family::text;
     case Logical::decimal:
-    case Logical::big_decimal: return Common::decimal;
-    case Logical::uuid: return Common::uuid;
-    case Logical::date: return Common::date;
-    case Logical::time: return Common::time;
-    case Logical::timestamp: return Common::timestamptz;
-    case Logical::local_timestamp: return Common::timestamp;
+    case Logical::big_decimal: return Family::decimal;
+    case Logical::uuid: return Family::uuid;
+    case Logical::date: return Family::date;
+    case Logical::time: return Family::time;
+    case Logical::timestamp: return Family::timestamptz;
+    case Logical::local_timestamp: return Family::timestamp;
     case Logical::duration:
-    case Logical::json: return Common::json;
+    case Logical::json: return Family::json;
     case Logical::none: break;
   }
   switch (type.kind) {
-    case Kind::boolean: return Common::boolean;
+    case Kind::boolean: return Family::boolean;
     case Kind::int32:
-    case Kind::int64: return Common::integer;
+    case Kind::int64: return Family::integer;
     case Kind::float32:
-    case Kind::float64: return Common::real;
+    case Kind::float64: return Family::real;
     case Kind::bytes:
-    case Kind::fixed: return Common::bytes;
+    case Kind::fixed: return Family::bytes;
     case Kind::string:
-    case Kind::enumeration: return Common::text;
-    default: return Common::json;
+    case Kind::enumeration: return Family::text;
+    default: return Family::json;
   }
 }
 

@@ -17,13 +17,13 @@ std::string mutated_object(std::mt19937& random) {
       R"({"a":1,"b":{"c":"\t","d":[1,{"e":null}]},"f":[true],"g":-0.5e+3,"h":"a text of more than sixteen bytes"})",
       R"( { "\u0061" : "\ud83d\ude00\n\"\\\/" , "b" : null , "b\b" : false , "" : "\ufeff\u0000\u00dfü\uffff" } )",
       "{}"};
-  constexpr std::string_view kPieces[] = {"{", "}", "[", "]", ",",   ":",   "\"",      "\\",   " ", "\n", {"\0", 1},
-                                          "0", "-", ".", "e", "nul", "\\u", "\\ud800", "\xff", "ü", ""};
+  constexpr std::string_view kInsertions[] = {"{", "}", "[", "]", ",",   ":",   "\"",      "\\",   " ", "\n", {"\0", 1},
+                                              "0", "-", ".", "e", "nul", "\\u", "\\ud800", "\xff", "ü", ""};
   std::string text(kSamples[random() % std::size(kSamples)]);
   for (auto edits = random() % 3; edits > 0; --edits) {
     const auto at = random() % (text.size() + 1);
     const auto removed = random() % 20 == 0 ? text.size() : random() % 3;
-    text.replace(at, removed, kPieces[random() % std::size(kPieces)]);
+    text.replace(at, removed, kInsertions[random() % std::size(kInsertions)]);
   }
   return text;
 }
