@@ -38,7 +38,7 @@ if(CCACHE)
   endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${compiler_environment} ${CCACHE})
   if(FLEXI_QUICK)  # for tools/with-build-cache
-    execute_process(COMMAND sh -c [[echo "$1" >"$("$0" --get-config cache_dir)/flexiconnect-checkout"]] ${CCACHE} ${CMAKE_SOURCE_DIR} ERROR_QUIET)
+    execute_process(COMMAND sh -c [[folder=$("$0" --get-config cache_dir) && mkdir -p "$folder" && echo "$1" >"$folder/flexiconnect-checkout"]] ${CCACHE} ${CMAKE_SOURCE_DIR} ERROR_QUIET)
   endif()
 endif()
 # GNU ld is several times slower, and cannot order the start-up functions. The compiler looks for lld only by its plain name.
