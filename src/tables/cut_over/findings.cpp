@@ -97,7 +97,8 @@ void find_dates_as_text(const MovedTables& moved, Findings& findings) {
     }
   if (names.empty()) return;
   findings.push_back({"date-as-text"_code, "these dates or times are text in the mirror: " + listed(names),
-                      "correct the source's invalid values, and copy those tables again with --snapshot TABLE"});
+                      "correct the source's invalid values, or give durations a --cast to interval, and copy those "
+                      "tables again with --snapshot TABLE"});
 }
 
 Result<void> find_empty_twins(const MovedTables& moved, const std::set<std::string>& adopted, Findings& findings) {

@@ -14,6 +14,7 @@
 #include "runtime/text/json_scanner.hpp"
 #include "runtime/text/murmur.hpp"
 #include "runtime/values/binary_text.hpp"
+#include "runtime/values/date_time.hpp"
 #include "tables/document_key.hpp"
 #include "tables/values/binary_values.hpp"
 
@@ -30,6 +31,12 @@ const JsonMember* find_member(const runtime::JsonMembers& object, std::string_vi
 
 void append_exact(std::string& out, const JsonMember& value) {
   out.append(1, static_cast<char>(value.kind)).append(value.text);
+}
+
+std::string without_whitespace(std::string_view json) {
+  std::string text;
+  runtime::append_without_whitespace(text, json);
+  return text;
 }
 
 /// The column by whose type both values are compared. It is the mirror's if that has given the value its meaning.
@@ -77,18 +84,41 @@ DurationOption durations_in(const Schema& mirror) {
   return {.unit = found == mirror.objects.end() ? "s" : found->definition};
 }
 
-/// A bare number as the ISO 8601 duration that a mirror makes of it.
-JsonMember as_duration(const JsonMember& cell, Converter& converter) {
-  using drivers::changes::ConnectType;
+/// Of a bare number. None: a mirror would refuse or round it.
+std::optional<std::int64_t> micros_of_number(const JsonMember& cell, Converter& converter) {
   const auto value = converter.convert(cell, {.typing = Typing::server, .is_duration = true});
-  if (!value) return cell;
+  if (!value) return std::nullopt;
   const auto seconds = value.value().text;
   const auto micros = rows::without_exponent(std::string(seconds.substr(0, seconds.find(' '))) + "e6");
   std::int64_t count = 0;
   const auto [end, error] = std::from_chars(micros.data(), micros.data() + micros.size(), count);
   const bool is_exact = error == std::errc() && std::string_view(end).find_first_not_of(".0") == micros.npos;
-  const auto text = decode_time_count(ConnectType{.kind = ConnectType::Kind::duration, .per_second = 1'000'000}, count);
-  if (!is_exact || !text) return cell;
+  return is_exact ? std::optional(count) : std::nullopt;
+}
+
+/// Of a text such as MySQL's TIME "-33:02:00.5". None: it has another form.
+std::optional<std::int64_t> micros_of_clock(std::string_view text) {
+  constexpr std::int64_t kMicrosPerHour = 3'600 * runtime::kMicros;
+  const bool is_negative = text.starts_with('-');
+  if (is_negative) text.remove_prefix(1);
+  std::uint16_t hours = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), hours);
+  if (error != std::errc() || end == text.end() || *end != ':') return std::nullopt;
+  const auto rest = runtime::DateTime::parse("00" + std::string(end, text.end()));
+  const auto micros = rest ? rest->ticks(runtime::kMicros) : std::nullopt;
+  if (!micros) return std::nullopt;
+  const auto total = hours * kMicrosPerHour + *micros;
+  return is_negative ? -total : total;
+}
+
+/// The ISO 8601 duration that a mirror makes of a value.
+JsonMember as_duration(const JsonMember& cell, Converter& converter) {
+  using drivers::changes::ConnectType;
+  const ConnectType duration{.kind = ConnectType::Kind::duration, .per_second = runtime::kMicros};
+  const auto micros =
+      runtime::is_json_number(cell.text) ? micros_of_number(cell, converter) : micros_of_clock(cell.text);
+  const auto text = micros ? decode_time_count(duration, *micros) : std::nullopt;
+  if (!text) return cell;
   return {.name = cell.name, .kind = JsonMember::Kind::string, .text = converter.keep(*text)};
 }
 
@@ -126,7 +156,7 @@ RowDigester::RowDigester(const ColumnMapping& mapping, const ColumnMapping::Side
     : mapping_(mapping), side_(side), source_engine_(rows::engine_named(mapping.source.table.engine)),
       mirror_engine_(rows::engine_named(mapping.mirror.table.engine)), is_exact_(mapping.is_exact()),
       has_collection_(is_collection(mapping.source.table) || is_collection(mapping.mirror.table)),
-      cell_values_(has_collection_) {
+      has_steps_(is_computed(mapping.source.table)), cell_values_(has_collection_) {
   converter_ =
       Converter({.dates = mapping.conversions.dates}, {}, durations_in(mapping.mirror.table), mapping.conversions.nul);
   for (std::size_t i = 0; i < side.columns.size(); ++i) {
@@ -175,8 +205,7 @@ void RowDigester::hash_values() {
 /// It applies to both sides, because SQLite may have stored the text itself.
 JsonMember RowDigester::converted(JsonMember cell, std::size_t column) {
   const auto &source = mapping_.source.columns[column], &mirror = mapping_.mirror.columns[column];
-  if (mirror.native_type.starts_with("interval") && runtime::is_json_number(cell.text))
-    return as_duration(cell, converter_);
+  if (mirror.native_type.starts_with("interval")) return as_duration(cell, converter_);
   if ((source_engine_.has_dynamic_types || mirror_engine_.has_dynamic_types) && rows::holds_dates(source.type))
     if (auto time = stored_time_text(cell))
       return {.name = cell.name, .kind = JsonMember::Kind::string, .text = converter_.keep(std::move(*time))};
@@ -236,6 +265,8 @@ const std::string& RowDigester::canonical(std::size_t column) {
   const auto plain = is_verbatim_[column] ? std::nullopt : decoded(cell.text, column);
   if (plain) cell.text = plain->text;
   if (is_verbatim_[column]) {
+    const bool is_nested = cell.kind == JsonMember::Kind::object || cell.kind == JsonMember::Kind::array;
+    if (has_steps_ && is_nested) cell.text = converter_.keep(without_whitespace(cell.text));
     append_exact(text_, cell);
   } else if (mapping_.has_document_keys && column == 0) {
     text_ = is_source() ? document_key(cell) : cell.text;

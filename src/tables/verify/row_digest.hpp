@@ -55,6 +55,7 @@ class RowDigester {
   const ColumnMapping::Side& side_;
   const rows::Engine &source_engine_, &mirror_engine_;
   const bool is_exact_, has_collection_;
+  const bool has_steps_;  ///< which may remove the white space within JSON
   std::map<std::string_view, std::vector<std::size_t>> columns_by_name_;
   runtime::JsonMembers row_, nested_;
   Converter converter_;

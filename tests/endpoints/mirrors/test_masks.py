@@ -4,7 +4,7 @@
 import json
 
 import pytest
-from change_support import logical_server, mongo, shop  # noqa: F401, I001  first: it extends the import path
+from change_support import logical_server, mongo, other, shop  # noqa: F401, I001  first: it extends the import path
 from duckdb_system import connect_duckdb
 from flow_support import action, serve, until  # noqa: F401
 from mirror_support import mirror  # noqa: F401
@@ -12,6 +12,7 @@ from mirroring import run, verify
 from mongodb_support import databases  # noqa: F401
 from mysql_mirror_support import MysqlDatabase, binlog_server  # noqa: F401
 from test_mirror_steps import ROWS, USERS, VISITS, check_random_writes, sha, sqlite
+from test_verify import VALUES
 
 MASK, FILTER = "users.email=sha256($.email)", "users:$.country = 'PT'"
 RULES = ["--mask", MASK, "--where", FILTER]
@@ -200,6 +201,19 @@ def test_verify_reads_dates_as_the_mirror_does(shop, tmp_path, declared):
     run(tmp_path, "mirror", "a.db", shop.url("?dates=dmy"), "--drain")
     verify(tmp_path, "a.db", shop.url("?dates=dmy"))
     verify(tmp_path, "a.db", shop.url("?dates=mdy"), "--wait=0", status=1)
+
+
+def test_a_mask_on_another_column_changes_no_comparison(shop, other, tmp_path):
+    for number, (declared, values) in enumerate(VALUES.items()):
+        shop.sql(f"CREATE TABLE t{number} (id serial PRIMARY KEY, email text DEFAULT 'ana', v {declared})")
+        for value in values:
+            shop.sql(f"INSERT INTO t{number} (v) VALUES (%s)", value)
+    shop.sql("CREATE TABLE t (id serial PRIMARY KEY, email text DEFAULT 'ana', v json, list jsonb[])")
+    shop.sql("""INSERT INTO t (v, list) VALUES ('{"a": "b c",  "d": [1, 2]}', ARRAY['[1, 2]'::jsonb])""")
+    run(tmp_path, "mirror", shop.url(), other.url(), "--once", "--mask=*.email=sha256($.email)")
+    verify(tmp_path, shop.url(), other.url(), "--wait=0")
+    other.sql("""UPDATE t SET v = '{"a": "bc",  "d": [1, 2]}'""")
+    assert verify(tmp_path, shop.url(), other.url(), "--wait=0", status=1)["t"]["different"] == 1
 
 
 @pytest.mark.slow

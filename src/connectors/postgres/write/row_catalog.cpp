@@ -135,8 +135,13 @@ void RowCatalog::forget() {
 
 void RowCatalog::queue_guard() {
   if (table_.stores_rows()) session_.queue("LOCK " + address_.table + " IN ROW EXCLUSIVE MODE");
-  const auto check = [](std::size_t matches, auto&) -> Result<void> {
+  queue_check();
+}
+
+void RowCatalog::queue_check() {
+  const auto check = [this](std::size_t matches, auto&) -> Result<void> {
     if (matches > 0) return core::ok();
+    expire();
     return core::with_code(tables::kWriteAgain, core::unavailable("the table's definition keeps changing"));
   };
   const auto sql = "SELECT FROM (" + kSelectFingerprint + ") AS present WHERE fingerprint = $2::text";

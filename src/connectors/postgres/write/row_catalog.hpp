@@ -3,8 +3,8 @@
 
 // The definition of a table that takes rows, and the DDL of `create=yes`.
 //
-// Invariant: with `create=yes`, each transaction that inserts has checked the definition under a lock, so no flow
-// writes by a definition that another has changed.
+// Invariant: each transaction that inserts checks the definition under a lock, so no value is converted for a type that
+// its column no longer has.
 
 #include <map>
 #include <set>
@@ -44,7 +44,9 @@ class RowCatalog final : public tables::CopiedTypes {
   void forget_table();
   /// Also what it knows about the database.
   void forget();
-  /// Makes the transaction fail with kWriteAgain if the definition has changed.
+  /// Makes the transaction fail with kWriteAgain if the definition has changed. The table must be locked by then.
+  void queue_check();
+  /// Locks the table first, which needs a privilege on all its columns.
   void queue_guard();
 
   // As in tables::TableStore.

@@ -74,6 +74,7 @@ class RowTable final : public BatchedTable {
 
   Result<void> check_deferred() override {
     if (writes_.is_replacing) return core::ok();
+    if (!needs_guard_) catalog_.queue_check();  // the inserts have locked the table
     // A deferred constraint would otherwise fail at the commit, and name no row.
     session_.queue({.sql = "SET CONSTRAINTS ALL IMMEDIATE"}, {.on_error = on_error_});
     return core::ok();
