@@ -22,7 +22,7 @@ bool is_amount_with_sign(std::string_view text) {
 }
 
 constexpr std::string_view kAmountRemedy =
-    "For numbers, remove the sign with a step such as set $.price = number(regexp_replace($.price, '[$%]', ''))";
+    "For numbers, remove the sign with a step such as set $.price = number(regexp_replace($.price, '[$€£¥%]', ''))";
 
 }  // namespace
 

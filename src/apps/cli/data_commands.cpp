@@ -97,7 +97,7 @@ Result<Queued> decide(const Waiting& waiting, const std::string& queued) {
   if (queued == "park") return Queued::park;
   if (queued == "keep") return Queued::keep;
   if (::isatty(STDIN_FILENO)) return ask(waiting);
-  std::cerr << counted(waiting) << " and were kept. " << kTwice
+  std::cerr << counted(waiting) << ". " << kTwice
             << "To make them dead letters instead, add --queued park; to silence this, add --queued keep.\n";
   return Queued::keep;
 }

@@ -233,10 +233,7 @@ std::string to_line(const ExportLine& line) {
 
 Result<ExportLine> parse_line(std::string_view line) {
   auto fields = JsonObject::parse(line);
-  if (!fields) {
-    const auto fault = runtime::json_fault(line);  // "line 1, column 5: …": which line it is knows who read it
-    return core::invalid_argument("it is not a JSON object" + (fault.empty() ? "" : ": " + fault.substr(fault.find(' ', 5) + 1)));
-  }
+  if (!fields) return core::invalid_argument(runtime::with_json_line_fault("it is not a JSON object", line));
   FLEXI_TRY(auto read, read_line(fields.value()));
   FLEXI_TRY(fields.value().nothing_unknown());
   return read;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <ranges>
 
 #include "runtime/config/config.hpp"
 #include "runtime/config/masked_template.hpp"
@@ -33,6 +32,9 @@ bool is_place(std::string_view scheme, std::string_view option) {
   return std::any_of(std::begin(kPlaces), std::end(kPlaces),
                      [&](auto& place) { return scheme.starts_with(place.first) && option == place.second; });
 }
+
+/// Whether the values of a repeated option add up, one on each line.
+bool adds_up(std::string_view option) { return option == "null"; }
 
 /// Calls `each` with every part of `text` between `separator`s.
 void split(std::string_view text, char separator, auto each) {
@@ -136,8 +138,8 @@ std::string Endpoint::option(std::string_view key) const {
   std::string found;
   for (const auto& [given, value] : options) {
     if (given != key) continue;
-    const bool adds_up = key == "null" && !found.empty() && !value.empty();
-    found = adds_up ? found + '\n' + value : value;
+    const bool is_added = adds_up(key) && !found.empty() && !value.empty();
+    found = is_added ? found + '\n' + value : value;
   }
   return found;
 }
@@ -149,7 +151,7 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
   }
   runtime::ConfigSources sources;
   const auto known = runtime::list_settings(describe);
-  for (const auto& option : std::views::keys(options)) {
+  for (const auto& [option, value] : options) {
     const auto is_named = [&](const runtime::SettingInfo& setting) { return setting.key == option; };
     const auto setting = std::find_if(known.begin(), known.end(), is_named);
     if (setting == known.end() && option == "events")
@@ -170,7 +172,7 @@ Result<void> Endpoint::read_options(const runtime::Describe& describe) const {
       return wrong("has no option \"" + option + "\"" + (names.empty() ? "" : ": the options are " + names) +
                    (nearest ? "; did you mean " + *nearest + "?" : ""));
     }
-    sources.flags.emplace_back(setting->flag, this->option(option));
+    sources.flags.emplace_back(setting->flag, adds_up(option) ? this->option(option) : value);
   }
   auto problems = runtime::read_config(describe, sources);
   if (problems.empty()) problems = runtime::check_described(describe);

@@ -87,6 +87,7 @@ TEST(Endpoint, OptionsAreReadLikeSettings) {
   EXPECT_EQ(read("x2://h/t?cuont=7").error().message,
             "x2://h/t: has no option \"cuont\": the options are max_wait, count; did you mean count?");
   EXPECT_EQ(read("x2://h/t?count=70").error().message, "x2://h/t: option count must be 1 to 10, not 70");
+  EXPECT_FALSE(read("x2://h/t?count=x&count=5"));
 }
 
 TEST(Endpoint, ARepeatedOptionHasOneValueForEveryReader) {

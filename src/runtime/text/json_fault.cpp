@@ -59,4 +59,11 @@ std::string with_json_fault(std::string message, std::string_view text) {
   return fault.empty() ? message : message + ": " + fault;
 }
 
+std::string with_json_line_fault(std::string message, std::string_view line) {
+  constexpr std::string_view kFirstLine = "line 1, ";
+  auto fault = json_fault(line);
+  if (fault.starts_with(kFirstLine)) fault.erase(0, kFirstLine.size());
+  return fault.empty() ? message : message + ": " + fault;
+}
+
 }  // namespace flexi::runtime

@@ -14,4 +14,7 @@ std::string json_fault(std::string_view text);
 /// `message` with the same behind it.
 std::string with_json_fault(std::string message, std::string_view text);
 
+/// The same for one line of a file, whose number only the caller knows: "MESSAGE: column 14: …".
+std::string with_json_line_fault(std::string message, std::string_view line);
+
 }  // namespace flexi::runtime

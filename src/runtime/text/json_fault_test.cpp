@@ -22,6 +22,8 @@ TEST(JsonFault, NamesPlaceAndCause) {
   for (const char* right : {"{}", " [1, \"a\"] ", "1"}) EXPECT_EQ(json_fault(right), "") << right;
   EXPECT_EQ(with_json_fault("wrong", "{"), "wrong: line 1, column 2: the text ends too soon");
   EXPECT_EQ(with_json_fault("wrong", "{}"), "wrong");
+  EXPECT_EQ(with_json_line_fault("wrong", "{"), "wrong: column 2: the text ends too soon");
+  EXPECT_EQ(with_json_line_fault("wrong", "\xFF\xFE{"), "wrong: it is UTF-16: save or send it as UTF-8");
 }
 
 }  // namespace
