@@ -246,7 +246,8 @@ class FilesReader {
 
   void report_resumption(TrackedFile& file) {
     const auto position = file.reader->position();
-    if (position.offset > 0 && file.mark.since < started_ && file.examined_stamp == 0 && !file.mark.rotated)
+    const bool is_in_place = !file.mark.rotated && !file.path.empty();
+    if (position.offset > 0 && file.mark.since < started_ && file.examined_stamp == 0 && is_in_place)
       intake_.report_notice(file.path + ": resuming at line " + std::to_string(position.lines + 1));
   }
 

@@ -29,7 +29,10 @@ MIGRATIONS = {
         )
         for engine in ("postgres", "mysql", "sqlite")
     },
-    **{f"added-again-{engine}": (engine, "t", [TABLE.format("int"), ROWS], READD) for engine in ("postgres", "sqlite")},
+    **{
+        f"added-again-{engine}": (engine, "t", [TABLE.format("int"), ROWS], READD)
+        for engine in ("postgres", "mysql", "sqlite")
+    },
     "required-postgres": (
         "postgres",
         "t",

@@ -263,6 +263,7 @@ def test_a_query_keeps_its_order_and_limit(db, tmp_path):
 
 def test_mistakes_are_named(db, tmp_path):
     db.sql("CREATE TABLE t (n int); CREATE TABLE old (n int) ENGINE = MyISAM")
+    db.sql("CREATE TABLE keyed (id int PRIMARY KEY, tenant int)")
     sources = {db.url("?query=DELETE FROM t"): "one SELECT", db.url("/t?cursor=at"): "`at` is missing"}
     destinations = {
         db.url("/a", login="flexi:wrong"): "Access denied",
@@ -270,6 +271,7 @@ def test_mistakes_are_named(db, tmp_path):
         db.url("/c"): "create=yes",
         db.url("/old"): "ENGINE = InnoDB",
         db.url("/t?upsert=n"): "ADD UNIQUE (`n`)",
+        db.url("/keyed?upsert=id,tenant"): "DROP PRIMARY KEY, ADD PRIMARY KEY (`id`, `tenant`)",
     }
     actions = f'[actions.a]\nfrom = {json.dumps(list(sources))}\nto = ["-"]\n[actions.b]\nto = {json.dumps(list(destinations))}\n'
     (tmp_path / "flexiconnect.toml").write_text(actions)

@@ -24,9 +24,11 @@ using Relations = std::shared_ptr<const std::vector<ReadOptions>>;
 /// another table has taken the name, as in an online migration, and would show the rows that this one had then.
 std::string select_table_version(const std::string& table) {
   const auto where = " WHERE table_schema = DATABASE() AND table_name = " + literal(table);
-  const auto columns = "SELECT group_concat(concat_ws(' ', column_name, column_type, is_nullable, "
-                       "generation_expression) ORDER BY ordinal_position) FROM information_schema.columns" +
-                       where;
+  const auto columns =
+      "SELECT group_concat(concat_ws(' ', column_name, column_type, is_nullable, "
+      "column_default, generation_expression) ORDER BY ordinal_position) "
+      "FROM information_schema.columns" +
+      where;
   const auto view = "SELECT view_definition FROM information_schema.views" + where;
   return "SELECT create_time, (" + columns + "), (" + view + ") FROM information_schema.tables" + where;
 }

@@ -17,13 +17,22 @@ std::vector<std::string> names_of_columns(const TableWriter::Columns& columns) {
 
 std::string as_utf8_bytes(const std::string& sql) { return "CAST(CONVERT(" + sql + " USING utf8mb4) AS BINARY)"; }
 
+core::Error key_not_unique(const Table& table, const std::vector<std::string>& key) {
+  const auto alter = "ALTER TABLE " + quoted_name(table.name);
+  const auto add = alter + " ADD UNIQUE (" + quoted_names(key) + ")";
+  const bool overlaps_primary_key = std::ranges::find_first_of(key, table.key) != key.end();
+  if (!overlaps_primary_key) return core::not_found("the key is not unique. To fix it: " + add);
+  return core::not_found("the key is not unique. If the table's primary key is to stay: " + add +
+                         ". If the source's key was changed, run: " + alter + " DROP PRIMARY KEY, ADD PRIMARY KEY (" +
+                         quoted_names(key) + ")");
+}
+
 }  // namespace
 
 Result<void> TableWriter::set_key(const Columns& key, OnKey on_key) {
   if (key == key_ && on_key == on_key_) return core::ok();
   if (const auto names = names_of_columns(key); !key.empty() && !table_.is_unique(names) && names != table_.key)
-    return core::not_found("the key is not unique. To fix it: ALTER TABLE " + quoted_name(table_.name) +
-                           " ADD UNIQUE (" + quoted_names(names) + ")");
+    return key_not_unique(table_, names);
   FLEXI_TRY(flush());
   key_ = key;
   on_key_ = on_key;
