@@ -135,6 +135,7 @@ class ColumnPlan {
   bool is_fixed_ = false, fits_inherited_ = false, refuses_non_finite_ = false;
   bool is_json_null_ = false;  ///< see kJsonNullKind
   bool has_own_type_ = false;  ///< the source declares one that only its engine has
+  bool is_narrowed_ = false;   ///< the source declares more digits than `declared_` has
   bool is_dynamic_ = false;    ///< its source lets a column mix numbers and text
   bool is_all_text_ = true;    ///< strings and cells
   bool has_json_values_ = false;

@@ -45,6 +45,14 @@ const Token* find_non_finite(const Token& value) {
   return found == value.next() ? nullptr : found;
 }
 
+/// For a decimal that declares more digits than can be stored, such as DECIMAL(65,30). Its values seldom use them.
+std::optional<DataType> narrowed_decimal(const Column& column, std::string_view engine) {
+  constexpr int kMaxScale = 18;
+  const auto type = type_of(column, engine);
+  if (!type || type->kind != Kind::decimal || type->precision <= kMaxDecimalDigits) return std::nullopt;
+  return DataType{.kind = Kind::decimal, .precision = kMaxDecimalDigits, .scale = std::min(type->scale, kMaxScale)};
+}
+
 void remove_lengths(DataType& type) {
   type.length = 0;
   for (auto& child : type.children) remove_lengths(child);
@@ -93,7 +101,9 @@ void ColumnPlan::declare_type(const Schema& schema, const Column& source) {
   declared_family_ = source.type;
   has_own_type_ = source.type == Type::other;
   if (has_values()) return;
-  declared_ = storable_type(source, schema.engine);
+  const auto narrowed = narrowed_decimal(source, schema.engine);
+  is_narrowed_ = narrowed.has_value();
+  declared_ = is_narrowed_ ? narrowed : storable_type(source, schema.engine);
   length_ = declared_ && declared_->length > 0 ? declared_->length : SIZE_MAX;
   if (declared_ && inherited_ && contradicts(*declared_, *inherited_)) fits_inherited_ = false;
 }
@@ -262,6 +272,7 @@ std::optional<DataType> ColumnPlan::limited_type() const {
 }
 
 bool ColumnPlan::depends_on_values() const {
+  if (is_narrowed_) return true;
   return !declared_ && !(has_own_type_ && has_values() && type().kind == Kind::text);
 }
 

@@ -27,6 +27,17 @@ int Number::exponent_of(std::string_view text) {
   return std::clamp(exponent, -kHugeExponent, kHugeExponent);
 }
 
+std::string_view Number::without_excess_zeros(std::string_view json) noexcept {
+  if (json.size() <= kWideDigits) return json;
+  const auto point = json.find('.');
+  const auto first = json.find_first_of("123456789");
+  if (point == json.npos || first == json.npos || json.find_first_of("eE") != json.npos) return json;
+  const auto digit_count = json.size() - first - (point > first ? 1 : 0);
+  if (digit_count <= kWideDigits) return json;
+  const auto last = std::max(json.find_last_not_of('0'), point + 1);
+  return json.substr(0, last + 1);
+}
+
 ExactNumber ExactNumber::of(std::string_view number) {
   constexpr std::int64_t kBeyondAnyType = 1'000'000'000;
   ExactNumber exact{.is_negative = number.starts_with('-')};

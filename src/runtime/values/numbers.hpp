@@ -40,6 +40,8 @@ struct Number {
   template <class Integer>
   std::size_t read_mantissa(std::string_view json, std::size_t i);
   static int exponent_of(std::string_view text);
+  /// A DECIMAL(65,30) pads each fraction with zeros, which must not count against the 38 digits.
+  [[gnu::pure]] static std::string_view without_excess_zeros(std::string_view json) noexcept;
 };
 
 // These are inline, because returning a Wide through memory costs as much as parsing it.
@@ -65,8 +67,13 @@ template <class Integer>
   Number number;
   const bool is_negative = json.starts_with('-');
   const auto sign = is_negative ? 1U : 0U;
-  const auto i =
-      json.size() <= 19 ? number.read_mantissa<std::uint64_t>(json, sign) : number.read_mantissa<Wide>(json, sign);
+  std::size_t i = 0;
+  if (json.size() <= 19) {
+    i = number.read_mantissa<std::uint64_t>(json, sign);
+  } else {
+    json = without_excess_zeros(json);
+    i = number.read_mantissa<Wide>(json, sign);
+  }
   if (i < json.size()) number.scale -= exponent_of(json.substr(i + 1));
   number.looks_binary = i < json.size() || (is_negative && number.digits == 0);
   if (is_negative) number.mantissa = -number.mantissa;

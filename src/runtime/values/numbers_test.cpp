@@ -26,6 +26,17 @@ TEST(Numbers, ADecimalKeepsItsDigitsOrIsRefused) {
   }
 }
 
+TEST(Numbers, ZerosAfterAFractionDoNotLimitItsDigits) {
+  for (std::size_t count = 1; count <= 60; ++count) {
+    const std::string zeros(count, '0');
+    EXPECT_TRUE(Number::of("-123456789.5" + zeros).scaled(38, 1) == -1'234'567'895) << count;
+    EXPECT_TRUE(Number::of("100." + zeros).scaled(38, 0) == 100) << count;
+    EXPECT_TRUE(Number::of("1." + zeros + "e2").scaled(38, 0).value_or(100) == 100) << count;
+    EXPECT_FALSE(Number::of("100." + zeros + "1").scaled(38, 1)) << count;
+  }
+  EXPECT_FALSE(Number::of("1" + std::string(38, '0')).scaled(38, 0));
+}
+
 TEST(Numbers, ALongNumberIsScaledExactlyOrNotAtAll) {
   const auto number = ExactNumber::of("-1234567890123456789012345678901234567890.250e1");
   EXPECT_EQ(number.integer_digits(), 41);
