@@ -5,6 +5,7 @@
 
 #include "drivers/changes/debezium/connect_type.hpp"
 #include "drivers/changes/debezium/times.hpp"
+#include "runtime/values/date_time.hpp"
 
 namespace flexi::formats::avro {
 
@@ -13,19 +14,18 @@ using drivers::changes::kSecondsPerDay;
 
 namespace {
 
-/// The sum of the parts of "PT1H2M3.5S" or "-838:59:59", without their signs. It does not check the syntax.
+/// The sum of the parts of "PT1H2M3.5S", without their signs. It does not check the syntax.
 __int128_t nanos_in(std::string_view text) {
   constexpr std::size_t kMaxLength = 30, kMaxDigits = 10;
   constexpr std::int64_t kSecond = drivers::changes::kNanosPerSecond;
   __int128_t total = 0;
   std::int64_t number = 0, fraction_unit = 0;
-  std::size_t digits = 0, colons = 0;
+  std::size_t digits = 0;
   for (const char c : text.substr(0, kMaxLength)) {
     if (c == '.') {
       fraction_unit = kSecond;
-    } else if (c == 'H' || c == 'M' || c == ':') {
-      colons += c == ':';
-      total += __int128_t{number} * kSecond * (c == 'H' || colons == 1 ? 3600 : 60);
+    } else if (c == 'H' || c == 'M') {
+      total += __int128_t{number} * kSecond * (c == 'H' ? 3600 : 60);
       number = 0;
       digits = 0;
     } else if (c >= '0' && c <= '9' && fraction_unit > 0) {
@@ -81,12 +81,14 @@ std::optional<std::int64_t> debezium_count(std::string_view text, const Type& ty
     if (type.logical == Logical::elapsed) return is_negative ? INT64_MIN : INT64_MAX;
     return is_negative ? changes::kNegativeInfiniteTimestamp : changes::kInfiniteTimestamp;
   }
-  if (type.logical == Logical::time || type.logical == Logical::elapsed) {
+  if (type.logical == Logical::elapsed) {
     const auto magnitude = nanos_in(text) / (changes::kNanosPerSecond / type.per_second);
     const auto count = static_cast<std::int64_t>(is_negative ? -magnitude : magnitude);
-    if (debezium_text(count, type) == text) return count;
+    return debezium_text(count, type) == text ? std::optional(count) : std::nullopt;
   }
-  return type.logical == Logical::elapsed ? std::nullopt : temporal_count(text, type.logical, type.per_second);
+  const auto clock = type.logical == Logical::time ? runtime::clock_ticks(text, type.per_second) : std::nullopt;
+  if (clock && debezium_text(*clock, type) == text) return clock;
+  return temporal_count(text, type.logical, type.per_second);
 }
 
 std::optional<std::string> parse_default_bytes(std::string_view text) {

@@ -242,6 +242,19 @@ void append_clock(std::string& out, std::int64_t seconds, std::int64_t nanos, st
   append_fraction(out, nanos, min_digits);
 }
 
+std::optional<std::int64_t> clock_ticks(std::string_view text, std::int64_t per_second) {
+  const bool is_negative = text.starts_with('-');
+  if (is_negative) text.remove_prefix(1);
+  std::uint32_t hours = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), hours);
+  if (error != std::errc() || end == text.end() || *end != ':') return std::nullopt;
+  auto clock = DateTime::parse("00" + std::string(end, text.end()));
+  if (!clock) return std::nullopt;
+  clock->seconds += std::int64_t{hours} * 3600;
+  const auto ticks = clock->ticks(per_second);
+  return ticks && is_negative ? -*ticks : ticks;
+}
+
 void append_fraction(std::string& out, std::int64_t nanos, std::size_t min_digits) {
   if (nanos == 0 && min_digits == 0) return;
   const auto min_size = out.size() + 1 + min_digits;

@@ -51,6 +51,9 @@ struct DateTime {
 /// "01:02:03.5". The hours may exceed a day.
 /// @param min_digits of the fraction
 void append_clock(std::string& out, std::int64_t seconds, std::int64_t nanos, std::size_t min_digits = 0);
+/// The ticks of such a text, which may be negative, as MySQL's TIME "-838:59:59.5" is.
+/// @return none unless the count is exact, and fits
+std::optional<std::int64_t> clock_ticks(std::string_view text, std::int64_t per_second);
 /// ".5", or nothing.
 void append_fraction(std::string& out, std::int64_t nanos, std::size_t min_digits = 0);
 

@@ -64,5 +64,12 @@ TEST(DateTime, AClockHasTheDigitsThatItNeeds) {
   EXPECT_EQ(clock(10, 120'000, 3U), "00:00:10.00012");
 }
 
+TEST(DateTime, AClockMayExceedADayAndBeNegative) {
+  EXPECT_EQ(clock_ticks("838:59:59", 1), 3'020'399);
+  EXPECT_EQ(clock_ticks("-00:00:01.5", kMillis), -1'500);
+  for (const auto* text : {"", "-", "12", "1:60:00", "--1:00:00", "1:00:00.0000001", "1:00:00Z", "4000000000:00:00"})
+    EXPECT_FALSE(clock_ticks(text, kMicros)) << text;
+}
+
 }  // namespace
 }  // namespace flexi::runtime

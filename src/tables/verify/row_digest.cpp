@@ -96,27 +96,12 @@ std::optional<std::int64_t> micros_of_number(const JsonMember& cell, Converter& 
   return is_exact ? std::optional(count) : std::nullopt;
 }
 
-/// Of a text such as MySQL's TIME "-33:02:00.5". None: it has another form.
-std::optional<std::int64_t> micros_of_clock(std::string_view text) {
-  constexpr std::int64_t kMicrosPerHour = 3'600 * runtime::kMicros;
-  const bool is_negative = text.starts_with('-');
-  if (is_negative) text.remove_prefix(1);
-  std::uint16_t hours = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), hours);
-  if (error != std::errc() || end == text.end() || *end != ':') return std::nullopt;
-  const auto rest = runtime::DateTime::parse("00" + std::string(end, text.end()));
-  const auto micros = rest ? rest->ticks(runtime::kMicros) : std::nullopt;
-  if (!micros) return std::nullopt;
-  const auto total = hours * kMicrosPerHour + *micros;
-  return is_negative ? -total : total;
-}
-
 /// The ISO 8601 duration that a mirror makes of a value.
 JsonMember as_duration(const JsonMember& cell, Converter& converter) {
   using drivers::changes::ConnectType;
   const ConnectType duration{.kind = ConnectType::Kind::duration, .per_second = runtime::kMicros};
-  const auto micros =
-      runtime::is_json_number(cell.text) ? micros_of_number(cell, converter) : micros_of_clock(cell.text);
+  const auto micros = runtime::is_json_number(cell.text) ? micros_of_number(cell, converter)
+                                                         : runtime::clock_ticks(cell.text, runtime::kMicros);
   const auto text = micros ? decode_time_count(duration, *micros) : std::nullopt;
   if (!text) return cell;
   return {.name = cell.name, .kind = JsonMember::Kind::string, .text = converter.keep(*text)};

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <bitset>
-#include <cstdlib>
 
 #include "connectors/mysql/changes/event_writer.hpp"
 #include "connectors/mysql/json_values.hpp"
@@ -12,6 +11,7 @@
 #include "drivers/changes/event_json.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_scanner.hpp"
+#include "runtime/values/date_time.hpp"
 
 namespace flexi::connectors::mysql::changes {
 
@@ -52,15 +52,9 @@ DebeziumType text_type(const Column& column) {
   return type;
 }
 
-/// "-838:59:59.5"
 Encoded encode_time(std::string_view text) {
-  const auto colon = text.find(':');
-  const auto hours = parse_int64(text.substr(0, colon));
-  if (!hours || colon == text.npos) return std::nullopt;
-  const auto rest = Instant::parse("1970-01-01 00" + std::string(text.substr(colon)));
-  if (!rest) return std::nullopt;
-  const auto micros = (std::abs(*hours) * 3600 + rest->seconds) * kMicrosPerSecond + rest->nanos / 1000;
-  return std::to_string(text.starts_with('-') ? -micros : micros);
+  const auto micros = runtime::clock_ticks(text, runtime::kMicros);
+  return micros ? Encoded(std::to_string(*micros)) : std::nullopt;
 }
 
 Encoded encode_json(std::string_view text) {

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "tables/write/key_advice.hpp"
+
 namespace flexi::connectors::mysql {
 
 using core::Result;
@@ -19,12 +21,11 @@ std::string as_utf8_bytes(const std::string& sql) { return "CAST(CONVERT(" + sql
 
 core::Error key_not_unique(const Table& table, const std::vector<std::string>& key) {
   const auto alter = "ALTER TABLE " + quoted_name(table.name);
-  const auto add = alter + " ADD UNIQUE (" + quoted_names(key) + ")";
+  const auto columns = "(" + quoted_names(key) + ")";
   const bool overlaps_primary_key = std::ranges::find_first_of(key, table.key) != key.end();
-  if (!overlaps_primary_key) return core::not_found("the key is not unique. To fix it: " + add);
-  return core::not_found("the key is not unique. If the table's primary key is to stay: " + add +
-                         ". If the source's key was changed, run: " + alter + " DROP PRIMARY KEY, ADD PRIMARY KEY (" +
-                         quoted_names(key) + ")");
+  const auto replace = overlaps_primary_key ? alter + " DROP PRIMARY KEY, ADD PRIMARY KEY " + columns : "";
+  return core::not_found("the key is not unique. " +
+                         tables::missing_key_advice(alter + " ADD UNIQUE " + columns, replace));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "runtime/text/json_scanner.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/structure/enum_cast.hpp"
+#include "tables/write/key_advice.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -22,10 +23,10 @@ std::string missing_key_message(const Mirror& mirror, const Target& target) {
   std::string columns;
   for (const auto* column : target.key) columns += (columns.empty() ? "" : ", ") + pg::quoted_name(column->name);
   const auto create = "CREATE UNIQUE INDEX ON " + table + " (" + columns + ")";
-  if (mirror.primary_key.empty()) return "no unique index covers the changes' key. To fix it: " + create;
-  return "no unique index covers the changes' key. If the mirror has a primary key of its own: " + create +
-         ". If the source's key was changed, run: ALTER TABLE " + table + " DROP CONSTRAINT " +
-         pg::quoted_name(mirror.primary_key_name) + ", ADD PRIMARY KEY (" + columns + ")";
+  const auto replace = "ALTER TABLE " + table + " DROP CONSTRAINT " + pg::quoted_name(mirror.primary_key_name) +
+                       ", ADD PRIMARY KEY (" + columns + ")";
+  return "no unique index covers the changes' key. " +
+         tables::missing_key_advice(create, mirror.primary_key.empty() ? "" : replace);
 }
 
 core::Error narrow_column(const Mirror& mirror, const Column& column, const ValueLimit& limit,
