@@ -8,7 +8,18 @@
 
 namespace flexi::formats {
 
-bool is_job_artifact(std::string_view path, std::string_view pattern) {
+namespace {
+
+/// Windows hides these by an attribute, which is lost on a share or in an archive. Office's lock files start with "~$".
+bool is_hidden_on_windows(std::string_view path) {
+  const auto name = path.substr(path.rfind('/') + 1);
+  return name.starts_with("~$") || name == "Thumbs.db" || name == "desktop.ini";
+}
+
+}  // namespace
+
+bool is_artifact(std::string_view path, std::string_view pattern) {
+  if (is_hidden_on_windows(path)) return true;
   constexpr std::string_view kNames[] = {"_SUCCESS",        "_temporary", "_metadata",    "_common_metadata",
                                          "_spark_metadata", "_delta_log", "_change_data", "_symlink_format_manifest",
                                          "__magic"};

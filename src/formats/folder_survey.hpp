@@ -12,10 +12,11 @@
 
 namespace flexi::formats {
 
-/// Whether a path leads through a marker, a log or an unfinished file of Spark, Hadoop or Delta Lake.
+/// Whether a path leads through a marker, a log or an unfinished file of Spark, Hadoop or Delta Lake, or to a
+/// file that Windows or Office keeps beside the user's.
 /// @param path below the source's folder
 /// @param pattern likewise; one that asks for names with a leading underscore gets them
-bool is_job_artifact(std::string_view path, std::string_view pattern = {});
+bool is_artifact(std::string_view path, std::string_view pattern = {});
 
 /// @param subfolder the first one that a plain folder leaves out
 core::Diagnostic skipped_subfolder(const std::string& subfolder);

@@ -87,11 +87,13 @@ class MultilineParser final : public RecordParser {
 
 bool EntryLines::continues_with(std::string_view line, bool by_time) const {
   if (line.empty()) return true;
-  if (by_time) return !starts_with_time(line);
+  if (by_time && starts_with_time(line)) return false;
+  if (by_time && has_time_ == true) return true;
   return is_part_of_trace(line) || (awaits_exception_ && starts_with_class_name(line));
 }
 
 void EntryLines::add(std::string_view line) {
+  if (!has_time_.has_value()) has_time_ = starts_with_time(line);
   if (!line.empty() && !line.starts_with(' ')) awaits_exception_ = line.ends_with("Traceback (most recent call last):");
 }
 

@@ -161,6 +161,14 @@ def test_a_stack_trace_is_one_message(tmp_path, mode, more):
     assert got == [JAVA, PYTHON + ("\nplain" if mode == "time" else ""), *more]
 
 
+def test_lines_without_a_time_are_joined_only_to_an_entry_that_has_one(tmp_path):
+    trace = JAVA.removeprefix("12:00:01 ")
+    append(tmp_path / "in", ["one", "two", trace, "three", "12:00:03 four", "five"])
+    assert copy(tmp_path, "file:in?multiline=time", "file:out").returncode == 0
+    got = [json.loads(line)["$message"]["text"] if line.startswith("{") else line for line in lines(tmp_path / "out")]
+    assert got == ["one", "two", trace, "three", "12:00:03 four\nfive"]
+
+
 def test_the_last_trace_of_a_followed_file_is_not_held_back(serve, tmp_path):
     append(tmp_path / "in", [JAVA])
     server = serve(action(sources=["file:in?follow=yes&multiline=yes"], to=["log:"]))

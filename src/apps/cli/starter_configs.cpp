@@ -153,6 +153,7 @@ constexpr const char* kLogsStarter = R"toml(# Collects logs, which you can searc
 #   flexiconnect tail --field 'status>=500'
 
 [actions.app]
+# To keep a stack trace in one entry, add &multiline=yes to the address.
 from = [
   { name = "files", url = "file:logs/*.log?follow=yes" },
   #{ name = "syslog", url = "syslog://127.0.0.1:5514" },

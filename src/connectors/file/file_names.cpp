@@ -78,7 +78,7 @@ std::error_code list_folder(const fs::path& folder, formats::FolderRules rules, 
   std::error_code error, ignored;
   for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
     const auto name = file_name_of(entry->path().native());
-    if (name.starts_with('.') || formats::is_job_artifact(name)) continue;
+    if (name.starts_with('.') || formats::is_artifact(name)) continue;
     if (!entry->is_directory(ignored)) paths.push_back(entry->path());
     else if (rules == formats::FolderRules::partitioned && formats::Partition::of(name) && !entry->is_symlink(ignored))
       list_folder(entry->path(), rules, paths, notes);
@@ -93,7 +93,7 @@ std::vector<std::string> list_pattern(const std::string& pattern, std::string& p
   const auto fixed = root_folder(pattern).size();
   const auto wildcards = pattern.substr(fixed);
   std::erase_if(paths, [&](std::string_view path) {
-    return formats::is_job_artifact(path.substr(std::min(fixed, path.size())), wildcards);
+    return formats::is_artifact(path.substr(std::min(fixed, path.size())), wildcards);
   });
   return paths;
 }

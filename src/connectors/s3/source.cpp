@@ -71,7 +71,7 @@ class Lister {
       std::erase_if(page.objects, [&](auto& object) {
         return !object.key.starts_with(prefix) || object.key.ends_with('/') ||
                !drivers::matches_pattern(below, object.key.substr(folder_bytes)) ||
-               formats::is_job_artifact(object.key.substr(folder_bytes), below);
+               formats::is_artifact(object.key.substr(folder_bytes), below);
       });
       if (is_plain_folder) remove_subfolders(page.objects);
       if (!visit(page.objects) || page.next.empty()) return core::ok();

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "formats/record_parser.hpp"
@@ -21,6 +22,8 @@ class EntryLines {
   void add(std::string_view line);
 
  private:
+  /// Of its first line. An entry without a time takes only a trace, or a file without times would be one entry.
+  std::optional<bool> has_time_;
   bool awaits_exception_ = false;  ///< Python names it after the frames, and it may have any name
 };
 

@@ -25,10 +25,10 @@ namespace {
 
 bool is_hidden_member(const std::string& name) {
   const auto is_hidden = [](const std::string& part) {
-    return (part.starts_with('.') && part != "." && part != "..") || part.starts_with("~$") || part == "__MACOSX";
+    return (part.starts_with('.') && part != "." && part != "..") || part == "__MACOSX";
   };
   const std::filesystem::path path(name);
-  return std::any_of(path.begin(), path.end(), is_hidden) || is_job_artifact(name);
+  return std::any_of(path.begin(), path.end(), is_hidden) || is_artifact(name);
 }
 
 /// A text of no known format, which does not describe the archive.

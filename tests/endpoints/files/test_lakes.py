@@ -131,6 +131,14 @@ def test_markers_and_other_subfolders_are_skipped(lake, tmp_path):
     assert read(tmp_path, lake.url("/**")) == [*rows, {"n": 9}]
 
 
+@pytest.mark.parametrize("pattern", ["", "/*", "/**"])
+def test_the_files_that_windows_hides_are_skipped(lake, tmp_path, pattern):
+    for name in ("~$a.xlsx", "Thumbs.db", "desktop.ini"):
+        lake.put(name, b'{"n":9}\n')
+    lake.put("~a.jsonl", b'{"n":1}\n')
+    assert read(tmp_path, lake.url(pattern)) == [{"n": 1}]
+
+
 @pytest.mark.parametrize("was_empty", [False, True])
 def test_a_position_of_0_3_0_keeps_its_files_and_fields(lake, tmp_path, was_empty):
     lake.put("a.jsonl", b'{"n":1}\n')
