@@ -82,7 +82,7 @@ FLEXI_CONDITION("copy-holds-messages", warning, per_problem,
   "Finish or remove that copy, or continue it with `--take-over`.")
 FLEXI_CONDITION("copy-options-changed", warning, per_problem,
   "A copy resumes with other steps or format options, which apply only to new messages.",
-  "To apply them to all messages, remove the output and add `--restart`.")
+  "If the source still has all its messages, empty every destination and add `--restart`.")
 FLEXI_CONDITION("csv-header-doubtful", warning, per_problem,
   "The line that was taken for the CSV header may be a comment or data.",
   "Set `header=no`, `skip` or `delimiter`.")

@@ -113,7 +113,8 @@ Result<void> arrange_cells(std::span<const runtime::JsonMember> members, const C
     if (column == names.size()) {
       const auto row = CsvWriter{names, writer.delimiter, false}.header();
       return core::invalid_argument("the file has no column \"" + std::string(member.name) + "\": its header is " +
-                                    row.substr(0, row.size() - 2) + " (list all columns of a new file with ?columns=)");
+                                    row.substr(0, row.size() - 2) +
+                                    " (move the file away, and list all columns of the new one with ?columns=)");
     }
     cells[column] = &member;
     next = column + 1;

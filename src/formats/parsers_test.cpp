@@ -120,8 +120,8 @@ TEST(CsvWriter, WritesWhatItReads) {
   ASSERT_TRUE(table.append(text, {.value = R"({"text":"b","id":true})"}));
   EXPECT_EQ(text, "true,b,,\r\n");
   EXPECT_EQ(table.append(text, {.value = R"({"other":1})"}).error().message,
-            "the file has no column \"other\": its header is id,text,more,none (list all columns of a new file with "
-            "?columns=)");
+            "the file has no column \"other\": its header is id,text,more,none (move the file away, and list all "
+            "columns of the new one with ?columns=)");
   for (const auto* wrong : {"[1]", "{", "3", R"({"id":1} 2)", R"({"id":01})", R"({"id":[1,]})"})
     EXPECT_FALSE(table.append(text, {.value = wrong})) << wrong;
 }

@@ -70,6 +70,29 @@ def test_a_log_search_without_a_match_has_a_hint(serve):
     assert run_cli("tail", "--no-follow", "--severity=error", "--url", server.url).stderr == ""
 
 
+def test_a_log_search_says_that_it_shows_only_the_newest_matches(serve, tmp_path):
+    def search(*flags):
+        done = run_cli("tail", "--no-follow", *flags, "--url", server.url)
+        return [line.split()[-1] for line in done.stdout.splitlines()], "only the newest 10" in done.stderr
+
+    texts = [f"fail{number}" for number in range(1200)]
+    append(tmp_path / "in", texts)
+    server = serve(action(sources=["file:in?follow=yes&format=lines"], to=["log:"]))
+    until(lambda: search("-n1")[0] == texts[-1:], "all are stored")
+    assert search("-q", "fail") == search("--since=1h") == (texts[-10:], True)
+    assert search() == search("-q", "fail", "-n10") == (texts[-10:], False)
+    assert search("-q", "fail1199") == (texts[-1:], False)
+    assert search("-n1100") == (texts[-1100:], False)
+    assert search("-n50000") == (texts, False)
+
+
+def test_starting_a_copy_again_is_advised_only_with_its_conditions(tmp_path):
+    append(tmp_path / "in", ['{"n":1}'])
+    copy(tmp_path, "in", "a.jsonl", "b.jsonl")
+    said = copy(tmp_path, "in", "a.jsonl", "b.jsonl", "--step", "where true").stderr
+    assert "if the source still has all its messages, empty every destination and add --restart" in said
+
+
 def test_only_a_terminal_gets_shortened_payloads(serve):
     server = serve(action(to=["log:"]))
     server.send({"msg": "x" * 500 + "finis"})

@@ -76,7 +76,8 @@ void add_tail(Commands& commands) {
       ->delimiter(',');
   command.add_option("-n,--lines", options.lines, "Number of existing entries to show")
       ->capture_default_str()
-      ->check(CLI::Range(0u, 500u));
+      ->check(CLI::Range(0u, kMaxTailLines))
+      ->each([&options](const std::string&) { options.has_chosen_lines = true; });
   command.add_option("--since", options.since,
                      "Only existing entries since this local time: 1h (ago), yesterday, \"2026-11-24 09:30\"");
   command.add_option("--until", options.until, "Only entries until this local time; implies --no-follow");

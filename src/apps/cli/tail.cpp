@@ -3,6 +3,7 @@
 #include <chrono>
 #include <deque>
 #include <iostream>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <unordered_set>
@@ -24,6 +25,7 @@ namespace {
 constexpr std::chrono::seconds kLateness{60};
 constexpr std::size_t kRemembered = 100'000;  ///< ids, so that an entry that comes twice shows once
 constexpr std::size_t kCaughtUp = 50'000;     ///< entries that are held to be shown oldest first
+constexpr std::size_t kPage = 500;            ///< the most entries that the server lists at once
 
 void print_entry(const ListedEntry& entry, bool as_json) { std::cout << (as_json ? entry.original : entry.line()) << std::endl; }
 
@@ -139,8 +141,19 @@ class Tail {
   }
   /// Shows the newest entries, and notes where the log ended when this began.
   core::Result<Envelope> begin() {
-    FLEXI_TRY(auto page, list(std::max(options_.lines, 1u), options_.since, ""));
-    auto entries = entries_of(page);
+    const std::size_t wanted = std::max(options_.lines, 1u);
+    std::vector<ListedEntry> entries;
+    std::string cursor;
+    Envelope page;
+    do {
+      FLEXI_TRY(page, list(static_cast<unsigned>(std::min(wanted - entries.size(), kPage)), options_.since, cursor));
+      if (page.failed()) return page;
+      std::ranges::move(entries_of(page), std::back_inserter(entries));
+      cursor = text(page.body, "next");
+    } while (!cursor.empty() && entries.size() < wanted);
+    const bool is_search = !options_.follow && !(filter_.empty() && options_.since.empty());
+    if (is_search && !options_.has_chosen_lines && !cursor.empty())
+      std::cerr << "flexiconnect: only the newest " << wanted << " matches are shown; for more, add -n " << kMaxTailLines << "\n";
     for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
       newest_ = std::max(newest_, it->created_at());
       if (options_.lines > 0 && remember(*it)) print_entry(*it, target_.json);
@@ -155,7 +168,7 @@ class Tail {
     std::string cursor;
     Envelope page;
     do {
-      FLEXI_TRY(page, list(500, since, cursor));
+      FLEXI_TRY(page, list(kPage, since, cursor));
       if (page.failed()) return page;
       for (auto& entry : entries_of(page))
         if (entry.created_at() > begin_ && !seen_.contains(entry.id())) missed.push_back(std::move(entry));

@@ -31,6 +31,8 @@ struct SendOptions {
   unsigned repeat = 1;               ///< how many times; progress is shown on a terminal
 };
 
+inline constexpr unsigned kMaxTailLines = 50'000;
+
 struct TailOptions {
   std::string name{}, words{};
   std::map<std::string, std::string, std::less<>> texts{};  ///< the extra texts of an entry, by name: "error, fatal"; empty: all
@@ -38,6 +40,7 @@ struct TailOptions {
   std::string until{};  ///< likewise; with it, nothing is followed
   bool follow = true;
   unsigned lines = 10;                       ///< of those that are there already
+  bool has_chosen_lines = false;
   std::chrono::seconds reconnect_for{300};  ///< how long a server that went away is waited for
 };
 

@@ -7,6 +7,16 @@
 
 namespace flexi::apps {
 
+namespace {
+
+/// A queue may have dropped messages that only the destinations still have, and --restart writes to all of them.
+std::string restart_remedy(const CopyAddresses& addresses) {
+  const std::string remedy = "if the source still has all its messages, empty every destination and add --restart";
+  return addresses.is_finite ? remedy + ", or use --replace" : remedy;
+}
+
+}  // namespace
+
 core::Result<void> check_earlier_steps(const pipeline::Status& status, const CopyRequest& request) {
   for (const auto& row : status.destinations)
     if (row.is_steps && request.steps.empty() &&
@@ -31,20 +41,17 @@ void announce_changes(const CopyRecord& record, const core::CursorCounts& earlie
     observer.diagnostics
         ->accept({"copy-options-changed"_code,
                   changed + " has changed, which does not affect what earlier runs wrote or filtered",
-                  addresses.can_restart
-                      ? "to apply it to all messages, remove the output and add --restart, or use --replace"
-                      : ""});
+                  addresses.can_restart ? "to apply it to earlier messages: " + restart_remedy(addresses) : ""});
   if (has_other_format && request.retry_failed && earlier.delivered > 0 && addresses.can_restart)
-    observer.notice("the new format options do not change the rows that earlier runs wrote. To apply them to all rows, "
-                    "remove the output and add --restart, or use --replace");
+    observer.notice("the new format options do not change the rows that earlier runs wrote. To apply them to those: " +
+                    restart_remedy(addresses));
   if (earlier.delivered == 0 || earlier.pending > 0 || !addresses.can_restart ||
       SingleFiles::has_staged_records(record.folder))
     return;
   for (const auto& output : addresses.journalled_outputs())
     if (const auto status = connectors::file::status_of(output); !status || (status->is_regular && status->size == 0))
-      observer.notice(
-          output +
-          " no longer has the messages of earlier runs, and gets only new ones (--restart or --replace copies all)");
+      observer.notice(output + " no longer has the messages of earlier runs, and gets only new ones (to copy all: " +
+                      restart_remedy(addresses) + ")");
 }
 
 }  // namespace flexi::apps
