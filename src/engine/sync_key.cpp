@@ -63,7 +63,7 @@ core::Error lost_key_error(const std::string& column, const tables::SyncState& l
     return core::conflict("it has rows of runs with --partition " + column + "=VALUE: add that flag");
   return core::conflict("the rows no longer have \"" + column +
                         "\", which is in this table's primary key. If that column was renamed, rename it here too. "
-                        "Otherwise change the primary key, or drop the table");
+                        "Otherwise drop the table, and the next run creates it with the new key");
 }
 
 }  // namespace

@@ -82,7 +82,7 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
       .state = {.origin = input_.origin, .settings = settings_digest(input_, schema_.columns), .rules = input_.rules},
       .complete = std::bind_front(&TableRead::complete, this)};
   if (const auto text = source_->definition(); !text.empty())
-    wanted.state.definition = std::to_string(runtime::murmur64(text));
+    wanted.state.definition = std::to_string(runtime::murmur64(text + tables::comma_separated(schema_.key)));
   wanted.state.synced_at = began_at_;
   wanted.has_files = input_.has_files();
   wanted.has_api_items = input_.kind == SyncInput::Kind::api;

@@ -13,7 +13,7 @@ flexi_library(flexi_connector_mysql
           changes/schema_changes.cpp changes/server.cpp changes/snapshot.cpp changes/table_choice.cpp
           changes/transaction_reader.cpp changes/single_snapshot.cpp changes/snapshot_reader.cpp changes/amazon_rds.cpp
           changes/cascade_facts.cpp changes/cascade_writer.cpp changes/debezium_events.cpp read/page_prefetch.cpp
-          read/prefetch_queue.cpp
+          read/prefetch_queue.cpp write/own_types.cpp
   LINKS flexi_table_sync flexi_changes flexi_content flexi_endpoint flexi_mysql flexi_tables PRIVATE_LINKS flexi_formats)
 flexi_test(mysql_tables_test SOURCES read/integer_cursor_test.cpp read/prefetch_queue_test.cpp
   LINKS flexi_connector_mysql)

@@ -76,7 +76,7 @@ Result<void> TableMerge::alter() {
   if (!attempt_.fits_first && attempt_.commits_ddl) return again(Retry::fit_first);
   auto& rows = *content_.rows;
   const auto replay = [&](const rows::VisitRows& visit) -> Result<void> {
-    FLEXI_TRY(table_.exists() ? core::ok() : rows.visit_first(visit));
+    FLEXI_TRY(table_.exists() && rows.size() > 0 ? core::ok() : rows.visit_first(visit));
     return attempt_.fits_first ? session_.replay(rows, context_, visit) : core::ok();
   };
   const WholeContent whole{.replay = replay,
@@ -374,7 +374,7 @@ Result<void> TableMerge::finish() {
   if (!changes_.is_created) std::ranges::copy(content_.survey.state.made_text, std::back_inserter(made_text_));
   state.made_text = made_text_ = recoverable_columns(table_, made_text_);
   FLEXI_TRY(save_states(state));
-  FLEXI_TRY(session_.dialect.advance_sequences(options_.table, filled_));
+  FLEXI_TRY(comparison_.new_rows > 0 ? session_.dialect.advance_sequences(options_.table, filled_) : core::ok());
   FLEXI_TRY(session_.store.finish_writes());
   return core::ok();
 }

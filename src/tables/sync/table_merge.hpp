@@ -119,6 +119,8 @@ class TableMerge {
   core::Result<std::unique_ptr<TargetTable>> open_writer();
   core::Result<void> stage();
   core::Result<void> stage_source_keys();
+  core::Result<std::unique_ptr<RowsCheck>> begin_check(const rows::Row& first);
+  core::Result<void> follow_empty_source();
   core::Result<void> load_into(TargetTable& writer);
   /// @return false: the rows must be staged again
   core::Result<bool> end_load();

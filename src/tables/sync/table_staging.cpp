@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/error_codes.hpp"
+#include "rows/row_parser.hpp"
 #include "tables/sync/repeated_key.hpp"
 #include "tables/sync/row_error.hpp"
 #include "tables/sync/row_loader.hpp"
@@ -130,16 +131,33 @@ Result<void> TableMerge::load_in_place() {
   return has_primary_key() ? core::ok() : check_unique(sql_name());
 }
 
+/// Null: the table will not be altered.
+Result<std::unique_ptr<RowsCheck>> TableMerge::begin_check(const rows::Row& first) {
+  if (!options_.create || attempt_.fits_first) return std::unique_ptr<RowsCheck>();
+  auto check = begin_rows_check(session_.store, options_, {}, first);
+  if (!check || !check.value()) return again(Retry::fit_first);
+  return check;
+}
+
+/// A source without rows may still name its columns, in a sample row.
+Result<void> TableMerge::follow_empty_source() {
+  filled_.clear();
+  return content_.rows->visit_first([this](std::span<const rows::Row> sample) -> Result<void> {
+    FLEXI_TRY(begin_check(sample.front()));
+    rows::RowParser parser;
+    if (!parser.parse(sample.front())) return core::ok();
+    for (const auto& field : parser.members())
+      if (const auto* column = column_of(std::string(field.name))) filled_.push_back(column->name);
+    return core::ok();
+  });
+}
+
 Result<void> TableMerge::load_into(TargetTable& writer) {
   UnmatchedRows unmatched;
   std::unique_ptr<RowsCheck> check;
   std::optional<RowLoader> loader;
   const auto begin = [&](const rows::Row& first) -> Result<void> {
-    if (options_.create && !attempt_.fits_first) {
-      auto begun = begin_rows_check(session_.store, options_, {}, first);
-      if (!begun || !begun.value()) return again(Retry::fit_first);
-      check = std::move(begun).value();
-    }
+    FLEXI_TRY(check, begin_check(first));
     loader.emplace(session_.store, options_, writer, RowLoader::Columns{changes_.key, ignored_}, check.get(),
                    unchanged_.get());
     return writer.set_roles({});
@@ -166,7 +184,7 @@ Result<void> TableMerge::load_into(TargetTable& writer) {
   };
   FLEXI_TRY(content_.rows->replay(load_batch));
   FLEXI_TRY(comparison_.new_rows, content_.rows->wait());
-  if (!loader) return core::ok();
+  if (!loader) return content_.is_partial ? core::ok() : follow_empty_source();
   filled_ = loader->filled_columns();
   const auto keeps_numbers = [](auto* column) {
     return column->rules.type == Type::integer || column->rules.type == Type::uuid;

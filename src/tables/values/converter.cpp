@@ -158,8 +158,14 @@ Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& col
   return Value{Value::Kind::number, text};
 }
 
+/// Whether a source's JSON value is stored as its JSON text, so that "1" and 1 stay apart.
+bool Converter::keeps_json_text(const ColumnRules& column) const {
+  return column.type == Type::text && (column.typing != Typing::server || !is_change_);
+}
+
 Value Converter::of_null(std::string_view field, const ColumnRules& column) const {
-  if (!source_ || (column.typing == Typing::server && column.type != Type::json)) return {};
+  const bool holds_json = column.typing != Typing::server || column.type == Type::json || keeps_json_text(column);
+  if (!source_ || !holds_json) return {};
   const auto marks_field = [field](auto& object) { return object.kind == rows::kJsonNullKind && object.name == field; };
   return std::ranges::any_of(source_->objects, marks_field) ? Value{Value::Kind::json, "null"} : Value();
 }
@@ -219,12 +225,12 @@ Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& c
     FLEXI_TRY(const auto number, read_number(field.text, column));
     return as_integer(number, *this);
   }
-  if (column.typing == Typing::server) return of_server_string(field.text, column);
   const auto was = [&](Type type) {
     const auto* source = source_column(field.name);
     return source && !source->is_array && source->type == type;
   };
-  if (column.type == Type::text && was(Type::json)) return as_json(field.text);
+  if (keeps_json_text(column) && was(Type::json)) return as_json(field.text);
+  if (column.typing == Typing::server) return of_server_string(field.text, column);
   if (column.type == Type::bytes && is_hex(field.text, kAnyHexDigits) && !was(Type::text)) return of_hex(field.text);
   return read(field.text, column);
 }

@@ -216,6 +216,7 @@ Result<void> ColumnFitter::fit_nearest_type(KnownField& known, const Column* dec
   NearestColumn nearest(column.change, traits_.engine, copied_types_);
   FLEXI_TRY(declared ? nearest.follow(*converter_.source(), *declared) : core::ok());
   FLEXI_TRY(nearest.admit(field, value));
+  FLEXI_TRY(declared && !is_current(known) ? follow_native_type(column, *declared) : core::ok());
 
   const bool is_settled = column.change.nearest == before;
   if (!is_settled) ++column.version;
@@ -223,6 +224,19 @@ Result<void> ColumnFitter::fit_nearest_type(KnownField& known, const Column* dec
   known.range = nearest.range();
   known.takes_any_value = !known.range.is_limited() && !nearest.follows_values();
   if (is_settled) known.forms.add(field, is_cell, value.type);
+  return core::ok();
+}
+
+Result<void> ColumnFitter::follow_native_type(PlannedColumn& column, const Column& declared) const {
+  auto& change = column.change;
+  const bool is_native = converter_.source()->engine == traits_.engine && !declared.native_type.empty();
+  if (!is_native || !change.existing || !change.existing->nearest) return core::ok();
+  FLEXI_TRY(const bool holds_it, store_.holds_native_type(options_.table, *change.existing, declared));
+  if (holds_it) return core::ok();
+  change.wanted = declared;
+  change.wanted.name = change.existing->name;
+  change.engine = traits_.engine;
+  column.is_copied = true;
   return core::ok();
 }
 

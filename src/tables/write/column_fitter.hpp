@@ -64,6 +64,7 @@ class ColumnFitter {
   void apply_cast(PlannedColumn& column, std::string_view field);
   core::Result<void> fit_nearest_type(KnownField& known, const Column* declared, const runtime::JsonMember& field,
                                       bool is_cell);
+  core::Result<void> follow_native_type(PlannedColumn& column, const Column& declared) const;
   core::Result<void> fit_declared_type(PlannedColumn& column, const Column* declared) const;
   core::Result<void> fit_copied_type(Alteration::ColumnChange& change, const Column* declared,
                                      const runtime::JsonMember& field, bool is_cell) const;

@@ -222,6 +222,14 @@ class TableStore {
   /// @param index how many columns precede it
   /// @return invalid_argument if there cannot be such a column
   virtual core::Result<void> check_new_column(std::string_view name, std::size_t index) const = 0;
+  /// Whether a column has no limit beyond its NearestType, such as an enum's members, that the source's lacks.
+  /// Otherwise alter() widens it.
+  /// @param stored has a NearestType
+  /// @param declared has a native type of Traits::engine
+  virtual core::Result<bool> holds_native_type(const std::string& /*table*/, const TargetColumn& /*stored*/,
+                                               const Column& /*declared*/) {
+    return true;
+  }
   virtual core::Result<void> alter(const TableDefinition& table, const Alteration& alteration) = 0;
   /// The old and new names take effect together.
   virtual core::Result<void> rename_columns(const std::string& table, const Renames& renames);

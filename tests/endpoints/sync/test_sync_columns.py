@@ -244,3 +244,30 @@ def test_the_advice_for_a_new_zone_keeps_the_moments(tmp_path, request):
     out.sql("SET timezone = 'Europe/Berlin'; " + refusal(*command).partition("To fix it: ")[2])
     assert sync(*command).counts == (0, 0, 0, 1)
     assert rows(out, "at = '2024-01-01 10:00Z'") == [(True,), (True,)]
+
+
+def test_an_empty_table_gets_new_columns(request, dwh, tmp_path):
+    origin = open_database(request, "sqlite", "in")
+    origin.sql("CREATE TABLE t (id integer PRIMARY KEY, a text)")
+    command = [tmp_path, origin.address("t"), dwh.address("t")]
+    sync(*command)
+    origin.sql("ALTER TABLE t ADD b integer")
+    assert "added b" in refusal(*command, "--strict")
+    assert sync(*command).table["added"] == ["b"]
+    assert rows(dwh, "b") == []
+    assert sync(*command, "--strict").codes == []
+    origin.sql("INSERT INTO t VALUES (1, 'x', 2)")
+    sync(*command, "--strict")
+    assert rows(dwh, "id, a, b") == [(1, "x", 2)]
+
+
+def test_an_empty_table_that_loses_its_key_is_told_to_be_dropped(request, db, tmp_path):
+    origin = open_database(request, "sqlite", "in")
+    origin.sql("CREATE TABLE t (code integer PRIMARY KEY, a text)")
+    command = [tmp_path, origin.address("t"), db.address("t")]
+    sync(*command)
+    origin.sql("DROP TABLE t")
+    origin.sql("CREATE TABLE t (id integer PRIMARY KEY, a text)")
+    assert "drop the table, and the next run creates it with the new key" in refusal(*command)
+    db.sql("DROP TABLE t")
+    assert sync(*command).table["key"] == ["id"]

@@ -7,7 +7,7 @@ import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
 from mysql_mirror_support import binlog_server  # noqa: F401
 from sql_databases import open_database
-from syncing import sync
+from syncing import refusal, sync
 
 TABLE = "CREATE TABLE t (id int PRIMARY KEY, version int, v {})"
 ROWS = "INSERT INTO t (id, version) VALUES (1, 1), (2, 2), (3, 3)"
@@ -84,3 +84,15 @@ def test_an_index_a_rebuilt_table_or_an_older_state_causes_no_full_read(request,
     assert json.loads(target.sql("SELECT state FROM flexiconnect_syncs")[0][0])["definition"].isdigit()
     target.sql("UPDATE flexiconnect_syncs SET state = json_remove(state, '$.definition')")
     assert sync(*command).counts == (0, 0, 0, 1)
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql", "sqlite"])
+def test_a_dropped_primary_key_causes_a_full_read_that_finds_a_repeated_key(request, tmp_path, engine):
+    source, target = open_database(request, engine, "in"), open_database(request, "sqlite", "out")
+    source.sql("CREATE TABLE t (id int NOT NULL PRIMARY KEY, version int)")
+    source.sql(ROWS)
+    command = [tmp_path, source.address("t"), target.address("t"), "--cursor=version"]
+    sync(*command)
+    for statement in ("DROP TABLE t", "CREATE TABLE t (id int NOT NULL, version int)", ROWS + ", (1, 4)"):
+        source.sql(statement)
+    assert "repeats the key" in refusal(*command)

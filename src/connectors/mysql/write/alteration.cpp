@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "connectors/mysql/write/own_types.hpp"
 #include "connectors/mysql/write/row_size.hpp"
 #include "rows/engine.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -25,6 +26,12 @@ std::string wide_definition(const rows::Column& column, std::string_view engine,
                             const ColumnTypes& types) {
   const auto key_size = key_size_for(column.name, key);
   return types.wide_type(column, engine, key_size) + nullability(key_size);
+}
+
+/// The source may have corrected its rows before it took that type, but the table still has the old ones.
+bool may_refuse_stored_values(const Column& type, const Column& existing, const ColumnChange& change) {
+  const bool is_planned_conversion = type.family != existing.family && change.nearest != change.existing->nearest;
+  return !is_planned_conversion && !holds_values_of(type, existing);
 }
 
 /// The definitions of one alteration's columns, without their names.
@@ -70,10 +77,10 @@ class ColumnDefinitions {
     auto nearest = *change.nearest;
     const bool is_as_declared = tables::NearestType::declared(change.wanted, change.engine).type == nearest.type;
     auto sql = is_as_declared ? types_.own_type(change.wanted, change.engine, key_size > 0) : "";
-    if (sql.empty()) {
+    const auto* existing = change.existing ? &table_.columns[change.existing->index] : nullptr;
+    if (sql.empty() || (existing && may_refuse_stored_values(column_of_type(sql), *existing, change))) {
       const bool needs_room = nearest.type.length > 0 && key_size == 0;
       if (needs_room && !size_.try_inline(Column::of("", mysql_type(nearest.type, 0)))) nearest.type = nearest.widest;
-      const auto* existing = change.existing ? &table_.columns[change.existing->index] : nullptr;
       sql = mapped_type(stored_type(nearest), existing, key_size);
     }
     sql += nullability(key_size);

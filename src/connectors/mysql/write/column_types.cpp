@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "connectors/mysql/write/own_types.hpp"
 #include "rows/engine.hpp"
 #include "runtime/config/typed_values.hpp"
 
@@ -112,9 +113,7 @@ Result<ColumnTypes> ColumnTypes::of(WriteSession& session) {
 std::string ColumnTypes::own_type(const rows::Column& column, std::string_view engine, bool is_key) const {
   const auto& native = column.native_type;
   if (engine != kEngine || native.empty()) return {};
-  constexpr std::string_view kCollate = " COLLATE ";
-  const auto split = native.rfind(kCollate);
-  const auto type = Column::of("", native.substr(0, split));
+  const auto type = column_of_type(native);
   const auto& name = type.data_type;
   if (is_key && (name.ends_with("text") || name.ends_with("blob") || name == "json")) return {};
   if (type.family == Family::decimal && !is_mariadb_ &&
@@ -123,9 +122,7 @@ std::string ColumnTypes::own_type(const rows::Column& column, std::string_view e
   if (name == "uuid" || name.starts_with("inet")) return is_mariadb_ ? name : "";
   if (name == "geomcollection") return "geometrycollection";
   if (native.contains('?')) return {};  // the catalog's form of an ENUM member outside the BMP
-  if (type.family != Family::text ||
-      (split != native.npos && collations_.contains(native.substr(split + kCollate.size()))))
-    return native;
+  if (type.family != Family::text || collations_.contains(type.collation)) return native;
   return type.declared + binary_collation();
 }
 

@@ -12,6 +12,7 @@
 #include "connectors/mysql/write/hidden_references.hpp"
 #include "connectors/mysql/write/hidden_triggers.hpp"
 #include "connectors/mysql/write/merge_dialect.hpp"
+#include "connectors/mysql/write/own_types.hpp"
 #include "connectors/mysql/write/references.hpp"
 #include "connectors/mysql/write/registry.hpp"
 #include "connectors/mysql/write/structure.hpp"
@@ -224,6 +225,15 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
 
   Result<void> check_new_column(std::string_view name, std::size_t index) const override {
     return mysql::check_new_column(name, index);
+  }
+
+  Result<bool> holds_native_type(const std::string& name, const tables::TargetColumn& stored,
+                                 const rows::Column& declared) override {
+    FLEXI_TRY(const auto* table, find(name));
+    const auto& column = table->columns.at(stored.index);
+    const auto key_size = std::ranges::count(table->key, column.name) > 0 ? table->key.size() : 0;
+    return has_general_type(column, *stored.nearest, key_size) ||
+           holds_values_of(column, column_of_type(declared.native_type));
   }
 
   Result<void> alter(const tables::TableDefinition& definition, const tables::Alteration& alteration) override {
