@@ -64,17 +64,33 @@ Result<Names> find_time_key(const ComparedTable& table, const tables::SyncChange
   return times;
 }
 
+/// Those of the key's text columns that have become UUIDs in the source, or have ceased to be.
+Names find_uuid_key(const ComparedTable& table) {
+  const auto& last = table.run.survey.state;
+  const auto& types = table.run.state.key_types;
+  const auto uuid = rows::DataType::widest(rows::Type::uuid).str();
+  Names names;
+  for (std::size_t i = 0; i < std::min({last.key.size(), last.key_types.size(), types.size()}); ++i) {
+    const bool has_changed = (last.key_types[i] == uuid) != (types[i] == uuid);
+    if (has_changed && tables::has_name(table.comparison.text_key, last.key[i])) names.push_back(last.key[i]);
+  }
+  return names;
+}
+
+std::string spellings_of(tables::KeySuspects::Kind kind) {
+  using enum tables::KeySuspects::Kind;
+  if (kind == numbers) return "as 1 in one run and as 1.0 in another";
+  if (kind == uuids) return "in two ways, such as with and without hyphens or capital letters";
+  return "in two ways, such as with and without a time of day, a T, a fraction or a zone";
+}
+
 /// A text column takes 1 and 1.0 for two keys. They may be, as versions are, so neither is changed into the other.
 Result<void> refuse_respelled_keys(const ComparedTable& table, const tables::KeySuspects& suspects) {
   if (suspects.columns.empty()) return core::ok();
   FLEXI_TRY(const auto count, table.count_respelled_keys(suspects));
   if (count == 0) return core::ok();
-  const std::string spellings =
-      suspects.kind == tables::KeySuspects::Kind::numbers
-          ? "as 1 in one run and as 1.0 in another"
-          : "in two ways, such as with and without a time of day, a T, a fraction or a zone";
-  return core::conflict("the key (" + comma_separated(suspects.columns) + ") is written " + spellings + ", so " +
-                        std::to_string(count) +
+  return core::conflict("the key (" + comma_separated(suspects.columns) + ") is written " +
+                        spellings_of(suspects.kind) + ", so " + std::to_string(count) +
                         " of its rows would be stored twice. Write it as before, in the "
                         "source or with a --step; if these are different keys, add --force");
 }
@@ -117,6 +133,7 @@ Result<void> approve_kept_rows(const ComparedTable& table, std::int64_t kept, ta
   if (changes.inserted == 0 || options.is_forced) return core::ok();
   FLEXI_TRY(const auto numbers, find_numeric_key(run, table.comparison.text_key));
   FLEXI_TRY(refuse_respelled_keys(table, {numbers, tables::KeySuspects::Kind::numbers}));
+  FLEXI_TRY(refuse_respelled_keys(table, {find_uuid_key(table), tables::KeySuspects::Kind::uuids}));
   FLEXI_TRY(const auto times, find_time_key(table, changes));
   return refuse_respelled_keys(table, {times, tables::KeySuspects::Kind::times});
 }

@@ -26,11 +26,18 @@ using tables::has_name;
 
 namespace {
 
+/// An unsigned 64-bit integer travels as a decimal, but is spelled like any integer.
+rows::Type spelling_family(const rows::Column& column, std::string_view engine) {
+  const auto type = rows::type_of(column, engine);
+  return type && type->kind == rows::Kind::uint64 ? rows::Type::integer : column.type;
+}
+
 Names types_of_key(const rows::Schema& source, const Names& key) {
   Names types;
   for (const auto& name : key) {
     const auto* column = tables::find_name(source.columns, name, &rows::Column::name);
-    types.emplace_back(column && !source.engine.empty() ? rows::DataType::widest(column->type).str() : "");
+    const bool has_type = column && !source.engine.empty();
+    types.emplace_back(has_type ? rows::DataType::widest(spelling_family(*column, source.engine)).str() : "");
   }
   return types;
 }

@@ -122,6 +122,7 @@ struct KeySuspects {
   enum class Kind {
     numbers,  ///< 1 and 1.0
     times,    ///< with and without a T, a zone, zeros after the seconds, or the clock of midnight
+    uuids,    ///< with and without hyphens, and in either case
   };
   Names columns{};
   Kind kind = Kind::numbers;

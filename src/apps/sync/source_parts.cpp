@@ -78,10 +78,12 @@ tables::Selection selection_of(const services::broker::JobOptions& job) {
 
 /// A misspelt exclusion would let a table through that must stay where it is.
 Result<std::vector<rows::Schema>> select_tables(const tables::Catalog& catalog, const tables::Selection& selection) {
-  auto required = selection.excluded();
-  std::erase_if(required, tables::Selection::is_pattern);
-  std::ranges::copy(selection.included(), std::back_inserter(required));
-  if (const auto found = catalog.require(required); !found) return core::invalid_argument(found.error().message);
+  auto excluded = selection.excluded();
+  std::erase_if(excluded, tables::Selection::is_pattern);
+  if (const auto found = catalog.require(excluded); !found)
+    return core::invalid_argument(found.error().message + ". If that table was dropped, remove it from --exclude");
+  if (const auto found = catalog.require(selection.included()); !found)
+    return core::invalid_argument(found.error().message);
   return catalog.select(selection);
 }
 

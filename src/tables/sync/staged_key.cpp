@@ -57,6 +57,8 @@ std::string StagedKey::respelled_keys(const KeySuspects& suspects) const {
       plain_values.push_back(alias);
     } else if (suspects.kind == KeySuspects::Kind::numbers) {
       plain_values.push_back(plain_number(alias));
+    } else if (suspects.kind == KeySuspects::Kind::uuids) {
+      plain_values.push_back("lower(replace(" + alias + ", '-', ''))");
     } else {
       plain_values.push_back(plain_day(alias));
       plain_values.push_back(plain_clock(alias));

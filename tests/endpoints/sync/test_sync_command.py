@@ -160,6 +160,7 @@ def test_other_mistakes(tmp_path, shop):
         "use copy": ["cron:@daily", "a.db"],
         "use copy or mirror": ["t.csv", "log:"],
         "has no table user": [shop.address(), "a.db", "--exclude=user"],
+        "remove it from --exclude": [shop.address(), "a.db", "--exclude=dropped"],
         "choose one with --table": [shop.address(), "a.csv"],
         "name the destination's table": [shop.address(), "a.db", "--query=SELECT 1"],
     }.items():

@@ -115,3 +115,37 @@ def test_a_text_key_refuses_only_the_times_that_it_has_already(request, tmp_path
     file_of(tmp_path, "csv", ["2026-03-01T10:00:00.000Z"])
     assert "1 of its rows would be stored twice" in refusal(*command)
     assert rows(out, "count(*)") == [(3,)]
+
+
+@pytest.mark.parametrize("types", [("varchar(36)", "uuid"), ("uuid", "varchar(36)")], ids="-".join)
+def test_a_key_that_becomes_a_uuid_or_text_is_not_stored_twice(request, tmp_path, engine, types):
+    source, out = open_database(request, "postgres", "in"), open_database(request, engine)
+    for night, declared in enumerate(types):
+        source.sql(f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {declared} PRIMARY KEY)")
+        source.sql("INSERT INTO t VALUES ('A0EEBC999C0B4EF8BB6D6BB9BD380A11')")
+        with syncing(tmp_path, source.address("t"), out.address("t"), "--keep") as run:
+            said = run.communicate(timeout=120)
+        assert run.returncode == 0 or (run.returncode == 1 and night == 1), said
+        assert rows(out, "count(*)") == [(1,)]
+
+
+def test_a_key_that_becomes_a_uuid_in_the_same_spelling_keeps_its_rows(request, tmp_path, engine):
+    source, out = open_database(request, "postgres", "in"), open_database(request, engine)
+    for night, declared in enumerate(["text", "uuid"]):
+        source.sql(f"DROP TABLE IF EXISTS t; CREATE TABLE t (id {declared} PRIMARY KEY)")
+        source.sql(f"INSERT INTO t VALUES (md5('stays')::uuid), (md5('{night}')::uuid)")
+        sync(tmp_path, source.address("t"), out.address("t"), "--keep")
+    assert rows(out, "count(*)") == [(3,)]
+
+
+def test_a_cursor_keeps_purged_rows_when_the_key_becomes_an_unsigned_bigint(request, tmp_path, engine):
+    source, out = open_database(request, "mysql", "in"), open_database(request, engine)
+    source.sql("CREATE TABLE t (id int unsigned PRIMARY KEY, version int)")
+    source.sql("INSERT INTO t VALUES (1, 1), (2, 2)")
+    command = [tmp_path, source.address("t"), out.address("t"), "--cursor=version"]
+    sync(*command)
+    source.sql("DELETE FROM t WHERE id = 1")
+    source.sql("ALTER TABLE t MODIFY id bigint unsigned")
+    source.sql("INSERT INTO t VALUES (3, 3)")
+    sync(*command)
+    assert [int(key) for (key,) in rows(out, "id")] == [1, 2, 3]
