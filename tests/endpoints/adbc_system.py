@@ -3,6 +3,7 @@
 
 import functools
 import json
+import os
 import subprocess
 import sys
 import sysconfig
@@ -30,7 +31,7 @@ class Adbc(System):
 
 @functools.cache
 def installed(package):
-    folder = pypi.folder_of(package, "--no-deps", "--no-compile")
+    folder = pypi.folder_of(package, "--no-deps", "--no-compile", platform=os.environ.get("FLEXI_TEST_WHEEL_PLATFORM"))
     assert folder, f"{package} could not be installed"
     return folder
 

@@ -11,9 +11,13 @@ import sys
 INSTALL_SECONDS = 300
 
 
-def folder_of(package, *options):
-    """Where "name==version" is, fetched once into the user's cache; None: it can't be had. `options` are pip's."""
+def folder_of(package, *options, platform=None):
+    """Where "name==version" is, fetched once into the user's cache; None: it can't be had. `options` are pip's.
+    `platform` is a wheel's tag for another processor."""
     folder = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "flexiconnect-tests" / package.replace("==", "-")
+    if platform:
+        folder = folder.parent / platform / folder.name
+        options += (f"--platform={platform}", "--only-binary=:all:")
     folder.parent.mkdir(parents=True, exist_ok=True)
     with folder.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
