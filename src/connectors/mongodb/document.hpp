@@ -3,6 +3,7 @@
 
 #include <bson/bson.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
