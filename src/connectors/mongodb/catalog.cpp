@@ -7,6 +7,7 @@
 
 #include "connectors/mongodb/json/extended_json.hpp"
 #include "runtime/text/hex.hpp"
+#include "tables/schema.hpp"
 
 namespace flexi::connectors::mongodb {
 
