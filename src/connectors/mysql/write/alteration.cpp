@@ -15,10 +15,6 @@ namespace {
 
 using ColumnChange = tables::Alteration::ColumnChange;
 
-std::size_t key_size_for(const std::string& column, const std::vector<std::string>& key) {
-  return std::ranges::count(key, column) > 0 ? key.size() : 0;
-}
-
 std::string nullability(std::size_t key_size) { return key_size > 0 ? " NOT NULL" : " NULL"; }
 
 /// Without its name.

@@ -94,6 +94,10 @@ std::optional<rows::DataType> limited_type_of(const Column& column, std::size_t 
   return type;
 }
 
+std::size_t key_size_for(const std::string& column, const std::vector<std::string>& key) {
+  return std::ranges::count(key, column) > 0 ? key.size() : 0;
+}
+
 std::optional<rows::InferredType> inferred_type_of(const Column& column) {
   if (!column.comment.starts_with(kInferredPrefix)) return std::nullopt;
   return rows::InferredType::parse(std::string_view(column.comment).substr(kInferredPrefix.size()));

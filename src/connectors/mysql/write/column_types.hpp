@@ -19,6 +19,9 @@ namespace flexi::connectors::mysql {
 
 inline constexpr std::string_view kInferredPrefix = "flexiconnect: ", kCopiedPrefix = "flexiconnect: copied ";
 
+/// The number of columns in `key`, or 0 if the column is not one of them.
+std::size_t key_size_for(const std::string& column, const std::vector<std::string>& key);
+
 std::optional<rows::InferredType> inferred_type_of(const Column& column);
 /// None: the column's type is not copied, or the user has changed it.
 std::optional<tables::NearestType> nearest_type_of(const Column& column, std::size_t key_size);
@@ -26,7 +29,7 @@ std::optional<tables::NearestType> nearest_type_of(const Column& column, std::si
 std::optional<rows::DataType> limited_type_of(const Column& column, std::size_t key_size);
 
 /// The nearest type that holds all its values, without a collation.
-/// @param key_size the columns of the key; 0: it is not in the key
+/// @param key_size from key_size_for()
 std::string mysql_type(const rows::DataType& type, std::size_t key_size);
 /// A column is never created as time or json for a source's text, because it could not give that text back.
 const rows::DataType& stored_type(const tables::NearestType& nearest);

@@ -231,7 +231,7 @@ class MysqlStore final : public tables::TableStore, public tables::ReplacingStor
                                  const rows::Column& declared) override {
     FLEXI_TRY(const auto* table, find(name));
     const auto& column = table->columns.at(stored.index);
-    const auto key_size = std::ranges::count(table->key, column.name) > 0 ? table->key.size() : 0;
+    const auto key_size = key_size_for(column.name, table->key);
     return has_general_type(column, *stored.nearest, key_size) ||
            holds_values_of(column, column_of_type(declared.native_type));
   }

@@ -155,7 +155,7 @@ tables::TableDefinition definition_of(const Table& table) {
   tables::TableDefinition definition{
       .name = table.name, .key = table.key, .fold = runtime::folded, .name_for = column_name_for};
   for (const auto& column : table.columns) {
-    const auto key_size = std::ranges::count(table.key, column.name) > 0 ? table.key.size() : 0;
+    const auto key_size = key_size_for(column.name, table.key);
     definition.columns.push_back(target_column_of(column, definition.columns.size(), key_size));
   }
   for (std::size_t i = 0; i < table.is_null_if_absent.size(); ++i)
