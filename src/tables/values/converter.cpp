@@ -16,6 +16,7 @@
 #include "runtime/values/date_time.hpp"
 #include "runtime/values/numbers.hpp"
 #include "tables/values/binary_values.hpp"
+#include "tables/values/json_null.hpp"
 #include "tables/values/unchanged_values.hpp"
 
 namespace flexi::tables {
@@ -158,14 +159,8 @@ Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& col
   return Value{Value::Kind::number, text};
 }
 
-/// Whether a source's JSON value is stored as its JSON text, so that "1" and 1 stay apart.
-bool Converter::keeps_json_text(const ColumnRules& column) const {
-  return column.type == Type::text && (column.typing != Typing::server || !is_change_);
-}
-
 Value Converter::of_null(std::string_view field, const ColumnRules& column) const {
-  const bool holds_json = column.typing != Typing::server || column.type == Type::json || keeps_json_text(column);
-  if (!source_ || !holds_json) return {};
+  if (!source_ || !takes_json_null(column)) return {};
   const auto marks_field = [field](auto& object) { return object.kind == rows::kJsonNullKind && object.name == field; };
   return std::ranges::any_of(source_->objects, marks_field) ? Value{Value::Kind::json, "null"} : Value();
 }
@@ -229,7 +224,7 @@ Result<Value> Converter::of_string(const JsonMember& field, const ColumnRules& c
     const auto* source = source_column(field.name);
     return source && !source->is_array && source->type == type;
   };
-  if (keeps_json_text(column) && was(Type::json)) return as_json(field.text);
+  if (column.type == Type::text && was(Type::json)) return as_json(field.text);  // "1" and 1 stay apart
   if (column.typing == Typing::server) return of_server_string(field.text, column);
   if (column.type == Type::bytes && is_hex(field.text, kAnyHexDigits) && !was(Type::text)) return of_hex(field.text);
   return read(field.text, column);

@@ -105,7 +105,6 @@ class Converter {
   /// Errors of values whose elements the server would read in its own way.
   core::Result<void> check_elements(std::string_view text, const ColumnRules& column) const;
   core::Result<Value> of_server_string(std::string_view text, const ColumnRules& column);
-  bool keeps_json_text(const ColumnRules& column) const;
   Value of_null(std::string_view field, const ColumnRules& column) const;
   bool is_null(std::string_view text, const ColumnRules& column) const;
   const Column* source_column(std::string_view field) { return source_ ? source_->find(field, next_source_) : nullptr; }

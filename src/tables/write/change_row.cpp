@@ -8,6 +8,7 @@
 #include "drivers/changes/row_object.hpp"
 #include "rows/engine.hpp"
 #include "tables/document_key.hpp"
+#include "tables/values/json_null.hpp"
 #include "tables/write/repeated_columns.hpp"
 
 namespace flexi::tables {
@@ -104,9 +105,8 @@ Result<void> ChangeRow::add_document(const Event& event, const TableDefinition& 
 
 Result<void> ChangeRow::add_field(const Event& event, JsonMember field, const TargetColumn& column) {
   const auto& rules = column.rules;
-  const bool takes_json_null = rules.typing != Typing::server || rules.type == Type::json;
   const bool has_unit = rules.is_duration && options_.durations.is_set();
-  if (takes_json_null && std::ranges::count(event.json_nulls, field.name) > 0) {
+  if (takes_json_null(rules) && std::ranges::count(event.json_nulls, field.name) > 0) {
     field = {.name = field.name, .kind = JsonMember::Kind::scalar, .text = "null"};
   } else if (event.foreign && !has_unit) {
     const drivers::changes::SqlType type{.base = column.base_type, .declared = column.declared_type};

@@ -149,3 +149,20 @@ def test_a_text_column_keeps_the_json_that_its_source_has_become(request, tmp_pa
     source.sql("ALTER TABLE t ALTER v TYPE jsonb USING v::jsonb")
     sync(tmp_path, source.address(), target.address())
     assert rows(target) == texts
+
+
+@pytest.mark.parametrize("engine", ["postgres", "mysql", "sqlite"])
+@pytest.mark.parametrize("origin", ["postgres", "mysql"])
+@pytest.mark.extended_unless(engine=["postgres"])
+def test_a_mirrors_text_column_keeps_the_json_of_its_source(request, tmp_path, origin, engine):
+    source, target = open_database(request, origin, "in"), open_database(request, engine, "out")
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, v json)")
+    target.sql("CREATE TABLE t (id int PRIMARY KEY, v text)")
+    expected = []
+    for _ in ("the snapshot", "the changes"):
+        for text in ("null", '"12"', "12", '"abc"', "true", None):
+            source.sql(f"INSERT INTO t VALUES ({len(expected)}, {'NULL' if text is None else f"'{text}'"})")
+            expected.append((len(expected), text))
+        run(tmp_path, "mirror", source.address(), target.address(), "--once")
+        assert rows(target) == expected
+    run(tmp_path, "verify", source.address(), target.address())
