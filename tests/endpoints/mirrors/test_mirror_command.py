@@ -72,6 +72,27 @@ def test_a_plan_and_a_refusal_change_nothing(shop, other, tmp_path):
     assert not shop.slots()
 
 
+def test_a_plan_lists_the_problems_of_the_server_the_user_and_the_tables(pg_database, tmp_path):
+    user = f"owner_{pg_database.name}"
+    pg_database.run(f"CREATE ROLE {user} LOGIN PASSWORD 'secret'")
+    pg_database.run("CREATE TABLE keyless (n int)")
+    pg_database.run(f"ALTER TABLE keyless OWNER TO {user}")
+    source = f"postgres://{user}:secret@127.0.0.1:{pg_database.server.port}/{pg_database.name}"
+    plan = json.loads(run(tmp_path, "mirror", source, "out.db", "--dry-run", "--json", status=1).stdout)
+    for problem, fix in zip(plan["problems"], ["wal_level", "REPLICATION", "REPLICA IDENTITY FULL"], strict=True):
+        assert fix in problem
+
+
+def test_a_plan_estimates_a_table_that_was_never_analysed(shop, other, tmp_path):
+    def estimate():
+        plan = json.loads(run(tmp_path, "mirror", shop.url(), other.url(), "--dry-run", "--json").stdout)
+        return plan["tables"][0]["estimated_rows"]
+
+    shop.sql("CREATE TABLE t (id int PRIMARY KEY) WITH (autovacuum_enabled = false)")
+    shop.sql("INSERT INTO t SELECT generate_series(1, 200); SELECT pg_stat_force_next_flush()")
+    assert eventually(estimate, "the server counts the rows", seconds=20) == 200
+
+
 def test_a_narrow_terminal_shows_the_remedy_whole_and_once(shop, other, tmp_path):
     shop.sql('CREATE TABLE "T" (id int PRIMARY KEY, "New" int); INSERT INTO "T" VALUES (1, 1)')
     other.sql('CREATE TABLE "T" (id int PRIMARY KEY, "Old" int)')

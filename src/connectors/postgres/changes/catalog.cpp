@@ -18,7 +18,7 @@ constexpr std::chrono::seconds kCatalogTimeout{30};
 constexpr const char* kSelectCapturedTable = R"(
 SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistence::text, pg_has_role(relowner, 'USAGE'),
        has_any_column_privilege(c.oid, 'SELECT'), current_user::text, row_security_active(c.oid),
-       (SELECT sum(greatest(reltuples, 0))::bigint FROM pg_class WHERE oid = ANY(CASE c.relkind WHEN 'p' THEN ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid) ELSE ARRAY[c.oid] END)),
+       (SELECT sum(CASE WHEN reltuples > 0 THEN reltuples ELSE pg_stat_get_live_tuples(oid) END)::bigint FROM pg_class WHERE oid = ANY(CASE c.relkind WHEN 'p' THEN ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid) ELSE ARRAY[c.oid] END)),
        (SELECT count(*) FROM pg_depend WHERE refclassid = 'pg_type'::regclass AND deptype = 'n' AND classid IN ('pg_class'::regclass, 'pg_type'::regclass)
         AND refobjid = ANY(ARRAY[c.reltype, (SELECT typarray FROM pg_type WHERE oid = c.reltype)]))
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";

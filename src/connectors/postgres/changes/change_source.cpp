@@ -88,7 +88,8 @@ class ChangeSource final : public core::Source {
     for (const auto& table : choice.tables)
       plan.tables.push_back({.name = table.display_name(), .estimated_rows = table.estimated_rows});
     FLEXI_TRY(plan.not_copied, list_not_copied(catalog));
-    if (const auto inspected = inspect({}); !inspected) plan.problems.push_back(inspected.error().message);
+    for (const auto& checked : {catalog.check_wal_level(), check_replication(catalog, {}), check_tables(catalog)})
+      if (!checked) plan.problems.push_back(checked.error().message);
     return plan;
   }
 
@@ -149,14 +150,23 @@ class ChangeSource final : public core::Source {
   Result<std::string> inspect(const Interrupted& interrupted) const {
     FLEXI_TRY(auto catalog, Catalog::open(address_, interrupted));
     FLEXI_TRY(catalog.check_wal_level());
-    FLEXI_TRY(const auto tables, find_tables(catalog));
+    FLEXI_TRY(check_replication(catalog, interrupted));
+    FLEXI_TRY(check_tables(catalog));
+    return std::string();
+  }
+
+  Result<void> check_replication(Catalog& catalog, const Interrupted& interrupted) const {
     FLEXI_TRY(ReplicationConnection::open(address_, catalog, interrupted, core::Intake::kDefaultStallTimeout));
+    return core::ok();
+  }
+
+  Result<void> check_tables(Catalog& catalog) const {
+    FLEXI_TRY(const auto tables, find_tables(catalog));
     const auto& publication = publication_of(configured_slot());
     FLEXI_TRY(const auto published, catalog.published_tables(publication));
     FLEXI_TRY(publication_statement(catalog, tables, options_.publication.empty() ? "flexiconnect" : publication,
                                     published));
-    FLEXI_TRY(check_generated_columns(catalog, publication, tables, diagnostics()));
-    return std::string();
+    return check_generated_columns(catalog, publication, tables, diagnostics());
   }
 
   static Result<void> check_generated_columns(Catalog& catalog, const std::string& publication,
