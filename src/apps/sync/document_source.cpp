@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/text/cell_values.hpp"
+#include "runtime/text/json.hpp"
 #include "tables/described_rows.hpp"
 #include "tables/document_key.hpp"
 #include "tables/extended_json.hpp"

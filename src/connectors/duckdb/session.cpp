@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/error_codes.hpp"
 #include "formats/parquet/vector_reader.hpp"
 #include "runtime/async/slow_call.hpp"
 #include "tables/write/table_store.hpp"
