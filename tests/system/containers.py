@@ -13,6 +13,7 @@ import socket
 import subprocess
 
 import httpx
+from http_client import Client
 from services import Router, role_of
 
 ON_CONTAINERS = os.environ.get("FLEXI_TEST_ON") == "containers"
@@ -93,7 +94,7 @@ class Containers:
     def client(self, **options):
         own = {name: options.pop(name) for name in ("http2",) if name in options}
         options.pop("verify", None)  # the proxy's certificate is its own authority's
-        return httpx.Client(base_url=self.url, timeout=30, transport=ProxyRouter(self, verify=False, **own), **options)
+        return Client(base_url=self.url, timeout=30, transport=ProxyRouter(self, verify=False, **own), **options)
 
     def running(self):
         return all(part.running() for part in self.parts.values())

@@ -9,7 +9,7 @@ import uuid
 
 import httpx
 import pytest
-from http_client import AUTHORITIES
+from http_client import AUTHORITIES, Client
 from rabbitmq import Ports
 from waiting import eventually
 
@@ -165,7 +165,7 @@ class Services:
 
     def client(self, **options):
         own = {name: options.pop(name) for name in ("http2", "verify") if name in options}
-        return httpx.Client(base_url=self.url, timeout=30, transport=Router(self, **own), **options)
+        return Client(base_url=self.url, timeout=30, transport=Router(self, **own), **options)
 
     def at(self, path):
         return self.parts[role_of("POST", path)]
