@@ -79,10 +79,7 @@ void ColumnPlan::fix(DataType type) {
 void ColumnPlan::declare(const Schema* schema) {
   settled_ = {};
   const auto* source = schema ? schema->find(name_) : nullptr;
-  const auto marks_it = [this](const NativeObject& object) {
-    return object.kind == kJsonNullKind && object.name == name_;
-  };
-  is_json_null_ = source && std::ranges::any_of(schema->objects, marks_it);
+  is_json_null_ = source && rows::is_json_null(*schema, name_);
   is_dynamic_ = schema && engine_named(schema->engine).has_dynamic_types && !(source && source->type == Type::json);
   refuses_non_finite_ = false;
   takes_midnights_ = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>
@@ -13,6 +14,11 @@ namespace flexi::rows {
 
 /// NativeObject::kind in the schema of a row whose field of that name is the JSON value null, rather than NULL.
 inline constexpr std::string_view kJsonNullKind = "json null";
+
+inline bool is_json_null(const Schema& row_schema, std::string_view field) {
+  const auto marks_field = [field](const auto& object) { return object.kind == kJsonNullKind && object.name == field; };
+  return std::ranges::any_of(row_schema.objects, marks_field);
+}
 
 /// Parses the schema that many records share only once.
 class ParsedSchemas {

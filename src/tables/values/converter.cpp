@@ -161,8 +161,7 @@ Result<Value> Converter::convert(const JsonMember& field, const ColumnRules& col
 
 Value Converter::of_null(std::string_view field, const ColumnRules& column) const {
   if (!source_ || !takes_json_null(column)) return {};
-  const auto marks_field = [field](auto& object) { return object.kind == rows::kJsonNullKind && object.name == field; };
-  return std::ranges::any_of(source_->objects, marks_field) ? Value{Value::Kind::json, "null"} : Value();
+  return rows::is_json_null(*source_, field) ? Value{Value::Kind::json, "null"} : Value();
 }
 
 bool Converter::is_null(std::string_view text, const ColumnRules& column) const {

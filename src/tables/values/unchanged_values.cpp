@@ -18,8 +18,7 @@ bool is_unpadded_time(std::string_view text) {
 UnchangedValues::UnchangedValues(std::string_view field, const ColumnRules& column, const Converter& converter)
     : strings_(form_of_strings(field, column, converter)) {
   const auto* source = converter.source();
-  const auto marks_field = [field](auto& object) { return object.kind == rows::kJsonNullKind && object.name == field; };
-  takes_null_ = !source || std::ranges::none_of(source->objects, marks_field);
+  takes_null_ = !source || !rows::is_json_null(*source, field);
   if (column.is_duration || rows::holds_dates(column.type)) return;
   scalars_ = column.typing == Typing::server && column.type == Type::integer ? Form::integer : Form::number;
 }
