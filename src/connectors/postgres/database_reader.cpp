@@ -11,6 +11,7 @@
 #include "connectors/postgres/column_types.hpp"
 #include "connectors/postgres/database_identity.hpp"
 #include "connectors/postgres/driver_options.hpp"
+#include "connectors/postgres/estimated_rows.hpp"
 #include "connectors/postgres/foreign_keys.hpp"
 #include "connectors/postgres/inherited_rows.hpp"
 #include "connectors/postgres/migrations/enum_types.hpp"
@@ -84,10 +85,11 @@ SELECT concat('rows ', sum(pg_stat_get_tuples_inserted(id) + pg_stat_get_tuples_
 FROM tree)";
 
 // A partitioned table has the size of its partitions.
-constexpr const char* kSelectTableSize = R"(
-SELECT coalesce(sum(greatest(reltuples, 0)::bigint), 0)::bigint, coalesce(sum(pg_total_relation_size(oid)), 0)::bigint
+std::string select_table_size() {
+  return "SELECT " + sum_of_estimated_rows() + R"(, coalesce(sum(pg_total_relation_size(oid)), 0)::bigint
 FROM pg_class WHERE relkind <> 'p' AND oid IN (
   SELECT $1::text::oid UNION SELECT relid::oid FROM pg_partition_tree($1::text::oid)))";
+}
 
 /// @return empty if a key cannot be written as a constant
 std::string key_condition(const rows::Schema& table, std::span<const std::string> keys) {
@@ -214,7 +216,7 @@ class DatabaseReader final
   }
 
   Result<tables::TableSize> size_of(const rows::Schema& table) override {
-    FLEXI_TRY(const auto found, ask(kSelectTableSize, {pg::text(relations_.at({table.schema, table.table}).oid)}));
+    FLEXI_TRY(const auto found, ask(select_table_size(), {pg::text(relations_.at({table.schema, table.table}).oid)}));
     return tables::TableSize{.rows = static_cast<std::uint64_t>(found.integer(0, 0)),
                              .bytes = static_cast<std::uint64_t>(found.integer(0, 1))};
   }

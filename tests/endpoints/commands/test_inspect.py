@@ -13,6 +13,7 @@ from mysql_mirror_support import binlog_server  # noqa: F401
 from program import run_cli
 from s3_system import S3
 from sql_databases import ENGINES, open_database
+from waiting import eventually
 
 DIGITS = "(" + " UNION ALL ".join(f"SELECT {n} AS n" for n in range(15)) + ")"
 
@@ -60,6 +61,13 @@ def test_a_database_and_a_query(request, engine, tmp_path):
     inspect(tmp_path, db.address("", "query=DELETE FROM orders RETURNING id"), status=1)
     assert {path: path.read_bytes() for path in tmp_path.iterdir()} == files
     assert len(db.sql("SELECT * FROM orders")) == 1
+
+
+def test_a_table_that_was_never_analysed_has_an_estimate(request, tmp_path):
+    db = open_database(request, "postgres")
+    db.sql("CREATE TABLE t (n int) WITH (autovacuum_enabled = false)")
+    db.sql("INSERT INTO t SELECT generate_series(1, 3000); SELECT pg_stat_force_next_flush()")
+    eventually(lambda: size(tables(tmp_path, db.address())["t"]) == (3000, "estimate"), "an estimate", seconds=20)
 
 
 def test_a_table_that_cannot_be_read_hides_no_other(request, tmp_path):

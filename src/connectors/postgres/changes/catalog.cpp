@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "connectors/postgres/estimated_rows.hpp"
 #include "core/error_codes.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "tables/read/single_snapshot.hpp"
@@ -15,13 +16,17 @@ namespace {
 
 constexpr std::chrono::seconds kCatalogTimeout{30};
 
-constexpr const char* kSelectCapturedTable = R"(
+std::string select_captured_table() {
+  return R"(
 SELECT c.oid::bigint, nspname::text, relname::text, relkind::text, relpersistence::text, pg_has_role(relowner, 'USAGE'),
        has_any_column_privilege(c.oid, 'SELECT'), current_user::text, row_security_active(c.oid),
-       (SELECT sum(CASE WHEN reltuples > 0 THEN reltuples ELSE pg_stat_get_live_tuples(oid) END)::bigint FROM pg_class WHERE oid = ANY(CASE c.relkind WHEN 'p' THEN ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid) ELSE ARRAY[c.oid] END)),
+       (SELECT )" +
+         sum_of_estimated_rows() +
+         R"( FROM pg_class WHERE oid = ANY(CASE c.relkind WHEN 'p' THEN ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid) ELSE ARRAY[c.oid] END)),
        (SELECT count(*) FROM pg_depend WHERE refclassid = 'pg_type'::regclass AND deptype = 'n' AND classid IN ('pg_class'::regclass, 'pg_type'::regclass)
         AND refobjid = ANY(ARRAY[c.reltype, (SELECT typarray FROM pg_type WHERE oid = c.reltype)]))
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = to_regclass($1::text))";
+}
 
 // These queries follow pg_inherits, because pg_partition_tree() would wait for locks.
 constexpr const char* kSelectUnpublishable = R"(
@@ -206,7 +211,7 @@ Result<void> Catalog::with_answers(std::span<const pg::BoundStatement> queries,
 }
 
 std::vector<pg::BoundStatement> Catalog::table_queries(const std::string& quoted, std::uint32_t oid, TableUse use) {
-  std::vector<pg::BoundStatement> queries{{kSelectCapturedTable, {pg::text(quoted)}}};
+  std::vector<pg::BoundStatement> queries{{select_captured_table(), {pg::text(quoted)}}};
   for (const auto* sql : {kSelectFingerprint, kSelectPublishedColumns, kSelectKey})
     queries.push_back({sql, {pg::number(oid)}});
   if (use == TableUse::changes) queries.push_back({kSelectUnpublishable, {pg::text_array({std::to_string(oid)})}});
@@ -231,7 +236,7 @@ Result<void> Catalog::check_wal_level() {
 }
 
 Result<CapturedTable> Catalog::table(const std::string& quoted, TableUse use, std::string* fix) {
-  FLEXI_TRY(const auto rows, ask(kSelectCapturedTable, {pg::text(quoted)}));
+  FLEXI_TRY(const auto rows, ask(select_captured_table(), {pg::text(quoted)}));
   if (rows.size() == 0)
     return core::not_found("there is no table " + quoted +
                            " (names are case-sensitive; write schema.table for another schema)");

@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "connectors/postgres/estimated_rows.hpp"
 #include "core/diagnostics.hpp"
 
 namespace flexi::connectors::postgres {
@@ -30,8 +31,8 @@ Result<tables::SingleRead> begin_single_read(RowScanner& scanner, const core::Di
   const auto order = scanner.key_order();
   auto identity = order.empty() ? "" : std::to_string(scanner.table().oid) + " " + RowScanner::list(order);
   for (const auto& name : scanner.schema().key) identity += " " + scanner.schema().find(name)->native_type;
-  FLEXI_TRY(const auto statistics, scanner.run("SELECT greatest(max(reltuples), 0)::bigint FROM pg_class WHERE oid = " +
-                                               std::to_string(scanner.table().oid)));
+  FLEXI_TRY(const auto statistics, scanner.run("SELECT " + sum_of_estimated_rows() +
+                                               " FROM pg_class WHERE oid = " + std::to_string(scanner.table().oid)));
   const std::uint64_t estimate = std::stoull(std::string(statistics.text(0, 0)));
   return tables::SingleRead{.order = order, .identity = identity, .estimated_rows = estimate};
 }
