@@ -168,6 +168,30 @@ def test_a_foreign_key_acts_only_while_it_exists_and_is_checked(mirror):
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize(
+    "migration",
+    [
+        "ALTER TABLE keyless DROP FOREIGN KEY to_b",
+        "ALTER TABLE b DROP FOREIGN KEY to_a",
+        "RENAME TABLE a TO new_a",
+        "RENAME TABLE a TO swapped, keyless TO a, swapped TO keyless",
+    ],
+    ids=["own key", "parent's key", "rename", "swap"],
+)
+@pytest.mark.extended_unless(migration=["ALTER TABLE b DROP FOREIGN KEY to_a"])
+def test_a_table_without_a_key_follows_an_action_whose_foreign_key_is_gone(mirror, migration):
+    mirror.source.sql(f"""CREATE TABLE a (id int PRIMARY KEY);
+        CREATE TABLE b (id int PRIMARY KEY, p int, CONSTRAINT to_a FOREIGN KEY (p) REFERENCES a (id) {CASCADE});
+        CREATE TABLE keyless (n int, p int, CONSTRAINT to_b FOREIGN KEY (p) REFERENCES b (id) {SET_NULL});
+        INSERT INTO a VALUES (1), (2); INSERT INTO b VALUES (1, 1), (2, 2); INSERT INTO keyless VALUES (1, 1), (2, 2)""")
+    mirror.drain()
+    mirror.source.sql(f"DELETE FROM a WHERE id = 1; UPDATE keyless SET n = n + 10; {migration}")
+    mirror.drain("--no-wait")
+    assert (verified := mirror.verify()).returncode == 0, verified.stdout + verified.stderr
+    mirror.source.sql("UPDATE b SET p = NULL")
+    assert not snapshots(mirror.sync())
+
+
 def test_a_mirror_in_mysql_keeps_its_times(binlog_server, tmp_path):
     source, target = MysqlDatabase(binlog_server), MysqlDatabase(binlog_server)
     for side in (source, target):

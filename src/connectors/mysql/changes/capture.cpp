@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "connectors/mysql/changes/cascade_facts.hpp"
 #include "connectors/mysql/statements.hpp"
 #include "core/diagnostics.hpp"
 #include "core/timestamp.hpp"
@@ -82,6 +83,7 @@ Result<void> Capture::choose_tables() {
     intake.diagnostics().report("table-no-longer-read"_code,
                                 name + " is no longer read; destinations keep the rows that they have");
   }
+  forget_removed_keys(*this);
   for (const auto& [name, rows] : choice.tables) writer.structures().mark_outdated(name);
   if (options.snapshot) return core::ok();
   begin_at(in_choice);

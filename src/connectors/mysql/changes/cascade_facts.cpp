@@ -47,6 +47,15 @@ Result<void> renew_facts(Capture& capture, const std::string& name) {
   return core::ok();
 }
 
+void skip_changes_if_keyless(Capture& capture, const std::string& name) {
+  const auto found = capture.position.tables.find(name);
+  if (found == capture.position.tables.end() || !capture.choice.tables.contains(name)) return;
+  auto& table = found->second;
+  if (table.state != Capture::State::following || !table.definition().key.empty()) return;
+  table.state = Capture::State::waiting;
+  capture.intake.report_notice(name + " needs a new snapshot, because a foreign key has changed");
+}
+
 }  // namespace
 
 int spelling_of(std::string_view text) {
@@ -66,6 +75,21 @@ bool compares_exactly(const rows::Column& column, int spelling) {
   const auto has_collation = [&column](auto* suffix) { return column.native_type.ends_with(suffix); };
   if (has_collation("_bin")) return (spelling & kIrregular) == 0;
   return spelling <= kUpperCase && std::ranges::any_of(kNeutral, has_collation);
+}
+
+void forget_removed_keys(Capture& capture) {
+  const auto& cascades = capture.choice.cascades;
+  for (auto& [name, facts] : capture.position.cascade_facts) {
+    const binlog::TableName table{.database = capture.server.database(), .table = name};
+    const auto is_removed = [&](const std::string& signature) {
+      return std::ranges::count(cascades.keys_of(table), signature, &ActingKey::signature) == 0;
+    };
+    const auto removed_count = std::erase_if(facts.keys, is_removed);
+    if (removed_count == 0 || !capture.options.snapshot || capture.options.cascades == "ignore") continue;
+    skip_changes_if_keyless(capture, name);
+    for (const auto& [dependent, cause] : cascades.dependents(capture.server.normal(table)))
+      skip_changes_if_keyless(capture, dependent);
+  }
 }
 
 Result<std::vector<std::string>> begin_cascade_facts(Capture& capture) {

@@ -23,6 +23,9 @@ int spelling_of(std::string_view text);
 /// Whether values of this spelling are equal in the column only if their bytes are.
 bool compares_exactly(const rows::Column& column, int spelling);
 
+/// After the catalog has been read. The unread log may hold actions of foreign keys that the catalog no longer shows.
+/// A table without a key that they can reach gets a new snapshot, because its later changes would not find their rows.
+void forget_removed_keys(Capture& capture);
 /// Before snapshots.
 /// @return the tables that get one
 core::Result<std::vector<std::string>> begin_cascade_facts(Capture& capture);
