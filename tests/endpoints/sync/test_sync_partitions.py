@@ -84,6 +84,8 @@ def test_partitions_run_at_once(dwh, tmp_path):
 def test_a_run_waits_for_a_file_that_another_is_creating(dwh, tmp_path):
     libc, closed = ctypes.CDLL(None), 0x18  # IN_CLOSE
     file = tmp_path / "dwh.duckdb"
+    dwh.load("id|2")
+    finished = file.rename(tmp_path / "finished.duckdb")
     file.write_bytes(b"")
     with open(libc.inotify_init(), "rb", buffering=0) as events:
         libc.inotify_add_watch(events.fileno(), bytes(file), closed)
@@ -91,9 +93,10 @@ def test_a_run_waits_for_a_file_that_another_is_creating(dwh, tmp_path):
             for _ in range(4):  # more than one attempt needs
                 assert select.select([events], [], [], 20)[0], run.communicate(timeout=60)
                 events.read(4096)
-            file.unlink()
+            finished.replace(file)
             said = run.communicate(timeout=60)
     assert run.returncode == 0, said
+    assert dwh.texts("id") == ["1"]
 
 
 @pytest.mark.parametrize("dwh", ["sqlite"], indirect=True)
