@@ -40,7 +40,11 @@ def until(client, what, seconds=60, **fields):
     def found():
         read = ledger(client)
         return read if read["adds_up"] and all(read[name] == value for name, value in fields.items()) else None
-    return eventually(found, f"{what}: {fields}", seconds=seconds, interval=0.1)
+    try:
+        return eventually(found, f"{what}: {fields}", seconds=seconds, interval=0.1)
+    except AssertionError as failure:
+        failure.add_note(f"the ledger: {ledger(client)}")
+        raise
 
 
 def told(client, message, state, seconds=60):
@@ -230,6 +234,7 @@ def test_what_another_brokers_operator_discards_is_discarded(cluster, make_insta
         told(client, message, "dead_lettered")
         told(other, message, "dead_lettered")  # any broker finds the letter
         system.start("logger")
+        until(client, "its broker has seen the letter", dead_lettered=1)
         envelope(other.delete(f"/dlq/{message}"), 200)
         until(client, "it is discarded", discarded=1, dead_lettered=0, in_flight=0, accepted=1)
 

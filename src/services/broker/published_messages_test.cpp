@@ -150,7 +150,9 @@ struct PublishedMessagesTest : testing::Test {
       const auto its = [&](auto& letter) { return letter.action == action; };
       sight.dead = std::count_if(letters.letters.begin(), letters.letters.end(), its);
     }
-    co_return sights;
+    const auto seen = sights;
+    if (after_look) std::exchange(after_look, {})();
+    co_return seen;
   }
   core::awaitable<Result<core::KnownIds>> ask(std::string action, std::vector<MessageId> ids) {
     if (down.contains(action)) co_return core::unavailable("it is down");
@@ -208,6 +210,7 @@ struct PublishedMessagesTest : testing::Test {
   std::set<std::string> stored, down;  ///< "action id"; actions
   core::Timestamp kept_since{};
   bool blind = false;
+  std::function<void()> after_look;  ///< runs once, between counting the dead letters and listing them
   runtime::Metrics metrics;
   runtime::Shards shards{1};
   std::optional<PublishedMessages> messages;
@@ -400,6 +403,34 @@ TEST_F(PublishedMessagesTest, WhoeverTookALetterOutDiscardedItUnlessItTurnsUp) {
   EXPECT_EQ(notes.discarded, 1u);
   EXPECT_EQ(line().accepted, 1);
   EXPECT_EQ(line().unaccounted(), 0);
+}
+
+TEST_F(PublishedMessagesTest, ADiscardIsNoticedAfterTheLetterWasCountedInAnotherBrokersHand) {
+  ASSERT_TRUE(publish("a"));
+  letters.add("a");
+  pass(3s);
+  letters.letters.clear();  // RabbitMQ does not count a letter that somebody is reading
+  after_look = [this] { letters.add("a"); };
+  pass(10s);
+  EXPECT_EQ(line().dead_lettered, 1);
+  letters.letters.clear();
+  pass(10s);
+  EXPECT_EQ(line().dead_lettered, 0);
+  pass(61s);
+  EXPECT_EQ(notes.discarded, 1u);
+}
+
+TEST_F(PublishedMessagesTest, ADiscardIsCountedAfterAnotherLetterLeftBetweenCountAndList) {
+  ASSERT_TRUE(publish("a"));
+  letters.add("a");
+  pass(3s);
+  letters.letters.clear();
+  pass(10s);
+  letters.add("foreign");
+  after_look = [this] { letters.letters.clear(); };
+  pass(10s);
+  pass(61s);
+  EXPECT_EQ(notes.discarded, 1u);
 }
 
 TEST_F(PublishedMessagesTest, MoreDeadLettersThanAreLookedAtHideNoLossAndMakeNone) {

@@ -161,7 +161,7 @@ core::awaitable<void> PublishedTracker::look(CallContext context) {
 bool PublishedTracker::must_list(const Followed& followed, const QueueSight& sight,
                                  const core::PublishedCount& count) const {
   const bool changed = followed.listed != sight.dead;
-  if (count.dead > 0 && changed) return true;
+  if (count.dead + count.gone > 0 && changed) return true;
   return sight.dead > 0 && count.under_way + count.gone > 0 &&
          (changed || ports_.ticks() - followed.listed_at >= kListAgain);
 }
@@ -176,9 +176,10 @@ core::awaitable<void> PublishedTracker::list_letters(const std::map<std::string,
   for (auto& [action, followed] : followed_) {
     auto& ids = letters[action];
     const auto sight = sights.find(action);
-    followed.listed = sight == sights.end() ? 0 : sight->second.dead;
+    // The queue's count omits letters that somebody else was reading at that moment, so the list may be longer.
+    followed.listed = std::max<std::int64_t>(sight == sights.end() ? 0 : sight->second.dead, std::ssize(ids));
     followed.listed_at = ports_.ticks();
-    followed.unlisted = std::max<std::int64_t>(followed.listed - static_cast<std::int64_t>(ids.size()), 0);
+    followed.unlisted = followed.listed - std::ssize(ids);
     if (followed.unlisted == 0 && page.value().next.empty())
       complete.emplace(action, std::set<MessageId>(ids.begin(), ids.end()));
     co_await mark(action, std::move(ids), Published::State::dead, context);
