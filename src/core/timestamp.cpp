@@ -46,7 +46,7 @@ bool take(std::string_view& text, std::string_view any_of) {
 
 Result<Timestamp> parse_rfc3339(std::string_view text) {
   const auto bad = [] { return invalid_argument("a time must look like 2026-11-24T09:30:00Z (RFC 3339)"); };
-  int year, month, day, hour = 0, minute = 0, second = 0;
+  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0;
   if (!take_number(text, 4, year) || !take(text, "-") || !take_number(text, 2, month) || !take(text, "-") || !take_number(text, 2, day)) return bad();
   const ch::year_month_day date{ch::year(year), ch::month(unsigned(month)), ch::day(unsigned(day))};
   if (!date.ok()) return bad();
