@@ -4,6 +4,7 @@
 #include <capnp/rpc.capnp.h>
 #include <kj/exception.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <unordered_set>
