@@ -55,6 +55,7 @@ struct SyncInput {
 
   std::optional<Names> key{};
   std::string cursor{};
+  bool requires_cursor = true;   ///< false: a file may lack that column, because another table has it
   std::string settings{};        ///< a digest of all else that decides its rows
   std::string rules = kNoRules;  ///< a digest of its query, filters, masks and steps
 

@@ -145,7 +145,7 @@ Result<void> TableRead::check_file_cursor() {
   if (!input_.has_files() || input_.cursor.empty() || spool_.size() == 0) return core::ok();
   FLEXI_TRY(const bool has_cursor, check_versions(spool_, input_.cursor));
   if (has_cursor) return core::ok();
-  if (job_.inputs.size() == 1)
+  if (input_.requires_cursor)
     return core::invalid_argument("--cursor: " + input_.name + " has no column " + input_.cursor +
                                   (input_.steps.empty() ? "" : " after its steps"));
   result_.changes.remarks.push_back("it has no column " + input_.cursor);

@@ -89,6 +89,8 @@ core::Result<void> apply_configured_sync(const Settings& settings, const std::st
   if (!given.job.query.empty()) job.query_file.clear();
   if (!given.job.query_file.empty()) job.query.clear();
   if (!given.job.include.empty()) choose_queries(job, configured.job);
+  if (!given.job.include.empty() || !given.job.exclude.empty())
+    job.configured_patterns = {.include = configured.job.include, .exclude = configured.job.exclude};
   return core::ok();
 }
 

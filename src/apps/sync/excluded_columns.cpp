@@ -41,6 +41,7 @@ class Exclusion {
       else lacking.push_back(&part);
     }
     FLEXI_TRY(add_to_denied(lacking));
+    if (!is_used_) is_used_ = std::ranges::any_of(source_.skipped, std::bind_front(&Exclusion::is_for_skipped, this));
     FLEXI_TRY(add_to_undescribed(undescribed));
     // A job's exclusion may be for a table that this run leaves out.
     for (const auto& table : source_.catalog) {
@@ -64,7 +65,8 @@ class Exclusion {
 
   bool names_table() const {
     const auto is_named = [this](const auto& table) { return concerns(table); };
-    return std::ranges::any_of(source_.parts, is_named) || std::ranges::any_of(source_.catalog, is_named);
+    return std::ranges::any_of(source_.parts, is_named) || std::ranges::any_of(source_.skipped, is_named) ||
+           std::ranges::any_of(source_.catalog, is_named);
   }
 
   bool is_column(const std::string& name) {
@@ -74,6 +76,14 @@ class Exclusion {
 
   bool has_column(const rows::Schema& table) {
     return std::ranges::any_of(table.columns, [this](auto& column) { return is_column(column.name); });
+  }
+
+  bool has_field(const TableFields& fields) {
+    return std::ranges::any_of(fields.names, std::bind_front(&Exclusion::is_column, this));
+  }
+
+  bool is_for_skipped(const SourcePart& part) {
+    return concerns(part) && (part.input.name == pattern_ || has_field(fields_of_tables({&part, 1})));
   }
 
   void add_to(SourcePart& part) {
@@ -104,10 +114,10 @@ class Exclusion {
     }
     if (parts.back()->input.child)
       return core::invalid_argument("with child tables, --exclude-column must name one table, as in comments.email");
-    SourceParts sampled;
-    for (const auto* part : parts) sampled.parts.push_back(*part);
+    std::vector<SourcePart> sampled;
+    for (const auto* part : parts) sampled.push_back(*part);
     const auto fields = fields_of_tables(sampled);
-    is_used_ = std::ranges::any_of(fields.names, std::bind_front(&Exclusion::is_column, this));
+    is_used_ = has_field(fields);
     if (!is_used_ && fields.failure) return *fields.failure;
     return core::ok();
   }

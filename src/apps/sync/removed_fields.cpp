@@ -37,9 +37,11 @@ std::set<std::string> find_optional_fields(const SourceParts& source, const tabl
   const auto paths = removed_paths(steps);
   if (paths.empty() || !source.selection || source.parts.back().input.child) return optional;
   // An unreadable table fails on its own later.
-  auto fields = fields_of_tables(source).names;
+  auto fields = fields_of_tables(source.parts).names;
   for (const auto& table : source.catalog)
     for (const auto& column : table.columns) fields.insert(column.name);
+  const auto is_found = [&fields](auto& path) { return fields.contains(path.segments.front().name); };
+  if (!std::ranges::all_of(paths, is_found)) fields.merge(fields_of_tables(source.skipped).names);
   for (const auto& path : paths) {
     const auto& name = path.segments.front().name;
     const auto* only_spelling = tables::find_similar_name(fields, name, std::identity());

@@ -35,6 +35,10 @@ struct SourceParts {
   /// That has listed `catalog`, so further questions need no new connection. Null for ADBC, whose driver may lock a
   /// file that is also the destination.
   std::shared_ptr<tables::Database> database{};
+  /// The tables of the job that flags leave out of this run. A setting may be only for them.
+  std::vector<SourcePart> skipped{};
+
+  bool is_one_table() const { return parts.size() == 1 && skipped.empty(); }
 };
 
 using ListStates = std::function<core::Result<std::vector<tables::SyncState>>(const SourcePart& any)>;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "apps/flows/addresses/plain_paths.hpp"
@@ -125,6 +126,28 @@ Result<SourceParts> list_parts(const CustomActionOptions& action, const std::str
                            is_database(to) ? std::bind_front(states_in_database, to) : ListStates());
 }
 
+/// Those that the job has without --include and --exclude. None: it has no such flags.
+std::vector<SourcePart> list_configured_parts(CustomActionOptions action, const std::string& table) {
+  const auto& patterns = action.job.configured_patterns;
+  if (!patterns) return {};
+  action.job.include = patterns->include;
+  action.job.exclude = patterns->exclude;
+  auto source = list_parts(action, table);
+  if (!source) return {};  // the flags may avoid that mistake
+  return std::move(source.value().parts);
+}
+
+Result<SourceParts> list_chosen_and_skipped_parts(const CustomActionOptions& action, const std::string& table) {
+  // First, because a role may allow only one connection.
+  auto configured = list_configured_parts(action, table);
+  FLEXI_TRY(auto source, list_parts(action, table));
+  std::set<std::string> chosen;
+  for (const auto& part : source.parts) chosen.insert(part.input.name);
+  std::erase_if(configured, [&chosen](const SourcePart& part) { return chosen.contains(part.input.name); });
+  source.skipped = std::move(configured);
+  return source;
+}
+
 std::vector<std::int64_t> estimates_for(const CustomActionOptions& action, const SourceParts& source,
                                         tables::TableSink& sink) {
   using States = std::vector<tables::SyncState>;
@@ -155,7 +178,7 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
   const auto table = writes_tables ? table_in_address(destination) : action.job.table;
   std::optional<EarlyConnection> early;
   if (is_database(action.from.front().url)) early.emplace(to);
-  FLEXI_TRY(auto source, list_parts(action, table));
+  FLEXI_TRY(auto source, list_chosen_and_skipped_parts(action, table));
   if (early) early->wait();
   FLEXI_TRY(children.add_parts(source, table));
   if (auto& name = source.parts.front().input.name; name.empty()) {

@@ -29,7 +29,7 @@ bool may_have_column(const SourcePart& part, const std::string& name) {
 
 /// By the first rows of a file.
 bool may_have_field(const SourcePart& part, const std::string& name) {
-  const auto fields = fields_of_tables({.parts = {part}}).names;
+  const auto fields = fields_of_tables({&part, 1}).names;
   return fields.empty() || tables::find_name(fields, name, std::identity()) != nullptr;
 }
 
@@ -73,6 +73,7 @@ class TableChoices {
   TableChoices(SourceParts& source, const services::broker::JobOptions& job, const std::string& alias)
       : source_(source), alias_(alias) {
     for (const auto& part : source.parts) names_.insert(part.input.name);
+    for (const auto& part : source.skipped) names_.insert(part.input.name);
     for (const auto& table : source.catalog) names_.insert(tables::display_name(table.schema, table.table));
     for (const auto& [section, table] : job.tables)
       if (table.has_query()) names_.insert(table.name_or(section));
@@ -88,7 +89,7 @@ class TableChoices {
       const auto is_there = [&](const std::string& name) {
         return may_have_column(part, name) || may_gain_column(part, name, action);
       };
-      const bool applies = names_table || source_.parts.size() == 1 || std::ranges::all_of(key, is_there);
+      const bool applies = names_table || source_.is_one_table() || std::ranges::all_of(key, is_there);
       if (applies) part.input.key = key;
       return applies;
     });
@@ -97,8 +98,8 @@ class TableChoices {
   Result<void> apply_cursors(const services::broker::CustomActionOptions& action) {
     return for_each_choice("--cursor", action.job.cursor, [&](SourcePart& part, const std::string& column, bool) {
       part.input.cursor = column == "none" ? "" : column;
-      // The engine checks a single file.
-      if (column != "none" && part.input.has_files() && source_.parts.size() > 1)
+      part.input.requires_cursor = source_.is_one_table();  // so the engine checks a file
+      if (column != "none" && part.input.has_files() && !part.input.requires_cursor)
         return may_gain_column(part, column, action) || may_have_field(part, column);
       return column == "none" || may_have_column(part, column);
     });
@@ -118,7 +119,7 @@ class TableChoices {
       for (const auto& name : {input.name, alias_})
         if (by_table.contains(name)) own.add(by_table.at(name));
       FLEXI_TRY(check_columns(part, "a filter", fields_in(own.conditions)));
-      if (source_.parts.size() == 1) own.add(common);
+      if (source_.is_one_table()) own.add(common);
       const auto is_excluded = [&input](auto& mask) { return tables::has_name(input.excluded, mask.first); };
       std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.required_masks.push_back(mask.first);
@@ -169,13 +170,19 @@ class TableChoices {
       const auto colon = text.find(':');
       const auto pattern = is_general(text) ? "*" : text.substr(0, colon), value = text.substr(colon + 1);
       if (value.empty()) return core::invalid_argument(flag + " " + text + " names no column");
+      const auto matches = [&](const SourcePart& part) {
+        return pattern == alias_ || tables::Selection::matches(pattern, "", part.input.name);
+      };
       bool has_tables = false, is_used = false;
       for (auto& part : source_.parts) {
-        if (pattern != alias_ && !tables::Selection::matches(pattern, "", part.input.name)) continue;
+        if (!matches(part)) continue;
         has_tables = true;
         is_used |= choose(part, value, !is_general(text));
       }
-      if (is_used) continue;
+      const auto is_for = [&](SourcePart& part) {
+        return is_general(text) ? choose(part, value, false) : matches(part);
+      };
+      if (is_used || std::ranges::any_of(source_.skipped, is_for)) continue;
       if (is_general(text))
         return core::invalid_argument(flag + ": no table has " + text + " (for one table, write TABLE:COLUMN)");
       if (has_tables) return core::invalid_argument(flag + ": " + pattern + " has no column " + value);
@@ -197,11 +204,13 @@ class TableChoices {
 
   /// A misspelt one would mask nothing. The engine checks those of a single table.
   Result<void> check_common_masks(const RowRules& common) const {
-    if (common.masks.empty() || source_.parts.size() == 1) return core::ok();
+    if (common.masks.empty() || source_.is_one_table()) return core::ok();
     if (source_.parts.back().input.child)
       return core::invalid_argument("with child tables, each mask must name its table, as in comments.email=NULL");
-    const auto fields = fields_of_tables(source_);
+    auto fields = fields_of_tables(source_.parts);
     if (fields.failure) return *fields.failure;
+    const auto is_found = [&fields](auto& mask) { return fields.names.contains(mask.first); };
+    if (!std::ranges::all_of(common.masks, is_found)) fields.names.merge(fields_of_tables(source_.skipped).names);
     for (const auto& [column, expression] : common.masks)
       if (!fields.names.contains(column))
         return core::invalid_argument("a mask names the column \"" + column + "\", which no table has" +
@@ -265,7 +274,7 @@ Result<void> apply_table_choices(SourceParts& source, const services::broker::Cu
   return choices.apply_steps(action.job.tables);
 }
 
-TableFields fields_of_tables(const SourceParts& source) {
+TableFields fields_of_tables(std::span<const SourcePart> parts) {
   constexpr std::uint64_t kSampledRows = 1'000;
   engine::ColumnNames fields;
   rows::RowParser parser;
@@ -278,7 +287,7 @@ TableFields fields_of_tables(const SourceParts& source) {
     return read_opened_source(*opened, {.visit = add_fields, .limit = kSampledRows});
   };
   std::optional<core::Error> failure;
-  for (const auto& part : source.parts) {
+  for (const auto& part : parts) {
     for (const auto& column : part.schema.columns) fields.names.insert(column.name);
     if (!part.schema.columns.empty() || part.input.kind == engine::SyncInput::Kind::pipe) continue;
     if (const auto sampled = sample(part); !sampled && !failure) failure = sampled.error();
@@ -291,8 +300,9 @@ Result<std::vector<std::string>> casts_of_parts(const SourceParts& source, const
   std::vector<std::string> options(source.parts.size());
   for (const auto& cast : parsed) {
     // Otherwise it is for a field that a step adds, or each table reports it.
-    const bool has_table =
-        std::ranges::any_of(source.parts, std::bind_front(may_apply, cast)) || names_listed_table(cast, source);
+    const auto applies = std::bind_front(may_apply, cast);
+    const bool has_table = std::ranges::any_of(source.parts, applies) || std::ranges::any_of(source.skipped, applies) ||
+                           names_listed_table(cast, source);
     for (std::size_t i = 0; i < options.size(); ++i)
       if (!has_table || may_apply(cast, source.parts[i]))
         options[i] += (options[i].empty() ? "" : ",") + cast.subject + "=" + cast.type;

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ struct TableFields {
   std::optional<core::Error> failure{};  ///< of the first table that could not be read
 };
 /// Those of all tables. Where no catalog lists them, it reads the first rows.
-TableFields fields_of_tables(const SourceParts& source);
+TableFields fields_of_tables(std::span<const SourcePart> parts);
 
 /// @return the option `cast` for each part
 core::Result<std::vector<std::string>> casts_of_parts(const SourceParts& source, const std::vector<std::string>& casts);

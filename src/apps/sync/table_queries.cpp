@@ -25,6 +25,11 @@ Result<SourceParts> list_plain_tables(CustomActionOptions action, const tables::
   std::erase_if(job.include, is_query);
   std::erase_if(job.exclude, is_query);
   if (job.include.empty()) {
+    // The job may have further tables than this run.
+    if (const auto& configured = job.configured_patterns) {
+      const auto excluded = tables::Selection("*", tables::comma_separated(configured->exclude)).excluded();
+      std::erase_if(job.exclude, [&excluded](const std::string& name) { return tables::has_name(excluded, name); });
+    }
     const auto unknown = std::ranges::find_if_not(job.exclude, tables::Selection::is_pattern);
     if (unknown != job.exclude.end()) return core::invalid_argument("the job has no table " + *unknown + " to exclude");
     return SourceParts{.selection = tables::Selection(tables::comma_separated(queries), "")};

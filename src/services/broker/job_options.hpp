@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,13 @@ struct JobOptions {
   std::int64_t jobs = 0;
   bool keep = false, deletes = false, force = false, strict = false;
   std::map<std::string, JobTableOptions> tables{};
+
+  struct Patterns {
+    std::vector<std::string> include{}, exclude{};
+    friend bool operator==(const Patterns&, const Patterns&) = default;
+  };
+  /// Not a setting: those of the configured job, if flags have changed them.
+  std::optional<Patterns> configured_patterns{};
 
   /// Whether the action consists of runs, instead of delivering each message.
   bool has_runs() const { return replace || sync; }

@@ -4,6 +4,7 @@
 import json
 import re
 import socket
+from itertools import product
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
@@ -233,3 +234,73 @@ def test_a_query_that_a_run_leaves_out_has_not_left_the_source(tmp_path, configu
     configure(TOTALS + TOTALS.replace("tables.totals", "tables.again"))
     sync(tmp_path, "shop")
     assert sync(tmp_path, "shop", "--include=totals").codes == []
+
+
+def two_tables(request, folder, kind):
+    """@return the address of a source in which only `users` has email and seen, and the settings that it needs"""
+    if kind == "files":
+        (folder / "users.csv").write_text("uid,email,seen\n1,a@example.com,5\n")
+        (folder / "orders.csv").write_text("id,total\n1,10\n2,20\n")
+        return "*.csv", ""
+    source = open_database(request, "sqlite", "in")
+    source.sql("CREATE TABLE people (uid integer PRIMARY KEY, email text, seen integer)")
+    source.sql("INSERT INTO people VALUES (1, 'a@example.com', 5)")
+    source.sql("CREATE TABLE sales (id integer PRIMARY KEY, total integer)")
+    source.sql("INSERT INTO sales VALUES (1, 10), (2, 20)")
+    settings = 'include = ["*"]\n'
+    for table, name in (("people", "users"), ("sales", "orders")):
+        if kind == f"{name} is a query":
+            settings += f'exclude = ["{table}"]\ntables.{name}.query = "SELECT * FROM {table}"\n'
+        else:
+            source.sql(f"ALTER TABLE {table} RENAME TO {name}")
+    return source.address(), settings
+
+
+SOURCES = ["files", "tables", "users is a query", "orders is a query"]
+SETTINGS_FOR_USERS = [
+    'key = ["users:uid"]',
+    'key = ["use*:uid"]',
+    'cursor = ["users:seen"]',
+    'cursor = ["seen"]',
+    'masks = ["users.email=1"]',
+    'masks = ["*.email=1"]',
+    'where = ["users:$.seen > 1"]',
+    'exclude_columns = ["users.email"]',
+    'exclude_columns = ["*.email"]',
+    'cast = ["users.seen=text"]',
+    'steps = ["remove $.email"]',
+    'tables.users.steps = ["remove $.email"]',
+]
+# Without a catalog, these apply to every table.
+SETTINGS_BY_CATALOG = ['key = ["uid"]', 'cast = ["seen=text"]']
+
+
+@pytest.mark.parametrize(
+    ("kind", "setting"), [*product(SOURCES, SETTINGS_FOR_USERS), *product(["tables"], SETTINGS_BY_CATALOG)]
+)
+def test_a_table_that_flags_choose_is_synced_as_in_the_whole_job(request, tmp_path, kind, setting):
+    source, settings = two_tables(request, tmp_path, kind)
+    job = f'[actions.shop]\nsync = true\nfrom = ["{source}"]\nto = ["copy.db"]\n{settings}{setting}\n'
+    (tmp_path / "flexiconnect.toml").write_text(job)
+
+    def outcomes(*flags):
+        result = sync(tmp_path, "shop", *flags)
+        return {table["name"]: table for table in result["tables"]}, set(result.codes)
+
+    outcomes()
+    whole, whole_codes = outcomes()
+    for flag, name in (("--include=orders", "orders"), ("--exclude=users", "orders"), ("--include=users", "users")):
+        chosen, codes = outcomes(flag)
+        assert chosen == {name: whole[name]}
+        assert codes <= whole_codes
+
+
+@pytest.mark.parametrize("kind", ["files", "tables"])
+@pytest.mark.parametrize("flag", ["--mask=*.{}=1", "--cursor={}"])
+def test_only_the_tables_of_a_job_excuse_a_column_that_a_run_lacks(request, tmp_path, out, configure, kind, flag):
+    source, _ = two_tables(request, tmp_path, kind)
+    configure(source=source)
+    assert "sene" in refusal(tmp_path, "shop", "--include=orders", flag.format("sene"))
+    configure('exclude = ["users"]', source=source)
+    assert "seen" in refusal(tmp_path, "shop", "--include=orders", flag.format("seen"))
+    assert "seen" in refusal(tmp_path, source, out.address(), "--include=orders", flag.format("seen"))
