@@ -91,7 +91,8 @@ void TextEvidence::extend_file_note(std::optional<core::Diagnostic>& note, std::
   note = core::Diagnostic{
       "column-is-text"_code, problem(column),
       "For numbers or dates, give the source a placeholder for missing values with ?null=, a "
-      "format with ?decimal= or ?dates=, or ?types=. Then remove this output, and load all its rows again"};
+      "format with ?decimal= or ?dates=, or ?types=. Then load all rows again. Remove this output first, unless "
+      "`sync` replaces it"};
 }
 
 }  // namespace flexi::rows
