@@ -16,6 +16,8 @@ namespace {
 
 Result<SourceParts> list_plain_tables(CustomActionOptions action, const tables::Names& queries) {
   auto& job = action.job;
+  const auto& configured = job.configured_patterns;
+  const bool has_include_flag = configured && job.include != configured->include;
   const auto is_query = [&queries](const std::string& name) { return tables::has_name(queries, name); };
   if (job.include.empty())
     for (const auto& [section, table] : job.tables) job.include.push_back(table.name_or(section));
@@ -25,8 +27,8 @@ Result<SourceParts> list_plain_tables(CustomActionOptions action, const tables::
   std::erase_if(job.include, is_query);
   std::erase_if(job.exclude, is_query);
   if (job.include.empty()) {
-    // The job may have further tables than this run.
-    if (const auto& configured = job.configured_patterns) {
+    // The flag names only queries, so the job's exclusions may be for its other tables.
+    if (has_include_flag) {
       const auto excluded = tables::Selection("*", tables::comma_separated(configured->exclude)).excluded();
       std::erase_if(job.exclude, [&excluded](const std::string& name) { return tables::has_name(excluded, name); });
     }

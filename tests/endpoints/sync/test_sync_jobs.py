@@ -304,3 +304,9 @@ def test_only_the_tables_of_a_job_excuse_a_column_that_a_run_lacks(request, tmp_
     configure('exclude = ["users"]', source=source)
     assert "seen" in refusal(tmp_path, "shop", "--include=orders", flag.format("seen"))
     assert "seen" in refusal(tmp_path, source, out.address(), "--include=orders", flag.format("seen"))
+
+
+@pytest.mark.parametrize("flag", ["--exclude=again", "--include=t*"])
+def test_no_flag_excuses_a_misspelt_exclusion_of_a_query(tmp_path, configure, flag):
+    configure('exclude = ["total"]\n' + TOTALS + TOTALS.replace("tables.totals", "tables.again"))
+    assert "no table total " in refusal(tmp_path, "shop", flag)
