@@ -285,8 +285,6 @@ Result<SourceParts> list_source_parts(const CustomActionOptions& action, bool di
   if (!source.selection && !(action.job.include.empty() && action.job.exclude.empty()))
     return core::invalid_argument("--include and --exclude need a source with several tables");
   FLEXI_TRY(source.selection && !is_database(url) ? select_files(source, selection) : core::ok());
-  const bool has_queries = std::ranges::any_of(action.job.tables, [](auto& each) { return each.second.has_query(); });
-  if (source.parts.empty() && !has_queries) return from.wrong("has no table to sync");
   for (auto& part : source.parts) {
     part.input.origin.table = part.input.name;
     if (source.selection) part.input.origin.job = origin_at(from, canonical_address(url), "").digests.back();

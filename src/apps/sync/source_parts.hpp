@@ -45,6 +45,7 @@ using ListStates = std::function<core::Result<std::vector<tables::SyncState>>(co
 
 /// @param divides_files each file of a folder or pattern is a table
 /// @param list_states of the destination, whose tables keep their names. Null: it cannot list them
+/// @return possibly no part
 core::Result<SourceParts> list_source_parts(const services::broker::CustomActionOptions& action, bool divides_files,
                                             const ListStates& list_states);
 

@@ -122,8 +122,11 @@ Result<SourceParts> list_parts(const CustomActionOptions& action, const std::str
   }
   const auto& to = action.to.front().url;
   const bool divides_files = table.empty() && (is_database(to) || is_folder_of_tables(to) || is_workbook_of_tables(to));
-  return list_source_parts(action, divides_files,
-                           is_database(to) ? std::bind_front(states_in_database, to) : ListStates());
+  const auto list_states = is_database(to) ? std::bind_front(states_in_database, to) : ListStates();
+  FLEXI_TRY(auto source, list_source_parts(action, divides_files, list_states));
+  if (!source.parts.empty()) return source;
+  FLEXI_TRY(const auto from, drivers::Endpoint::parse(action.from.front().url));
+  return from.wrong("has no table to sync");
 }
 
 /// Those that the job has without --include and --exclude. None: it has no such flags.
