@@ -101,7 +101,7 @@ def measure_filter(runner: Runner, count: int, rounds: int) -> list[Row]:
     )
     wanted.write_bytes(b"".join(given.read_bytes().splitlines(keepends=True)[1::2]))
     for _ in range(rounds):
-        row.ours.append(copy_to_file(runner, f"file:{given}", wanted, "--when", "payload ->> '$.n' % 2 = 1"))
+        row.ours.append(copy_to_file(runner, f"file:{given}", wanted, "--when", "$.n % 2 = 1"))
         row.file_seconds.append(copy_to_file(runner, f"file:{given}", given).seconds)
     given.unlink()
     wanted.unlink()

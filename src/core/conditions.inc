@@ -422,18 +422,6 @@ FLEXI_CONDITION("setting-doubtful", warning, per_problem,
 FLEXI_CONDITION("settings-differ", note, per_problem,
   "Two PostgreSQL databases differ in a setting that changes results, such as `search_path`. It fails a cut-over.",
   "Run `ALTER DATABASE … SET` or `RESET` on the mirror.")
-FLEXI_CONDITION("shape-adds-null", warning, per_problem,
-  "`shape` turns a missing field into null.",
-  "Use the step `select`.")
-FLEXI_CONDITION("shape-changes-value", warning, per_problem,
-  "In `shape`, `->>` and `json_extract()` round numbers and turn booleans into 1 or 0.",
-  "Use the step `select`.")
-FLEXI_CONDITION("shape-drops-rows", warning, per_problem,
-  "`shape` takes only the first row of its `SELECT`.",
-  "Use the step `split`, or add `LIMIT 1`.")
-FLEXI_CONDITION("shape-quotes-text", warning, per_problem,
-  "`shape` yields text, which is delivered in quotes.",
-  "Use the step `text`.")
 FLEXI_CONDITION("single-reader-needed", warning, per_problem,
   "With RabbitMQ as the buffer, each broker reads this source, which doubles its messages.",
   "Run one broker, or set `journal.url`.")
@@ -533,9 +521,6 @@ FLEXI_CONDITION("table-read-once", warning, per_problem,
 FLEXI_CONDITION("table-shared", warning, per_problem,
   "Several sources write one table, so a truncate or migration of one cannot apply to its own rows alone.",
   "Give each source its own table. `own=no` skips truncates.")
-FLEXI_CONDITION("text-compared-with-number", warning, per_problem,
-  "`when` compares text with a number, and text is always greater.",
-  "Use the step `where`, or cast the field.")
 FLEXI_CONDITION("text-not-unicode", warning, per_problem,
   "A MySQL column has text that cannot be converted to Unicode, and is changed.",
   "Correct its values or its character set.")

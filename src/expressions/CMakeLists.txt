@@ -13,4 +13,4 @@ flexi_library(flexi_expressions
           time_value.cpp comparison.cpp comparison_rewriter.cpp mask_key.cpp mask_functions.cpp mask_calls.cpp text_comparisons.cpp
   LINKS flexi_runtime
   PRIVATE_LINKS OpenSSL::Crypto SQLite3::SQLite3 ${CCTZ} PkgConfig::RE2 ${UNISTRING})
-flexi_test(expressions_test SOURCES expression_test.cpp json_parser_test.cpp direct_condition_test.cpp comparison_test.cpp LINKS flexi_expressions simdjson::simdjson)
+flexi_test(expressions_test SOURCES expression_test.cpp json_parser_test.cpp direct_condition_test.cpp comparison_test.cpp LINKS flexi_expressions simdjson::simdjson SQLite3::SQLite3)

@@ -83,7 +83,6 @@ bool ComparisonRewriter::prepare_operator(Operands operands) {
   if (operands.size() == 2 && is_null(operands[0])) note_null_test(operands[1]);
   if (operands.size() == 2 && is_null(operands[1])) note_null_test(operands[0]);
   note_times(operands);
-  collate_plain_times(operands, "_times");
   const auto type = unify(operands);
   if (type == Operand::Type::number || type == Operand::Type::boolean || has_own_rules(operands)) return true;
   if (may_compare_times(operands)) return false;
@@ -92,7 +91,6 @@ bool ComparisonRewriter::prepare_operator(Operands operands) {
 
 void ComparisonRewriter::prepare_matches(Operands operands, Mixture mixture) {
   if (operands.size() < 2 || prepare_rows(operands, mixture) || prepare_numbers(operands)) return;
-  collate_plain_times(operands, "_packed");
   const auto& subject = operands.front();
   const auto items = operands.subspan(1);
   const bool is_mixed = mixture == Mixture::allowed && has_operand_of(items, Operand::Type::text) &&
@@ -110,14 +108,8 @@ void ComparisonRewriter::prepare_matches(Operands operands, Mixture mixture) {
 }
 
 void ComparisonRewriter::prepare_nullif(std::size_t name, Operands operands) {
-  collate_plain_times(operands, "_times");
   if (operands[1].type == Operand::Type::number) unify(operands);
   else if (may_compare_times(operands)) sql_[name] = "_nullif";
-}
-
-void ComparisonRewriter::collate_plain_times(Operands operands, std::string_view collation) {
-  if (has_own_rules(operands) || (operands.size() > 1 && !may_compare_times(operands))) return;
-  collate_plain(operands.front(), collation);
 }
 
 void ComparisonRewriter::note_null_test(const Operand& operand) {

@@ -37,8 +37,6 @@ class ComparisonRewriter : protected QueryRewriter {
   void prepare_matches(Operands operands, Mixture mixture);
   /// @param name the token of the function
   void prepare_nullif(std::size_t name, Operands operands);
-  /// Makes times compare as times in the plain SQL.
-  void collate_plain_times(Operands operands, std::string_view collation);
 
   // An empty cell is null where a number, a boolean or a time is needed. If the expression uses a field in that way,
   // its tests for null must agree, as in `$.n IS NULL OR $.n < 5`.

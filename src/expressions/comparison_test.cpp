@@ -161,7 +161,7 @@ const std::vector<Form>& all_forms() {
 
 class ConditionLaw {
  public:
-  enum class Source { json, csv, mongodb, plain_sql };
+  enum class Source { json, csv, mongodb, extracted };
   enum class Domain { times, times_and_texts, numbers };
 
   ConditionLaw(Samples samples, Domain domain) : samples_(std::move(samples)), domain_(domain) {}
@@ -187,7 +187,7 @@ class ConditionLaw {
   std::string operand_text(std::size_t index) const {
     const std::string name(1, "abc"[index]);
     if (is_constant_[index]) return domain_ == Domain::numbers ? values_[index].text : "'" + values_[index].text + "'";
-    return source_ == Source::plain_sql ? "payload ->> '" + name + "'" : "$." + name;
+    return source_ == Source::extracted ? "payload ->> '" + name + "'" : "$." + name;
   }
 
   std::string condition_text(const Form& form, bool has_parentheses) const {
@@ -233,11 +233,10 @@ class ConditionLaw {
   void check(const Form& form) {
     if (domain_ == Domain::numbers && source_ == Source::csv && form.kind != Form::Kind::direct) return;
     choose_constants(form);
-    const auto dialect = source_ == Source::plain_sql ? Expression::Dialect::compatible : Expression::Dialect::strict;
     std::vector<std::shared_ptr<const Expression>> conditions;
     for (const bool has_parentheses : {false, true}) {
       const auto text = condition_text(form, has_parentheses);
-      const auto compiled = Expression::compile(text, Use::condition, dialect);
+      const auto compiled = Expression::compile(text, Use::condition);
       ASSERT_TRUE(compiled) << text << ": " << compiled.error().message;
       conditions.push_back(compiled.value());
     }
@@ -295,9 +294,9 @@ TEST(Comparison, FollowsTheMeaningOfItsOperands) {
   for (const auto* text : {"2026", "2026-03", "2026-02-30", "2026-02-30 00:00", "2026-03-01T", "2026-03-01 25:00",
                            "2026-03-01 10:00 CET", "2026-03-01T10:00:00Zx", "0000-00-00", "n/a", "Infinity", "+10:00"})
     mixed.insert(mixed.end(), 30, {.text = text});
-  for (const auto source : {Source::json, Source::csv, Source::mongodb, Source::plain_sql})
+  for (const auto source : {Source::json, Source::csv, Source::mongodb, Source::extracted})
     ConditionLaw(instants, Domain::times).check(source, 5);
-  for (const auto source : {Source::json, Source::csv, Source::plain_sql}) {
+  for (const auto source : {Source::json, Source::csv, Source::extracted}) {
     ConditionLaw(mixed, Domain::times_and_texts).check(source, 5);
     ConditionLaw(clocks, Domain::times).check(source, 2);
   }
@@ -307,7 +306,7 @@ TEST(Comparison, FollowsTheMeaningOfItsOperands) {
 void expect_all_hold(const core::Entry& entry, std::initializer_list<std::string> conditions) {
   for (const auto& condition : conditions)
     for (const auto& text : {condition, "((" + condition + "))", "iif(" + condition + ", true, false)"}) {
-      const auto compiled = Expression::compile(text, Use::condition, Expression::Dialect::compatible);
+      const auto compiled = Expression::compile(text, Use::condition);
       ASSERT_TRUE(compiled) << text << ": " << compiled.error().message;
       Arena arena;
       Document document(entry, "", arena);
@@ -332,7 +331,7 @@ TEST(Comparison, HoldsForJsonCellsAndMongoDbTypes) {
        "nullif($.two, $.word) = 2 AND nullif($.word, $.none) = 'n/a'",
        "iif($.at IN ($.pg), $.word, '') = ('N/A' COLLATE NOCASE)",
        "iif(payload ->> 'at' = payload ->> 'pg', 'a', '') = 'A' COLLATE NOCASE",
-       "payload ->> 'word' > 100 AND payload ->> 'date' = \"2026-03-01 10:00\""});
+       "payload ->> 'at' = '2026-03-01 10:00'"});
 
   std::string format;
   core::append_header(format, {"dates", "dmy"});

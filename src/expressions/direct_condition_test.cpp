@@ -71,7 +71,7 @@ TEST(DirectCondition, AgreesWithSqlite) {
     const auto direct = DirectCondition::compile(tokenize(text).value());
     ASSERT_TRUE(direct) << text;
     const auto [sql, fields] = rewrite(tokenize(text).value(), Use::condition).value();
-    const Program program{.sql = sql, .yields = Program::Yields::truth, .is_strict = true, .fields = fields};
+    const Program program{.sql = sql, .yields = Program::Yields::truth, .fields = fields};
     const auto sqlite = Statement::prepare(program).value();
     for (int record = 0; record < 80; ++record) {
       std::string json = "{";

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "expressions/expression.hpp"
 
+#include <algorithm>
+#include <cctype>
 #include <set>
 
 #include "expressions/functions.hpp"
@@ -10,16 +12,6 @@
 namespace flexi::expressions {
 
 namespace {
-
-bool uses_extensions(std::span<const Token> tokens) {
-  for (std::size_t i = 0; i + 1 < tokens.size(); ++i) {
-    const auto* function =
-        tokens[i].kind == Token::Kind::word && tokens[i + 1].is("(") ? find_function(tokens[i].value) : nullptr;
-    if (tokens[i].kind == Token::Kind::field || tokens[i].is("regexp") || (function && !function->replaces_builtin))
-      return true;
-  }
-  return false;
-}
 
 /// Refuses what SQLite would accept with another meaning, or report at the wrong place.
 Parsed<void> check_tokens(std::span<const Token> tokens) {
@@ -83,26 +75,14 @@ Parsed<void> check_syntax(Program program, std::span<const Token> tokens) {
   return core::ok();
 }
 
-/// An expression that SQLite would refuse with the collations, because it is nested too deeply, stays as it is.
-void compare_times_as_times(Program& program, std::span<const Token> tokens, std::unique_ptr<Statement>& statement) {
-  auto sql = with_time_collations(tokens);
-  if (sql.empty()) return;
-  program.sql = std::move(sql);
-  if (auto collated = Statement::prepare(program)) statement = std::move(collated).value();
-  else program.sql = program.text;
-}
-
 }  // namespace
 
-Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view text, Use use, Dialect dialect) {
+Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view text, Use use) {
   FLEXI_TRY(const auto tokens, tokenize(text));
   auto expression = std::make_shared<Expression>();
   auto& program = expression->program_;
   program.sql = program.text = text;
-  program.is_strict = dialect == Dialect::strict || uses_extensions(tokens);
-  program.yields = use == Use::condition ? Program::Yields::truth
-                   : program.is_strict   ? Program::Yields::value
-                                         : Program::Yields::text;
+  program.yields = use == Use::condition ? Program::Yields::truth : Program::Yields::value;
   for (const auto& token : tokens)
     if (const auto* column = std::ranges::find(kColumns, runtime::in_lower_case(token.value));
         column != kColumns.end() && token.kind != Token::Kind::string)
@@ -114,18 +94,14 @@ Parsed<std::shared_ptr<const Expression>> Expression::compile(std::string_view t
     if (expression->is_field_) program.fields = {tokens[0].path};
     if (expression->is_field_ || expression->is_number_) return expression;
   }
-  if (program.is_strict) {
-    FLEXI_TRY(check_syntax(program, tokens));
-    FLEXI_TRY(auto rewritten, rewrite(tokens, use));
-    program.sql = std::move(rewritten.sql);
-    program.fields = std::move(rewritten.fields);
-  }
+  FLEXI_TRY(check_syntax(program, tokens));
+  FLEXI_TRY(auto rewritten, rewrite(tokens, use));
+  program.sql = std::move(rewritten.sql);
+  program.fields = std::move(rewritten.fields);
   auto statement = Statement::prepare(program);
-  if (!statement && program.is_strict)
+  if (!statement)
     return SyntaxError{0, "the expression is too complex (" + statement.error().message +
                               "): divide it among several steps"};
-  if (!statement) return explain(statement.error(), tokens);
-  if (!program.is_strict) compare_times_as_times(program, tokens, statement.value());
   if (use == Use::condition) expression->direct_ = DirectCondition::compile(tokens);
   expression->idle_.push_back(std::move(statement).value());
   return expression;
@@ -163,7 +139,8 @@ std::optional<PayloadExtraction> payload_extraction_at(std::span<const Token> to
   for (; tokens[at].is_any({"->", "->>"}) || (is_extracted && at == index + 1); at += 2) {
     if (tokens[at + 1].kind != Token::Kind::string) break;
     const auto& part = tokens[at + 1].value;
-    path += part.starts_with('$') ? part.substr(1) : ".\"" + part + "\"";
+    const bool is_word = std::ranges::all_of(part, [](unsigned char c) { return std::isalpha(c) != 0 || c == '_'; });
+    path += part.starts_with('$') ? part.substr(1) : is_word ? "." + part : ".\"" + part + "\"";
   }
   const auto parsed = tokenize(path);
   if (at == index + 1 || !parsed || parsed.value().size() != 2) return std::nullopt;

@@ -13,21 +13,14 @@ namespace flexi::expressions {
 /// Lifetime/threads: any thread; outlives the values that it yields
 class Expression {
  public:
-  /// `compatible`, for `when` and `shape`: an expression without field references and without our functions is left to
-  /// SQLite's own rules, except that times compare as times.
-  enum class Dialect { strict, compatible };
+  static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use);
 
-  static Parsed<std::shared_ptr<const Expression>> compile(std::string_view text, Use use,
-                                                           Dialect dialect = Dialect::strict);
-
-  /// Unless is_strict(), the result is a string that holds the value's JSON.
   /// @return invalid_argument
   core::Result<Value> evaluate(Document& document) const;
   /// For Use::condition. Null is not true.
   core::Result<bool> test(Document& document) const;
 
   const std::string& text() const { return program_.text; }
-  bool is_strict() const { return program_.is_strict; }
   std::span<const Path> fields() const { return program_.fields; }
   /// Null unless it is only a field reference.
   const Path* as_field() const { return is_field_ ? &program_.fields.front() : nullptr; }

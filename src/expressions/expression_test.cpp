@@ -2,6 +2,7 @@
 #include "expressions/expression.hpp"
 
 #include <gmock/gmock.h>
+#include <sqlite3.h>
 
 #include <cstdlib>
 #include <random>
@@ -18,15 +19,13 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 using Cases = std::initializer_list<std::pair<const char*, const char*>>;
-constexpr auto kCompatible = Expression::Dialect::compatible;
 
 constexpr std::string_view kOrder =
     R"({"id": 12345678901234567890123, "next": 12345678901234567890124, "total": 120.50, "paid": true, "note": "n/a", "none": null,
   "stra\u00dfe": "x", "log.level": 3, "to": {"land": "DE", "gr\u00fcn": 1}, "lines": [{"n": 1}, {"n": 2}]})";
 
-std::string result_of(std::string_view text, const core::Entry& entry,
-                      Expression::Dialect dialect = Expression::Dialect::strict) {
-  const auto expression = Expression::compile(text, Use::value, dialect);
+std::string result_of(std::string_view text, const core::Entry& entry) {
+  const auto expression = Expression::compile(text, Use::value);
   if (!expression)
     return "refused at " + std::to_string(column_at(text, expression.error().offset)) + ": " +
            expression.error().message;
@@ -34,37 +33,57 @@ std::string result_of(std::string_view text, const core::Entry& entry,
   Document document(entry, "orders", arena);
   const auto value = expression.value()->evaluate(document);
   if (!value) return "error: " + value.error().message;
-  if (!expression.value()->is_strict()) return std::string(value.value().text);
   std::string json;
   return append_json(json, value.value()) ? json : "error: not JSON";
 }
 
-std::string value_of(std::string_view text, Expression::Dialect dialect = Expression::Dialect::strict) {
-  return result_of(text, {.record = {.value = kOrder}}, dialect);
+std::string value_of(std::string_view text) { return result_of(text, {.record = {.value = kOrder}}); }
+
+/// The JSON that SQLite itself gives.
+std::string sqlite_result_of(const std::string& text, const core::Entry& entry) {
+  sqlite3* db = nullptr;
+  sqlite3_stmt* statement = nullptr;
+  sqlite3_open(":memory:", &db);
+  const auto sql = "SELECT json_quote((" + text + ")) FROM (SELECT ?1 AS payload)";
+  sqlite3_prepare_v2(db, sql.c_str(), -1, &statement, nullptr);
+  const auto payload = entry.record.value_bytes();
+  sqlite3_bind_text64(statement, 1, payload.data(), payload.size(), SQLITE_STATIC, SQLITE_UTF8);
+  std::string result = sqlite3_step(statement) == SQLITE_ROW
+                           ? reinterpret_cast<const char*>(sqlite3_column_text(statement, 0))
+                           : sqlite3_errmsg(db);
+  sqlite3_finalize(statement);
+  sqlite3_close(db);
+  return result;
 }
 
 TEST(Expression, ReadsAMessage) {
-  EXPECT_EQ(value_of("payload ->> '$.total' > 100 AND payload ->> '$.to.land' = 'DE'", kCompatible), "1");
-  EXPECT_EQ(value_of("key", kCompatible), "null");
-  EXPECT_EQ(value_of("payload -> '$.id' -- its id", kCompatible), "12345678901234567890123");
+  EXPECT_EQ(value_of("payload ->> '$.total' > 100 AND payload ->> '$.to.land' = 'DE'"), "true");
+  EXPECT_EQ(value_of("key"), "null");
+  EXPECT_EQ(value_of("payload -> '$.id' -- its id"), "12345678901234567890123");
   EXPECT_EQ(
-      value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')",
-               kCompatible),
+      value_of("json_object('order', payload -> '$.id', 'sum', payload -> '$.total', 'land', payload ->> '$.to.land')"),
       R"({"order":12345678901234567890123,"sum":120.50,"land":"DE"})");
-  EXPECT_EQ(value_of("(SELECT sum(value ->> '$.n') FROM json_each(payload, '$.lines'))", kCompatible), "3");
-  EXPECT_EQ(value_of("json_array(7 / 2, 'n/a' * 2, upper('é'), \"word\")", kCompatible), R"([3,0,"é","word"])");
+  EXPECT_EQ(value_of("(SELECT sum(value ->> '$.n') FROM json_each(payload, '$.lines'))"), "3");
+}
+
+TEST(Expression, ShowsTheSpellingOfAFieldThatItRefuses) {
+  const core::Entry row{.record = {.value = R"({"total":"80"})"}, .is_csv_row = true};
+  for (const auto* text : {"payload->>'total' > 100", "100 < (payload ->> '$.total')",
+                           "json_extract(payload, '$.total') * 2"})
+    EXPECT_THAT(result_of(text, row), HasSubstr("not a number (write $.total)")) << text;
+  EXPECT_EQ(result_of("$.total > 100", row), "false");
+  EXPECT_THAT(result_of("\"total\" > 100", row), HasSubstr("a field is written $.total"));
 }
 
 TEST(Expression, SeesAndDoesNothingElse) {
-  for (auto dialect : {kCompatible, Expression::Dialect::strict})
     for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')",
                        "readfile('x')", "payload +", "nothing", "1)) FROM (SELECT 1); DROP TABLE a; --",
                        "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
-      EXPECT_THAT(value_of(text, dialect), StartsWith("refused")) << text;
+      EXPECT_THAT(value_of(text), StartsWith("refused")) << text;
 }
 
 TEST(Expression, SaysWhatItCantRead) {
-  EXPECT_EQ(result_of("payload -> '$.a'", {.record = {.value = "{\"a\""}}, kCompatible), "error: malformed JSON");
+  EXPECT_EQ(result_of("payload -> '$.a'", {.record = {.value = "{\"a\""}}), "error: malformed JSON");
 }
 
 TEST(Expression, RunsOnManyThreads) {
@@ -82,10 +101,10 @@ TEST(Expression, RunsOnManyThreads) {
 
 TEST(Expression, FindsNamesThatAreWrittenWithEscapes) {
   for (auto* text : {"$.straße", "payload ->> '$.straße'", "payload ->> 'straße'", R"(payload ->> '$."stra\u00dfe"')"})
-    EXPECT_EQ(value_of(text, kCompatible), "\"x\"") << text;
+    EXPECT_EQ(value_of(text), "\"x\"") << text;
   EXPECT_EQ(value_of("$.to ->> 'grün'"), "1");
   EXPECT_EQ(result_of("json_remove(payload, '$.password')",
-                      {.record = {.value = R"({"a":"\":","\u0070assword":1,"\u00fc":2})"}}, kCompatible),
+                      {.record = {.value = R"({"a":"\":","\u0070assword":1,"\u00fc":2})"}}),
             R"({"a":"\":","\u00fc":2})");
 }
 
@@ -223,7 +242,6 @@ TEST(Expression, ExtractsJsonWithItsType) {
              {"(SELECT group_concat(value) FROM (SELECT value FROM json_each('[2,1]') ORDER BY value))", R"("1,2")"}})
     EXPECT_EQ(value_of(text), expected) << text;
   EXPECT_EQ(value_of("(SELECT value FROM json_each(payload) WHERE key = 'id')"), "12345678901234567890123");
-  EXPECT_EQ(value_of("json_array(payload ->> 'paid', json_extract(payload, '$.paid'))", kCompatible), "[1,1]");
 }
 
 TEST(Expression, SubqueriesKeepTypesAndDigits) {
@@ -300,7 +318,7 @@ TEST(Expression, SubqueriesAgreeWithSqlite) {
         "('$.o.\"a b\"[0]'), ('$.x'), ('$[0]'), (null)),"
         " json_each(payload, column1) e"}) {
     const auto text = prefix + rows + ") SELECT json_group_array(x) FROM q)";
-    const auto expected = result_of(text, entry, kCompatible);
+    const auto expected = sqlite_result_of(text, entry);
     EXPECT_THAT(expected, StartsWith("[")) << rows;
     EXPECT_EQ(result_of(text, entry), expected) << rows;
   }
@@ -324,7 +342,7 @@ TEST(Expression, RefusesDatesThatDoNotExist) {
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
   for (auto* text : {"date('2024-02-29')", "date(julianday('2024-02-28') + 1)", "date(0, 'UnixEpoch', '+19782 days')"})
     EXPECT_EQ(value_of(text), R"("2024-02-29")") << text;
-  EXPECT_THAT(value_of("date('2026-02-30')", kCompatible), StartsWith("\"2026-"));
+  EXPECT_THAT(value_of("date('2026-02-30')"), StartsWith("\"2026-"));
 }
 
 TEST(Expression, ReadsCellsAsTheirSourceSays) {
@@ -413,7 +431,7 @@ TEST(Expression, AgreesWithSqliteWhereNothingIsConverted) {
     auto plain = text;
     for (auto at = plain.find("$."); at != plain.npos; at = plain.find("$."))
       plain.replace(at, 3, "(payload ->> '" + plain.substr(at + 2, 1) + "')");
-    EXPECT_EQ(result_of(text, entry), result_of(plain, entry, kCompatible)) << text;
+    EXPECT_EQ(result_of(text, entry), sqlite_result_of(plain, entry)) << text;
   }
 }
 

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // The functions that the rewriter inserts. The last argument of each is the text of its operand.
 
+#include <fmt/format.h>
+
 #include <chrono>
 #include <cmath>
 #include <cstdio>
 #include <limits>
 
 #include "expressions/comparison.hpp"
+#include "expressions/expression.hpp"
 #include "expressions/functions.hpp"
 
 namespace flexi::expressions {
@@ -25,6 +28,14 @@ Result<Value> named(const Call& call, Result<Value> result) {
   return result;
 }
 
+/// `payload ->> 'total'` has lost that it is a cell, which `$.total` would read as a number.
+std::string remedy_for_text(const Call& call) {
+  const auto tokens = tokenize(call.arguments.back().text);
+  for (std::size_t i = 0; tokens && call.document.entry().is_csv_row && i < tokens.value().size(); ++i)
+    if (const auto extraction = payload_extraction_at(tokens.value(), i)) return "write " + extraction->path.text;
+  return "convert text with number()";
+}
+
 Result<Value> require_number(const Call& call) {
   auto value = call.arguments[0];
   if (value.is_container()) value = without_type_wrapper(value, call.arena());
@@ -32,7 +43,7 @@ Result<Value> require_number(const Call& call) {
     FLEXI_TRY(value, named(call, to_number(value, call.document)));
   }
   if (value.kind == Kind::string || value.is_container())
-    return operand_error(call, " is " + describe(value) + ", not a number (convert text with number())");
+    return operand_error(call, fmt::format(" is {}, not a number ({})", describe(value), remedy_for_text(call)));
   if (value.text.size() > std::numeric_limits<std::int64_t>::digits10 &&
       value.text.find_first_of(".eE") == value.text.npos && !value.to_integer())
     return operand_error(call,

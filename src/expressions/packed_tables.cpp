@@ -140,27 +140,18 @@ int collate_packed(void*, int left_size, const void* left, int right_size, const
                         std::string_view(static_cast<const char*>(right), right_size), collation);
 }
 
-int compare_plain(std::string_view left, std::string_view right, const Document& document) {
-  return compare_texts(Value::string(left), Value::string(right), document);
-}
-
-template <auto compare>
 int collate_times(void* document, int left_size, const void* left, int right_size, const void* right) {
-  return compare(std::string_view(static_cast<const char*>(left), left_size),
-                 std::string_view(static_cast<const char*>(right), right_size), **static_cast<Document**>(document));
+  return sort_packed(std::string_view(static_cast<const char*>(left), left_size),
+                     std::string_view(static_cast<const char*>(right), right_size), **static_cast<Document**>(document));
 }
 
 }  // namespace
 
-void define_time_collations(sqlite3* db, Document*& document) {
-  sqlite3_create_collation(db, "_packed", SQLITE_UTF8, &document, collate_times<sort_packed>);
-  sqlite3_create_collation(db, "_times", SQLITE_UTF8, &document, collate_times<compare_plain>);
+void define_packed_tables(sqlite3* db, Document*& document) {
+  sqlite3_create_collation(db, "_packed", SQLITE_UTF8, &document, collate_times);
   // The Bloom filter of an automatic index may assume that equal texts have equal lengths, which 19.9 and 19.90 have
   // not.
   sqlite3_exec(db, "PRAGMA automatic_index = OFF", nullptr, nullptr, nullptr);
-}
-
-void define_packed_tables(sqlite3* db) {
   sqlite3_create_collation(db, "_bytes", SQLITE_UTF8, nullptr, collate_packed<Collation::binary>);
   sqlite3_create_collation(db, "NOCASE", SQLITE_UTF8, nullptr, collate_packed<Collation::nocase>);
   sqlite3_create_collation(db, "RTRIM", SQLITE_UTF8, nullptr, collate_packed<Collation::rtrim>);

@@ -7,11 +7,9 @@ namespace flexi::expressions {
 
 class Document;
 
-/// `_packed` is the order of sort_packed(), and `_times` compares plain texts as compare_texts() does.
-/// @param document outlives the connection, and points to the current record whenever a statement runs
-void define_time_collations(sqlite3* db, Document*& document);
 /// Replaces json_each(), json_tree(), NOCASE and RTRIM with versions for packed values. BINARY cannot be replaced, so
-/// its version is `_bytes`.
-void define_packed_tables(sqlite3* db);
+/// its version is `_bytes`. `_packed` is the order of sort_packed().
+/// @param document outlives the connection, and points to the current record whenever a statement runs
+void define_packed_tables(sqlite3* db, Document*& document);
 
 }  // namespace flexi::expressions

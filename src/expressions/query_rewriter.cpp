@@ -78,7 +78,6 @@ std::size_t QueryRewriter::item(Clause clause) {
   if (clause == Clause::limit || is_ordinal || tokens_[operand.last].is("*")) return 1;
   if (clause == Clause::compound_terms) pack(operand);  // it repeats a result column, whose collation applies
   else pack_with_collation(operand);
-  if (clause == Clause::terms) collate_plain(operand, "_packed");
   return 1;
 }
 
@@ -168,7 +167,6 @@ void QueryRewriter::prepare_comparison(std::span<const Operand> operands) {
   const auto* name = operands.size() == 2 ? collation_of(operands[1]) : nullptr;
   if (!name || names_collation(operands[0]) || is_row(operands[0])) return;
   enclose(operands[0], "(", ") COLLATE " + std::string(name->text));
-  if (!plain_.empty()) enclose_plain(operands[0], name->text);
 }
 
 bool QueryRewriter::is_subquery(const Operand& operand) const {
@@ -216,27 +214,6 @@ const Token* QueryRewriter::collation_of(const Operand& operand) const {
   for (auto each = collations_.lower_bound(operand.first); each != collations_.upper_bound(operand.last); ++each)
     if (each->second == depth_) name = &tokens_[each->first];
   return name;
-}
-
-void QueryRewriter::collate_plain(const Operand& operand, std::string_view collation) {
-  if (operand.type != Operand::Type::unknown && operand.type != Operand::Type::text) return;
-  // A subquery's column keeps its collation.
-  const auto is_collate = [](const Token& token) { return token.is("collate"); };
-  if (names_collation(operand) || (depth_ > 0 && std::ranges::any_of(tokens_, is_collate))) return;
-  if (plain_.empty())
-    for (const auto& token : tokens_) plain_.emplace_back(token.text);
-  enclose_plain(operand, collation);
-}
-
-void QueryRewriter::enclose_plain(const Operand& operand, std::string_view collation) {
-  plain_[operand.first].insert(0, "(");
-  plain_[operand.last].append(") COLLATE ").append(collation);
-}
-
-std::string QueryRewriter::plain_sql() const {
-  std::string sql;
-  for (const auto& text : plain_) sql.append(text).append(" ");
-  return sql;
 }
 
 }  // namespace flexi::expressions

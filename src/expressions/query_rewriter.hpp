@@ -68,11 +68,6 @@ class QueryRewriter {
   /// Empty unless it is a row without SELECT.
   std::span<const Operand> row_items(const Operand& operand) const;
 
-  /// Gives an operand a collation in the plain SQL, unless it may have the user's.
-  void collate_plain(const Operand& operand, std::string_view collation);
-  /// The expression without checks. Empty: collate_plain() has not changed it.
-  std::string plain_sql() const;
-
   const std::span<const Token> tokens_;
   std::vector<std::string> sql_;  ///< what each token becomes
   std::size_t at_ = 0;
@@ -96,9 +91,7 @@ class QueryRewriter {
   /// The name of its last collation outside subqueries, or null.
   const Token* collation_of(const Operand& operand) const;
   bool names_collation(const Operand& operand) const { return collation_of(operand) != nullptr; }
-  void enclose_plain(const Operand& operand, std::string_view collation);
 
-  std::vector<std::string> plain_;         ///< like `sql_`; empty until it differs from the tokens
   std::map<std::size_t, Part> parts_;      ///< by their first token
   std::map<std::size_t, int> collations_;  ///< the depth of each collation's name
   int depth_ = 0;                          ///< of subqueries

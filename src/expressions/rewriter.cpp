@@ -87,8 +87,6 @@ class Rewriter final : ComparisonRewriter {
     return std::move(result_);
   }
 
-  using QueryRewriter::plain_sql;
-
  private:
   Operand query_without_parentheses() {
     query();
@@ -206,7 +204,6 @@ class Rewriter final : ComparisonRewriter {
     }
     if (name.is_any({"coalesce", "ifnull"})) note_coalesce(since(first, Type::unknown), arguments);
     if (name.is("nullif") && arguments.size() == 2) prepare_nullif(first, arguments);
-    if (name.is_any({"min", "max"}) && !arguments.empty()) collate_plain_times(arguments, "_times");
     if (name.is_any({"min", "max"}) && arguments.size() > 1) extremum(first, arguments);
     if (name.is("json_extract") && arguments.size() == 2) {
       sql_[first] = "(";
@@ -324,14 +321,12 @@ class Rewriter final : ComparisonRewriter {
       if (names_table) take();
       else query();
       pack(left);
-      collate_plain(left, "_packed");
       return;
     }
     auto items = sequence();
     if (items.size() == 1 && is_subquery(items.front())) {  // SQLite takes IN ((SELECT …)) for IN (SELECT …)
       pack(left);
       pack(items.front());
-      collate_plain(left, "_packed");
       return;
     }
     items.insert(items.begin(), left);
@@ -345,11 +340,5 @@ class Rewriter final : ComparisonRewriter {
 }  // namespace
 
 Parsed<Rewritten> rewrite(std::span<const Token> tokens, Use use) { return Rewriter(tokens).run(use); }
-
-std::string with_time_collations(std::span<const Token> tokens) {
-  Rewriter rewriter(tokens);
-  (void)rewriter.run(Use::value);  // its checks do not apply
-  return rewriter.plain_sql();
-}
 
 }  // namespace flexi::expressions

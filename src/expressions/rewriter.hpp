@@ -20,8 +20,5 @@ struct Rewritten {
 
 /// @return an error if a function's constant argument is wrong
 Parsed<Rewritten> rewrite(std::span<const Token> tokens, Use use);
-/// For an expression that is left to SQLite's rules: only adds the collations that compare times as times.
-/// @return empty if it needs none
-std::string with_time_collations(std::span<const Token> tokens);
 
 }  // namespace flexi::expressions

@@ -204,13 +204,12 @@ void RowExpression::compile_operands() const {
   const std::string_view text = expression_->text();
   const auto tokens = tokenize(text).value();
   const auto condition = without_outer_parentheses(TokenSpan(tokens).first(tokens.size() - 1));
-  const auto dialect = expression_->is_strict() ? Expression::Dialect::strict : Expression::Dialect::compatible;
   for (const std::string_view connective : {"or", "and", "not"}) {
     std::vector<std::unique_ptr<RowExpression>> operands;
     for (const auto part : split_condition(condition, connective)) {
       if (part.empty()) return;
       const auto begin = part.front().offset;
-      auto compiled = Expression::compile(text.substr(begin, part.back().end() - begin), Use::condition, dialect);
+      auto compiled = Expression::compile(text.substr(begin, part.back().end() - begin), Use::condition);
       if (!compiled) return;
       operands.push_back(std::make_unique<RowExpression>(std::move(compiled).value()));
     }

@@ -67,16 +67,12 @@ class SqliteStatement final : public Statement {
     connect();
     // AND short-circuits only in a condition. The expression ends its line, and with it any comment.
     const bool is_truth = program_.yields == Program::Yields::truth;
-    const std::string prefix =
-        is_truth ? "SELECT CASE WHEN ("
-        : program_.yields == Program::Yields::text
-            ? "SELECT json_quote(("
-            : "SELECT _result((";
+    const std::string prefix = is_truth ? "SELECT CASE WHEN (" : "SELECT _result((";
     auto sql = prefix + program_.sql + (is_truth ? "\n) THEN 1 ELSE 0 END" : "\n))");
     if (program_.columns.any()) {
       for (std::size_t i = 0; i < kColumns.size(); ++i) {
         sql.append(i == 0 ? " FROM (SELECT ?" : ", ?").append(std::to_string(i + 1));
-        sql.append(program_.is_strict ? " COLLATE _packed AS " : " AS ").append(kColumns[i]);
+        sql.append(" COLLATE _packed AS ").append(kColumns[i]);
       }
       sql += ")";
     }
@@ -110,8 +106,6 @@ class SqliteStatement final : public Statement {
       return error;
     }
     if (program_.yields == Program::Yields::truth) result_ = Value::boolean(sqlite3_column_int(statement_, 0) != 0);
-    if (program_.yields == Program::Yields::text)
-      result_ = Value::string(arena().keep(bytes_of(sqlite3_column_value(statement_, 0))));
     sqlite3_reset(statement_);
     return result_;
   }
@@ -137,15 +131,13 @@ class SqliteStatement final : public Statement {
         SQLITE_OK)
       throw std::bad_alloc();
     sqlite3_limit(db_, SQLITE_LIMIT_LENGTH, kMaxValueBytes);
-    if (program_.is_strict || program_.sql != program_.text) define_time_collations(db_, document_);
-    if (program_.is_strict) define_packed_tables(db_);
+    define_packed_tables(db_, document_);
     // Their first use declares them, which is denied below.
     sqlite3_exec(db_, "SELECT 1 FROM json_each('[]'), json_tree('[]')", nullptr, nullptr, nullptr);
     sqlite3_set_authorizer(db_, authorize, nullptr);
     sqlite3_progress_handler(
         db_, kInstructionsPerCheck, [](void* checks) { return ++*static_cast<int*>(checks) > kMaxChecks ? 1 : 0; },
         &checks_);
-    if (!program_.is_strict) return;
     sqlite3_db_config(db_, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
     define("_field", 1, &SqliteStatement::read_field);
     define("_number_field", 1, &SqliteStatement::read_field, find_function("_number"));

@@ -13,11 +13,10 @@ inline constexpr std::array<std::string_view, 6> kColumns{"payload", "key", "typ
 
 /// What SQLite evaluates for an expression.
 struct Program {
-  enum class Yields { truth, text, value };
+  enum class Yields { truth, value };
   std::string text{};  ///< as the user wrote it
   std::string sql{};
   Yields yields = Yields::value;
-  bool is_strict = false;  ///< it has our functions
   std::vector<Path> fields{};
   std::bitset<kColumns.size()> columns{};  ///< those that it names
 };

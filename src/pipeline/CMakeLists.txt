@@ -10,7 +10,7 @@ flexi_library(flexi_pipeline
           intake/write_through.cpp intake/writer.cpp cluster/assignment.cpp cluster/group_filter.cpp
           cluster/membership.cpp cluster/reports.cpp cluster/stored_replies.cpp cluster/supervise_tasks.cpp
           cluster/supervisor.cpp steps/forwarder.cpp admin/lineage.cpp steps/output_sender.cpp
-          steps/shape_loss_detector.cpp delivery/cursor_state.cpp delivery/range_plan.cpp delivery/range_sender.cpp
+          delivery/cursor_state.cpp delivery/range_plan.cpp delivery/range_sender.cpp
           cluster/address_book.cpp delivery/server_slots.cpp delivery/cursor_committer.cpp
           delivery/destination_health.cpp intake/deferred_batches.cpp intake/retained_meter.cpp
           intake/snapshot_waits.cpp steps/step_run.cpp steps/step_pool.cpp steps/early_steps.cpp

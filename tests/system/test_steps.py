@@ -153,31 +153,25 @@ def test_a_destinations_own_shape_is_shown_and_warned_of(tried, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("shape", "result", "step"),
+    ("expression", "result"),
     [
-        ("'n=' || (payload ->> '$.n')", '"n=1"', "text"),
-        ("(SELECT value FROM json_each(payload, '$.list'))", "1", "split"),
-        ("json_object('a', payload -> '$.rare')", '{"a":null}', "select"),
-        ("json_object('a', payload ->> '$.long')", '{"a":0.123456789012346}', "select"),
-        (
-            "json_object('a', payload -> '$.long', 'b', (SELECT sum(value) FROM json_each(payload, '$.list')))",
-            '{"a":0.12345678901234567,"b":3}',
-            None,
-        ),
+        ("payload ->> '$.long'", "0.12345678901234567"),
+        ("json_extract(payload, '$.paid')", "true"),
+        ("(payload ->> 'n') / 2", "0.5"),
+        ("(SELECT sum(value) FROM json_each(payload, '$.list'))", "3"),
     ],
 )
-def test_shape_keeps_its_results_and_names_the_step(tmp_path, shape, result, step):
-    messages = '{"n":1,"list":[1],"rare":1,"long":0.5}\n' * 50 + '{"n":1,"list":[1,2],"long":0.12345678901234567}\n'
-    done = copy(tmp_path, "-", "-", "--shape", shape, stdin=messages)
-    assert done.stdout.splitlines()[-1] == result
-    assert done.stderr.count("warning") == done.stderr.count(f"the step `{step}`") == bool(step), done.stderr
+def test_shape_means_what_a_step_means(tmp_path, expression, result):
+    message = '{"n":1,"list":[1,2],"long":0.12345678901234567,"paid":true}\n'
+    for flag in (f"--shape=json_object('a', {expression})", f"--step=select {expression} as a"):
+        assert copy(tmp_path, "-", "-", flag, stdin=message).stdout == f'{{"a":{result}}}\n'
 
 
 def test_when_and_shape_read_the_action_and_a_gzip_body(serve, make_webhook):
     shaped, relayed, body = make_webhook(), make_webhook(), gzip.compress(b'{"id":7}')
     to = [
         {"url": shaped.url, "shape": "json_array(action, $.id)"},
-        {"url": relayed.url, "when": "action LIKE 'orders@%' AND payload ->> 'id' = 7"},
+        {"url": relayed.url, "when": "action = 'orders' AND payload ->> 'id' = 7"},
     ]
     server = serve(action(hook="open", when="action = 'orders'", to=to))
     assert server.http.post(

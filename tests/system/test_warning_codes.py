@@ -99,13 +99,15 @@ def test_a_retry_with_new_cell_options_says_that_earlier_rows_stay(tmp_path):
 
 @pytest.mark.parametrize("command", [["check-config"], ["try", "orders"]], ids=" ".join)
 def test_checks_print_it_unless_it_is_silenced(tmp_path, command):
+    flow = action(to=[{"url": "file:out", "when": "true"}], when="false")
+
     def count(setting):
-        (tmp_path / "flexiconnect.toml").write_text(setting + action(to=["file:out"], when="'total' > 1"))
+        (tmp_path / "flexiconnect.toml").write_text(setting + flow)
         done = run_cli(*command, cwd=tmp_path, stdin="{}")
         assert done.returncode == 0, done.stderr
-        return done.stderr.count("warning: [text-compared-with-number] ")
+        return done.stderr.count("warning: [expression-overridden] ")
 
-    assert (count(""), count('silence_warnings = ["text-compared-with-number"]\n')) == (1, 0)
+    assert (count(""), count('silence_warnings = ["expression-overridden"]\n')) == (1, 0)
 
 
 def test_an_unknown_code_is_refused(tmp_path):

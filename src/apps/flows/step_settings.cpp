@@ -9,7 +9,6 @@
 #include "apps/flows/read_source.hpp"
 #include "expressions/mask_calls.hpp"
 #include "pipeline/spec.hpp"
-#include "pipeline/steps/shape.hpp"
 
 namespace flexi::apps {
 
@@ -166,15 +165,12 @@ runtime::Problems check_step_files(const CustomActions& actions) {
 void diagnose_expressions(const CustomActions& actions, const core::Diagnostics& diagnostics) {
   for (const auto& [name, action] : actions) {
     const auto of_action = diagnostics.for_action(name);
-    (void)pipeline::Shape::make(action.when, action.shape, of_action);
     for (const auto& text : action.steps) expressions::report_unexpanded_key(text, of_action);
     expressions::report_unexpanded_key(action.shape, of_action);
     for (std::size_t i = 0; i < action.to.size(); ++i) {
       const auto options = DestinationOptions::of(action.to[i], action);
       if (!options || (options.value().when == action.when && options.value().shape == action.shape)) continue;
       const auto& own = options.value();
-      (void)pipeline::Shape::make(own.when == action.when ? "" : own.when, own.shape == action.shape ? "" : own.shape,
-                                  of_action);
       const auto destination = of_action.about(identities_of(name, action.to)[i].display);
       if (!action.shape.empty() && own.shape != action.shape)
         destination.report("expression-overridden"_code,

@@ -6,10 +6,10 @@
 
 #include "drivers/wire/cell_hop.hpp"
 #include "drivers/wire/content.hpp"
+#include "expressions/ambiguous_names.hpp"
 #include "expressions/escaped_names.hpp"
 #include "expressions/row_changes.hpp"
 #include "expressions/row_expression.hpp"
-#include "pipeline/steps/shape_loss_detector.hpp"
 #include "runtime/text/json.hpp"
 
 namespace flexi::pipeline {
@@ -20,10 +20,20 @@ using expressions::Expression;
 struct Shape::Impl {
   std::shared_ptr<const Expression> when, shape;  ///< null: there is none
   bool quotes_on_purpose = false;
-  bool names_label = false;  ///< it was written for 0.2.0, where `action` was the destination's label
-  std::optional<ShapeLossDetector> losses;
+  core::Diagnostics diagnostics;
+  std::vector<std::string> ambiguous_names;
+  std::atomic<std::uint64_t> evaluations = 0;
   std::optional<expressions::RowExpression> row_filter;  ///< `when`, if it selects the rows of a mirror
   expressions::MirrorPolicy mirror;
+
+  /// As the steps do, reports fields whose `$.` is missing, or which no message has had.
+  void check_names(expressions::Document& document) {
+    constexpr std::uint64_t kAlwaysChecked = 16, kCheckInterval = 1024;
+    const auto count = evaluations.fetch_add(1, std::memory_order_relaxed);
+    if (count == 0) expressions::report_ambiguous_names(ambiguous_names, document, diagnostics.about("when or shape"));
+    if (!when || (count >= kAlwaysChecked && count % kCheckInterval != 0)) return;
+    for (const auto& field : when->fields()) field.report_if_never_found(diagnostics.about("when"));
+  }
 
   /// Applies `when`, which may turn an update into a delete or an insert.
   Result<bool> select(expressions::Document& document) const {
@@ -49,29 +59,15 @@ namespace {
 Result<std::shared_ptr<const Expression>> compile_setting(const std::string& name, const std::string& text,
                                                           expressions::Use use) {
   if (text.empty()) return nullptr;
-  auto compiled = Expression::compile(text, use, Expression::Dialect::compatible);
+  auto compiled = Expression::compile(text, use);
   if (compiled) return std::move(compiled).value();
   const auto& [offset, message] = compiled.error();
   return core::invalid_argument(name + " is not an SQL expression: " + message + ", at column " +
                                 std::to_string(expressions::column_at(text, offset)));
 }
 
-/// As in `action LIKE 'orders@%'` or `instr(action, '@')`.
-bool matches_label(const std::string& text) {
-  const auto tokens = expressions::tokenize(text).value();
-  bool follows_action = false;
-  for (const auto& token : tokens) {
-    if (follows_action && token.kind == expressions::Token::Kind::string && token.value.contains('@')) return true;
-    follows_action =
-        token.is("action") ||
-        (follows_action && token.is_any({"=", "==", "!=", "<>", "is", "not", "like", "glob", "in", "when", "(", ","}));
-  }
-  return false;
-}
-
 Result<std::string> json_of(const Expression& shape, expressions::Document& document) {
   FLEXI_TRY(const auto value, shape.evaluate(document));
-  if (!shape.is_strict()) return std::string(value.text);
   std::string json;
   FLEXI_TRY(append_json(json, value));
   return json;
@@ -101,8 +97,8 @@ Result<std::shared_ptr<const Shape>> Shape::make(const std::string& when, const 
     if (!use.names_row || use.tests_operation) impl->row_filter.reset();
   }
   impl->quotes_on_purpose = shape.contains("json_quote");
-  impl->names_label = matches_label(when) || matches_label(shape);
-  if (diagnostics.is_enabled()) impl->losses.emplace(impl->when.get(), impl->shape.get(), diagnostics);
+  impl->diagnostics = diagnostics;
+  impl->ambiguous_names = expressions::ambiguous_names(when + "\n" + shape);
   return std::shared_ptr<const Shape>(new Shape(std::move(impl)));
 }
 
@@ -112,18 +108,15 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
                                                     std::deque<std::string>& texts) const {
   thread_local expressions::Arena arena;
   arena.clear();
-  expressions::Document document(entry, impl_->names_label ? label : label.substr(0, label.find('@')), arena);
+  expressions::Document document(entry, label.substr(0, label.find('@')), arena);
   const auto unreadable = [](const char* name, const core::Error& error) {
     if (error.code == expressions::kUnmirrorableCode) return error;
     return core::invalid_argument(std::string("the action's ") + name + " can't read this message: " + error.message);
   };
-  const bool is_sampled = impl_->losses && impl_->losses->check_input(document);
-  if (impl_->when) {
-    const auto wanted = impl_->select(document);
-    if (!wanted) return unreadable("when", wanted.error());
-    if (is_sampled) impl_->losses->check_fields();
-    if (!wanted.value()) return std::nullopt;
-  }
+  const auto wanted = impl_->when ? impl_->select(document) : Result<bool>(true);
+  if (!wanted) return unreadable("when", wanted.error());
+  impl_->check_names(document);
+  if (!wanted.value()) return std::nullopt;
   auto selected = entry.record;
   if (document.is_changed()) {
     FLEXI_TRY(const auto bytes, document.bytes());
@@ -138,7 +131,6 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
       payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
       is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
     return std::optional(selected);  // the expression yields the payload itself
-  if (impl_->losses) impl_->losses->check_result(document, json.value(), is_sampled);
   document.set_root({});  // gives it the type and headers of JSON
   auto record = document.record();
   record.value = texts.emplace_back(std::move(json).value());

@@ -19,10 +19,9 @@ struct MirrorPolicy;
 namespace flexi::pipeline {
 
 /// What a service or destination gets of an action's messages: those for which `when` is true, made into what `shape`
-/// says. Both are SQL expressions over payload, key, type, headers, id and action; empty: all, as they are.
+/// says. Both are expressions as in a step; empty: all, as they are.
 class Shape {
  public:
-  /// @param diagnostics see ShapeLossDetector
   /// @param mirror set if the destination applies changes, so that a `when` on `$.after` selects rows
   /// @return invalid_argument that names the expression
   static core::Result<std::shared_ptr<const Shape>> make(const std::string& when, const std::string& shape,

@@ -177,9 +177,6 @@ def test_an_output_that_is_not_created_is_named(tmp_path):
     assert "out.jsonl was not created" in run_copy(tmp_path, "in.csv", "out.jsonl").said
 
 
-@pytest.mark.parametrize(
-    ("when", "warns"),
-    [('"total" > 100', True), ("1 AND 'total' = 5", True), ("payload ->> 'total' > 100", False), ('"key" = 5', False)],
-)
-def test_a_quoted_name_in_a_filter_draws_a_warning(tmp_path, when, warns):
-    assert ("is a constant" in run_copy(tmp_path, "-", "-", "--when", when, stdin=b'{"total":1}\n').said) == warns
+def test_a_quoted_name_in_a_filter_is_refused(tmp_path):
+    done = run_copy(tmp_path, "-", "-", "--when", '"total" > 100', stdin=b'{"total":1}\n', status=2)
+    assert (done.stdout, "a field is written $.total" in done.said) == (b"", True), done.said

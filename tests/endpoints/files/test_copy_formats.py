@@ -231,13 +231,14 @@ def test_formulas_stay_text(tmp_path):
     assert (tmp_path / "b.csv").read_text().startswith("=name\n=1+1\n")
 
 
-def test_typed_cells_and_the_warning_without_them(tmp_path):
+def test_typed_cells_and_the_refusal_without_them(tmp_path):
     (tmp_path / "a.csv").write_text("total;paid;day;tags\n9,50;yes;03.04.2026;[]\n1.200,00;false;;[1, 2]\nn/a;no;;\n")
     when = ("--when", "payload ->> '$.total' > 100")
-    assert "compares text with a number" in run_copy(tmp_path, "a.csv", "-", "--peek", *when).said
+    refused = run_copy(tmp_path, "a.csv", "-", "--peek", *when, status=1)
+    assert (refused.stdout, "not a number (write $.total)" in refused.said) == (b"", True), refused.said
     source = "a.csv?types=total:number,paid:boolean,day:date,tags:json&decimal=,&dates=dmy"
     done = run_copy(tmp_path, source + "&null=n/a", "-", "--peek", *when)
-    assert (done.stdout, "compares" in done.said) == (
+    assert (done.stdout, "not a number" in done.said) == (
         b'{"total":1200.00,"paid":false,"day":null,"tags":[1,2]}\n',
         False,
     )

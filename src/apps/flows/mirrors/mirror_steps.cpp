@@ -39,7 +39,7 @@ std::optional<expressions::RowEffects> row_effects_of(const CustomActionOptions&
 bool expression_names_row(const std::string& text) {
   using expressions::Expression;
   if (text.empty()) return false;
-  const auto compiled = Expression::compile(text, expressions::Use::value, Expression::Dialect::compatible);
+  const auto compiled = Expression::compile(text, expressions::Use::value);
   return compiled && expressions::RowExpression(compiled.value()).use().names_row;
 }
 
