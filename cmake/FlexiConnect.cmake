@@ -48,6 +48,7 @@ add_link_options(-B${linker_folder} -fuse-ld=lld)
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url json)
+find_package(fmt CONFIG REQUIRED)
 find_package(PkgConfig REQUIRED)
 
 add_library(flexi_flags INTERFACE)
@@ -86,7 +87,7 @@ if(FLEXI_FUZZ)
 endif()
 
 include(Profile)
-target_link_libraries(flexi_flags INTERFACE Boost::headers Threads::Threads)
+target_link_libraries(flexi_flags INTERFACE Boost::headers fmt::fmt Threads::Threads)
 
 # What a program of ours allocates with. Coroutine frames are larger than what glibc's cache per thread keeps: jemalloc takes a tenth to
 # a quarter off the CPU time of a call. Sanitizers bring their own.

@@ -4277,13 +4277,12 @@ components:
       additionalProperties: false
     FlowPreview:
       type: object
-      required: [steps, inputs, warnings]
+      required: [steps, inputs, diagnostics]
       properties:
         from: {type: object, additionalProperties: {type: string}, description: "Without a message: the addresses of the named sources, without secrets"}
         to: {type: object, additionalProperties: {type: string}, description: The same for the destinations}
         steps: {type: array, items: {type: string}}
         error: {$ref: "#/components/schemas/StepError"}
-        warnings: {type: array, items: {type: string}, description: The texts of `diagnostics`}
         diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         inputs:
           type: array

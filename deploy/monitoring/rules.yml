@@ -65,8 +65,7 @@ groups:
           summary: "messages of {{ $labels.action }} cannot be delivered to {{ $labels.destination }}"
           action: "flexiconnect flows shows the last error"
       - alert: DestinationLags
-        # Processes before 0.4.0 export only the second metric.
-        expr: max by (action, destination) (flexi_destination_overdue_seconds or flexi_destination_oldest_seconds) > 900
+        expr: max by (action, destination) (flexi_destination_overdue_seconds) > 900
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -80,12 +79,8 @@ groups:
           summary: "messages of {{ $labels.action }} cannot be read from {{ $labels.source }}"
           action: "flexiconnect flows shows the error"
       - alert: SourceLostMessages
-        # The time is stored in the journal, so a restart does not end the alert. Processes up to 0.4.0 have only the counter.
-        expr: |
-          max by (action, source) (
-            time() - (flexi_source_last_loss_timestamp_seconds != 0) < 86400
-            or increase(flexi_source_lost_total[1h]) > 0
-          )
+        # The time is stored in the journal, so a restart does not end the alert.
+        expr: max by (action, source) (time() - (flexi_source_last_loss_timestamp_seconds != 0) < 86400)
         labels: {severity: ticket}
         annotations:
           summary: "messages of {{ $labels.action }} were removed from {{ $labels.source }} before they were read"

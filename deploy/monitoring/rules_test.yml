@@ -92,9 +92,9 @@ tests:
     interval: 15s
     input_series:
       - {series: 'flexi_destination_failing{action="orders", destination="erp"}', values: 1x80}
-      - {series: 'flexi_destination_oldest_seconds{action="orders", destination="erp"}', values: 0+15x80}
+      - {series: 'flexi_destination_overdue_seconds{action="orders", destination="erp"}', values: 0+15x80}
       - {series: 'flexi_destination_failing{action="orders", destination="crm"}', values: 0x65 1x15}
-      - {series: 'flexi_destination_oldest_seconds{action="orders", destination="crm"}', values: 0x65 0+15x15}
+      - {series: 'flexi_destination_overdue_seconds{action="orders", destination="crm"}', values: 0x65 0+15x15}
       - {series: 'flexi_source_failing{action="orders", source="shop"}', values: 1x80}
       - {series: 'flexi_source_retained_bytes{action="orders", source="shop"}', values: 0+200000000x80}
       - {series: 'flexi_source_retained_bytes{action="users", source="crm"}', values: 20000000x80}
@@ -197,8 +197,7 @@ tests:
       # The test's clock begins at 0, so this loss is a day old after 15 minutes.
       - {series: 'flexi_source_last_loss_timestamp_seconds{instance="p:80", action="a", source="s"}', values: 0x3 -85500x3 stale}
       - {series: 'flexi_source_last_loss_timestamp_seconds{instance="q:80", action="a", source="s"}', values: _x8 -85500x12}
-      - {series: 'flexi_source_lost_total{instance="old:80", action="b", source="s"}', values: 1x5 5x15}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="SourceLostMessages"}) or vector(0)', eval_time: 3m, exp_samples: [{labels: '{}', value: 0}]}
-      - {expr: 'count(ALERTS{alertname="SourceLostMessages"})', eval_time: 12m, exp_samples: [{labels: '{}', value: 2}]}
-      - {expr: 'count by (action) (ALERTS{alertname="SourceLostMessages"})', eval_time: 17m, exp_samples: [{labels: '{action="b"}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="SourceLostMessages"})', eval_time: 12m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: 'count(ALERTS{alertname="SourceLostMessages"}) or vector(0)', eval_time: 17m, exp_samples: [{labels: '{}', value: 0}]}

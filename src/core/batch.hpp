@@ -11,7 +11,7 @@
 //   key scope                              a string, optional
 //   line                                   an integer, optional
 //   file, defect                           strings, each optional
-//   origin, cell format, input id          strings, each optional; see Journal::has_extended_entries()
+//   origin, cell format, input id          strings, each optional
 //   schema                                 optional, likewise: a string, or the number of an earlier such string in the
 //                                          batch, from 0
 //   accepted at, expires at, traceparent, caller, hops      optional as a group

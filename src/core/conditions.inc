@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every code that can be reported, in alphabetical order: the fields of core::Condition. After a change, run
-// `make reference`. A released code is never removed or renamed, because users' settings name it.
+// `make reference`. Users' settings name codes, so removing or renaming one needs an upgrade step.
 
 FLEXI_CONDITION("array-changed", warning, per_problem,
   "A PostgreSQL array loses its bounds, or its JSON elements look like a further dimension.",
@@ -161,9 +161,6 @@ FLEXI_CONDITION("file-unfinished", warning, per_event,
 FLEXI_CONDITION("file-unreadable", warning, per_problem,
   "One file of a source cannot be read. The others are read.",
   "Correct the file or its permissions.")
-FLEXI_CONDITION("flags-as-integers", note, per_problem,
-  "No longer reported.",
-  "None is needed.")
 FLEXI_CONDITION("foreign-key-kept", note, per_problem,
   "A table that the source has dropped still has a foreign key in the mirror. A cut-over drops that key, except in SQLite.",
   "Drop the table.")
@@ -272,9 +269,6 @@ FLEXI_CONDITION("mqtt-session-reused", warning, per_subject,
 FLEXI_CONDITION("name-ambiguous", warning, per_problem,
   "An expression uses a built-in name, such as `id`, and the message has a field of that name.",
   "For the field, write `$.id`.")
-FLEXI_CONDITION("names-need-quotes", note, per_problem,
-  "No longer reported.",
-  "None is needed.")
 FLEXI_CONDITION("nats-consumer-unsafe", warning, per_problem,
   "An existing JetStream consumer can lose messages, or deliver other subjects.",
   "Correct its `max_deliver` or `filter_subject`, or choose another `group`.")
@@ -563,9 +557,6 @@ FLEXI_CONDITION("triggers-hidden", warning, per_problem,
 FLEXI_CONDITION("truncate-not-sent", warning, per_event,
   "A table was emptied or is read again, and `flatten=yes` has no event for that.",
   "Remove the table's earlier rows from the consumers. Use `DELETE` instead of `TRUNCATE`.")
-FLEXI_CONDITION("upgrade-pending", warning, per_problem,
-  "A source's `decimal`, `dates` and `null` do not apply while older processes share the journal.",
-  "Upgrade all processes, or add these options to the destination too.")
 FLEXI_CONDITION("value-form-unknown", warning, per_problem,
   "A mirror stores times, durations or UUIDs as text in a SQLite column that is declared for numbers or bytes.",
   "Convert the values to the form that the application expects, with `--mask` or after the copy.")

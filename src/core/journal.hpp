@@ -239,9 +239,6 @@ class Journal {
 
   virtual ~Journal() = default;
 
-  /// Whether entries may have an origin, a cell format or an input id, which 0.2.0 would misread. Once true, it stays
-  /// so. Does not block.
-  virtual bool has_extended_entries() const { return true; }
   /// Whether requests are sharing its commits, so that a large transaction would delay their callers. Does not block.
   virtual bool is_contended() const { return false; }
   /// Does not wait for a commit.

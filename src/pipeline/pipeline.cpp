@@ -103,11 +103,6 @@ Result<std::vector<std::string>> Pipeline::Impl::configure(std::vector<FlowSpec>
   for (auto* each : locked) write_locks.push_back(each->flow.lock_writes());
   FLEXI_TRY(auto journal_lock, lock_journal({}));
   FLEXI_TRY(const auto others, supervisor ? supervisor->other_processes() : OtherProcesses());
-  if (const auto newer = std::ranges::find_if(wanted, &FlowSpec::needs_extended_entries);
-      newer != wanted.end() && !environment.journal.has_extended_entries())
-    return core::conflict(newer->action +
-                          " uses steps, origin(), hook_keep or action:, which need the new format of the journal: "
-                          "first upgrade all processes that share it (docs/deployment/cluster.md)");
   FLEXI_TRY(auto plan, reconcile(environment.journal, wanted, choices, others));
   if (supervisor) {
     FLEXI_TRY(supervisor->prepare(plan));
@@ -329,7 +324,6 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
   if (const auto& host = running->second->origin_host; !host.empty())
     core::append_header(request.origin, {.name = "host", .value = host});
   add_null_origins(request.origin, running->second->origin_names);
-  if (!impl_->environment.journal.has_extended_entries()) request.origin.clear();
   auto hops = context.hops;
   const auto cells = drivers::wire::CellHop::take_from(hops);
   const core::Entry entry{
@@ -340,7 +334,7 @@ void Pipeline::publish(core::Request request, const core::CallContext& context, 
       .is_payload = true,
       .is_csv_row = cells.is_csv_row,
       .origin = {request.origin},
-      .cell_format = impl_->environment.journal.has_extended_entries() ? std::string_view(cells.cell_format) : "",
+      .cell_format = cells.cell_format,
       .accepted_at = request.accepted_at == core::Timestamp{} ? now : request.accepted_at,
       .expires_at = request.ack == core::Ack::stored
                         ? now + std::min(context.remaining(), impl_->environment.limits.max_wait)

@@ -149,7 +149,6 @@ struct FlowSpec {
   bool write_through = false;
   std::string origin_host{};                ///< KeptOrigin::host, for callers' messages
   std::vector<std::string> origin_names{};  ///< KeptOrigin::names, likewise
-  bool needs_extended_entries = false;      ///< see Journal::has_extended_entries()
 };
 
 /// Limits that apply to each action separately.

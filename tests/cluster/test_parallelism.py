@@ -87,7 +87,6 @@ def test_a_cluster_divides_a_running_flow_and_survives_faults(topic, cluster):
         until(topic.count, "the group reads")
         nodes[0].restart(topic.flow(4))
         assert "once all processes" in nodes[0].get("/system")["sources"][0]["position"]
-        assert cluster.sql("SELECT format FROM flexi_journal_state") == [(2,)]
         nodes[1].restart(topic.flow(4))
         await_parts(nodes[0], 4)
         until(
@@ -97,7 +96,6 @@ def test_a_cluster_divides_a_running_flow_and_survives_faults(topic, cluster):
         cluster.replace(nodes[0], topic.progress)
         cluster.freeze(nodes[1], topic.progress)
     topic.check()
-    assert cluster.sql("SELECT format FROM flexi_journal_state") == [(3,)]
     nodes[1].expect_ledger(accepted=topic.sent, stored=topic.sent)
 
 

@@ -17,9 +17,8 @@ def find(pattern):
 def test_the_listed_codes_are_the_reported_ones():
     conditions = (SOURCE / "core/conditions.inc").read_text()
     listed = re.findall(r'FLEXI_CONDITION\("([a-z0-9-]+)"', conditions)
-    retired = re.findall(r'FLEXI_CONDITION\("([a-z0-9-]+)".*\n  "No longer reported', conditions)
     reported = {code for codes in find(r'"([^" ]+)"_code\b').values() for code in codes}
-    assert listed == sorted([*reported, *retired])
+    assert listed == sorted(reported)
 
 
 def test_no_flow_words_a_warning_of_its_own():

@@ -280,14 +280,6 @@ TEST(PartsSimulation, ATakeoverMovesOnlyTheShareOfTheDeadProcess) {
   EXPECT_EQ(moved, 2u);  // one source and one destination
 }
 
-TEST(Parts, WaitForMembersOfEarlierReleases) {
-  core::Members members{
-      .nodes = {{.configured = {3, pipeline::parallelism_marker(3, 8), pipeline::kUnderstandsParts}}}};
-  EXPECT_TRUE(pipeline::members_agree(members, 3, 8));
-  members.nodes.push_back({.configured = {5}, .expired = true});
-  EXPECT_FALSE(pipeline::members_agree(members, 3, 8));
-}
-
 TEST(PartLocator, KeepsItsStoredFormat) {
   const std::string sample = "p1 AwZhYmNkZWYFZAcC";
   pipeline::PartLocator locator{.source = 3};

@@ -72,9 +72,6 @@ int show_preview(json::object preview, const TryOptions& options, bool as_json) 
     return report(core::not_found(options.action + " has no destination " + options.destination +
                                   ": give its name, or its label as `try` prints it"));
   for (const auto& diagnostic : read_diagnostics(preview)) print_diagnostic(diagnostic);
-  if (!preview.contains("diagnostics"))  // from a server before 0.4.0
-    for (const auto& warning : list(preview, "warnings"))
-      std::cerr << "warning: " << printable(warning.as_string()) << "\n";
   if (!options.expect.empty()) return compare_preview(preview, options.expect);
   if (!as_json) return print_preview(preview);
   std::cout << json::serialize(preview) << "\n";

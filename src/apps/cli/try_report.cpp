@@ -164,7 +164,7 @@ int compare_preview(const json::object& preview, const std::string& file) try {
   if (content.starts_with("\xEF\xBB\xBF")) content.erase(0, 3);
   boost::system::error_code not_json;
   const auto whole = json::parse(content, not_json);
-  if (whole.is_object() && whole.as_object().contains("inputs") && whole.as_object().contains("warnings"))
+  if (whole.is_object() && whole.as_object().contains("inputs") && whole.as_object().contains("steps"))
     return compare_lines(outcome_lines(preview, Compared::everything),
                          outcome_lines(whole.as_object(), Compared::everything), file);
   if (preview.at("inputs").at(0).at("destinations").as_array().size() > 1)

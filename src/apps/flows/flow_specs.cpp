@@ -393,9 +393,6 @@ Result<pipeline::FlowSpec> FlowSpecs::make(const std::string& action, const serv
   }
   enable_mirror_cascades(flow, options);
   announce_masks(flow, options);
-  flow.needs_extended_entries =
-      needs_control_events || !options.origin_names.empty() || !options.hook_keep.empty() || options.hook_forward ||
-      std::ranges::any_of(flow.destinations, [](auto& each) { return each.steps || !each.action.empty(); });
   return flow;
 }
 

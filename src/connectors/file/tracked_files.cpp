@@ -91,9 +91,7 @@ Result<void> TrackedFiles::scan() {
   several_ = file::names_several(path_);
   notes_ = {};
   auto listed = list_readable_files(path_, rules_, notes_);
-  // A single file has no partitions, so its checkpoint stays readable for 0.3.0.
-  if (listed && !several_ && !file::names_several(path_)) rules_ = formats::FolderRules::plain;
-  else if (listed) survey(listed.value());
+  if (listed && (several_ || file::names_several(path_))) survey(listed.value());
   auto unknown = listed ? std::move(listed.value()) : std::vector<ListedFile>();
   FLEXI_TRY(check_count(unknown.size()));
   next_begun_.reset();

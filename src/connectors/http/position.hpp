@@ -14,7 +14,7 @@ namespace flexi::connectors::http {
 enum class Order : std::uint8_t { unknown, oldest_first, newest_first, scroll };
 
 /// The checkpoint: base64 of the version 1 and these fields in order, as in core/bytes.hpp. A list begins with its
-/// length. The fields from `order` on are left out while they have their defaults, and 0.3.0 ignores them.
+/// length. The fields from `order` on are left out while they have their defaults.
 struct Position {
   std::string page{};       ///< the cursor, number or target of the page to read; empty: the first
   std::string parameter{};  ///< Options::parameter(), which gives `page` its meaning

@@ -6,7 +6,7 @@
 //
 // Format
 //   The latest cursor. Then, for each boot, a line end, its id, a space, and its cursor with commas for semicolons.
-//   libsystemd ignores those lines, so 0.4.0 still finds the latest cursor. It stored nothing else.
+//   0.4.0 stored only the latest cursor.
 //   "start": nothing has been read, and `begin=latest` has been applied.
 
 #include <cstdint>

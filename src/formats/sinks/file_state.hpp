@@ -3,7 +3,7 @@
 
 // What a destination of files remembers.
 //
-// Format (file state 1): a tables::SyncState with the further member "stored", which 0.5.0 ignores. That is an object
+// Format (file state 1): a tables::SyncState with the further member "stored". That is an object
 //   with "files", which has a FileRecord for each name, and after `--keep` with the members of KeptVersions.
 // Invariant: a record describes its file only while the file has the record's version. So a stale one does no harm.
 

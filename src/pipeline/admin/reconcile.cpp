@@ -104,7 +104,7 @@ class Reconciler {
     for (const auto* identity : {&stored, &own})
       if (differs && !addresses_.number_of(endpoint, *identity)) addresses_.add(endpoint, *identity, ++last_id_);
     if (const auto number = addresses_.number_of(endpoint, own)) result_.addresses.push_back(*number);
-    if (!differs || addresses_.may_replace(endpoint, stored, own, others_)) return false;
+    if (!differs || addresses_.may_replace(endpoint, own, others_)) return false;
     result_.notes
         .push_back(own.label +
                    ": another process has newer settings for it, so these apply only once no such process is left");

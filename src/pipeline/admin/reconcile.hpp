@@ -41,7 +41,6 @@ using SourceChoices = std::map<std::string, std::string>;
 struct OtherProcesses {
   std::set<core::RowId> configured{};
   std::string own_host{};  ///< sources that belong to any other host are theirs too
-  std::set<core::RowId> offered{};
   bool is_cluster = false;
 };
 

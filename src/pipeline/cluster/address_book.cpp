@@ -39,15 +39,11 @@ std::optional<core::RowId> AddressBook::number_of(core::RowId endpoint, const co
   return found == addresses->second.end() ? std::nullopt : std::optional(found->second.number);
 }
 
-bool AddressBook::may_replace(core::RowId endpoint, const core::EndpointIdentity& current,
-                              const core::EndpointIdentity& own, const OtherProcesses& others) const {
-  const auto& addresses = endpoints_.at(endpoint);
-  const auto own_number = addresses.at(own.address).number;
-  return std::ranges::none_of(addresses, [&](const auto& entry) {
-    // A member of 0.2.0 lists no numbers, but offers an endpoint only at its current address.
-    const bool is_named = others.configured.contains(entry.second.number) ||
-                          (entry.first == current.address && others.offered.contains(endpoint));
-    return is_named && entry.second.number > own_number;
+bool AddressBook::may_replace(core::RowId endpoint, const core::EndpointIdentity& own,
+                              const OtherProcesses& others) const {
+  const auto own_number = number_of(endpoint, own);
+  return !own_number || std::ranges::none_of(endpoints_.at(endpoint), [&](const auto& entry) {
+    return entry.second.number > *own_number && others.configured.contains(entry.second.number);
   });
 }
 

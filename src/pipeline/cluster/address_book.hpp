@@ -7,8 +7,7 @@
 //   - An endpoint's addresses are numbered in the order in which the journal first saw them.
 //   - It returns to an older address only when no other member names a newer one.
 //   - A source that returns to an address resumes at the last position that it had in that address's data.
-// Format: an address is a retired SourceRow of flow 0, which 0.2.0 ignores. Its id is the number, its identity has the
-// kind "address" and
+// Format: an address is a retired SourceRow of flow 0. Its id is the number, its identity has the kind "address" and
 //   the endpoint's id as its name, and its checkpoint is the position. Rows are added when an address first changes.
 //   A member lists the numbers of its own addresses in NodeRow::configured.
 
@@ -32,9 +31,8 @@ class AddressBook {
   explicit AddressBook(const std::vector<core::SourceRow>& stored);
 
   std::optional<core::RowId> number_of(core::RowId endpoint, const core::EndpointIdentity& identity) const;
-  /// Whether this process may make `own` the endpoint's address. Both have numbers.
-  bool may_replace(core::RowId endpoint, const core::EndpointIdentity& current, const core::EndpointIdentity& own,
-                   const OtherProcesses& others) const;
+  /// Whether this process may make `own` the endpoint's address. One without a number is the newest.
+  bool may_replace(core::RowId endpoint, const core::EndpointIdentity& own, const OtherProcesses& others) const;
 
   void add(core::RowId endpoint, const core::EndpointIdentity& identity, core::RowId number);
   /// Saves the position of a source that leaves its address.

@@ -151,7 +151,6 @@ std::optional<core::Transaction> divide_source(const core::Journal::Snapshot& st
 
 bool members_agree(const core::Members& members, core::RowId source, std::size_t parallelism) {
   return std::ranges::all_of(members.nodes, [&](const core::NodeRow& node) {
-    if (std::ranges::count(node.configured, kUnderstandsParts) == 0) return false;
     const bool has_vote = !node.expired && std::ranges::count(node.configured, source) > 0;
     return !has_vote || parallelism_of(node, source) == parallelism;
   });

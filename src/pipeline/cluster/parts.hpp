@@ -12,7 +12,8 @@
 //
 // Format: a row of part i has the id of the root's row plus i << kPartShift. The root's core::PartCheckpoint has the
 //   number of parts. The source rows of other parts are marked as retired, and only their checkpoints are used.
-//   In NodeRow::configured, a process lists kUnderstandsParts, and a parallelism_marker() for each such setting.
+//   In NodeRow::configured, a process lists a parallelism_marker() for each such setting. It also lists
+//   kUnderstandsParts, without which a member of 0.6.0 divides no source.
 #pragma once
 
 #include <map>

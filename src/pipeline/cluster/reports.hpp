@@ -5,7 +5,7 @@
 //
 // Format, in the primitives of core/bytes.hpp: the sources, then the destinations, each as a count and one string per
 // row. A row lists the fields in the order of visit_fields(); a later release may append some. Then follows
-// Status::outage, which 0.2.0 omits, and the rows of Status::diagnostics, which 0.3.0 omits.
+// Status::outage, and the rows of Status::diagnostics.
 
 #include "core/shared_journal.hpp"
 #include "pipeline/status.hpp"

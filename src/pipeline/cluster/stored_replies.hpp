@@ -5,8 +5,7 @@
 // travels in DeliveryRow::replies.
 //
 // Format, in the primitives of core/bytes.hpp, for each record: offset, 0 or 1 + ErrorKind, message, data, remarks,
-// duplicate, retry_after in ms. Reply::extra or Error::answer is the data of a second item with the same offset, which
-// 0.2.0 skips.
+// duplicate, retry_after in ms. Reply::extra or Error::answer is the data of a second item with the same offset.
 
 #include "pipeline/flow.hpp"
 

@@ -47,8 +47,7 @@ void Supervisor::follow_layout() {
 }
 
 bool Supervisor::is_agreed(const ConfiguredSource& source) const {
-  return environment_.journal.has_extended_entries() &&
-         members_agree(*membership_.members(), source.id, source.spec.parallelism);
+  return members_agree(*membership_.members(), source.id, source.spec.parallelism);
 }
 
 Result<void> Supervisor::divide_sources() {

@@ -42,10 +42,7 @@ std::set<core::RowId> configured_by(const core::Members& members, const std::str
 }
 
 OtherProcesses others_among(const core::Members& members, const std::string& self, const std::string& host) {
-  OtherProcesses others{.configured = configured_by(members, self), .own_host = host, .is_cluster = true};
-  for (const auto& node : members.nodes)
-    if (node.id != self && !node.expired) others.offered.insert(node.offered.begin(), node.offered.end());
-  return others;
+  return {.configured = configured_by(members, self), .own_host = host, .is_cluster = true};
 }
 
 }  // namespace
@@ -205,9 +202,7 @@ Result<void> Supervisor::reconfigure_if_needed() {
   const auto others = others_among(*members, membership_.id(), environment_.cluster.host);
   const auto compare = [&](core::RowId id, const core::EndpointIdentity& stored, const core::EndpointIdentity& own) {
     if (has_same_address(stored, own)) return;
-    // A process of 0.2.0 changes an address without numbering it.
-    if (stored.address != own.address && addresses_.number_of(id, stored) && addresses_.number_of(id, own))
-      needed |= addresses_.may_replace(id, stored, own, others);
+    if (stored.address != own.address) needed |= addresses_.may_replace(id, own, others);
     else outdated |= !is_offered(*members, id);
   };
   for (const auto& source : pipeline_.sources) {

@@ -2,7 +2,7 @@
 #pragma once
 
 // The checkpoint of a core::ObjectDestination, in the primitives of core/bytes.hpp: the manifest, then for each run of
-// offsets from 0 its length, and its object's index plus one, or 0. An empty first run, which 0.3.0 ignores, stands for
+// offsets from 0 its length, and its object's index plus one, or 0. An empty first run stands for
 // `omits_partition_fields`. Between ranges, the plan has nothing else.
 
 #include <cstddef>

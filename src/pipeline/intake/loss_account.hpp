@@ -5,8 +5,8 @@
 //
 // Invariant: a loss is committed no later than the checkpoint that passes it. A crash in between counts it twice.
 //
-// Format: each reader of a source has one core::SeenRow, whose `source` is the negated id of the root's row. Releases
-//   up to 0.4.0 ignore such rows. The serial's higher bits are the reader's part or slot. The first id is the count and
+// Format: each reader of a source has one core::SeenRow, whose `source` is the negated id of the root's row.
+//   The serial's higher bits are the reader's part or slot. The first id is the count and
 //   the time in microseconds. The others are the reason, in little-endian bytes that are padded with zeros.
 
 #include <cstdint>

@@ -78,12 +78,8 @@ void SourceReader::extend(core::Entry& entry, const core::Origin& origin) {
   entry.origin.encoded = origin_;
   entry.is_control = origin.is_control;
   entry.has_cells = origin.has_cells;
-  if (!origin.schema.empty() && environment_.journal.has_extended_entries()) entry.schema = origin.schema;
-  if (origin.cell_format.empty() || environment_.journal.has_extended_entries()) entry.cell_format = origin.cell_format;
-  else
-    diagnostics().report("upgrade-pending"_code,
-                         "until all processes are upgraded, decimal, dates and null apply only if the destination's "
-                         "address has them too");
+  if (!origin.schema.empty()) entry.schema = origin.schema;
+  entry.cell_format = origin.cell_format;
 }
 
 void SourceReader::add_cells(std::string_view row, const core::Origin& origin) {

@@ -159,12 +159,6 @@ Result<Snapshot> move_to_shared(drivers::sqlite::Database& database, const Journ
                             " already has flows, and two journals cannot be merged: name an empty database, or let "
                             "this one drain and run `flexiconnect journal clear`");
     }
-    // The new epoch ends every current membership, so no member counts.
-    FLEXI_TRY(const bool is_raised, raise_format(pool, ConnectionPool::Lane::work, std::nullopt));
-    if (!is_raised)
-      return core::conflict(
-          "the journal in " + where +
-          " has the format of 0.2.0, and its tables are locked or belong to another role: name an empty database");
     FLEXI_TRY(database.write_now([&](Connection& c) { return JournalCopy(c, pool, state).run(); }));
     FLEXI_TRY(write_mark(database, Mark::moving));
     FLEXI_TRY(pool.commit());

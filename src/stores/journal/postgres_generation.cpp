@@ -17,11 +17,8 @@ constexpr const char* kIsIncomplete =
 
 std::string begin_generation_statement(Unmarked unmarked) {
   const auto return_unless_due = " IF " + kGeneration + " <> 0 OR " + kIsIncomplete + " THEN RETURN; END IF;";
-  // 0.2.0 takes a gap in the offsets for that many messages and forgets ids early, so in format 1 only a logical
-  // restore makes one.
-  const auto needs_gap = std::string("coalesce((SELECT format > 1 OR retries <> l.xmin::text::bigint FROM "
-                                     "flexi_journal_leases l, flexi_journal_state WHERE endpoint = 0), ") +
-                         (unmarked == Unmarked::is_restored ? "true)" : "false)");
+  const std::string needs_gap =
+      unmarked == Unmarked::is_restored ? "true" : "EXISTS (SELECT FROM flexi_journal_leases WHERE endpoint = 0)";
   const auto make_gap =
       " lowest := " + kDatabaseNow +
       "; UPDATE flexi_journal_leases SET server = 0 WHERE endpoint <> 0;"

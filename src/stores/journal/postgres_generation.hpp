@@ -10,8 +10,7 @@
 //   therefore skips
 //     no new record, and still recognises those of a restored backlog. This also makes it harmless to begin one
 //     needlessly.
-// Format: the marker is the row of flexi_journal_leases for endpoint 0, which 0.2.0 ignores. `token` is the
-// generation's first offset,
+// Format: the marker is the row of flexi_journal_leases for endpoint 0. `token` is the generation's first offset,
 //   `server` the server's start time, and `retries` the transaction that wrote the row. A logical restore gives the row
 //   another xmin.
 

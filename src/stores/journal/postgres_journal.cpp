@@ -4,7 +4,6 @@
 #include "stores/journal/postgres_journal.hpp"
 
 #include <algorithm>
-#include <atomic>
 
 #include "core/write_health.hpp"
 #include "stores/journal/encoding.hpp"
@@ -22,8 +21,6 @@ using Lane = ConnectionPool::Lane;
 namespace {
 
 constexpr int kSourceKind = 3, kPauseKind = 4;
-constexpr std::chrono::seconds kFormerMemberGrace{30};
-constexpr std::chrono::milliseconds kRaiseInterval{500};
 const std::string kNoBytes = "''::bytea";
 
 core::Error replaced_journal() {
@@ -41,7 +38,6 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
  public:
   using PostgresQueries::PostgresQueries;
 
-  bool has_extended_entries() const override { return has_extended_entries_; }
   std::string write_failure() const override { return pool().write_failure(); }
 
   Result<Snapshot> load() override {
@@ -129,9 +125,6 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
         " AND id NOT IN (SELECT id FROM gone) UNION ALL SELECT 2, ARRAY[endpoint, slot, token, retries, (server <> " +
         kServerStart + ")::int], node, '', '', '', '' FROM flexi_journal_leases WHERE endpoint <> 0";
     FLEXI_TRY(const auto rows, pool().ask(sql, p, Lane::heartbeat));
-    if (stored_format_ < kSharedFormat && lease.count() > 0) {
-      FLEXI_TRY(try_raising_format());
-    }
     pool().recheck_writes();
     core::Members members;
     for (int i = 0; i < rows.size(); ++i) {
@@ -193,7 +186,7 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
 
   static std::string state_query(const std::string& flows, const std::string& cursors,
                                  const std::string& membership = kNoBytes) {
-    return "SELECT 0, ARRAY[" + kGeneration + ", configuration, format], " + kEpochColumn + ", " + membership + ", " +
+    return "SELECT 0, ARRAY[" + kGeneration + ", configuration], " + kEpochColumn + ", " + membership + ", " +
            kNoBytes + " FROM flexi_journal_state UNION ALL SELECT " + kFlowColumns +
            " FROM flexi_journal_flows WHERE " + flows + " UNION ALL SELECT " + kCursorColumns +
            " FROM flexi_journal_cursors WHERE " + cursors;
@@ -223,25 +216,6 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     const auto is_older = [this](const auto& row) { return (row.version & kStoredBits) < polled_versions_[row.id]; };
     return answer.numbers[0] == polled_generation_ &&
            (std::ranges::any_of(answer.state.flows, is_older) || std::ranges::any_of(answer.state.cursors, is_older));
-  }
-
-  Result<void> try_raising_format() {
-    const auto now = std::chrono::steady_clock::now();
-    if (now < next_raise_.load()) return core::ok();
-    next_raise_ = now + kRaiseInterval;
-    // A member that expires while this process runs may share an outage with it, so it counts until a heartbeat forgets
-    // it.
-    const auto grace = std::chrono::ceil<std::chrono::milliseconds>(now - opened_at_ + kFormerMemberGrace);
-    // If a failover has undone the step, extended entries are being written already.
-    FLEXI_TRY(const bool is_raised,
-              raise_format(pool(), Lane::heartbeat, has_extended_entries_ ? std::nullopt : std::optional(grace)));
-    if (is_raised) note_format(kSharedFormat);
-    return core::ok();
-  }
-
-  void note_format(std::int64_t format) {
-    stored_format_ = format;
-    if (format >= kSharedFormat) has_extended_entries_ = true;
   }
 
   Result<Snapshot> apply(const core::Transaction& transaction) {
@@ -325,17 +299,12 @@ class PostgresJournal final : public PostgresQueries, public core::WriteHealth {
     }
     if (!state.epoch.empty() && state.epoch != pool().epoch()) return replaced_journal();
     if (answer.numbers.size() < 2 || answer.numbers[0] == 0) return between_generations();
-    if (answer.numbers.size() > 2) note_format(answer.numbers[2]);
     const auto generation = generation_of(answer.numbers[0]);
     for (auto& row : state.flows) row.version += generation;
     for (auto& row : state.cursors) row.version += generation;
     return answer;
   }
 
-  const std::chrono::steady_clock::time_point opened_at_ = std::chrono::steady_clock::now();
-  std::atomic<std::chrono::steady_clock::time_point> next_raise_ = opened_at_;
-  std::atomic<std::int64_t> stored_format_ = 0;  ///< as last read
-  std::atomic<bool> has_extended_entries_ = false;
   std::mutex generations_mutex_;
   std::vector<std::int64_t> generations_;  ///< values of kGeneration, in the order in which they were seen
   std::mutex poll_mutex_;                  ///< the next two members

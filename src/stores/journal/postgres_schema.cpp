@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shared journal's tables, format 2 (see postgres_format.hpp). They mirror those of schema.cpp, and are created in
+// The shared journal's tables, format 3 (see postgres_format.hpp). They mirror those of schema.cpp, and are created in
 // the role's default schema.
 //
 // Invariants
@@ -10,6 +10,8 @@
 //   - A fence holds only in the generation that granted its lease (see postgres_generation.hpp).
 // Recovery: there is none. After an unknown outcome, the pipeline acquires its lease again, which waits for the
 // statement in doubt.
+#include <fmt/format.h>
+
 #include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_generation.hpp"
 #include "stores/journal/postgres_pool.hpp"
@@ -29,7 +31,7 @@ DO $$ BEGIN
 PERFORM pg_advisory_xact_lock(hashtext('flexi_journal_state'));
 IF EXISTS (SELECT FROM pg_class WHERE relname = 'flexi_journal_state' AND pg_table_is_visible(oid)) THEN RETURN; END IF;
 CREATE TABLE flexi_journal_state(one boolean PRIMARY KEY CHECK (one), format bigint NOT NULL, epoch bytea NOT NULL, configuration bigint NOT NULL);
-INSERT INTO flexi_journal_state VALUES (true, 2, convert_to(lpad(to_hex((random() * 2147483647)::int), 8, '0') || lpad(to_hex((random() * 2147483647)::int), 8, '0'), 'UTF8'), 0);
+INSERT INTO flexi_journal_state VALUES (true, 3, convert_to(lpad(to_hex((random() * 2147483647)::int), 8, '0') || lpad(to_hex((random() * 2147483647)::int), 8, '0'), 'UTF8'), 0);
 CREATE TABLE flexi_journal_flows(
   id bigint PRIMARY KEY, action bytea NOT NULL, first_action bytea NOT NULL, end_offset bigint NOT NULL, bytes bigint NOT NULL,
   version bigint NOT NULL DEFAULT 1) WITH (fillfactor = 30);
@@ -71,7 +73,7 @@ CREATE INDEX ON flexi_journal_attempts(id, cursor, number);
 CREATE INDEX ON flexi_journal_attempts(flow, at);
 CREATE TABLE flexi_journal_nodes(
   id bytea PRIMARY KEY, name bytea NOT NULL, configured bytea NOT NULL, offered bytea NOT NULL, report bytea NOT NULL, seen_at bigint NOT NULL,
-  expires_at bigint NOT NULL, version bigint NOT NULL DEFAULT 1 CONSTRAINT requires_format_2 CHECK (version >= 8589934592)) WITH (fillfactor = 30);
+  expires_at bigint NOT NULL, version bigint NOT NULL DEFAULT 1) WITH (fillfactor = 30);
 CREATE TABLE flexi_journal_leases(
   endpoint bigint, slot bigint, node bytea NOT NULL, token bigint NOT NULL, server bigint NOT NULL, retries bigint NOT NULL,
   PRIMARY KEY (endpoint, slot));
@@ -91,8 +93,12 @@ Result<std::string> ensure_schema(JournalSession& connection) {
   if (rows.size() == 0)
     return core::unavailable(
         "flexi_journal_state is empty: restore the journal, or drop its tables to begin a new one");
-  if (rows.integer(0, 0) > kFormatWithParts)
+  if (rows.integer(0, 0) > kSharedFormat)
     return core::unavailable("it has the format of a later release: upgrade this process");
+  if (rows.integer(0, 0) < kSharedFormat) {
+    const auto raise = fmt::format("UPDATE flexi_journal_state SET format = {0} WHERE format < {0}", kSharedFormat);
+    FLEXI_TRY(connection.run(raise, kSchemaTimeout));
+  }
   FLEXI_TRY(connection.run(begin_generation_statement(Unmarked::is_current), kSchemaTimeout));
   return std::string(rows.bytes(0, 1));
 }

@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 
-#include "core/part_checkpoint.hpp"
 #include "stores/journal/encoding.hpp"
 #include "stores/journal/postgres_format.hpp"
 #include "stores/journal/postgres_generation.hpp"
@@ -287,12 +286,7 @@ class CommitBuilder {
           ")::int WHERE (" + revoked + " OR " + retried + ") AND " + kAllowed);
     }
     if (t.revoked.empty() && t.cursors.empty()) return;
-    std::string update = "UPDATE flexi_journal_state SET configuration = configuration + 1";
-    if (std::ranges::any_of(t.sources, [](auto& row) {
-          return row.checkpoint.starts_with(core::PartCheckpoint::kPrefix);
-        }))
-      update += ", format = greatest(format, " + std::to_string(kFormatWithParts) + ")";
-    add(update + " WHERE " + kAllowed);
+    add(std::string("UPDATE flexi_journal_state SET configuration = configuration + 1 WHERE ") + kAllowed);
   }
 
   const Transaction& transaction_;

@@ -3,8 +3,8 @@
 
 // Decides what a field means for a column. A database then stores that value exactly, or refuses it.
 //
-// Invariant: a conversion is exact, requested by an option, or an error. Released results that differ between databases
-// are the members of ColumnRules.
+// Invariant: a conversion is exact, requested by an option, or an error. What differs between databases is in
+// ColumnRules.
 
 #include <deque>
 #include <string>

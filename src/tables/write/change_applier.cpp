@@ -102,8 +102,7 @@ class ChangeApplier final : public Applier {
 
   /// A mirror with `create=yes` never skips a change.
   bool rejects(const core::Error& error) const override {
-    if (error.kind != core::ErrorKind::invalid_argument) return false;
-    return !options_.create || (!names_table_ && !traits_.mirror_waits_at_other_messages);
+    return error.kind == core::ErrorKind::invalid_argument && !options_.create;
   }
 
  private:

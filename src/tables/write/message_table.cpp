@@ -15,8 +15,7 @@ Operation MessageTable::operation() const {
 std::string MessageTable::new_id_column() const {
   if (options_.id == WriteOptions::kNoId) return {};
   const bool is_named = options_.creates_id_column || options_.id != WriteOptions::kDefaultId;
-  if (!options_.upsert.empty()) return is_named && store_.traits().upserts_store_ids ? options_.id : "";
-  return is_named || !has_journal_ ? options_.id : "";
+  return is_named || (options_.upsert.empty() && !has_journal_) ? options_.id : "";
 }
 
 Result<RoleNames> MessageTable::wanted_roles() const {

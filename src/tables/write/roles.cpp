@@ -29,7 +29,7 @@ class RoleFinder {
       roles.key.push_back(column);
     }
     FLEXI_TRY(table_.check_key(roles.key));
-    const auto* id = store_.traits().upserts_store_ids ? id_column() : nullptr;
+    const auto* id = id_column();
     if (id && id->holds_ids && std::ranges::count(roles.key, id) == 0) roles.id = id;
     return roles;
   }

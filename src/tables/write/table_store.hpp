@@ -116,9 +116,6 @@ class TableStore {
     bool fires_triggers = false;      ///< in a mirror
     /// A user who writes by a key or by ids needs no privilege on `flexiconnect_cursors`.
     bool keys_replace_cursor = false;
-    // Released results that differ.
-    bool upserts_store_ids = false;
-    bool mirror_waits_at_other_messages = false;  ///< with `create=yes`, instead of making them dead letters
     ValueStorage storage{};
     std::size_t max_batch_records = 16'384;
     std::string_view engine{};    ///< the Schema::engine whose native types it copies

@@ -196,7 +196,7 @@ def test_types_from_another_engine_are_not_called_safe(between, is_derived):
     mirror.source.sql("CREATE TABLE job (id int PRIMARY KEY, active integer); INSERT INTO job VALUES (1, 1)")
     if not is_derived:
         mirror.target.sql("CREATE TABLE job (id int PRIMARY KEY, active boolean)")
-    last = cut_over(mirror, "--once", "--silence=names-need-quotes,flags-as-integers").splitlines()[-1]
+    last = cut_over(mirror, "--once").splitlines()[-1]
     assert ("safe to switch" in last) != is_derived
     assert ("chose the types" in last and "--lower-case" in last) == is_derived
     result = json.loads(command(mirror, *CUT_OVER, "--once", "--json").splitlines()[-1])

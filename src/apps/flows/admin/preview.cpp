@@ -102,12 +102,7 @@ class Preview final : private core::Steps::Sink {
 
   void write_diagnostics() {
     auto found = request_.diagnostics->latest();
-    std::vector<std::string> texts;
-    for (auto& each : found) {
-      each.last_at = {};  // the same input gives the same preview
-      texts.push_back(each.text());
-    }
-    write_texts(json_, "warnings", texts);
+    for (auto& each : found) each.last_at = {};  // the same input gives the same preview
     runtime::write_diagnostics(json_.key("diagnostics"), found);
   }
 

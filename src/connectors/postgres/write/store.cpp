@@ -38,8 +38,6 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
     return {.ddl_blocks_readers = true,
             .fires_triggers = triggers_.fires_any(),
             .keys_replace_cursor = true,
-            .upserts_store_ids = true,
-            .mirror_waits_at_other_messages = true,
             .storage = {.restores_texts = true, .rounds_times = true},
             .max_batch_records = 65'536,
             .engine = "postgresql",
