@@ -23,4 +23,4 @@ flexi_report_missing_libraries(
   "libjwt 1=jwt.h" libmariadb=mariadb/mysql.h libmosquitto=mosquitto.h libpq=libpq-fe.h librdkafka=librdkafka/rdkafka.h libunistring=unistr.h libxcrypt=crypt.h LZ4=lz4.h
   "mongo-c-driver 1=mongoc/mongoc.h" nats.c=nats/nats.h nghttp2=nghttp2/nghttp2.h OpenSSL=openssl/ssl.h prometheus-cpp=prometheus/registry.h
   Protobuf=google/protobuf/message.h rabbitmq-c=amqp.h RE2=re2/re2.h simdjson=simdjson.h spdlog=spdlog/spdlog.h SQLite=sqlite3.h toml++=toml++/toml.h
-  Expat=expat.h libxlsxwriter=xlsxwriter.h libzip=zip.h Snappy=snappy-c.h xxHash=xxhash.h zlib=zlib.h Zstandard=zstd.h)
+  Expat=expat.h libxlsxwriter=xlsxwriter.h libzip=zip.h uchardet=uchardet/uchardet.h Snappy=snappy-c.h xxHash=xxhash.h zlib=zlib.h Zstandard=zstd.h)

@@ -3,6 +3,7 @@ find_package(ZLIB REQUIRED)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 set_property(TARGET PkgConfig::RE2 PROPERTY INTERFACE_COMPILE_OPTIONS "")  # its -pthread conflicts with the precompiled header
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(UCHARDET REQUIRED IMPORTED_TARGET uchardet)
 flexi_library(flexi_formats
   SOURCES compression.cpp csv_layout.cpp csv_parser.cpp csv_rows.cpp csv_writer.cpp file_format.cpp json_parser.cpp
           line_format.cpp line_parser.cpp multiline_parser.cpp parser_choice.cpp read_options.cpp text_lines.cpp
@@ -18,7 +19,7 @@ flexi_library(flexi_formats
           detected_format.cpp guessed_charset.cpp input_buffer.cpp table_list.cpp repeated_names.cpp
           json/feature_row.cpp json/items_parser.cpp json/outline.cpp json/wrapper.cpp parquet/value_bits.cpp
           parquet/chunk_rows.cpp
-  LINKS flexi_runtime flexi_content flexi_tables PRIVATE_LINKS ZLIB::ZLIB PkgConfig::RE2 PkgConfig::ZSTD)
+  LINKS flexi_runtime flexi_content flexi_tables PRIVATE_LINKS ZLIB::ZLIB PkgConfig::RE2 PkgConfig::ZSTD PkgConfig::UCHARDET)
 flexi_test(formats_test SOURCES parsers_test.cpp field_parser_test.cpp parquet/parquet_test.cpp file_table_test.cpp LINKS flexi_formats flexi_objects)
 flexi_library(flexi_objects SOURCES objects/manifest.cpp objects/object_layout.cpp objects/object_reader.cpp objects/store_destination.cpp
   objects/partition_fields.cpp objects/object_tables.cpp objects/table_name.cpp LINKS flexi_formats)

@@ -91,10 +91,11 @@ std::optional<core::FileHeader> ParserChoice::header(Format kind, const ReadOpti
 Result<void> choose_table(ParserChoice& choice, const TextHead& text) {
   const auto& [head, more, format, options, path, resumes] = text;
   const bool is_whole = head.size() < kHeadBytes;
-  const bool may_guess = options.detect && options.charset.empty() && is_unmarked_legacy_text(head, choice.form);
+  if (options.charset.empty()) choice.form.likely_charset = guess_charset(head, choice.form);
+  const bool may_guess = options.detect && !choice.form.likely_charset.empty();
   if (may_guess && !is_all_there(text) && more == More::coming) return core::ok();
-  const bool is_guessed = may_guess && looks_like_windows_1252(head);
-  if (is_guessed) choice.form.charset = "windows-1252";
+  const bool is_guessed = may_guess && choice.form.likely_charset == kWesternCharset;
+  if (is_guessed) choice.form.charset = kWesternCharset;
   FLEXI_TRY(auto layout, detect_layout(head, is_whole ? more : More::coming, choice.form, format, options));
   if (layout.names.empty() && !is_whole)
     return core::invalid_argument(
@@ -117,6 +118,7 @@ Result<void> choose_json(ParserChoice& choice, const TextHead& text) {
       head.find_first_not_of(" \t\r\n\0\xEF\xBB\xBF\xFE\xFF"sv) < head.size() - (choice.form.unit_bytes() - 1);
   choice.has_json = has_value;
   if (!is_all_there(text) && (!has_value || options.detect)) return core::ok();
+  if (options.charset.empty()) choice.form.likely_charset = guess_charset(head, choice.form);
   FLEXI_TRY(choose_items(choice, text));
   if (!choice.parser) choice.parser = make_json_parser(choice.form, head, resumes);
   return core::ok();

@@ -3,8 +3,9 @@
 
 #include "formats/container_formats.hpp"
 #include "formats/csv_parser.hpp"
-#include "formats/guessed_charset.hpp"
 #include "formats/registry.hpp"
+#include "formats/text_lines.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/charset.hpp"
 
 namespace flexi::formats {
@@ -52,8 +53,9 @@ void ReadOptions::describe_tables(runtime::OptionVisitor& v) {
 }
 
 core::Result<void> ReadOptions::check() const {
-  if (!charset.empty() && !encoding_named(charset) && !runtime::is_one_byte_charset(charset) &&
-      !runtime::is_many_byte_charset(charset) && !is_mac_roman(charset))
+  const auto name = runtime::in_lower_case(charset);
+  if (!name.empty() && !encoding_named(name) && !runtime::is_one_byte_charset(name) &&
+      !runtime::is_many_byte_charset(name))
     return core::invalid_argument(
         "the charset " + charset +
         " is unknown: use a name such as iso-8859-1 or windows-1252; UTF-8 and UTF-16 are detected");

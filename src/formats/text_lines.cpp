@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "formats/text_lines.hpp"
 
-#include "formats/guessed_charset.hpp"
+#include <fmt/format.h>
+
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/charset.hpp"
 
@@ -9,9 +10,18 @@ namespace flexi::formats {
 
 using runtime::Encoding;
 
-std::optional<Encoding> encoding_named(std::string_view charset) {
+namespace {
+
+std::string plain_charset_name(std::string_view charset) {
   auto name = runtime::in_lower_case(charset);
   std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
+  return name;
+}
+
+}  // namespace
+
+std::optional<Encoding> encoding_named(std::string_view charset) {
+  const auto name = plain_charset_name(charset);
   if (name == "utf16" || name == "utf16le") return Encoding::utf16_le;
   if (name == "utf16be") return Encoding::utf16_be;
   return name == "utf8" ? std::optional(Encoding::utf8) : std::nullopt;
@@ -23,7 +33,7 @@ TextForm TextForm::of(std::string_view head, std::string charset) {
     if (form.start.mark_bytes == 0) form.start.encoding = *named;
     form.charset.clear();
   }
-  if (is_mac_roman(form.charset)) form.charset = "macintosh";  // the name that iconv knows
+  if (plain_charset_name(form.charset) == "macroman") form.charset = "macintosh";  // the name that iconv knows
   const auto unit = form.unit_bytes();
   std::size_t feeds = 0, lone_returns = 0, run = 0;
   for (std::size_t i = 0; i + unit <= head.size(); i += unit) {
@@ -46,20 +56,20 @@ std::size_t TextForm::find_line_end(std::string_view bytes, std::size_t from) co
 }
 
 std::optional<std::string_view> TextForm::decode(std::string_view bytes, std::string& buffer) const {
-  if (start.encoding != Encoding::utf8) {
-    buffer.clear();
-    if (runtime::append_utf16(buffer, bytes, start.encoding) != bytes.size()) return std::nullopt;
-    return buffer;
-  }
-  if (charset.empty() || start.mark_bytes > 0) return bytes;
-  auto converted = runtime::to_utf8(bytes, charset);
-  if (!converted) return std::nullopt;
-  return buffer = std::move(converted).value();
+  const bool is_utf16 = start.encoding != Encoding::utf8;
+  if (!is_utf16 && (charset.empty() || start.mark_bytes > 0)) return bytes;
+  buffer.clear();
+  const auto converted = runtime::append_as_utf8(buffer, bytes, is_utf16 ? charset_of(start.encoding) : charset);
+  if (converted != bytes.size()) return std::nullopt;
+  return buffer;
 }
 
 std::string TextForm::encoding_problem() const {
   if (start.encoding != Encoding::utf8) return "the text is not valid UTF-16";
   if (!charset.empty()) return "the text is not valid " + charset;
+  if (!likely_charset.empty())
+    return fmt::format("the text is not valid UTF-8: save the file as UTF-8, or name its charset, which looks like "
+                       "?charset={}", likely_charset);
   return "the text is not valid UTF-8: save the file as UTF-8, or name its charset, as in ?charset=windows-1252";
 }
 

@@ -5,6 +5,7 @@
 
 #include "apps/transfer/export_lines.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/charset.hpp"
 
 namespace flexi::apps::transfer {
 
@@ -77,7 +78,7 @@ Result<bool> LineReader::read_more() {
   }
   const bool at_end = bytes.empty();
   rest_ += bytes;
-  rest_.erase(0, runtime::append_utf16(buffer_, rest_, start_->encoding));
+  rest_.erase(0, runtime::append_as_utf8(buffer_, rest_, runtime::charset_of(start_->encoding)));
   edited_ = true;
   if (rest_.size() >= 4 || (at_end && !rest_.empty())) return core::invalid_argument("the file is UTF-16 only up to this line");
   return true;

@@ -7,6 +7,7 @@
 
 #include "runtime/text/charset.hpp"
 #include "runtime/text/gzip.hpp"
+#include "runtime/text/text_file.hpp"
 
 namespace flexi::drivers::wire {
 
@@ -37,20 +38,6 @@ std::string declared_charset(std::string_view content_type) {
              : name_of(content_type.substr(static_cast<std::size_t>(at - content_type.begin()) + kParameter.size()));
 }
 
-/// JSON begins with two characters of ASCII, and a zero among them is UTF-16. Source: RFC 4627 section 3
-std::string_view utf16_of(std::string_view& body) {
-  if (body.size() <= 2 || body.size() % 2 != 0) return {};
-  const auto marked = [&body](std::string_view mark) {
-    if (!body.starts_with(mark)) return false;
-    body.remove_prefix(mark.size());
-    return true;
-  };
-  if (marked("\xff\xfe")) return "utf-16le";
-  if (marked("\xfe\xff")) return "utf-16be";
-  if (body[0] != '\0' && body[1] == '\0') return "utf-16le";
-  return body[0] == '\0' && body[1] != '\0' ? "utf-16be" : std::string_view();
-}
-
 /// The charset to read the body by; empty: UTF-8.
 core::Result<std::string> charset_of(std::string_view body, std::string_view content_type,
                                      std::string_view content_encoding) {
@@ -79,7 +66,6 @@ bool is_packed(std::string_view body) {
 core::Result<std::string_view> body_text(std::string_view body, std::string_view content_type,
                                          std::string_view content_encoding, std::size_t max_bytes,
                                          std::string& buffer) {
-  constexpr std::string_view kMark = "\xef\xbb\xbf";
   if (is_packed(body)) {
     auto unpacked = runtime::gunzip(body, max_bytes);
     if (!unpacked && unpacked.error().kind == core::ErrorKind::overloaded) return too_large(max_bytes);
@@ -87,9 +73,14 @@ core::Result<std::string_view> body_text(std::string_view body, std::string_view
     buffer = std::move(unpacked).value();
     body = buffer;
   }
-  if (body.size() > kMark.size() && body.starts_with(kMark)) return body.substr(kMark.size());
-  std::string charset(utf16_of(body));
-  if (charset.empty()) {
+  const auto start = runtime::start_of_text(body);
+  const bool is_utf8 = start.encoding == runtime::Encoding::utf8;
+  if (is_utf8 && start.mark_bytes > 0 && body.size() > start.mark_bytes) return body.substr(start.mark_bytes);
+  std::string charset;
+  if (!is_utf8 && body.size() > 2 && body.size() % 2 == 0) {
+    charset = runtime::charset_of(start.encoding);
+    body.remove_prefix(start.mark_bytes);
+  } else {
     FLEXI_TRY(charset, charset_of(body, content_type, content_encoding));
   }
   if (charset.empty()) return body;

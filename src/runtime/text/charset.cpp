@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/text/charset.hpp"
 
+#include <fmt/format.h>
 #include <iconv.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <span>
 
 namespace flexi::runtime {
@@ -11,26 +13,41 @@ namespace flexi::runtime {
 namespace {
 
 /// By how their names begin: iconv knows hundreds, some of which have cost others dearly.
-constexpr std::string_view kOneByte[] = {"iso-8859-",   "iso8859-", "iso_8859-", "latin",
-                                         "windows-125", "cp125",    "koi8-"};
+constexpr std::string_view kOneByte[] = {"iso-8859-", "iso8859-", "iso_8859-", "latin", "windows-125", "cp125", "koi8-", "mac", "ibm8", "tis-620", "viscii"};
 constexpr std::string_view kManyBytes[] = {"shift_jis", "shift-jis", "sjis",    "euc-jp", "euc-kr",
-                                           "gb2312",    "gbk",       "gb18030", "big5"};
+                                           "gb2312",    "gbk",       "gb18030", "big5", "uhc", "euc-tw"};
 
 bool begins_as_one_of(std::span<const std::string_view> names, std::string_view name) {
   return std::any_of(names.begin(), names.end(), [name](auto known) { return name.starts_with(known); });
 }
 
-struct Converter {
-  explicit Converter(const std::string& charset) : handle(iconv_open("UTF-8", charset.c_str())) {}
-  ~Converter() {
-    if (known()) iconv_close(handle);
-  }
+/// Opening one costs more than converting a line, so each thread keeps its last.
+class Converter {
+ public:
+  Converter() = default;
+  ~Converter() { close(); }
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
-  bool known() const {
-    return handle != reinterpret_cast<iconv_t>(-1);
-  }  // NOLINT(performance-no-int-to-ptr): as POSIX has it
-  const iconv_t handle;
+
+  /// In its initial state. Null: the system does not know the charset.
+  iconv_t from(std::string_view charset) {
+    if (charset != charset_) {
+      close();
+      charset_ = charset;
+      auto* opened = iconv_open("UTF-8", charset_.c_str());
+      handle_ = reinterpret_cast<std::intptr_t>(opened) == -1 ? nullptr : opened;
+    }
+    if (handle_) iconv(handle_, nullptr, nullptr, nullptr, nullptr);
+    return handle_;
+  }
+
+ private:
+  void close() {
+    if (handle_) iconv_close(handle_);
+  }
+
+  std::string charset_;
+  iconv_t handle_ = nullptr;
 };
 
 }  // namespace
@@ -38,17 +55,25 @@ struct Converter {
 bool is_one_byte_charset(std::string_view name) { return begins_as_one_of(kOneByte, name); }
 bool is_many_byte_charset(std::string_view name) { return begins_as_one_of(kManyBytes, name); }
 
-core::Result<std::string> to_utf8(std::string_view bytes, const std::string& charset) {
-  const Converter converter(charset);
-  if (!converter.known()) return core::invalid_argument("the charset " + charset + " is not supported: send UTF-8");
-  std::string text(bytes.size() * 3, '\0');  // no character of these takes more
+std::size_t append_as_utf8(std::string& utf8, std::string_view bytes, std::string_view charset) {
+  constexpr std::size_t kMaxGrowth = 3;
+  thread_local Converter converter;
+  auto* handle = converter.from(charset);
+  if (!handle) return 0;
   auto* in = const_cast<char*>(bytes.data());
-  auto* out = text.data();
-  std::size_t left = bytes.size(), room = text.size();
-  if (iconv(converter.handle, &in, &left, &out, &room) == static_cast<std::size_t>(-1))
-    return core::invalid_argument("the body is not valid " + charset);
-  text.resize(text.size() - room);
-  return text;
+  std::size_t left = bytes.size(), room = left * kMaxGrowth;
+  utf8.resize(utf8.size() + room);
+  auto* out = utf8.data() + utf8.size() - room;
+  iconv(handle, &in, &left, &out, &room);
+  iconv(handle, nullptr, nullptr, &out, &room);  // it holds back a letter that an accent might follow
+  utf8.resize(utf8.size() - room);
+  return bytes.size() - left;
+}
+
+core::Result<std::string> to_utf8(std::string_view bytes, std::string_view charset) {
+  std::string text;
+  if (append_as_utf8(text, bytes, charset) == bytes.size()) return text;
+  return core::invalid_argument(fmt::format("the body is not valid {}", charset));
 }
 
 }  // namespace flexi::runtime

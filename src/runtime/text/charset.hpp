@@ -15,8 +15,11 @@ bool is_one_byte_charset(std::string_view name);
 /// One of Eastern Asia.
 bool is_many_byte_charset(std::string_view name);
 
+/// Appends the bytes as UTF-8, as far as they are whole characters of the charset.
 /// @param charset one of the above, or UTF-16 with its byte order
-/// @return invalid_argument where the system doesn't know it, and where the bytes are not written in it
-core::Result<std::string> to_utf8(std::string_view bytes, const std::string& charset);
+/// @return how many bytes that is; 0 if the system does not know the charset
+std::size_t append_as_utf8(std::string& utf8, std::string_view bytes, std::string_view charset);
+/// @return invalid_argument unless that converts all of them
+core::Result<std::string> to_utf8(std::string_view bytes, std::string_view charset);
 
 }  // namespace flexi::runtime

@@ -9,7 +9,8 @@
 #include <forward_list>
 #include <utility>
 
-#include "runtime/text/text_file.hpp"
+#include "runtime/text/charset.hpp"
+
 
 namespace flexi::runtime {
 
@@ -25,14 +26,13 @@ bool starts_with_unicode_escape(std::string_view text) {
 
 /// Takes a whole run of them, because two may be a surrogate pair.
 void take_unicode_escapes(std::string& out, std::string_view& escaped) {
-  std::string units, text;
+  std::string units;
   for (; starts_with_unicode_escape(escaped); escaped.remove_prefix(kUnicodeEscapeBytes)) {
     unsigned unit = 0;
     std::from_chars(escaped.data() + 2, escaped.data() + kUnicodeEscapeBytes, unit, 16);
     units += {static_cast<char>(unit >> 8), static_cast<char>(unit)};
   }
-  append_utf16(text, units, Encoding::utf16_be);
-  out += text;
+  append_as_utf8(out, units, "utf-16be");
 }
 
 char escaped_character(char letter) {

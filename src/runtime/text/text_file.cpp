@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "runtime/text/charset.hpp"
+
 namespace flexi::runtime {
 
 namespace {
@@ -17,11 +19,6 @@ constexpr std::size_t kReadBytes = 64 * 1024, kMaxSecretBytes = 64 * 1024;
 constexpr std::string_view kBlanks = " \t\r\n\f\v";
 
 const std::uint8_t* bytes_of(std::string_view text) { return reinterpret_cast<const std::uint8_t*>(text.data()); }
-
-std::uint16_t unit_at(std::string_view bytes, std::size_t at, Encoding encoding) {
-  const auto first = static_cast<unsigned char>(bytes[at]), second = static_cast<unsigned char>(bytes[at + 1]);
-  return static_cast<std::uint16_t>(encoding == Encoding::utf16_le ? second << 8 | first : first << 8 | second);
-}
 
 std::string hex(char byte) {
   static constexpr char kHex[] = "0123456789ABCDEF";
@@ -52,12 +49,12 @@ bool is_typed(std::string_view utf8) {
          static_cast<std::ptrdiff_t>(utf8.size());
 }
 
-core::Result<std::string> to_utf8(std::string bytes, OtherBytes others) {
+core::Result<std::string> without_mark(std::string bytes, OtherBytes others) {
   const auto start = start_of_text(bytes);
   if (start.encoding != Encoding::utf8) {
     std::string text;
     const auto whole =
-        start.mark_bytes + append_utf16(text, std::string_view(bytes).substr(start.mark_bytes), start.encoding);
+        start.mark_bytes + append_as_utf8(text, std::string_view(bytes).substr(start.mark_bytes), charset_of(start.encoding));
     if (whole == bytes.size()) return text;
     return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " +
                                   hex(bytes[whole]) + " is not valid in it: save it as UTF-8");
@@ -85,25 +82,13 @@ TextStart start_of_text(std::string_view bytes) {
   return {bytes[1] == '\0' ? Encoding::utf16_le : Encoding::utf16_be, 0};
 }
 
-std::size_t append_utf16(std::string& utf8, std::string_view bytes, Encoding encoding) {
-  std::size_t at = 0;
-  while (at + 2 <= bytes.size()) {
-    const std::uint16_t units[] = {unit_at(bytes, at, encoding),
-                                   at + 4 <= bytes.size() ? unit_at(bytes, at + 2, encoding) : std::uint16_t{0}};
-    ucs4_t character = 0;
-    const int used = ::u16_mbtoucr(&character, units, at + 4 <= bytes.size() ? 2 : 1);
-    if (used <= 0) break;
-    std::uint8_t encoded[6];
-    const int size = ::u8_uctomb(encoded, character, sizeof encoded);
-    if (size <= 0) break;
-    utf8.append(reinterpret_cast<char*>(encoded), static_cast<std::size_t>(size));
-    at += static_cast<std::size_t>(used) * 2;
-  }
-  return at;
+std::string_view charset_of(Encoding encoding) {
+  if (encoding == Encoding::utf8) return "utf-8";
+  return encoding == Encoding::utf16_le ? "utf-16le" : "utf-16be";
 }
 
 core::Result<std::string> decode_text(std::string bytes, OtherBytes others) {
-  FLEXI_TRY(auto text, to_utf8(std::move(bytes), others));
+  FLEXI_TRY(auto text, without_mark(std::move(bytes), others));
   if (!text.contains('\n')) std::replace(text.begin(), text.end(), '\r', '\n');
   return text;
 }

@@ -20,9 +20,8 @@ struct TextStart {
 };
 TextStart start_of_text(std::string_view bytes);
 
-/// Appends UTF-16 as UTF-8, as far as it is whole and right.
-/// @return how many bytes that is: fewer than 4 left may be the beginning of a character
-std::size_t append_utf16(std::string& utf8, std::string_view bytes, Encoding encoding);
+/// Its name for append_as_utf8().
+std::string_view charset_of(Encoding encoding);
 
 /// Of bytes that are no UTF-8, as of an older code page.
 enum class OtherBytes { refuse, keep };

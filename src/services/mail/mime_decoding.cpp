@@ -28,15 +28,6 @@ std::optional<char> hex_byte(std::string_view digits) {
   return static_cast<char>(byte);
 }
 
-std::string latin1_in_utf8(std::string_view bytes) {
-  std::string text;
-  for (const unsigned char byte : bytes) {
-    if (byte >= 0x80) text += static_cast<char>(0xc0 | byte >> 6);
-    text += static_cast<char>(byte < 0x80 ? byte : 0x80 | (byte & 0x3f));
-  }
-  return text;
-}
-
 struct EncodedWord {
   std::string_view charset;
   std::string bytes;
@@ -194,7 +185,9 @@ std::string text_in_utf8(std::string bytes, std::string_view charset) {
     if (auto text = runtime::to_utf8(bytes, name)) return std::move(text).value();
   }
   if (runtime::is_utf8(bytes)) return bytes;
-  return latin1_in_utf8(bytes);
+  std::string text;
+  runtime::append_as_utf8(text, bytes, "iso-8859-1");
+  return text;
 }
 
 std::string decode_header_text(std::string_view value) {

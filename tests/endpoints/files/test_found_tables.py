@@ -5,6 +5,7 @@ import datetime
 import gzip
 import io
 import json
+import re
 import random
 import zipfile
 
@@ -143,21 +144,31 @@ def test_western_csv_is_read_with_a_note(tmp_path):
     assert "?charset=" in run_copy(tmp_path, "t.csv", "-", status=1).said
 
 
-def test_other_and_mixed_charsets_are_not_guessed(tmp_path):
-    samples = {
-        "cp1250": "Łódź Dvořák Győr Petrović",
-        "cp1251": "Москва",
-        "cp1254": "Eskişehir",
-        "cp850": "Köln",
-        "mac_roman": "García",
-        "shift_jis": "東京",
-        "gbk": "北京",
-    }
-    cells = [word.encode(charset) for charset, words in samples.items() for word in words.split()]
-    mixed = [b"caf\xe9\n" + (b"1," + b"x" * 999 + b"\n") * rows + "2,café".encode() for rows in (0, 300)]
-    for cell in cells + mixed:
-        (tmp_path / "t.csv").write_bytes(b"n,s\n1," + cell + b"\n")
-        assert "?charset=" in refusal(tmp_path, "t.csv", "x.db"), cell[:20]
+@pytest.mark.parametrize(
+    ("charset", "words"),
+    [
+        ("cp1250", "Dvořák Plzeň Novák Jiří Budějovice Černý Růžička Tomáš Kučera"),
+        ("cp1250", "Łódź Kraków Wiśniewski Gdańsk Michał Wrocław Dąbrowski Poznań Żaneta Śląsk"),
+        ("cp1250", "Győr Szűcs Kovács Pécs Tóth Gergő Hódmezővásárhely László Erzsébet"),
+        ("cp1250", "Győr"),
+        ("cp1254", "Eskişehir İstanbul Yılmaz Çelik Şahin Muğla Öztürk Ayşe Doğan"),
+        ("cp1251", "Москва Иванов Казань Ольга"),
+        ("shift_jis", "東京 大阪 さとう すずき 田中 やまだ"),
+    ],
+    ids=["czech", "polish", "hungarian", "one-hungarian-name", "turkish", "russian", "japanese"],
+)
+def test_another_charset_is_refused_with_the_option_that_reads_it(tmp_path, charset, words):
+    (tmp_path / "t.csv").write_text("n,s\n" + "".join(f"1,{word}\n" for word in words.split()), charset)
+    [option] = set(re.findall(r"\?charset=[\w-]+", refusal(tmp_path, "t.csv", "y.db")))
+    assert option in run_copy(tmp_path, "t.csv", "-", status=1).said
+    assert synced(tmp_path, "t.csv" + option) == {"t": [["n", "s"], *([1, word] for word in words.split())]}
+
+
+@pytest.mark.parametrize("rows", [0, 300])
+def test_mixed_charsets_are_refused(tmp_path, rows):
+    western = "n,s\n1,Müller\n1,Köln\n1,Größe\n1,Düsseldorf\n".encode("cp1252")
+    (tmp_path / "t.csv").write_bytes(western + (b"1," + b"x" * 999 + b"\n") * rows + "2,café\n".encode())
+    assert "?charset=" in refusal(tmp_path, "t.csv", "x.db")
 
 
 @pytest.mark.parametrize("charset", ["macintosh", "MacRoman"])
