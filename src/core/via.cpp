@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/via.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <ranges>
 #include <stdexcept>
 
 namespace flexi::core {
@@ -25,12 +28,6 @@ struct Known {
 Known& known() {
   static Known instance;
   return instance;
-}
-
-std::string join(const auto& all, auto text_of) {
-  std::string list;
-  for (auto& each : all) list.append(list.empty() ? "" : ", ").append(text_of(each));
-  return list;
 }
 
 }  // namespace
@@ -67,7 +64,7 @@ std::uint16_t default_port(Via via) {
 }
 
 std::string list_schemes() {
-  return join(known().schemes, [](auto& scheme) { return std::string(scheme.name) + "://"; });
+  return fmt::format("{}://", fmt::join(known().schemes | std::views::transform([](auto& scheme) { return scheme.name; }), "://, "));
 }
 
 Result<Via> read_via(std::string_view name, std::string_view where) {
@@ -83,7 +80,7 @@ std::vector<Via> all_vias() {
 }
 
 std::string list_vias() {
-  return join(all_vias(), [](Via via) { return to_string(via); });
+  return fmt::to_string(fmt::join(all_vias() | std::views::transform([](Via via) { return to_string(via); }), ", "));
 }
 
 }  // namespace flexi::core

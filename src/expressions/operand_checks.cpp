@@ -3,14 +3,14 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
+#include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <limits>
 
 #include "expressions/comparison.hpp"
 #include "expressions/expression.hpp"
 #include "expressions/functions.hpp"
+#include "runtime/values/date_time.hpp"
 
 namespace flexi::expressions {
 
@@ -235,9 +235,10 @@ Result<Value> refuse_ancient_day(const Call& call) {
 
 /// SQLite accepts 31 days in every month.
 bool is_impossible_date(std::string_view text) {
-  int year = 0, month = 0, day = 0;
-  return std::sscanf(std::string(text.substr(0, 10)).c_str(), "%4d-%2d-%2d", &year, &month, &day) == 3 &&
-         !(std::chrono::year(year) / month / day).ok();
+  constexpr std::string_view kForm = "0000-00-00";
+  const auto day = text.substr(0, kForm.size());
+  const auto fits = [](char c, char wanted) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
+  return std::ranges::equal(day, kForm, fits) && !runtime::DateTime::parse_extended(day);
 }
 
 /// Source: https://sqlite.org/lang_datefunc.html section 2

@@ -14,7 +14,7 @@ flexi_library(flexi_runtime
           async/task_scope.cpp config/references.cpp text/cell_values.cpp text/json_members.cpp text/text_file.cpp
           config/toml_advice.cpp text/trace_json.cpp config/typed_values.cpp text/unicode.cpp config/units.cpp
           url/url_login.cpp url/percent_coding.cpp url/query.cpp url/resolution.cpp url/url_parts.cpp url/oauth.cpp
-          text/json_scanner.cpp telemetry/diagnostic_log.cpp telemetry/process_metrics.cpp text/field_condition.cpp
+          text/lists.cpp text/json_scanner.cpp telemetry/diagnostic_log.cpp telemetry/process_metrics.cpp text/field_condition.cpp
           output_files.cpp temporary_file.cpp async/deferred_signals.cpp async/side_requests.cpp async/slow_call.cpp
           async/wait_observer.cpp values/binary_text.cpp values/date_time.cpp values/numbers.cpp values/value_text.cpp
   LINKS flexi_core

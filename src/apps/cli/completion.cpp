@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/text/lists.hpp"
+
 namespace flexi::apps::cli {
 
 namespace {
@@ -25,12 +27,6 @@ std::string choices_of(std::string_view name) {
   for (auto& [key, choices] : kChoices)
     if (key == name) return std::string(choices);
   return "";
-}
-
-std::string joined(const std::vector<std::string>& words) {
-  std::string all;
-  for (auto& word : words) all += (all.empty() ? "" : " ") + word;
-  return all;
 }
 
 /// What may stand after a command.
@@ -50,7 +46,7 @@ Offers offers_of(const CLI::App& app) {
   add_flags(app);
   // A role takes the program's own flags, the settings, too.
   if (auto* parent = app.get_parent(); parent && app.get_fallthrough()) add_flags(*parent);
-  return {words.empty() ? choices_of(app.get_name()) : joined(words), joined(flags)};
+  return {words.empty() ? choices_of(app.get_name()) : runtime::joined(words, {}, " "), runtime::joined(flags, {}, " ")};
 }
 
 /// `visit(path, app)` for the program ("") and each command below it ("users add").

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::connectors::cron {
 
@@ -40,16 +41,6 @@ constexpr std::pair<std::string_view, std::string_view> kNicknames[] = {
     {"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}, {"@monthly", "0 0 1 * *"}, {"@weekly", "0 0 * * 0"},
     {"@daily", "0 0 * * *"},  {"@midnight", "0 0 * * *"}, {"@hourly", "0 * * * *"}};
 
-std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    const auto end = std::min(text.find_first_of(separators), text.size());
-    parts.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return parts;
-}
-
 std::optional<int> number_of(const Field& field, std::string_view text) {
   const auto named = std::find(field.names.begin(), field.names.end(), runtime::in_lower_case(text));
   if (named != field.names.end()) return static_cast<int>(named - field.names.begin()) + field.least;
@@ -71,7 +62,7 @@ core::Error wrong(const Field& field, std::string_view part) {
 template <std::size_t size>
 Result<void> read_field(const Field& field, std::string_view text, std::bitset<size>& set) {
   if (text.empty() || text.ends_with(',')) return wrong(field, text);
-  for (auto part : split(text, ",")) {
+  for (auto part : runtime::split(text, ",")) {
     const auto slash = part.find('/');
     const auto range = part.substr(0, slash);
     std::optional<int> first = field.least, last = field.most, step = 1;
@@ -153,7 +144,7 @@ Result<Schedule> Schedule::parse(std::string_view text, const std::string& zone)
   text = runtime::trimmed(text);
   for (auto& [nickname, meaning] : kNicknames)
     if (runtime::in_lower_case(text) == nickname) text = meaning;
-  auto fields = split(text, " \t");
+  auto fields = runtime::split(text, " \t");
   std::erase(fields, std::string_view());
   if (fields.size() != std::size(kFields))
     return core::invalid_argument("requires five fields (minute, hour, day, month, day of the week), as in cron:0 7 * "

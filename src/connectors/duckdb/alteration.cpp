@@ -5,6 +5,7 @@
 
 #include "connectors/duckdb/copied_types.hpp"
 #include "drivers/endpoint/lasting_error.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -123,8 +124,8 @@ std::string comment_sql(const std::string& table, const Column& column) {
 
 std::string create_sql(const std::string& name, const Table& table) {
   auto sql = "CREATE TABLE " + name + " (" +
-             joined(table.columns, [](auto& column) { return quoted_name(column.name) + " " + column.declared; });
-  if (!table.key.empty()) sql += ", PRIMARY KEY (" + joined(table.key, quoted_name) + ")";
+             runtime::joined(table.columns, [](auto& column) { return quoted_name(column.name) + " " + column.declared; });
+  if (!table.key.empty()) sql += ", PRIMARY KEY (" + runtime::joined(table.key, quoted_name) + ")";
   sql += ");";
   for (const auto& column : table.columns)
     if (!column.comment.empty()) sql += comment_sql(name, column);
@@ -144,7 +145,7 @@ Result<void> rebuild(Session& session, const Table& present, const Table& wanted
     return converted_sql(column, altered) + " AS " + quoted_name(column.name);
   };
   const auto name = present.name.sql();
-  return session.execute("CREATE TEMP TABLE flexiconnect_rebuilt AS SELECT " + joined(present.columns, value) +
+  return session.execute("CREATE TEMP TABLE flexiconnect_rebuilt AS SELECT " + runtime::joined(present.columns, value) +
                          " FROM " + name + "; DROP TABLE " + name + "; " + create_sql(name, wanted) + "INSERT INTO " +
                          name + " BY NAME FROM flexiconnect_rebuilt; DROP TABLE flexiconnect_rebuilt");
 }

@@ -8,6 +8,7 @@
 #include "connectors/duckdb/copied_types.hpp"
 #include "formats/parquet/vector_reader.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -87,8 +88,8 @@ std::string sql_type(const DataType& type) {
   switch (type.kind) {
     case Kind::decimal: return name + "(" + std::to_string(type.precision) + "," + std::to_string(type.scale) + ")";
     case Kind::list: return sql_type(type.children.front()) + name;
-    case Kind::map: return name + "(" + joined(type.children, sql_type) + ")";
-    case Kind::structure: return name + "(" + joined(type.children, field) + ")";
+    case Kind::map: return name + "(" + runtime::joined(type.children, sql_type) + ")";
+    case Kind::structure: return name + "(" + runtime::joined(type.children, field) + ")";
     default: return name;
   }
 }

@@ -26,13 +26,6 @@ namespace duck = parquet::duck;
 std::string quoted_name(std::string_view name);
 std::string literal(std::string_view text);
 
-/// The texts that `item` gives for a range, with a separator between them.
-std::string joined(const auto& range, const auto& item, std::string_view separator = ", ") {
-  std::string list;
-  for (const auto& each : range) list.append(list.empty() ? "" : separator).append(item(each));
-  return list;
-}
-
 /// Of the appender's last call. Its rows are discarded.
 core::Error take_error(duck::Appender* appender);
 

@@ -16,6 +16,7 @@
 #include "core/exclusive_destination.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/output_files.hpp"
+#include "runtime/text/lists.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/write/replacement.hpp"
 #include "tables/write/seals.hpp"
@@ -184,7 +185,7 @@ class DuckdbStore final
     return session_
         ->execute("CREATE TABLE IF NOT EXISTS flexiconnect_tables (name VARCHAR PRIMARY KEY, owner VARCHAR, "
                   "other_writer VARCHAR, definition VARCHAR); INSERT OR REPLACE INTO flexiconnect_tables VALUES (" +
-                  joined(values, literal) + ")");
+                  runtime::joined(values, literal) + ")");
   }
 
   Result<std::vector<std::string>> seal_tables() override {
@@ -234,7 +235,7 @@ class DuckdbStore final
     std::vector<tables::SampleDigest> digests;
     for (const auto& query : queries) {
       FLEXI_TRY(const auto rows, session_->query(query));
-      digests.emplace_back(rows.empty() ? 0 : runtime::murmur64(joined(rows.front(), literal)));
+      digests.emplace_back(rows.empty() ? 0 : runtime::murmur64(runtime::joined(rows.front(), literal)));
     }
     return digests;
   }

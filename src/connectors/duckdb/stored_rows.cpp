@@ -12,6 +12,7 @@
 #include "formats/parquet/vector_reader.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/byte_buffer.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::connectors::duckdb {
 
@@ -108,7 +109,7 @@ class StoredVectors final : public tables::StoredRows {
   /// Nobody else can have written the table.
   Result<std::optional<std::string>> end_list() override {
     const auto others = staging_.name + "_others";
-    FLEXI_TRY(session_.execute("CREATE TEMP TABLE " + others + " AS SELECT " + joined(staging_.key, quoted_name) +
+    FLEXI_TRY(session_.execute("CREATE TEMP TABLE " + others + " AS SELECT " + runtime::joined(staging_.key, quoted_name) +
                                " FROM " + table_.name.sql() + " WHERE rowid IN (FROM " + row_ids() + ")"));
     return std::optional(others);
   }

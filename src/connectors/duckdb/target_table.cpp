@@ -12,6 +12,7 @@
 #include "connectors/duckdb/staging.hpp"
 #include "core/bytes.hpp"
 #include "core/error_codes.hpp"
+#include "runtime/text/lists.hpp"
 #include "runtime/text/murmur.hpp"
 #include "tables/write/refused_row.hpp"
 
@@ -88,7 +89,7 @@ class DuckdbTable final : public tables::TargetTable {
     FLEXI_TRY(encode(row));
     FLEXI_TRY(auto columns, load_alone());
     const auto staged_value = [](std::size_t column) { return StagedRows::value_sql(column); };
-    FLEXI_TRY(const auto values, session_.query("SELECT " + joined(key_, staged_value) + " FROM " + staged_));
+    FLEXI_TRY(const auto values, session_.query("SELECT " + runtime::joined(key_, staged_value) + " FROM " + staged_));
     std::ranges::sort(columns);
     auto sql = "SELECT " + names_of(columns) + " FROM " + name_ + " WHERE true";
     for (std::size_t i = 0; i < key_.size(); ++i) sql += " AND " + name_of(key_[i]) + " = " + literal(values.at(0)[i]);
@@ -96,7 +97,7 @@ class DuckdbTable final : public tables::TargetTable {
   }
 
   std::optional<std::uint64_t> sample_definition(tables::SampleKind) const override {
-    return runtime::murmur64(joined(table_.columns, [](auto& column) { return column.name + " " + column.declared; }));
+    return runtime::murmur64(runtime::joined(table_.columns, [](auto& column) { return column.name + " " + column.declared; }));
   }
 
  private:
@@ -112,7 +113,7 @@ class DuckdbTable final : public tables::TargetTable {
   bool has_only_inserts() const { return operation_ == Operation::insert && key_.empty() && deletes_.size() == 0; }
   std::string name_of(std::size_t column) const { return quoted_name(table_.columns[column].name); }
   std::string names_of(const Indexes& columns) const {
-    return joined(columns, [this](std::size_t column) { return name_of(column); });
+    return runtime::joined(columns, [this](std::size_t column) { return name_of(column); });
   }
 
   /// Compares the table `t` with the staged rows `s`.
@@ -120,7 +121,7 @@ class DuckdbTable final : public tables::TargetTable {
     const auto compare = [&](std::size_t column) {
       return "t." + name_of(column) + comparison + StagedRows::value_sql(column);
     };
-    return joined(columns, compare, " AND ");
+    return runtime::joined(columns, compare, " AND ");
   }
 
   /// Sets `cells_`, `key_cells_` and `row_key_`.
@@ -246,7 +247,7 @@ class DuckdbTable final : public tables::TargetTable {
       return writes_.value_sql(column, table_.columns[column].default_sql);
     };
     return "INSERT INTO " + name_ + " (" + names_of(writes_.columns()) + ") SELECT " +
-           joined(writes_.columns(), value) + " FROM";
+           runtime::joined(writes_.columns(), value) + " FROM";
   }
 
   std::string update_sql() const {
@@ -255,7 +256,7 @@ class DuckdbTable final : public tables::TargetTable {
     const auto assignment = [this](std::size_t column) {
       return name_of(column) + " = " + writes_.value_sql(column, "t." + name_of(column));
     };
-    return "UPDATE " + name_ + " t SET " + joined(columns, assignment) + " FROM " + staged_ + " WHERE " +
+    return "UPDATE " + name_ + " t SET " + runtime::joined(columns, assignment) + " FROM " + staged_ + " WHERE " +
            has_same(key_);
   }
 

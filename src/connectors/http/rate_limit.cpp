@@ -3,8 +3,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <cmath>
-#include <ctime>
+#include <sstream>
 #include <string>
 #include <string_view>
 
@@ -16,9 +17,11 @@ namespace {
 
 /// The server's own clock, because ours may differ.
 double server_seconds(const drivers::http::Response& response) {
-  std::tm time{};
-  const bool is_stated = ::strptime(std::string(response.header("date")).c_str(), "%a, %d %b %Y %T", &time) != nullptr;
-  return static_cast<double>(is_stated ? ::timegm(&time) : std::time(nullptr));
+  std::istringstream date(std::string(response.header("date")));
+  std::chrono::sys_seconds time;
+  if (!(date >> std::chrono::parse("%a, %d %b %Y %T", time)))
+    time = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  return static_cast<double>(time.time_since_epoch().count());
 }
 
 /// @param reset seconds to wait, a Unix time in seconds or milliseconds, or an RFC 3339 time

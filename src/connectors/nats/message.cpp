@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
 
@@ -16,12 +17,6 @@ constexpr std::string_view kIdHeader = "Nats-Msg-Id", kTypeHeader = "Content-Typ
                            kBinaryKeyHeader = "X-Flexi-Key-Base64";
 
 bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
-  return text;
-}
 
 bool is_server_header(std::string_view name) { return name.size() >= 5 && ::strncasecmp(name.data(), "Nats-", 5) == 0; }
 
@@ -54,7 +49,7 @@ void for_each_header(std::string_view block, auto visit) {
     end = block.find("\r\n");
     const auto line = block.substr(0, end);
     if (const auto colon = line.find(':'); colon != line.npos)
-      visit(line.substr(0, colon), trim(line.substr(colon + 1)));
+      visit(line.substr(0, colon), runtime::trimmed(line.substr(colon + 1)));
   }
 }
 
@@ -64,7 +59,7 @@ std::string_view unfold(std::string_view block, std::string& buffer) {
   buffer.clear();
   for (std::size_t end; (end = block.find("\r\n")) != block.npos; block.remove_prefix(end + 2)) {
     if (!buffer.empty()) buffer += end > 0 && is_space(block.front()) ? " " : "\r\n";
-    buffer += trim(block.substr(0, end));
+    buffer += runtime::trimmed(block.substr(0, end));
   }
   return buffer;
 }
@@ -86,7 +81,7 @@ core::Result<void> encode_headers(std::string& block, const core::Record& record
     FLEXI_TRY(append_checked_line(block, header.name, header.value.value_or("")));
   }
   if (const auto key = record.key_bytes(); !key.empty()) {
-    if (is_valid_value(key) && trim(key).size() == key.size() && runtime::is_utf8(key))
+    if (is_valid_value(key) && runtime::trimmed(key).size() == key.size() && runtime::is_utf8(key))
       append_line(block, kKeyHeader, key);
     else append_line(block, kBinaryKeyHeader, runtime::base64_encode(key));
   }

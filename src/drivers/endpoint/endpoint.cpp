@@ -9,6 +9,7 @@
 #include "runtime/config/references.hpp"
 #include "runtime/config/spelling.hpp"
 #include "runtime/staging_folder.hpp"
+#include "runtime/text/lists.hpp"
 #include "runtime/url/address_secrets.hpp"
 #include "runtime/url/option_fragment.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -35,15 +36,6 @@ bool is_place(std::string_view scheme, std::string_view option) {
 
 /// Whether the values of a repeated option add up, one on each line.
 bool adds_up(std::string_view option) { return option == "null"; }
-
-/// Calls `each` with every part of `text` between `separator`s.
-void split(std::string_view text, char separator, auto each) {
-  while (!text.empty()) {
-    const auto end = std::min(text.find(separator), text.size());
-    if (end > 0) each(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-}
 
 void add_options(Endpoint& endpoint, std::string_view query) {
   while (const auto option = runtime::take_parameter(query))
@@ -81,7 +73,8 @@ Result<Endpoint> parse_expanded(std::string_view url) {
   if (parts.has_authority) {
     endpoint.user = runtime::percent_decode(parts.user);
     endpoint.password = runtime::percent_decode(parts.password);
-    split(parts.hosts, ',', [&](std::string_view host) { endpoint.hosts.emplace_back(host); });
+    for (const auto host : runtime::split(parts.hosts, ","))
+      if (!host.empty()) endpoint.hosts.emplace_back(host);
     endpoint.name.append("//").append(parts.hosts);
     if (const auto advice = runtime::advice(runtime::read_login(url)); !advice.empty()) {
       endpoint.name = endpoint.scheme + "://***";  // what was read as the host may be part of the password

@@ -24,12 +24,6 @@ constexpr long kBufferBytes = 256 << 10;
 constexpr long kStreamBufferBytes = 32 << 10;
 constexpr int kPollMilliseconds = 100;
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 bool has_control_character(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
 }
@@ -232,13 +226,13 @@ class Client::Transfer {
     if (state_.has_head) return;  // a trailer
     if (line.starts_with("HTTP/")) {
       head = {.status = static_cast<int>(info<long>(CURLINFO_RESPONSE_CODE))};
-    } else if (trimmed(line).empty()) {
+    } else if (runtime::trimmed(line).empty()) {
       state_.has_head = head.status >= 200;
     } else if ((line.starts_with(' ') || line.starts_with('\t')) && !head.headers.empty()) {
-      head.headers.back().second.append(" ").append(trimmed(line));
+      head.headers.back().second.append(" ").append(runtime::trimmed(line));
     } else if (const auto colon = line.find(':'); colon != line.npos) {
       const auto name = runtime::in_lower_case(line.substr(0, colon));
-      const auto value = trimmed(line.substr(colon + 1));
+      const auto value = runtime::trimmed(line.substr(colon + 1));
       const auto known = std::ranges::find(head.headers, name, &Headers::value_type::first);
       if (known == head.headers.end()) head.headers.emplace_back(name, value);
       else known->second.append(", ").append(value);

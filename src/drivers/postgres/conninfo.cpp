@@ -7,9 +7,11 @@
 #include <cstdlib>
 #include <iterator>
 #include <memory>
+#include <ranges>
 
 #include "drivers/postgres/libpq.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "runtime/text/lists.hpp"
 #include "runtime/url/query.hpp"
 #include "runtime/url/url_login.hpp"
 #include "runtime/url/url_parts.hpp"
@@ -18,13 +20,8 @@ namespace flexi::drivers::postgres {
 
 namespace {
 
-std::vector<std::string> split(const std::string& list) {
-  std::vector<std::string> parts(1);
-  for (char c : list) {
-    if (c == ',') parts.emplace_back();
-    else parts.back() += c;
-  }
-  return parts;
+std::vector<std::string> comma_list(const std::string& list) {
+  return std::ranges::to<std::vector<std::string>>(runtime::split(list, ","));
 }
 
 std::string value_or_environment(const Conninfo::Values& values, const char* key, const char* variable) {
@@ -106,9 +103,9 @@ core::Result<Conninfo> Conninfo::parse(const std::string& dsn) {
   for (auto* option = options.get(); option->keyword; ++option)
     if (option->val && *option->val) info.values[option->keyword] = option->val;
   info.session = value_or_environment(info.values, "target_session_attrs", "PGTARGETSESSIONATTRS");
-  const auto names = split(value_or_environment(info.values, "host", "PGHOST"));
-  const auto addresses = split(value_or_environment(info.values, "hostaddr", "PGHOSTADDR"));
-  const auto ports = split(value_or_environment(info.values, "port", "PGPORT"));
+  const auto names = comma_list(value_or_environment(info.values, "host", "PGHOST"));
+  const auto addresses = comma_list(value_or_environment(info.values, "hostaddr", "PGHOSTADDR"));
+  const auto ports = comma_list(value_or_environment(info.values, "port", "PGPORT"));
   const auto count = std::max(names.size(), addresses.size());
   const auto fits_or_is_empty = [count](auto& list) { return list.size() == count || list == std::vector<std::string>{""}; };
   const bool fits = fits_or_is_empty(names) && fits_or_is_empty(addresses) && (ports.size() == count || ports.size() == 1);

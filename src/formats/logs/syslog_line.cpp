@@ -4,9 +4,10 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
-#include <cstdio>
+#include <chrono>
 #include <ctime>
 #include <map>
+#include <spanstream>
 #include <vector>
 
 #include "core/timestamp.hpp"
@@ -47,19 +48,19 @@ int take_priority(std::string_view& text) {
 }
 
 std::optional<core::Timestamp> convert_bsd_time(std::string_view text, core::Timestamp now) {
-  constexpr std::string_view kMonths = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec ";
-  const auto month = kMonths.find(text.substr(0, 4));
+  std::ispanstream in(text);
+  std::chrono::month_day day{};
+  std::chrono::seconds clock{};
+  if (!(in >> std::chrono::parse("%b %e ", day) >> std::chrono::parse("%T", clock))) return std::nullopt;
+  const std::chrono::hh_mm_ss time(clock);
   std::tm parts{}, today{};
-  int length = 0;
-  std::sscanf(std::string(text.substr(4)).c_str(), "%2d %2d:%2d:%2d%n", &parts.tm_mday, &parts.tm_hour, &parts.tm_min,
-              &parts.tm_sec, &length);
-  const auto is_within = [](int value, int least, int most) { return value >= least && value <= most; };
-  if (month % 4 != 0 || length != kBsdTimeBytes - 4 || !is_within(parts.tm_mday, 1, 31) ||
-      !is_within(parts.tm_hour, 0, 23) || !is_within(parts.tm_min, 0, 59) || !is_within(parts.tm_sec, 0, 60))
-    return std::nullopt;
+  parts.tm_mday = static_cast<int>(static_cast<unsigned>(day.day()));
+  parts.tm_hour = static_cast<int>(time.hours().count());
+  parts.tm_min = static_cast<int>(time.minutes().count());
+  parts.tm_sec = static_cast<int>(time.seconds().count());
   const auto seconds = std::chrono::system_clock::to_time_t(now);
   ::localtime_r(&seconds, &today);
-  parts.tm_mon = static_cast<int>(month / 4);
+  parts.tm_mon = static_cast<int>(static_cast<unsigned>(day.month())) - 1;
   parts.tm_isdst = -1;
   const int months_ahead = parts.tm_mon - today.tm_mon;
   parts.tm_year = today.tm_year + (months_ahead > 1 ? -1 : months_ahead == -11 ? 1 : 0);

@@ -9,19 +9,11 @@
 #include "runtime/config/options.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::runtime {
 
 inline constexpr const char* kHidden = "***";  // what stands where a secret is
-
-inline std::string join(const std::vector<std::string>& parts, std::string_view separator) {
-  std::string text;
-  for (auto& part : parts) {
-    if (!text.empty()) text += separator;
-    text += part;
-  }
-  return text;
-}
 
 inline std::string upper(std::string_view key, char separator) {
   std::string text;
@@ -48,7 +40,7 @@ inline std::string text_of(double value) {
   return std::string(text, end);
 }
 inline std::string text_of(std::chrono::milliseconds value) { return to_text(value); }
-inline std::string text_of(const std::vector<std::string>& value) { return join(value, ","); }
+inline std::string text_of(const std::vector<std::string>& value) { return joined(value, {}, ","); }
 inline std::string text_of(const std::vector<NamedAddress>& value) {
   std::vector<std::string> entries;
   for (auto& entry : value) {
@@ -78,7 +70,7 @@ std::string allowed(std::string_view key, const Value&, const OptionVisitor::Ext
     auto words = parse_list(extra.one_of);
     const auto last = words.back();
     words.pop_back();
-    return join(words, ", ") + " or " + last;
+    return joined(words, {}, ", ") + " or " + last;
   }
   const auto text = [&](const Bound& bound) {
     std::string number;
@@ -121,14 +113,14 @@ class EachField : public OptionVisitor {
   }
   void begin_group(std::string_view key, std::string_view doc) override {
     groups_.emplace_back(key);
-    static_cast<Derived*>(this)->group_begins(join(groups_, "."), doc);
+    static_cast<Derived*>(this)->group_begins(joined(groups_, {}, "."), doc);
   }
   void end_group() override { groups_.pop_back(); }
   void group_begins(const std::string&, std::string_view) {}
 
  protected:
   std::string absolute(std::string_view key) const {
-    auto path = join(groups_, ".");
+    auto path = joined(groups_, {}, ".");
     if (!path.empty()) path += '.';
     return path.append(key);
   }

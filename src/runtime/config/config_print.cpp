@@ -34,7 +34,7 @@ template <class Item>
 std::string toml_text(const std::vector<Item>& value) {
   std::vector<std::string> quoted;
   for (auto& item : value) quoted.push_back(toml_text(item));
-  return "[" + join(quoted, ", ") + "]";
+  return "[" + joined(quoted, {}, ", ") + "]";
 }
 std::string toml_text(std::chrono::milliseconds value) { return toml_text(to_text(value)); }
 std::string toml_text(auto value) { return text_of(value); }

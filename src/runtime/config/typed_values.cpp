@@ -7,11 +7,10 @@
 
 namespace flexi::runtime {
 
-std::string_view trimmed(std::string_view text) {
+std::string_view trimmed(std::string_view text, std::string_view blanks) {
   if (!text.empty() && text.front() > ' ' && text.back() > ' ') return text;
-  constexpr std::string_view kWhiteSpace = " \t\r\n\f\v";
-  const auto begin = text.find_first_not_of(kWhiteSpace);
-  return begin == text.npos ? std::string_view() : text.substr(begin, text.find_last_not_of(kWhiteSpace) + 1 - begin);
+  const auto begin = text.find_first_not_of(blanks);
+  return begin == text.npos ? std::string_view() : text.substr(begin, text.find_last_not_of(blanks) + 1 - begin);
 }
 
 std::string in_lower_case(std::string_view text) {

@@ -11,7 +11,7 @@ namespace flexi::runtime {
 // Values as people type them, and as files of variables keep them.
 
 /// Without the blanks and line ends around it.
-std::string_view trimmed(std::string_view text);
+std::string_view trimmed(std::string_view text, std::string_view blanks = " \t\r\n\f\v");
 
 /// Its ASCII letters in lower case.
 std::string in_lower_case(std::string_view text);

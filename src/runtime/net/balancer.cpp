@@ -3,6 +3,9 @@
 
 #include <algorithm>
 #include <boost/asio/redirect_error.hpp>
+#include <ranges>
+
+#include "runtime/text/lists.hpp"
 
 namespace flexi::runtime::net {
 
@@ -12,13 +15,9 @@ using boost::system::error_code;
 
 namespace {
 
-std::vector<std::string> split(std::string_view hosts) {
-  std::vector<std::string> all;
-  while (!hosts.empty()) {
-    const auto comma = std::min(hosts.find(','), hosts.size());
-    if (comma != 0) all.emplace_back(hosts.substr(0, comma));
-    hosts.remove_prefix(std::min(comma + 1, hosts.size()));
-  }
+std::vector<std::string> host_list(std::string_view hosts) {
+  auto all = std::ranges::to<std::vector<std::string>>(runtime::split(hosts, ","));
+  std::erase(all, "");
   return all;
 }
 
@@ -41,7 +40,7 @@ void BalancerOptions::describe(OptionVisitor& v) {
 }
 
 Balancer::Balancer(runtime::TaskScope& scope, BalancerOptions options, Authority peer, std::shared_ptr<PeerHealth> health, LookUp look_up)
-    : scope_(scope), options_(options), hosts_(split(peer.host)), port_(peer.port),
+    : scope_(scope), options_(options), hosts_(host_list(peer.host)), port_(peer.port),
       health_(health ? std::move(health) : std::make_shared<PeerHealth>(to_authority(peer), options.outliers())),
       look_up_(look_up ? std::move(look_up) : [this](std::string name) { return ask_system(std::move(name)); }),
       stale_wait_(scope.executor()) {

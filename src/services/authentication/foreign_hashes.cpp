@@ -8,6 +8,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
+#include "runtime/text/lists.hpp"
 #include "services/authentication/argon2id.hpp"
 #include "services/authentication/bcrypt.hpp"
 #include "services/authentication/derived_hash.hpp"
@@ -18,16 +19,6 @@ namespace {
 
 using Kind = DerivedHash::Kind;
 using Spelling = std::optional<std::string>;
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (;;) {
-    const auto end = text.find(separator);
-    parts.push_back(text.substr(0, end));
-    if (end == text.npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
 
 /// 0, which no cost is, where it is no number.
 std::int64_t number(std::string_view text, int base = 10) {
@@ -47,7 +38,7 @@ Spelling spelled(const DerivedHash& hash) { return hash.is_bearable() ? Spelling
 
 /// "pbkdf2_sha256$600000$salt$digest", "scrypt$16384$salt$8$5$digest": the salt is text.
 Spelling from_django(std::string_view text) {
-  const auto parts = split(text, '$');
+  const auto parts = runtime::split(text, "$");
   const auto digest = runtime::base64_decode(parts.back());
   if (!digest) return std::nullopt;
   if (parts.front() == "scrypt" && parts.size() == 6)
@@ -68,7 +59,7 @@ Spelling from_django(std::string_view text) {
 /// "400$8$1$salt$digest", all in hexadecimal digits, of Ruby's scrypt, which leaves out zero bytes at the salt's
 /// beginning.
 Spelling from_ruby(std::string_view text) {
-  const auto parts = split(text, '$');
+  const auto parts = runtime::split(text, "$");
   constexpr std::size_t kOldSaltDigits = 40;  // then the digest is hashed once more, by SHA-1
   if (parts.size() != 5 || text.find_first_not_of("0123456789abcdef$") != text.npos ||
       parts[3].size() == kOldSaltDigits)

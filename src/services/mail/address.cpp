@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "runtime/config/typed_values.hpp"
+
 namespace flexi::services::mail {
 
 namespace {
@@ -48,11 +50,8 @@ std::string with_plain_blanks(std::string_view text) {
 
 bool separates(char c) { return c == ',' || c == ';'; }
 
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
+/// A line end must stay, so that the address is refused.
+std::string_view trim(std::string_view text) { return runtime::trimmed(text, " \t"); }
 
 bool is_ascii_text(std::string_view text) {
   return std::none_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; });

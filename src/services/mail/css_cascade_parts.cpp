@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "runtime/config/typed_values.hpp"
 #include "services/mail/css_cascade.hpp"
 #include "services/mail/css_longhands.hpp"
 
@@ -14,7 +15,7 @@ namespace {
 /// A length or a colour that every reader understands: what was said before is never needed.
 bool is_plain(std::string_view value) {
   constexpr std::string_view kUnits[] = {"px", "%", "em", "pt"};
-  while (!(value = trim_css(value)).empty()) {
+  while (!(value = runtime::trimmed(value)).empty()) {
     const auto word = value.substr(0, value.find_first_of(" \t\r\n\f"));
     value.remove_prefix(word.size());
     const bool hex = word.front() == '#' && (word.size() == 4 || word.size() == 7) &&
@@ -131,7 +132,7 @@ std::optional<std::string> CssCascade::text_for(const Group& group) const {
   if (said.empty() && marks.empty()) return std::nullopt;
   std::string all;
   for (auto one = said.rbegin(); one != said.rend(); ++one) all.append(all.empty() ? "" : ";").append(*one);
-  if (group.own_text && !trim_css(*group.own_text).empty())
+  if (group.own_text && !runtime::trimmed(*group.own_text).empty())
     all.append(all.empty() ? "" : ";").append(apply_edits(*group.own_text, std::move(marks)));
   return all;
 }
@@ -164,7 +165,7 @@ std::string CssCascade::left_of(std::size_t sheet) const {
       const bool stays = kept_[i] || rule.condition != 0 || selector.conditional || selector.of_a_part;
       if (stays)
         left.append(left.empty() ? "" : ",")
-            .append(trim_css(std::string_view(text).substr(selector.text.begin,
+            .append(runtime::trimmed(std::string_view(text).substr(selector.text.begin,
                                                            selector.text.end - selector.text.begin)));
       whole = whole && stays;
     }

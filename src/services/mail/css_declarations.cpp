@@ -26,13 +26,6 @@ std::size_t end_of_url(std::string_view css, std::size_t at) {
 
 }  // namespace
 
-std::string_view trim_css(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n\f";
-  const auto begin = text.find_first_not_of(kBlank);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlank) - begin + 1);
-}
-
 std::size_t find_css(std::string_view text, std::size_t from, std::string_view stops) {
   char quote = 0;
   std::size_t depth = 0;
@@ -81,7 +74,7 @@ std::string without_comments(std::string_view css) {
 }
 
 std::string property_name(std::string_view text) {
-  text = trim_css(text);
+  text = runtime::trimmed(text);
   if (!is_property(text)) return {};
   return text.starts_with("--") ? std::string(text) : runtime::in_lower_case(text);
 }
@@ -96,10 +89,10 @@ std::vector<CssDeclaration> parse_declarations(std::string_view text, std::size_
     if (colon == std::string_view::npos) continue;
     CssDeclaration declaration;
     declaration.property = property_name(one.substr(0, colon));
-    auto value = trim_css(one.substr(colon + 1));
-    if (const auto bang = value.rfind('!'); bang != std::string_view::npos && runtime::in_lower_case(trim_css(value.substr(bang + 1))) == "important") {
+    auto value = runtime::trimmed(one.substr(colon + 1));
+    if (const auto bang = value.rfind('!'); bang != std::string_view::npos && runtime::in_lower_case(runtime::trimmed(value.substr(bang + 1))) == "important") {
       declaration.important = true;
-      value = trim_css(value.substr(0, bang));
+      value = runtime::trimmed(value.substr(0, bang));
     }
     // A brace would close the rule that the declaration is written into.
     if (declaration.property.empty() || value.empty() || value.find_first_of("{}") != std::string_view::npos) continue;

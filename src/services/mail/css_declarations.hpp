@@ -32,6 +32,5 @@ std::string property_name(std::string_view text);
 /// Where the text from `from` first holds one of `stops` outside strings, (), [] and escapes, else text.size().
 std::size_t find_css(std::string_view text, std::size_t from, std::string_view stops);
 
-std::string_view trim_css(std::string_view text);
 
 }  // namespace flexi::services::mail

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "runtime/config/typed_values.hpp"
 #include "services/mail/css_cascade.hpp"
 
 namespace flexi::services::mail {
@@ -62,7 +63,7 @@ core::Result<std::string> inline_css(std::string_view html, const CssInlinerLimi
   }
   for (std::size_t i = 0; i < read.styles.size(); ++i) {
     const auto left = cascade.left_of(i);
-    if (trim_css(left).empty()) edits.push_back({read.styles[i].range});
+    if (runtime::trimmed(left).empty()) edits.push_back({read.styles[i].range});
     else edits.push_back({read.styles[i].content, left});
   }
   return apply_edits(html, std::move(edits));

@@ -61,7 +61,7 @@ std::optional<CssPlaceTest> parse_place(std::string_view text, HtmlElement::Plac
 
 class Parser {
  public:
-  Parser(std::string_view text, unsigned depth) : rest_(trim_css(text)), depth_(depth) {}
+  Parser(std::string_view text, unsigned depth) : rest_(runtime::trimmed(text)), depth_(depth) {}
 
   std::optional<CssSelector> run() {
     auto combinator = Combinator::descendant;
@@ -170,7 +170,7 @@ class Parser {
     bool certain = name != "has";
     for (std::size_t at = 0; at <= arguments.size();) {
       const auto end = find_css(arguments, at, ",");
-      auto one = trim_css(arguments.substr(at, end - at));
+      auto one = runtime::trimmed(arguments.substr(at, end - at));
       at = end + 1;
       if (name == "has" && one.find_first_of(">+~") == 0) one.remove_prefix(1);
       auto selector = Parser(one, depth_ + 1).run();

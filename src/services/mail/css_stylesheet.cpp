@@ -60,7 +60,7 @@ class SheetParser {
       return std::find(names.begin(), names.end(), name) != names.end();
     };
     if (is_one_of(kNoElements)) return core::ok();
-    if (is_one_of(kConditions) && depth < kMaxDepth) return read(body.begin, body.end, condition + std::string(trim_css(text(head))), depth + 1);
+    if (is_one_of(kConditions) && depth < kMaxDepth) return read(body.begin, body.end, condition + std::string(runtime::trimmed(text(head))), depth + 1);
     entangle(text(body));
     return core::ok();
   }
@@ -112,11 +112,11 @@ class SheetParser {
 
 core::Result<void> CssStylesheet::add(std::string_view css, std::string_view media) {
   // What hides a style sheet from browsers of the last century.
-  css = trim_css(css);
+  css = runtime::trimmed(css);
   if (css.starts_with("<!--")) css.remove_prefix(4);
   if (css.ends_with("-->")) css.remove_suffix(3);
-  texts.push_back(without_comments(trim_css(css)));
-  const auto medium = runtime::in_lower_case(trim_css(media));
+  texts.push_back(without_comments(runtime::trimmed(css)));
+  const auto medium = runtime::in_lower_case(runtime::trimmed(media));
   const bool always = medium.empty() || medium == "all" || medium == "screen";
   return SheetParser(*this, texts.size() - 1).read(0, texts.back().size(), always ? std::string() : "@media " + medium);
 }

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "runtime/text/lists.hpp"
+
 namespace flexi::stores::mongo {
 
 namespace {
@@ -36,12 +38,6 @@ std::string token_around(const runtime::SearchTerms::Term& term, std::size_t at,
   return term.text.substr(at, end - at);
 }
 
-std::string joined(const auto& texts, char separator) {
-  std::string all;
-  for (const auto& text : texts) all += all.empty() ? text : separator + text;
-  return all;
-}
-
 }  // namespace
 
 std::vector<std::string> text_searches_of(const runtime::SearchTerms& terms) {
@@ -54,9 +50,9 @@ std::vector<std::string> text_searches_of(const runtime::SearchTerms& terms) {
       const auto& word = words[i];
       at = term.text.find(word, at);
       std::set<std::string> tokens;
-      for (const auto& token : {word, token_around(term, at, word.size()), joined(words, '_')})
+      for (const auto& token : {word, token_around(term, at, word.size()), runtime::joined(words, {}, "_")})
         add_spellings(token, tokens);
-      by_length.emplace_back(word.size(), joined(tokens, ' '));
+      by_length.emplace_back(word.size(), runtime::joined(tokens, {}, " "));
       at += word.size();
     }
   }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/verify/canonical_value.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
-#include <chrono>
-#include <cstdio>
 #include <cstdlib>
 
 #include "core/bytes.hpp"
@@ -13,6 +13,7 @@
 #include "runtime/text/cell_values.hpp"
 #include "runtime/text/hex.hpp"
 #include "runtime/text/json_scanner.hpp"
+#include "runtime/values/date_time.hpp"
 
 namespace flexi::tables {
 
@@ -54,27 +55,15 @@ std::string instant_text(std::int64_t seconds, std::string_view fraction) {
 
 /// A time without a zone counts as UTC. core::Timestamp would clamp distant years, and truncate fractions.
 std::string canonical_time(const std::string& text) {
-  namespace chrono = std::chrono;
-  std::string_view rest = text;
-  int year = 0, length = 0;
-  unsigned month = 0, day = 0, hour = 0, minute = 0, second = 0, zone_hours = 0, zone_minutes = 0;
-  const auto consume = [&] { rest.remove_prefix(static_cast<std::size_t>(length)); };
-  if (std::sscanf(rest.data(), "%5d-%2u-%2u%n", &year, &month, &day, &length) != 3 ||
-      year > static_cast<int>(chrono::year::max()))
-    return text;
-  consume();
-  if (std::sscanf(rest.data(), "%*1[T ]%2u:%2u%n:%2u%n", &hour, &minute, &length, &second, &length) >= 2) consume();
-  const auto fraction = rest.starts_with('.') ? rest.substr(1, rest.find_first_not_of("0123456789", 1) - 1) : "";
-  if (!fraction.empty()) rest.remove_prefix(fraction.size() + 1);
-  const std::int64_t zone_sign = rest.starts_with('-') ? -1 : 1;
-  if (rest.starts_with('Z')) rest.remove_prefix(1);
-  else if (std::sscanf(rest.data(), "%*1[+-]%2u%n:%2u%n", &zone_hours, &length, &zone_minutes, &length) > 0) consume();
-  const chrono::year_month_day date{chrono::year(rest == " BC" ? 1 - year : year), chrono::month(month),
-                                    chrono::day(day)};
-  if (!date.ok() || !(rest.empty() || rest == " BC")) return text;
-  const auto minutes = (chrono::sys_days(date).time_since_epoch().count() * 24 + hour - zone_sign * zone_hours) * 60 +
-                       minute - zone_sign * zone_minutes;
-  return instant_text(minutes * 60 + second, fraction);
+  const auto time = runtime::DateTime::parse_extended(text);
+  return time ? instant_text(time->seconds, fmt::format("{:09}", time->nanos)) : text;
+}
+
+/// MySQL's may exceed a day, and PostgreSQL's may have a zone.
+std::string canonical_clock(const std::string& text) {
+  const auto nanos = text.starts_with('-') ? std::nullopt : runtime::clock_ticks(text, runtime::kNanos);
+  if (!nanos) return canonical_time("1970-01-01T" + text);
+  return instant_text(*nanos / runtime::kNanos, fmt::format("{:09}", *nanos % runtime::kNanos));
 }
 
 std::string canonical_scalar(const JsonMember& value, Type type) {
@@ -84,7 +73,7 @@ std::string canonical_scalar(const JsonMember& value, Type type) {
     case Type::integer:
     case Type::decimal: return canonical_number(text == "true" ? "1" : text == "false" ? "0" : value.text);
     case Type::real: return canonical_real(text);
-    case Type::time: return canonical_time("1970-01-01T" + text);
+    case Type::time: return canonical_clock(text);
     case Type::date:
     case Type::timestamp:
     case Type::timestamptz: return canonical_time(text);

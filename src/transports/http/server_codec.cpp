@@ -9,6 +9,7 @@
 #include "core/mailbox_actions.hpp"
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
+#include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/url/query.hpp"
 #include "transports/driver_names.hpp"
@@ -55,14 +56,6 @@ core::Result<std::optional<std::chrono::milliseconds>> read_timeout(std::string_
   if (text.empty() || end != last || ec == std::errc::invalid_argument || text.front() == '-')
     return core::invalid_argument("X-Flexi-Timeout-Ms must be a number of milliseconds, 0 or more");
   return std::optional(std::chrono::milliseconds(ec == std::errc::result_out_of_range ? INT64_MAX : ms));
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && std::string_view(" \t\r\n").find(text.front()) != std::string_view::npos)
-    text.remove_prefix(1);
-  while (!text.empty() && std::string_view(" \t\r\n").find(text.back()) != std::string_view::npos)
-    text.remove_suffix(1);
-  return text;
 }
 
 }  // namespace
@@ -184,10 +177,10 @@ core::Result<void> ServerCodec::read_parameters(Plan& plan, const Head& head, co
       return core::invalid_argument(*name + " must be sent in the body, not in the URL");
     json.field(*name, *value);
   }
-  const auto object = trimmed(body);
+  const auto object = runtime::trimmed(body);
   if (!object.empty()) {
     FLEXI_TRY(runtime::JsonObject::parse(object));
-    const auto inner = trimmed(object.substr(1, object.size() - 2));
+    const auto inner = runtime::trimmed(object.substr(1, object.size() - 2));
     if (!inner.empty()) json.raw(inner);
   }
   // Last, for the last of two equal names counts: the path's id can't be overridden.

@@ -11,6 +11,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/base64.hpp"
 #include "runtime/text/hex.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::transports::http {
 
@@ -38,17 +39,6 @@ std::string hmac_sha256(std::string_view key, std::initializer_list<std::string_
 /// How long a signature is, everybody knows; what stands in it, nobody learns from the time this takes.
 bool is_same(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
-
-/// Calls `each` with every part of `list`.
-void split(std::string_view list, char separator, auto each) {
-  while (!list.empty()) {
-    const auto end = std::min(list.find(separator), list.size());
-    auto part = list.substr(0, end);
-    while (part.starts_with(' ')) part.remove_prefix(1);
-    each(part);
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
 }
 
 core::Error missing(std::string_view header) {
@@ -103,10 +93,10 @@ Result<void> check_stripe(const std::vector<std::string>& keys, const HeaderOf& 
   if (list.empty()) return missing(kName);
   std::string_view timestamp;
   std::vector<std::string_view> given;
-  split(list, ',', [&](std::string_view part) {
+  for (const auto part : runtime::split(list, ", ")) {
     if (part.starts_with("t=")) timestamp = part.substr(2);
     if (part.starts_with("v1=")) given.push_back(part.substr(3));
-  });
+  }
   if (!fits_one(keys, given, [&](auto& key) { return runtime::to_hex(hmac_sha256(key, {timestamp, ".", body})); }))
     return does_not_fit(kName);
   return check_time(timestamp, now, Future::taken);
@@ -141,7 +131,7 @@ Result<void> check_standard(const std::vector<std::string>& keys, const HeaderOf
   // Source: Standard Webhooks, "Signature scheme"
   if (id.contains('.')) return core::unauthenticated("webhook-id must not contain a dot");
   std::vector<std::string_view> given;
-  split(list, ' ', [&given](std::string_view part) { given.push_back(part); });
+  given = runtime::split(list, " ");
   if (!fits_one(keys, given, [&](auto& key) { return standard_signature(key, id, timestamp, body); }))
     return does_not_fit(kName);
   return check_time(timestamp, now, Future::refused);

@@ -8,6 +8,7 @@
 #include "drivers/changes/postgres/padding.hpp"
 #include "drivers/postgres/lock_check.hpp"
 #include "rows/sample_row.hpp"
+#include "runtime/text/lists.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -17,12 +18,6 @@ namespace {
 
 /// Sorting a large table can take this long before its first row.
 constexpr std::chrono::minutes kSnapshotSilence{30};
-
-std::string joined(const auto& items, auto text_of) {
-  std::string list;
-  for (const auto& item : items) list.append(list.empty() ? "" : ", ").append(text_of(item));
-  return list;
-}
 
 std::optional<drivers::changes::CellLayout> plan_cells(const SnapshotTable& entry) {
   using drivers::changes::CellEncoding;
@@ -56,11 +51,11 @@ std::string_view without_framing(std::string_view message) {
 std::string range_query(const SnapshotTable& entry, const tables::KeyRange& range) {
   const auto& table = entry.table;
   const auto key = key_column_list(table);
-  auto sql = "COPY (SELECT " + joined(table.columns, [](auto& column) { return pg::quoted_name(column.name); }) +
+  auto sql = "COPY (SELECT " + runtime::joined(table.columns, [](auto& column) { return pg::quoted_name(column.name); }) +
              " FROM " + table.only();
   sql += " WHERE " + (table.row_filter.empty() ? "true" : "(" + table.row_filter + ")");
-  if (!range.after.empty()) sql += " AND (" + key + ") > (" + joined(range.after, quoted_literal) + ")";
-  if (!range.until.empty()) sql += " AND (" + key + ") <= (" + joined(range.until, quoted_literal) + ")";
+  if (!range.after.empty()) sql += " AND (" + key + ") > (" + runtime::joined(range.after, quoted_literal) + ")";
+  if (!range.until.empty()) sql += " AND (" + key + ") <= (" + runtime::joined(range.until, quoted_literal) + ")";
   if (entry.layout.has_key) sql += " ORDER BY " + key;
   return sql + (is_binary(entry) ? ") TO STDOUT (FORMAT binary)" : ") TO STDOUT");
 }
@@ -197,7 +192,7 @@ core::Error explain_locked_snapshot(Catalog& catalog, std::span<const CapturedTa
 
 }  // namespace
 
-std::string key_column_list(const CapturedTable& table) { return joined(table.key, pg::quoted_name); }
+std::string key_column_list(const CapturedTable& table) { return runtime::joined(table.key, pg::quoted_name); }
 
 Result<void> begin_snapshot(Catalog& catalog, const std::string& exported) {
   FLEXI_TRY(catalog.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
@@ -207,7 +202,7 @@ Result<void> begin_snapshot(Catalog& catalog, const std::string& exported) {
 
 Result<void> lock_tables(Catalog& catalog, std::span<const CapturedTable> tables) {
   // Shorter than deadlock_timeout, so that we give way and the migration does not.
-  const auto names = joined(tables, [](auto& table) { return table.only(); });
+  const auto names = runtime::joined(tables, [](auto& table) { return table.only(); });
   auto locked = catalog.run("SET LOCAL lock_timeout = '500ms'; LOCK TABLE " + names +
                             " IN ACCESS SHARE MODE; SET LOCAL lock_timeout = 0");
   if (locked) return locked;
