@@ -67,8 +67,12 @@ def record(make_instance, archive, kind):
         eventually(lambda: client.get("/users").json().get("data"), "the example user is there")
         fill(client)
     instance.kill()
+    pack(archive, instance.data_dir)
+
+
+def pack(archive, data_dir):
     with tarfile.open(archive, "w:xz") as packed:
-        packed.add(instance.data_dir, "data")
+        packed.add(data_dir, "data")
 
 
 def unpack(archive, folder):

@@ -34,7 +34,7 @@ TEST_P(ReleasedAddresses, KeepTheirMeaningAndStoredNames) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Versions, ReleasedAddresses,
-                         ::testing::Values("eb534be1", "df10e19e", "acdd3a7e", "09492ee8"));
+                         ::testing::Values("eb534be1", "df10e19e", "acdd3a7e", "09492ee8", "f8354382"));
 
 }  // namespace
 }  // namespace flexi::tests

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Whatever was written against a released version, and whatever was stored with it, goes on working. See README.md.
+"""What was written against the last release goes on working, and so does what any release has stored. See README.md.
 
 FLEXI_RECORD_RELEASED=<commit> records the program in FLEXI_BINARY instead, with the schemas in FLEXI_RECORD_SCHEMAS."""
 
@@ -17,20 +17,12 @@ from waiting import eventually
 
 HERE = pathlib.Path(__file__).parent
 RECORDED = os.environ.get("FLEXI_RECORD_RELEASED")
-VERSIONS = [RECORDED] if RECORDED else sorted(path.name for path in HERE.iterdir() if (path / "promises").is_dir())
+VERSIONS = [RECORDED] if RECORDED else sorted(path.parent.name for path in HERE.glob("*/embedded.tar.xz"))
 
-# What was wrong, by its place, and why it is not so any more.
+# The places where the program differs on purpose, and why. The changelog has an upgrade step for each.
 CORRECTED = {
-    "HTTP: *: 415": "JSON is taken whatever the content type says",
-    "*: good mail auto accepted: message": "a mail that only waits is not yet sent",
     "bindings: logs_topic log.* flexi.log": "log.# takes these levels, and any other",
-    "HTTP: *: properties: error: const": "AlwaysFalse is the same constraint, in a form that client generators understand",
-    "HTTP: /handle: post: responses: 202: *: oneOf": "Reply also covers the replies of custom actions",
-    "HTTP: /dlq/{id}/replay: *: payload: type": "client generators fail on a list of object and array",
-    "HTTP: /users: post: requestBody: *: $ref": "in Go, the name NewUser collides with the constructor of User",
-    "HTTP: /me/password: post: responses: 200: *: $ref": "a caller with a session gets a new one; others get no data",
-    "users: *": "`limit` was refused, and now asks for a page",
-    "parameters: sync: destination": "it has become optional, because a job has its own",
+    "HTTP: *FlowPreview*warnings*": "`diagnostics` has them",
 }
 
 
@@ -64,8 +56,8 @@ def gone(old, new, place=""):
         yield f"{place} was {old!r}, is {new!r}"
 
 
-def compare(version, subject, found):
-    file = HERE / version / "promises" / f"{subject}.json"
+def compare(name, found):
+    file = HERE / f"{name}.json"
     if RECORDED:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(json.dumps(found, indent=1, ensure_ascii=False, sort_keys=True) + "\n")
@@ -73,39 +65,36 @@ def compare(version, subject, found):
     assert list(gone(json.loads(file.read_text()), found)) == []
 
 
-@pytest.mark.parametrize("version", VERSIONS)
 class TestPromises:
-    def test_command_line(self, version):
-        compare(version, "command_line", promises.command_line())
+    def test_command_line(self):
+        compare("promises/command_line", promises.command_line())
 
-    def test_settings(self, version, tmp_path):
-        compare(version, "settings", promises.settings())
-        file = HERE / version / "promises/settings.toml"
+    def test_settings(self, tmp_path):
+        compare("promises/settings", promises.settings())
+        file = HERE / "promises/settings.toml"
         if RECORDED:
             file.write_text(promises.settings_file())
         checked = program.run_cli("check-config", "--config", file, cwd=tmp_path)
         assert checked.returncode == 0, checked.stdout + checked.stderr
 
-    def test_schemas(self, version):
-        compare(
-            version,
-            "schemas",
+    def test_schemas(self):
+        compare("promises/schemas",
             promises.schemas(
                 pathlib.Path(os.environ["FLEXI_RECORD_SCHEMAS"]) if RECORDED else promises.ROOT / "schemas"
             ),
         )
 
-    def test_routes(self, version, make_instance):
-        compare(
-            version, "routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start())
+    def test_routes(self, make_instance):
+        compare("promises/routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start())
         )
 
-    def test_ways(self, version, make_instance, vhost):
+    def test_ways(self, make_instance, vhost):
         instance = make_instance(settings={"FLEXI_AMQP_URL": vhost.url}).start()
         with instance.client() as client:
             eventually(lambda: client.get("/readyz").status_code == 200, "RabbitMQ is connected", 60)
-        compare(version, "ways", promises.ways(instance, vhost.url))
-        compare(version, "rabbitmq", promises.declared(vhost))
+        compare("promises/ways", promises.ways(instance, vhost.url))
+        for version in VERSIONS:  # its queues may still be there
+            compare(f"{version}/rabbitmq", promises.declared(vhost))
 
 
 @pytest.mark.skipif(not RECORDED, reason="records")

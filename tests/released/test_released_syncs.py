@@ -32,7 +32,7 @@ FOLLOW = ["--cursor=id", "--mask=orders.email='hidden'"]
 FILES = ["lake/?format=parquet", "orders.csv", "orders.xlsx"]
 LOGIN = {name: data_folders.USER[name] for name in ("email", "password")}
 
-pytestmark = pytest.mark.parametrize("version", VERSIONS)
+for_each_version = pytest.mark.parametrize("version", VERSIONS)
 
 
 def sql(path, script):
@@ -63,7 +63,7 @@ def repeatable(result):
     return {name: value for name, value in result.items() if name not in ("seconds", "diagnostics", "state")}
 
 
-def test_python_module(version, tmp_path, monkeypatch):
+def test_python_module(tmp_path, monkeypatch):
     make_shop(tmp_path)
     load_pyarrow()
     for name in [name for name in os.environ if name.startswith("FLEXI_")]:  # the program refuses the tests' own
@@ -85,9 +85,10 @@ def test_python_module(version, tmp_path, monkeypatch):
         for name, function in inspect.getmembers(flexiconnect, inspect.isfunction)
     }
     results = {name: repeatable(result) for name, result in calls.items()}
-    compare(version, "python", {"names": flexiconnect.__all__, "parameters": parameters, "results": results})
+    compare("promises/python", {"names": flexiconnect.__all__, "parameters": parameters, "results": results})
 
 
+@for_each_version
 class TestRecord:
     __test__ = bool(RECORDED)
 
@@ -120,6 +121,7 @@ class TestRecord:
         pack(folder, HERE / version / "sessions.tar.xz")
 
 
+@for_each_version
 class TestResume:
     __test__ = not RECORDED
 

@@ -4,15 +4,13 @@
 import contextlib
 import itertools
 import re
-import shutil
-import subprocess
-import time
 import uuid
 
 import pytest
 from conftest import all_logs, envelope, eventually
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
+from oathtool import totp_code
 from program import run_cli
 from test_openapi import check
 
@@ -81,14 +79,6 @@ def run_ok(*arguments, **options):
     done = run_cli(*arguments, **options)
     assert done.returncode == 0, done.stderr
     return done
-
-
-def totp_code(secret, steps_ahead=0):
-    """As oathtool computes it. The server accepts one step ahead, so a test gets a second code without waiting."""
-    if not shutil.which("oathtool"):
-        pytest.skip("not run: oathtool is not installed (make deps-test)")
-    command = ["oathtool", "--totp", "--base32", f"--now=@{int(time.time()) + 30 * steps_ahead}", secret]
-    return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
 
 def place_of(visitor):
