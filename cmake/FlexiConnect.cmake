@@ -16,7 +16,11 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(FLEXI_QUICK "Compile in a fraction of the time a program that is several times slower, for a first start and for tests" OFF)
 if(FLEXI_QUICK)
-  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0")  # line tables would add a tenth to the time
+  # Line tables would add a tenth to the time. The linter has the warnings, and the sanitizers' builds the library's assertions.
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -D_GLIBCXX_NO_ASSERTIONS -fno-pie")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    string(APPEND CMAKE_CXX_FLAGS_RELWITHDEBINFO " -ffold-simple-inlines --param=ggc-min-heapsize=1048576")
+  endif()
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")  # the tests start thousands of processes, and each would relocate the whole program
 else()
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
@@ -57,7 +61,9 @@ target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_SEPARATE_COMPILATION
 # Asio takes coroutine frames from aligned_alloc, which costs jemalloc seven times operator new, twenty times a request; no frame of
 # ours wants more than operator new's alignment.
 target_compile_definitions(flexi_flags INTERFACE BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC BOOST_ASIO_DISABLE_BOOST_ALIGN)
-target_compile_options(flexi_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
+if(NOT FLEXI_QUICK)
+  target_compile_options(flexi_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-missing-field-initializers)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # In a unity build, GCC takes each source for a header, and warns of its unnamed namespace.
   # It also warns when the type of a C function with attributes is a template's argument (runtime/late_library.hpp).
@@ -71,6 +77,7 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
 endif()
 if(FLEXI_SANITIZE)
   target_compile_options(flexi_flags INTERFACE -fsanitize=${FLEXI_SANITIZE} -fno-omit-frame-pointer)
+  target_compile_definitions(flexi_flags INTERFACE _GLIBCXX_ASSERTIONS)
   target_link_options(flexi_flags INTERFACE -fsanitize=${FLEXI_SANITIZE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # a shared runtime must be loaded first, but some tests preload a library
     target_link_options(flexi_flags INTERFACE -static-libasan -static-libubsan -static-libtsan)
@@ -97,11 +104,35 @@ if(NOT FLEXI_SANITIZE)
   target_link_libraries(flexi_allocator INTERFACE PkgConfig::JEMALLOC)
 endif()
 
-# Compiles up to 40 sources of a target as one unit, so that shared templates, above all Asio's, are compiled once. Names in unnamed
-# namespaces must therefore be unique within a library. All presets use the same units, so the quick build finds any clash.
+set(FLEXI_SEPARATE "" CACHE STRING "Folders or files whose sources are compiled one by one, e.g. src/engine;src/apps/sync/sync_job.cpp")
+foreach(path ${FLEXI_SEPARATE})
+  if(NOT EXISTS ${CMAKE_SOURCE_DIR}/${path})
+    message(FATAL_ERROR "FLEXI_SEPARATE: ${CMAKE_SOURCE_DIR} has no ${path}. Separate several paths with semicolons.")
+  endif()
+endforeach()
+
+function(flexi_is_separate variable source)
+  foreach(path ${FLEXI_SEPARATE})
+    cmake_path(SET prefix NORMALIZE ${CMAKE_SOURCE_DIR}/${path})
+    cmake_path(IS_PREFIX prefix ${source} NORMALIZE is_below)
+    if(is_below)
+      set(${variable} ON PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+  set(${variable} OFF PARENT_SCOPE)
+endfunction()
+
+# Compiles up to 40 sources of a target as one unit, so that shared templates, above all Asio's, are compiled once. The quick build has
+# larger units (SharedUnits.cmake), so names in unnamed namespaces must be unique within their namespace.
 # The profile is kept by unit: a source that moves to another unit needs a new `make profile`.
 function(flexi_compile_together target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
+  get_target_property(sources ${target} SOURCES)
+  foreach(source ${sources})
+    flexi_is_separate(is_separate ${CMAKE_CURRENT_SOURCE_DIR}/${source})
+    set_property(SOURCE ${source} PROPERTY SKIP_UNITY_BUILD_INCLUSION ${is_separate})
+  endforeach()
 endfunction()
 
 # flexi_library(<name> SOURCES … LINKS <our libraries> PRIVATE_LINKS <third party>)
@@ -111,6 +142,7 @@ function(flexi_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC flexi_flags ${ARG_LINKS} PRIVATE ${ARG_PRIVATE_LINKS})
   flexi_compile_together(${name})
+  set_property(GLOBAL APPEND PROPERTY FLEXI_LIBRARIES ${name})
   if(NOT name STREQUAL "flexi_core")
     target_precompile_headers(${name} REUSE_FROM flexi_core)
   endif()

@@ -11,8 +11,8 @@ namespace json = boost::json;
 
 namespace {
 
-using StoredTexts = std::vector<std::string>;
-using StoredAction = std::tuple<int, std::string, StoredTexts, std::string, StoredTexts>;
+using CascadeTexts = std::vector<std::string>;
+using StoredAction = std::tuple<int, std::string, CascadeTexts, std::string, CascadeTexts>;
 
 }  // namespace
 
@@ -41,8 +41,8 @@ std::string CascadeEvent::str() const {
 
 core::Result<CascadeEvent> CascadeEvent::parse(std::string_view value) try {
   const auto object = json::parse(value);
-  return CascadeEvent{.before = json::value_to<StoredTexts>(object.at("before")),
-                      .after = json::value_to<StoredTexts>(object.at("after"))};
+  return CascadeEvent{.before = json::value_to<CascadeTexts>(object.at("before")),
+                      .after = json::value_to<CascadeTexts>(object.at("after"))};
 } catch (const std::exception& exception) {
   return core::internal("a stored cascade is damaged", exception.what());
 }

@@ -102,7 +102,7 @@ core::Result<void> read_texts(dom::object object, std::string_view prefix, std::
   return core::ok();
 }
 
-using Names = std::span<const std::string_view>;
+using FieldNames = std::span<const std::string_view>;
 
 /// A name as it may stand in a header: what is not plain as %XX.
 void append_plain(std::string& out, std::string_view name) {
@@ -111,7 +111,7 @@ void append_plain(std::string& out, std::string_view name) {
 }
 
 /// Notes the fields of `object` that are not `known`.
-void note_ignored(std::string* ignored, std::string_view prefix, dom::object object, Names known) {
+void note_ignored(std::string* ignored, std::string_view prefix, dom::object object, FieldNames known) {
   constexpr std::size_t kMost = 500;
   if (!ignored) return;
   for (auto [key, element] : object) {
@@ -247,7 +247,7 @@ std::vector<std::string_view> names_in(const auto& payload) {
   return names;
 }
 
-Names names_of(std::string_view action) {
+FieldNames names_of(std::string_view action) {
   static const auto kLog = names_in(core::LogEntry{}), kAuth = names_in(core::Credentials{});
   static const auto kMail = [] {
     auto names = names_in(core::Mail{});
@@ -255,7 +255,7 @@ Names names_of(std::string_view action) {
     return names;
   }();
   if (action == core::actions::kLog) return kLog;
-  return action == core::actions::kAuth ? Names(kAuth) : Names(kMail);
+  return action == core::actions::kAuth ? FieldNames(kAuth) : FieldNames(kMail);
 }
 
 core::Result<core::Payload> read_payload(std::string_view action, dom::object object, std::string_view prefix, std::string* ignored = nullptr) {

@@ -54,7 +54,7 @@ constexpr std::string_view kPurgeTallies =
 
 std::int64_t current_micros() { return core::to_unix_micros(std::chrono::system_clock::now()); }
 
-#define FLEXI_STATE_COLUMNS "signed_up, chose_email, generation, roles, totp"
+#define FLEXI_STATE_FIELDS "signed_up, chose_email, generation, roles, totp"
 
 AccountState read_state(const drivers::sqlite::Statement& row, int first_column) {
   return {.signed_up = row.integer(first_column) != 0,
@@ -67,7 +67,7 @@ AccountState read_state(const drivers::sqlite::Statement& row, int first_column)
 Result<UserAccount> read_account(Connection& connection, std::int64_t user_id, const std::string& session_id) {
   auto row = bound(connection, "SELECT " FLEXI_USER_COLUMNS R"(,
       EXISTS (SELECT 1 FROM account_sessions s WHERE s.id = ?2 AND s.user_id = ?1 AND s.expires_at > ?3),
-      )" FLEXI_STATE_COLUMNS " FROM users LEFT JOIN account_states ON user_id = id WHERE id = ?1",
+      )" FLEXI_STATE_FIELDS " FROM users LEFT JOIN account_states ON user_id = id WHERE id = ?1",
                    user_id, session_id, current_micros());
   FLEXI_TRY(const bool found, row.step());
   if (!found) return core::not_found("no such user");
@@ -170,7 +170,7 @@ class SqliteAccountStore final : public core::AccountStore {
   awaitable<Result<std::vector<std::pair<std::int64_t, AccountState>>>> list_states(CallContext context) override {
     using States = std::vector<std::pair<std::int64_t, AccountState>>;
     auto job = [](Connection& connection) -> Result<States> {
-      auto rows = connection.use("SELECT user_id, " FLEXI_STATE_COLUMNS " FROM account_states ORDER BY user_id");
+      auto rows = connection.use("SELECT user_id, " FLEXI_STATE_FIELDS " FROM account_states ORDER BY user_id");
       for (States states;;) {
         FLEXI_TRY(const bool found, rows.step());
         if (!found) return states;

@@ -145,7 +145,7 @@ Result<bool> sent_in(Connection& connection, const MessageId& id, const core::Ta
   return true;
 }
 
-#define FLEXI_SENT_COLUMNS \
+#define FLEXI_SENT_FIELDS \
   "SELECT id, accepted_at, sender, recipients, subject, seq, state, at, lease_until, attempts, via, trace_id, hops, published, digest, answer, refused FROM sent_mails "
 
 SentMail::State state_of(std::int64_t stored, std::int64_t lease_until) {
@@ -222,7 +222,7 @@ Result<Position> parse_cursor(std::string_view cursor) {
 Result<core::SentMailPage> read_page(Connection& connection, Position after, unsigned limit) {
   core::SentMailPage page;
   runtime::PageBudget budget;
-  auto rows = connection.use(FLEXI_SENT_COLUMNS "WHERE (accepted_at, seq) < (?1, ?2) ORDER BY accepted_at DESC, seq DESC LIMIT ?3");
+  auto rows = connection.use(FLEXI_SENT_FIELDS "WHERE (accepted_at, seq) < (?1, ?2) ORDER BY accepted_at DESC, seq DESC LIMIT ?3");
   // One more than asked for tells whether another page follows.
   rows.bind(1, after.accepted_at).bind(2, after.seq).bind(3, std::int64_t{limit} + 1);
   Position last;
@@ -318,7 +318,7 @@ awaitable<Result<core::SentMailPage>> SqliteSentMails::list(unsigned limit, std:
 
 awaitable<Result<SentMail>> SqliteSentMails::get(MessageId id, CallContext context) {
   auto job = [id = std::move(id), counted = book_ != nullptr](Connection& connection) -> Result<SentMail> {
-    auto row = connection.use(FLEXI_SENT_COLUMNS "WHERE id = ?1");
+    auto row = connection.use(FLEXI_SENT_FIELDS "WHERE id = ?1");
     row.bind(1, id.str());
     FLEXI_TRY(auto found, row.step());
     if (!found) return core::not_found("no such mail");
@@ -350,7 +350,7 @@ bool SqliteSentMails::purge_some(Connection& connection) const {
   return old.bind(1, now - micros(options_.remember)).bind(2, now).bind(3, kStep).run() && connection.changes() == kStep;
 }
 
-#undef FLEXI_SENT_COLUMNS
+#undef FLEXI_SENT_FIELDS
 
 Result<std::int64_t> count_waiting_mails(Connection& connection) {
   {

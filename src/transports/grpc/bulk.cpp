@@ -15,7 +15,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-constexpr std::chrono::milliseconds kTick{20};
+constexpr std::chrono::milliseconds kBulkTick{20};
 constexpr std::size_t kMaxBytesInFlight = 4 << 20;  // of one stream; one message may be more
 
 /// One stream: a reader that starts a task per message, a writer of acknowledgements, and a clock for the deadlines.
@@ -168,7 +168,7 @@ class Bulk {
     asio::steady_timer timer(scope_.executor());
     for (;;) {
       while (running_.empty()) co_await clock_.wait();
-      timer.expires_after(kTick);
+      timer.expires_after(kBulkTick);
       boost::system::error_code ignored;
       co_await timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
       const auto now = std::chrono::steady_clock::now();

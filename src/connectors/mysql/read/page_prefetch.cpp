@@ -19,7 +19,7 @@ constexpr std::size_t kBatchRows = 128;
 /// With a page for each row, these are 24 MiB. The default buffer pool keeps twice as much of newly read pages.
 constexpr std::size_t kWindowBatches = 12;
 /// The rows after these keys are not fetched in advance.
-constexpr std::size_t kMaxKeyBytes = 16 << 20;
+constexpr std::size_t kMaxPrefetchedKeyBytes = 16 << 20;
 
 struct PrefetchPlan {
   Address address;
@@ -67,7 +67,7 @@ void list_keys(Connection& connection, const PrefetchPlan& plan, PrefetchQueue& 
     if (++rows % kBatchRows != 0) return true;
     bytes += batch.size();
     queue.push(std::exchange(batch, {}));
-    return bytes < kMaxKeyBytes;
+    return bytes < kMaxPrefetchedKeyBytes;
   };
   (void)connection.stream(plan.select_keys, add_key, Scanner::kSilence);
 }

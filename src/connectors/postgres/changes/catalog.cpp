@@ -43,7 +43,7 @@ WHERE relkind = 'r' AND CASE relreplident WHEN 'f' THEN virtual_column IS NOT NU
   AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident ELSE false END) END ORDER BY 2)";
 
 // The xmin of pg_inherits reveals a partition that was detached and attached again.
-constexpr const char* kSelectFingerprint = R"(
+constexpr const char* kSelectCapturedFingerprint = R"(
 WITH RECURSIVE tree(member, attached_by) AS (
   SELECT $1::oid, '' UNION ALL
   SELECT inhrelid, i.xmin::text FROM tree JOIN pg_inherits i ON inhparent = member JOIN pg_class c ON c.oid = inhrelid WHERE relispartition)
@@ -212,7 +212,7 @@ Result<void> Catalog::with_answers(std::span<const pg::BoundStatement> queries,
 
 std::vector<pg::BoundStatement> Catalog::table_queries(const std::string& quoted, std::uint32_t oid, TableUse use) {
   std::vector<pg::BoundStatement> queries{{select_captured_table(), {pg::text(quoted)}}};
-  for (const auto* sql : {kSelectFingerprint, kSelectPublishedColumns, kSelectKey})
+  for (const auto* sql : {kSelectCapturedFingerprint, kSelectPublishedColumns, kSelectKey})
     queries.push_back({sql, {pg::number(oid)}});
   if (use == TableUse::changes) queries.push_back({kSelectUnpublishable, {pg::text_array({std::to_string(oid)})}});
   return queries;
@@ -293,12 +293,12 @@ Result<std::set<std::string>> Catalog::generated_columns(std::uint32_t table) {
 }
 
 Result<std::string> Catalog::fingerprint(std::uint32_t table) {
-  FLEXI_TRY(const auto rows, ask(kSelectFingerprint, {pg::number(table)}));
+  FLEXI_TRY(const auto rows, ask(kSelectCapturedFingerprint, {pg::number(table)}));
   return std::string(rows.text(0, 0));
 }
 
 Result<bool> Catalog::is_unaltered(const CapturedTable& table) {
-  FLEXI_TRY(const auto rows, ask_prepared({std::string(kSelectFingerprint) + ", to_regclass($2::text)::oid = $1::oid",
+  FLEXI_TRY(const auto rows, ask_prepared({std::string(kSelectCapturedFingerprint) + ", to_regclass($2::text)::oid = $1::oid",
                                            {pg::number(table.oid), pg::text(table.quoted())}}));
   return rows.text(0, 0) == table.fingerprint && rows.integer(0, 1) != 0;
 }
