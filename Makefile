@@ -55,7 +55,7 @@ run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, Rab
 test: $(if $(filter yes,$(SLOW)),deps-test,deps-essential) $(QUICK)/build.ninja ## run the essential tests, or with SLOW=yes all of them; the last line counts them
 	@tools/run-tests $(QUICK) $(if $(filter yes,$(SLOW)),,--essential) $(ARGS)
 
-ci: ## run all tests that are not slow, and the linters
+ci: ## run a sample of the tests that are not slow, and the linters
 	@.ci/run
 
 test-changed: deps-test $(QUICK)/build.ninja ## lint and test what differs from the main branch, or from the commit BASE

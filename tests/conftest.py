@@ -25,6 +25,7 @@ import gate as gates  # noqa: E402
 import mongodb as mongo  # noqa: E402
 import postgresql as postgres  # noqa: E402
 import rabbitmq as rabbit  # noqa: E402
+import sampling  # noqa: E402
 import selection  # noqa: E402
 from waiting import eventually  # noqa: E402
 
@@ -63,6 +64,7 @@ SLOW = (
 
 def pytest_addoption(parser):
     parser.addoption("--select", action="append", default=[], metavar="PREFIX[@PATTERN]", help="run only these tests (tests/support/selection.py)")
+    parser.addoption("--sample", metavar="SEED", help="run only some cases of each test that has many (tests/support/sampling.py)")
 
 
 def pytest_ignore_collect(collection_path, config):
@@ -71,10 +73,12 @@ def pytest_ignore_collect(collection_path, config):
     return None
 
 
-def pytest_configure():
+def pytest_configure(config):
     """A make that a test starts must not inherit the flags of the make that runs the tests."""
     for name in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL"):
         os.environ.pop(name, None)
+    if config.option.sample:
+        config.pluginmanager.register(Sampler())
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -126,6 +130,16 @@ def group_of(item):
     fixtures = item._fixtureinfo.name2fixturedefs.values()
     is_shared = has_module_fixture(item.module) or any(each[-1].scope == "module" for each in fixtures)
     return item.path.stem if is_shared else None
+
+
+class Sampler:
+    """A plugin of its own, because it must come after the selection by markers."""
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(self, config, items):
+        kept = sampling.sample(items, config.option.sample)
+        config.hook.pytest_deselected(items=list(set(items) - set(kept)))
+        items[:] = kept
 
 
 @pytest.hookimpl(tryfirst=True)
