@@ -69,7 +69,7 @@ void tell_the_rest(const Settings& settings) {
         << settings.data_dir << "/copies)\n";
 }
 
-std::string counted(const Waiting& waiting) {
+std::string waiting_text(const Waiting& waiting) {
   std::int64_t all = 0;
   std::vector<std::string> each;
   for (auto& [action, count] : waiting) {
@@ -84,7 +84,7 @@ constexpr const char* kTwice =
     "Kept messages are delivered at the next start, even if they have been delivered since the backup.\n";
 
 Result<Queued> ask(const Waiting& waiting) {
-  std::cerr << counted(waiting) << ".\n" << kTwice << "Parked messages become dead letters, which you can replay.\n";
+  std::cerr << waiting_text(waiting) << ".\n" << kTwice << "Parked messages become dead letters, which you can replay.\n";
   for (std::string answer;;) {
     std::cerr << "Keep or park them? [keep/park] " << std::flush;
     if (!std::getline(std::cin, answer)) return core::cancelled("nothing was restored");
@@ -97,7 +97,7 @@ Result<Queued> decide(const Waiting& waiting, const std::string& queued) {
   if (queued == "park") return Queued::park;
   if (queued == "keep") return Queued::keep;
   if (::isatty(STDIN_FILENO)) return ask(waiting);
-  std::cerr << counted(waiting) << ". " << kTwice
+  std::cerr << waiting_text(waiting) << ". " << kTwice
             << "To make them dead letters instead, add --queued park; to silence this, add --queued keep.\n";
   return Queued::keep;
 }

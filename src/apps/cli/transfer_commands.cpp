@@ -23,7 +23,7 @@ namespace {
 
 Parts parts_of(const std::string& what) { return (what != "logs" ? stores::kUsers : 0) | (what != "users" ? stores::kLogs : 0); }
 
-std::string counted(const ExportCounts& counts, Parts parts) {
+std::string counts_text(const ExportCounts& counts, Parts parts) {
   std::string text;
   if (parts & stores::kUsers) text = std::to_string(counts.users) + " users";
   if (parts & stores::kLogs) text += (text.empty() ? "" : " and ") + std::to_string(counts.logs) + " log entries";
@@ -45,7 +45,7 @@ Result<void> run(const Settings& settings, const ExportOptions& options) {
   FLEXI_TRY(const auto places, find_places(settings, options.from, parts, "--from"));
   FLEXI_TRY(auto open, OpenPlaces::open(places, OpenPlaces::Missing::refuse));
   FLEXI_TRY(auto file, ExportWriter::open(options.file, {options.what, shown(places)}));
-  if (file->state().begun) std::cerr << "resuming after " << counted(file->state().counts, parts) << "\n";
+  if (file->state().begun) std::cerr << "resuming after " << counts_text(file->state().counts, parts) << "\n";
   const auto print = [](const runtime::LoggedDiagnostic& diagnostic) { std::cerr << diagnostic.line() << "\n"; };
   const core::Diagnostics diagnostics(std::make_shared<runtime::DiagnosticLog>(print, settings.silence_warnings));
   std::optional<Result<ExportCounts>> result;
@@ -57,7 +57,7 @@ Result<void> run(const Settings& settings, const ExportOptions& options) {
     std::cerr << "the progress is saved in " << options.file << ".partial: run the same command again to resume\n";
     return result->error();
   }
-  std::cout << "exported " << counted(result->value(), parts) << " to " << options.file << "\n";
+  std::cout << "exported " << counts_text(result->value(), parts) << " to " << options.file << "\n";
   if (parts & stores::kUsers) std::cerr << "it contains password hashes: protect it like the database\n";
   return core::ok();
 }
@@ -76,7 +76,7 @@ void tell(const NamedUsers& users, const char* what) {
 
 /// @param skipped what to say of the conflicts
 Result<void> report_import(const Imported& done, Parts parts, const std::vector<Place>& places, const char* skipped) {
-  std::cout << "imported " << counted(done.added, parts) << " into " << shown(places) << "; there already: " << counted(done.there, parts) << "\n";
+  std::cout << "imported " << counts_text(done.added, parts) << " into " << shown(places) << "; there already: " << counted(done.there, parts) << "\n";
   for (auto& conflict : done.conflicting) std::cerr << conflict << "\n";
   tell(done.unusable, "can't log in until they get a new password (flexiconnect users reset-password)");
   tell(done.too_long, "were skipped: their password hashes are too long for public.users. Run schemas/postgres/optional/widen_password.sql, "
