@@ -2,6 +2,9 @@
 // Every code that can be reported, in alphabetical order: the fields of core::Condition. After a change, run
 // `make reference`. Users' settings name codes, so removing or renaming one needs an upgrade step.
 
+FLEXI_CONDITION("access-differs", note, per_problem,
+  "In a PostgreSQL mirror, a role lacks a membership, or has other rights on the database itself or on an object of PostgreSQL or of an extension. It fails a cut-over.",
+  "Have a superuser run the statements that the finding shows.")
 FLEXI_CONDITION("array-changed", warning, per_problem,
   "A PostgreSQL array loses its bounds, or its JSON elements look like a further dimension.",
   "Read a view that casts the column to text.")
@@ -137,6 +140,9 @@ FLEXI_CONDITION("enum-label-added", note, per_problem,
 FLEXI_CONDITION("expression-overridden", warning, per_problem,
   "A destination's own `when` or `shape` replaces that of its action.",
   "Use steps for what applies to all destinations.")
+FLEXI_CONDITION("extension-rows-differ", note, per_problem,
+  "The configuration table of a PostgreSQL extension, such as `cron.job`, has other rows in the mirror. A cut-over copies them into an empty table, and otherwise fails.",
+  "Empty the mirror's table, and let both roles use all its rows. Or fill it yourself, and accept this with `--silence`.")
 FLEXI_CONDITION("extension-unknown", warning, per_problem,
   "A file's extension looks mistyped, and selects no format.",
   "Correct the name, or set `format`.")
@@ -278,6 +284,9 @@ FLEXI_CONDITION("nats-core", warning, per_problem,
 FLEXI_CONDITION("nats-stream-optional", warning, per_problem,
   "A NATS address falls back to core NATS if no stream has its subject.",
   "Add `stream=NAME`.")
+FLEXI_CONDITION("never-copied", note, per_problem,
+  "A PostgreSQL mirror lacks a publication, subscription, event trigger, foreign server, user mapping or database setting, which may hold a secret or reach other servers. It fails a cut-over.",
+  "Create those that the new database needs, and accept the rest with `--silence`.")
 FLEXI_CONDITION("not-copied", note, per_problem,
   "The source has views, triggers, grants or other objects that its mirror lacks.",
   "Between PostgreSQL databases, use `--cut-over` or `--whole-schema`. Otherwise edit and run the SQL file that `mirror` names.")
@@ -304,7 +313,7 @@ FLEXI_CONDITION("origin-not-kept", warning, per_problem,
   "Read their source again.")
 FLEXI_CONDITION("owner-differs", note, per_problem,
   "A PostgreSQL object has another owner in the mirror. It fails a cut-over if that changes what a role may do.",
-  "Create the source's role, and make the mirror's role a member of it.")
+  "Create the source's role, and make the mirror's role a member of it. If the application will log in as the new owner, accept it with `--silence`.")
 FLEXI_CONDITION("pages-missed", warning, per_problem,
   "An HTTP source may not read all pages of its API.",
   "Set the paging option that the warning names.")
@@ -566,6 +575,9 @@ FLEXI_CONDITION("value-rounded", warning, per_problem,
 FLEXI_CONDITION("values-respelled", note, per_problem,
   "`sync` has read a column with values such as `True`, `1,234,567` or `24/03/2022` as booleans, numbers or dates, or `NA` among numbers as NULL.",
   "To keep the text, add `--cast COLUMN=text`, or `detect=no` for all columns.")
+FLEXI_CONDITION("view-may-change", warning, per_problem,
+  "A column that PostgreSQL views read needs another kind of type, or a narrower one. The change is refused, because their stored definitions lack any casts to the former type.",
+  "Drop the views, run the command again, and create them from your own SQL. If they had no such casts, add `--silence view-may-change` to have them recreated.")
 FLEXI_CONDITION("view-not-refreshed", note, per_problem,
   "A materialized view of the mirror is not populated, or cannot be refreshed. It fails `verify --strict` and a cut-over.",
   "Run `REFRESH MATERIALIZED VIEW` as its owner.")
