@@ -131,6 +131,7 @@ Result<bool> MigrationRunner::commit() {
 
 Result<MigrationRunner::Findings> MigrationRunner::run() {
   DdlSession session(mirror_.session.connection());
+  session.accepted = mirror_.diagnostics;
   FLEXI_TRY(session.connection().run(DdlSession::kSettings, WriteSession::kStatementTimeout));
   FLEXI_TRY(work_(session));
   FLEXI_TRY(session.run("COMMIT"));

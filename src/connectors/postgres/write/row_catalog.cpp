@@ -337,7 +337,7 @@ Result<void> RowCatalog::create_table(const tables::Alteration& alteration) {
 
 Result<void> RowCatalog::alter_table(const tables::Alteration& alteration) {
   std::string clauses, comments;
-  std::vector<std::string> retyped;
+  std::vector<std::string> retyped, types;
   for (const auto& change : alteration.columns) {
     // Another flow has just created the table without it.
     if (change.role != tables::Alteration::ColumnChange::Role::field) return core::ok();
@@ -356,12 +356,13 @@ Result<void> RowCatalog::alter_table(const tables::Alteration& alteration) {
       const auto value = change.has_only_nulls ? "NULL" : stored->conversion(name, wanted);
       append_clause(clauses, "ALTER " + name + " TYPE " + wanted.sql() + " USING " + value);
       retyped.push_back(change.wanted.name);
+      types.push_back(wanted.sql());
     }
     comments += comment_statement(change.wanted.name, wanted);
   }
   const auto statement = "ALTER TABLE " + address_.table + " " + clauses;
   if (!retyped.empty()) {
-    FLEXI_TRY(retype(statement, retyped));
+    FLEXI_TRY(retype(statement, retyped, types));
   } else if (!clauses.empty()) {
     FLEXI_TRY(run(statement, kTableRewriteTimeout));
   }
@@ -369,13 +370,16 @@ Result<void> RowCatalog::alter_table(const tables::Alteration& alteration) {
   return core::ok();
 }
 
-Result<void> RowCatalog::retype(const std::string& statement, std::span<const std::string> columns) {
+Result<void> RowCatalog::retype(const std::string& statement, std::span<const std::string> columns,
+                                std::span<const std::string> types) {
   FLEXI_TRY(session_.send());
   DdlSession ddl(session_.connection());
+  ddl.accepted = diagnostics_;
   DependentViews views(ddl, address_.table, columns);
-  FLEXI_TRY(const auto refusal, views.attempt(statement));
+  FLEXI_TRY(const auto refusal, views.attempt(statement, types));
   for (const auto& finding : ddl.findings) diagnostics_.report(finding);
   if (refusal.empty()) return core::ok();
+  if (views.need_consent()) return drivers::lasting_error(refusal);
   if (views.were_in_the_way()) return core::with_code(tables::kViewInTheWay, core::unavailable(refusal));
   if (ddl.refused_state() != "0A000") return refused_ddl(statement, refusal, ddl.refused_state());
   return drivers::lasting_error(

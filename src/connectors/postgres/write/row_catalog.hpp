@@ -77,7 +77,8 @@ class RowCatalog final : public tables::CopiedTypes {
   core::Result<void> create_schema();
   core::Result<void> create_table(const tables::Alteration& alteration);
   core::Result<void> alter_table(const tables::Alteration& alteration);
-  core::Result<void> retype(const std::string& statement, std::span<const std::string> columns);
+  core::Result<void> retype(const std::string& statement, std::span<const std::string> columns,
+                            std::span<const std::string> types);
   std::string select_value(const std::string& quoted_column) const;
   std::string comment_statement(const std::string& column, const CreatedType& type) const;
   /// @param comments statements that follow it, and that an error does not show
