@@ -16,14 +16,15 @@ flexi_library(flexi_connector_postgres
           changes/stream.cpp changes/table_choice.cpp changes/table_state.cpp changes/transaction_reader.cpp
           changes/snapshot_source.cpp changes/snapshot_reader.cpp migrations/table_groups.cpp write/references.cpp
           migrations/generated_keys.cpp migrations/index_builder.cpp migrations/settlement.cpp
-          migrations/adopted_columns.cpp
+          migrations/adopted_columns.cpp migrations/wider_type.cpp
           migrations/translation.cpp migrations/widening.cpp uncopied_objects.cpp foreign_keys.cpp native_script.cpp
           migrations/enum_types.cpp migrations/case_conversions.cpp changes/early_connections.cpp write/binary_copy.cpp
           write/binary_values.cpp migrations/generated_columns.cpp migrations/dependent_views.cpp write/stall_guard.cpp
           rows/row_json.cpp write/merge_dialect.cpp write/stored_rows.cpp write/publications.cpp
           application_catalog.cpp migrations/suspensions.cpp write/cut_over_store.cpp rows/scan_ranges.cpp
   LINKS flexi_table_sync flexi_changes flexi_endpoint flexi_content flexi_postgres flexi_tables)
-flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp write/binary_values_test.cpp LINKS flexi_connector_postgres)
+flexi_test(postgres_endpoint_test SOURCES postgres_test.cpp write/binary_values_test.cpp migrations/wider_type_test.cpp
+  LINKS flexi_connector_postgres)
 flexi_fuzz(pgoutput_fuzz SOURCES pgoutput_fuzz.cpp LINKS flexi_connector_postgres)
 flexi_library(flexi_postgres_objects SOURCES schema/objects.cpp LINKS flexi_postgres)
 target_link_libraries(flexi_connector_postgres PUBLIC flexi_postgres_objects)

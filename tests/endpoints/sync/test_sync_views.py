@@ -15,6 +15,7 @@ SELECT oid::regclass::text, relowner::regrole::text, reloptions, obj_description
   (SELECT array_agg(concat_ws('|', attname, attacl, col_description(attrelid, attnum), atthasdef) ORDER BY attnum)
    FROM pg_attribute WHERE attrelid = c.oid)
 FROM pg_class c WHERE relkind IN ('v', 'm') AND oid >= 16384 ORDER BY 1"""
+ACCEPT = "--silence=view-may-change"
 VIEW_IDS = "SELECT oid FROM pg_class WHERE relkind IN ('v', 'm') AND oid >= 16384 ORDER BY 1"
 
 
@@ -102,7 +103,8 @@ def test_views_return_with_their_owners_options_rights_and_comments(tmp_path, wa
         REVOKE DELETE ON a FROM {dbt}; SET LOCAL ROLE {lead}; GRANT SELECT ON z TO {analyst}; RESET ROLE;
         ALTER DEFAULT PRIVILEGES FOR ROLE {loader} GRANT SELECT ON TABLES TO {stranger}""")
     before, untouched = warehouse.sql(DESCRIBE_VIEWS), warehouse.sql("SELECT 'untouched'::regclass::oid")
-    assert "public.a" in notes(sync(*night(tmp_path, url, 9, 100)), "views-recreated")
+    assert "from text to bigint" in refusal(*night(tmp_path, url, 9, 100))
+    assert "public.a" in notes(sync(*night(tmp_path, url, 9, 100), ACCEPT), "views-recreated")
     assert warehouse.sql("TABLE a") == [(100,)]
     assert warehouse.sql(DESCRIBE_VIEWS) == before
     assert warehouse.sql("SELECT 'untouched'::regclass::oid") == untouched
@@ -192,3 +194,41 @@ def test_other_commands_recreate_views_too(request, tmp_path, warehouse, origin,
     source.sql("INSERT INTO t VALUES (2, 'Grace')")
     assert "[views-recreated]" in run(tmp_path, *arguments).stderr
     assert (rows(warehouse, "name", "v"), warehouse.sql(DESCRIBE_VIEWS)) == ([("Ada",), ("Grace",)], before)
+
+
+@pytest.mark.parametrize(
+    ("origin", "command"),
+    [
+        ("postgres", ["sync"]),
+        ("postgres", ["mirror", "--drain", "--no-wait"]),
+        ("mysql", ["mirror", "--drain", "--no-wait"]),
+        ("postgres", ["copy", "--create", "--drain", "--upsert=id", "--restart", "--no-wait"]),
+        ("postgres", ["copy", "--create", "--replace", "--no-wait"]),
+    ],
+    ids=["sync", "mirror", "mirror_of_mysql", "copy", "replace"],
+)
+@pytest.mark.extended_unless(command=[["sync"]])
+def test_another_kind_of_type_needs_consent(request, tmp_path, warehouse, origin, command):
+    source, table = open_database(request, origin, "in"), "" if command[0] == "mirror" else "t"
+    source.sql("CREATE TABLE t (id int PRIMARY KEY, day date); INSERT INTO t VALUES (1, '2024-03-01')")
+    arguments = (*command, source.address(table), warehouse.url(table and "/t"))
+    run(tmp_path, *arguments)
+    warehouse.sql("CREATE VIEW v AS SELECT day::date, count(*) FROM t GROUP BY day::date")
+    before = warehouse.sql(VIEW_IDS), types(warehouse), rows(warehouse, table="v")
+    source.sql("ALTER TABLE t " + ("ALTER day TYPE timestamp" if origin == "postgres" else "MODIFY day datetime"))
+    source.sql("INSERT INTO t VALUES (2, '2024-03-01 12:00')")
+    said = run(tmp_path, *arguments, status=1).stderr
+    assert (
+        '"day" from date to timestamp' in said and "--silence view-may-change" in said and "DROP VIEW public.v" in said
+    )
+    assert (warehouse.sql(VIEW_IDS), types(warehouse), rows(warehouse, table="v")) == before
+    assert "[views-recreated]" in run(tmp_path, *arguments, ACCEPT).stderr
+    assert rows(warehouse, "id") == [(1,), (2,)]
+
+
+def test_only_a_column_that_a_view_reads_needs_consent(tmp_path, warehouse):
+    url = warehouse.url("/t")
+    sync(tmp_path, csv_file(tmp_path, "id,n,free", "1,1,1"), url, "--key=id")
+    warehouse.sql("CREATE VIEW v AS SELECT n FROM t")
+    sync(tmp_path, csv_file(tmp_path, "id,n,free", "1,1.5,tbc"), url, "--key=id")
+    assert rows(warehouse, "n", "v") == [(1.5,)]

@@ -36,6 +36,7 @@ class DdlSession {
   core::Result<std::optional<rows::Schema>> describe(const std::string& table);
 
   std::vector<core::Diagnostic> findings;  ///< reported once the transaction has committed
+  core::Diagnostics accepted;              ///< only asked which codes are silenced
   /// Keeps foreign keys and triggers from acting when a table is cleared. Null: nothing needs to.
   std::function<core::Result<void>(const std::string& table)> suspend;
 

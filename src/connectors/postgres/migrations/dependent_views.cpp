@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/migrations/dependent_views.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+
+#include "connectors/postgres/migrations/wider_type.hpp"
 
 namespace flexi::connectors::postgres {
 
@@ -61,6 +65,10 @@ WHERE relkind = 'v' AND NOT (classid = 'pg_class'::regclass AND objid IN (SELECT
   SELECT FROM pg_attrdef d WHERE (d.tableoid, d.oid) = (classid, objid) AND adrelid IN (SELECT oid FROM views))
 ORDER BY 1)";
 
+constexpr const char* kSelectColumnTypes = R"(
+SELECT format_type(atttypid, atttypmod) FROM unnest($2::text[]) WITH ORDINALITY chosen(name, place)
+LEFT JOIN pg_attribute ON attrelid = $1::text::regclass AND attname = name ORDER BY place)";
+
 void append_listed(std::string& list, const std::string& item, std::string_view separator = ", ") {
   if (!item.empty()) list.append(list.empty() ? "" : separator).append(item);
 }
@@ -102,8 +110,8 @@ Result<void> DependentViews::lock_all(const std::vector<View>& views) {
   return core::ok();
 }
 
-Result<std::string> DependentViews::attempt(const std::string& statement) {
-  were_in_the_way_ = false;
+Result<std::string> DependentViews::attempt(const std::string& statement, std::span<const std::string> types) {
+  were_in_the_way_ = need_consent_ = false;
   FLEXI_TRY(auto views, read());
   if (views.empty()) return session_.attempt(statement);
   FLEXI_TRY(lock_all(views));
@@ -112,15 +120,22 @@ Result<std::string> DependentViews::attempt(const std::string& statement) {
   std::string names, removal;
   for (const auto& view : views) append_listed(names, view.name);
   FLEXI_TRY(auto refusal, find_obstacle(views, removal));
+  std::string other_kinds;
+  if (refusal.empty() && !views.empty() && !session_.accepted.is_silenced("view-may-change"_code)) {
+    FLEXI_TRY(other_kinds, find_other_kinds(types));
+  }
   were_in_the_way_ = true;
   if (refusal.empty()) {
+    // The trial tells whether the user's consent would help.
+    const bool is_trial = !other_kinds.empty();
     FLEXI_TRY(session_.run("SAVEPOINT views"));
-    FLEXI_TRY(refusal, recreate(views, statement));
-    FLEXI_TRY(refusal.empty() ? core::ok() : session_.run("ROLLBACK TO views"));
+    FLEXI_TRY(refusal, recreate(views, is_trial ? stand_in_statements(types) : statement));
+    FLEXI_TRY(refusal.empty() && !is_trial ? core::ok() : session_.run("ROLLBACK TO views"));
     FLEXI_TRY(session_.run("RELEASE views"));
+    need_consent_ = is_trial && (refusal.empty() || !were_in_the_way_);
   }
-  were_in_the_way_ &= !refusal.empty();
-  if (refusal.empty() && !views.empty())
+  were_in_the_way_ = need_consent_ || (were_in_the_way_ && !refusal.empty());
+  if (refusal.empty() && !need_consent_ && !views.empty())
     session_.findings.push_back({"views-recreated"_code,
                                  "a column of " + table_ +
                                      " has another type, so these views were recreated: " + names});
@@ -131,6 +146,12 @@ Result<std::string> DependentViews::attempt(const std::string& statement) {
   for (auto view = views.rbegin(); view != views.rend(); ++view)
     removal += "DROP " + view->keyword + " " + view->name + "; ";
   removal.resize(removal.size() - 2);
+  if (need_consent_)
+    return fmt::format(
+        "a column of {0} needs a type that is not just wider ({1}), so these views may give other results "
+        "({2}): PostgreSQL has not kept their casts to the former type. If they had none, add --silence "
+        "{3}. Otherwise run this, and create them from your own SQL once FlexiConnect has run: {4}",
+        table_, other_kinds, names, "view-may-change"_code->name, removal);
   return "the column " + columns + " needs another type, but the views that read it (" + names +
          ") cannot be recreated, because " + refusal +
          ". Run this as their owner, and create them again once FlexiConnect has run: " + removal;
@@ -151,6 +172,37 @@ Result<std::string> DependentViews::find_obstacle(const std::vector<View>& views
     removal += others.text(row, 1);
   }
   return reasons;
+}
+
+std::string DependentViews::stand_in_statements(std::span<const std::string> types) const {
+  std::string sql;
+  for (std::size_t i = 0; i < columns_.size(); ++i)
+    append_listed(sql,
+                  fmt::format("ALTER TABLE {0} RENAME {1} TO flexiconnect_retyped_{2}; ALTER TABLE {0} ADD {1} {3}",
+                              table_, pg::quoted_name(columns_[i]), i, types[i]),
+                  "; ");
+  return sql;
+}
+
+Result<std::string> DependentViews::find_other_kinds(std::span<const std::string> types) {
+  const std::vector parameters{pg::text(table_), pg::text_array(columns_)};
+  FLEXI_TRY(const auto former, session_.ask(kSelectColumnTypes, parameters));
+  // A cast may spell a type in any way.
+  FLEXI_TRY(session_.run("SAVEPOINT kinds"));
+  FLEXI_TRY(const auto refusal, session_.attempt(stand_in_statements(types)));
+  FLEXI_TRY(const auto spelled, session_.ask(kSelectColumnTypes, parameters));
+  FLEXI_TRY(session_.run("ROLLBACK TO kinds"));
+  FLEXI_TRY(session_.run("RELEASE kinds"));
+  std::string changes;
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    const auto before = former.text(static_cast<int>(i), 0);
+    const auto after = refusal.empty() ? spelled.text(static_cast<int>(i), 0) : std::string_view(types[i]);
+    if (is_wider_of_same_kind(before, after)) continue;
+    FLEXI_TRY(const auto readers, DependentViews(session_, table_, {&columns_[i], 1}).names());
+    if (readers.empty()) continue;
+    append_listed(changes, fmt::format("{} from {} to {}", pg::quoted_name(columns_[i]), before, after));
+  }
+  return changes;
 }
 
 Result<std::string> DependentViews::recreate(const std::vector<View>& views, const std::string& statement) {

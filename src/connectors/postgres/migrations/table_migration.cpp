@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/migrations/table_migration.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "connectors/postgres/column_types.hpp"
@@ -331,7 +333,7 @@ Result<void> TableMigration::migrate_column(const rows::Column& column, const Sc
     return follow_nearest_type(column, *actual, rows);
   // This changes no value. The user could not run it, as a new type exists only in this transaction.
   if (rows != Rows::cleared && find_cast_enum(wanted, column.name))
-    return alter_type(column.name, column.native_type + " USING " + name + "::text::" + column.native_type);
+    return alter_type(column.name, column.native_type, name + "::text::" + column.native_type);
   return change_type(column, *actual, rows);
 }
 
@@ -342,22 +344,22 @@ Result<void> TableMigration::change_type(const rows::Column& column, const rows:
   if (rows == Rows::kept && !is_exact)
     return drivers::lasting_error("a new type may change the rows that " + table_.name +
                                   " keeps. Changes wait until you run: ALTER TABLE " + table_.name + " " + action);
-  return alter_type(column.name,
-                    column.native_type + (rows == Rows::cleared && column.generated.empty() ? " USING NULL" : ""));
+  return alter_type(column.name, column.native_type, rows == Rows::cleared && column.generated.empty() ? "NULL" : "");
 }
 
-Result<void> TableMigration::alter_type(const std::string& column, const std::string& type) {
+Result<void> TableMigration::alter_type(const std::string& column, const std::string& type, const std::string& value) {
   FLEXI_TRY(unlink());
-  const auto statement = "ALTER TABLE " + table_.name + " ALTER " + quoted_name(column) + " TYPE " + type;
+  const auto statement = fmt::format("ALTER TABLE {} ALTER {} TYPE {}{}{}", table_.name, quoted_name(column), type,
+                                     value.empty() ? "" : " USING ", value);
   DependentViews views(session_, table_.name, {&column, 1});
-  FLEXI_TRY(auto refusal, views.attempt(statement));
+  FLEXI_TRY(auto refusal, views.attempt(statement, {&type, 1}));
   if (refusal.empty()) return core::ok();
   // A default or an index may not suit the new type, and a foreign key of another table does not hold while this one is
   // empty.
   FLEXI_TRY(drop_objects([](auto& kind, auto&) {
     return kind.name != "not_null" && !kind.name.starts_with("domain");
   }));
-  FLEXI_TRY(refusal, views.attempt(statement));
+  FLEXI_TRY(refusal, views.attempt(statement, {&type, 1}));
   if (refusal.empty()) return core::ok();
   if (views.were_in_the_way()) return drivers::lasting_error("changes wait, because " + refusal);
   return drivers::lasting_error("changes wait until this statement succeeds (" + refusal + "): " + statement);

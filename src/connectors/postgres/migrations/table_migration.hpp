@@ -69,8 +69,8 @@ class TableMigration {
   /// The values get the texts that the source has sent.
   core::Result<void> convert_column(rows::Column actual, const std::string& type);
   /// Drops the objects that are in its way, and recreates the views on the column.
-  /// @param type with its USING clause, if any
-  core::Result<void> alter_type(const std::string& column, const std::string& type);
+  /// @param value of its USING clause, if any
+  core::Result<void> alter_type(const std::string& column, const std::string& type, const std::string& value = {});
   core::Result<void> change_type(const rows::Column& column, const rows::Column& actual, Rows rows);
   core::Result<void> detach_partitions(const rows::Schema& wanted, std::string_view action);
   core::Result<void> create_partitions(const rows::Schema& wanted);

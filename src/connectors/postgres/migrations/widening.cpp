@@ -36,7 +36,7 @@ Result<void> TableMigration::convert_column(rows::Column actual, const std::stri
   if (actual.type == rows::Type::uuid && original && has_compact_uuids(*original))
     value = "replace(" + name + "::text, '-', '')";
   FLEXI_TRY(drop_objects([&name](auto& kind, auto& object) { return kind.name == "default" && object.name == name; }));
-  return alter_type(actual.name, type + " USING " + value);
+  return alter_type(actual.name, type, value);
 }
 
 Result<void> TableMigration::follow_nearest_type(const rows::Column& column, const rows::Column& actual, Rows rows) {
@@ -51,7 +51,8 @@ Result<void> TableMigration::follow_nearest_type(const rows::Column& column, con
       actual.native_type != "inet") {
     DependentViews views(session_, table_.name, {&column.name, 1});
     FLEXI_TRY(const auto refusal, views.attempt("ALTER TABLE " + table_.name + " ALTER " + quoted_name(column.name) +
-                                                " TYPE " + column.native_type));
+                                                    " TYPE " + column.native_type,
+                                                {&column.native_type, 1}));
     if (refusal.empty()) return core::ok();
   }
   return convert_column(actual, widest);
