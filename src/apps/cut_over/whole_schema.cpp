@@ -57,11 +57,12 @@ Result<Review> review_other_objects(const MirrorAddresses& addresses, const tabl
       .review(will_move ? Outlook::complete : Outlook::nothing);
 }
 
-/// Roles and settings may well differ, unless an application is about to move.
+/// Roles, settings, jobs and links to other servers may well differ, unless an application is about to move.
 void take_access_for_notes(Review& review) {
   const auto is_note = [](const core::Diagnostic& each) {
     return each.code == "grants-differ"_code || each.code == "owner-differs"_code ||
-           each.code == "settings-differ"_code;
+           each.code == "settings-differ"_code || each.code == "access-differs"_code ||
+           each.code == "never-copied"_code || each.code == "extension-rows-differ"_code;
   };
   for (const auto& finding : review.findings)
     if (is_note(finding)) review.notes.push_back(finding);
@@ -183,6 +184,7 @@ Result<Review> WholeSchema::move_objects() {
   FLEXI_TRY(const auto remaining, move_->review(Outlook::nothing));
   review.add(remaining);
   FLEXI_TRY(options_.purpose == Purpose::cut_over ? move_->suspend() : core::ok());
+  owes_extension_rows_ = options_.purpose == Purpose::cut_over;
   return review;
 }
 
@@ -207,7 +209,11 @@ Result<Findings> WholeSchema::check(const tables::MovedTables& moved, tables::Mi
   return report(std::move(review));
 }
 
-Result<void> WholeSchema::finish() { return move_ ? move_->resume() : core::ok(); }
+Result<void> WholeSchema::finish() {
+  if (!move_) return core::ok();
+  FLEXI_TRY(move_->resume());
+  return owes_extension_rows_ ? move_->copy_extension_rows() : core::ok();
+}
 
 std::string findings_advice(const Findings& findings) {
   std::set<std::string> codes;

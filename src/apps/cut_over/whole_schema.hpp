@@ -71,6 +71,7 @@ class WholeSchema {
   const Options options_;
   std::optional<connectors::postgres::SchemaMove> move_;
   bool is_unfinished_ = false;
+  bool owes_extension_rows_ = false;  ///< not after an earlier seal, since which an application may have deleted them
 };
 
 /// "Fix the findings and run this again, or accept them with --silence a,b"

@@ -32,4 +32,5 @@ flexi_library(flexi_postgres_schema_move
   SOURCES schema/created_objects.cpp schema/database_schema.cpp schema/equivalence.cpp schema/grants.cpp
           schema/object_writer.cpp schema/review.cpp schema/roles.cpp schema/schema_move.cpp schema/schema_pair.cpp
           schema/kept_parts.cpp schema/session.cpp schema/type_changes.cpp schema/view_refresh.cpp
+          schema/access_repairs.cpp schema/database_access.cpp schema/extension_rows.cpp
   LINKS flexi_connector_postgres flexi_cut_over)

@@ -348,10 +348,10 @@ def test_settings_move_and_a_mirror_continues_after_a_failed_cut_over(move):
         move.source.as_admin(f"ALTER DATABASE {move.source.name} SET {setting}")
     move.source.sql(f"""CREATE SCHEMA "My; App"; {TAXED.format(19)} CREATE PUBLICATION outgoing;
         CREATE MATERIALIZED VIEW m AS SELECT 1 / n FROM t; UPDATE t SET n = 0 WHERE id = 1""")
-    said = command(move, "--drain") + cut_over(move, status=1)
+    said = command(move, "--drain") + cut_over(move, status=1) + cut_over(move, "--silence=never-copied", status=1)
     assert "cannot be refreshed: division by zero" in said
     move.source.sql(f"UPDATE t SET n = 1; {CHARGE}")
-    said += cut_over(move)
+    said += cut_over(move, "--silence=never-copied")
     assert "app.key" in said and "publications: outgoing" in said and "warning" not in said
     assert "hunter2" not in said + "".join(path.read_text() for path in move.folder.rglob("*.sql"))
     for query in ("SHOW search_path", "SHOW timezone", "TABLE gross ORDER BY 1"):
@@ -361,7 +361,7 @@ def test_settings_move_and_a_mirror_continues_after_a_failed_cut_over(move):
 
 
 @pytest.mark.extended
-def test_what_reaches_beyond_the_tables_is_only_named(move):
+def test_what_reaches_beyond_the_tables_stops_a_cut_over_until_it_is_accepted(move):
     move.source.sql("CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END'")
     move.source.as_admin("""CREATE EVENT TRIGGER audited ON ddl_command_end EXECUTE FUNCTION audit();
         COMMENT ON EVENT TRIGGER audited IS 'c'; CREATE EXTENSION postgres_fdw;
@@ -369,7 +369,7 @@ def test_what_reaches_beyond_the_tables_is_only_named(move):
         CREATE USER MAPPING FOR PUBLIC SERVER far OPTIONS (password 'hunter2');
         CREATE SUBSCRIPTION incoming CONNECTION 'password=hunter2' PUBLICATION p WITH (connect = false, slot_name = NONE)""")
     move.target.as_admin("CREATE EXTENSION postgres_fdw")
-    said = cut_over(move, "--once")
+    said = cut_over(move, "--once", status=1) + cut_over(move, "--once", "--silence=never-copied")
     for named in ("event triggers: audited", "foreign servers: far", "public on far", "subscriptions: incoming"):
         assert named in said
     assert "warning" not in said
@@ -448,7 +448,9 @@ def test_a_server_that_lacks_the_roles(move, is_superuser):
         assert (f"gross (the role {owner} is missing)" in said) == is_superuser
         assert move.target.sql("SELECT to_regclass('t')") == [(None,)]
         move.target.as_admin(f"CREATE ROLE {reader}; CREATE ROLE {owner}")
-        cut_over(move, "--once")
+        if not is_superuser:
+            assert f"takes the place of {owner}" in cut_over(move, "--once", status=1)
+        cut_over(move, "--once", *["--silence=owner-differs"] * (not is_superuser))
         assert move.target.as_admin(f"SET ROLE {reader}; SELECT min(n) FROM gross") == [(119,)]
         owners = move.target.sql(
             "SELECT DISTINCT relowner::regrole::text FROM pg_class WHERE relname IN ('t', 'gross')"

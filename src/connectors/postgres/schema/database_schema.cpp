@@ -110,6 +110,7 @@ Result<DatabaseSchema> DatabaseSchema::read(SchemaSession& session) {
   FLEXI_TRY(schema.read_quoted_definitions(session));
   FLEXI_TRY(schema.read_dependencies(session));
   FLEXI_TRY(schema.read_grants(session));
+  FLEXI_TRY(schema.access, DatabaseAccess::read(session));
   FLEXI_TRY(schema.ignore_suspensions(session));
   return schema;
 }

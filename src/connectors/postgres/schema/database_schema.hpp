@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/postgres/schema/database_access.hpp"
 #include "connectors/postgres/schema/objects.hpp"
 #include "connectors/postgres/schema/session.hpp"
 
@@ -50,6 +51,7 @@ class DatabaseSchema {
   int version = 0;
   std::vector<SchemaObject> objects;
   std::vector<Grant> grants;
+  DatabaseAccess access;
   std::set<std::string> superusers;
 
  private:

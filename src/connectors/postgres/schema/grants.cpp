@@ -98,7 +98,8 @@ std::string grant_obstacle(const SchemaPair& pair, const Grant& missing) {
 
 bool is_our_grant(const SchemaPair& pair, const Grant& extra) {
   if (pair.options.has_seals) return false;
-  if (is_on_public_schema(extra) && extra.grantee == "PUBLIC" && pair.is_mirrors(*extra.subject)) return true;
+  const bool is_open_by_default = is_on_public_schema(extra) || (extra.subject && extra.subject->kind == "types");
+  if (is_open_by_default && extra.grantee == "PUBLIC" && pair.is_mirrors(*extra.subject)) return true;
   return pair.created.entries.contains(extra.statement());
 }
 

@@ -83,9 +83,12 @@ Result<void> ObjectWriter::write(Stage stage) {
     refused = refused_table_statements(pair_);
     FLEXI_TRY(drop_obsolete());
   }
-  // Forced row-level security would hide rows from the validation of a foreign key.
+  // Forced row-level security would hide rows from the validation of a foreign key, which also needs the owner's
+  // rights.
   auto unforced = ordered;
-  std::erase_if(unforced, [](auto* wanted) { return wanted->kind == "forced row-level security"; });
+  std::erase_if(unforced, [](auto* wanted) {
+    return wanted->kind == "forced row-level security" || wanted->kind == kOwnerRevocationKind;
+  });
   FLEXI_TRY(write_objects(unforced, std::move(refused), stage));
   FLEXI_TRY(unforced == ordered ? core::ok() : write_objects(ordered, {}, stage));
   return pair_.options.is_whole && stage == Stage::after_rows ? write_owners() : core::ok();

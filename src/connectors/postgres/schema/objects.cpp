@@ -25,6 +25,9 @@ constexpr SchemaKind kSpecialKinds[] = {
     {.name = "row security policies", .acts_unasked = true},
     {.name = "row-level security", .acts_unasked = true, .is_attribute = true},
     {.name = "forced row-level security", .acts_unasked = true, .is_attribute = true},
+    {.name = kOwnerRevocationKind, .handling = Handling::privilege, .acts_unasked = true, .is_attribute = true},
+    {.name = "security labels", .is_attribute = true},
+    {.name = "NOT NULL constraints of single partitions", .is_attribute = true},
     {.name = "defaults of domains", .is_attribute = true},
     {.name = "database settings", .handling = Handling::setting, .acts_unasked = true},
     {.name = "extended statistics", .handling = Handling::optional},
@@ -165,21 +168,62 @@ plain(kind, name, sql, class, id) AS (
   SELECT 'constraints', name || '.' || conname, format('ALTER TABLE %s ADD CONSTRAINT %I %s', name, conname, regexp_replace(pg_get_constraintdef(k.oid), ' NOT VALID$', '')), k.tableoid, k.oid
   FROM tables t JOIN pg_constraint k ON conrelid = t.oid WHERE NOT relispartition AND contype NOT IN ('n', 't') UNION ALL
   SELECT 'indexes', indexrelid::regclass::text, pg_get_indexdef(indexrelid), t.tableoid, indexrelid FROM tables t JOIN pg_index ON indrelid = t.oid WHERE NOT relispartition),
+acls(class, id, keyword, name, acl, kind, owner, owner_column, id_type) AS (
+  SELECT tableoid, oid, CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, name, relacl, CASE relkind WHEN 'S' THEN 's' ELSE 'r' END, relowner, 'relowner', 'regclass' FROM relations UNION ALL
+  SELECT tableoid, oid, 'TYPE', name, typacl, 'T', typowner, 'typowner', 'regtype' FROM types UNION ALL
+  SELECT tableoid, oid, 'ROUTINE', oid::regprocedure::text, proacl, 'f', proowner, 'proowner', 'regprocedure' FROM pg_proc WHERE oid >= 16384 UNION ALL
+  SELECT tableoid, oid, 'SCHEMA', oid::regnamespace::text, nspacl, 'n', nspowner, 'nspowner', 'regnamespace' FROM pg_namespace WHERE oid >= 16384),
+revocations AS (
+  SELECT class, id, privilege_type AS privilege, keyword || ' ' || name AS target,
+    format('DECLARE holder text := (SELECT %s::regrole FROM %s WHERE oid = %L::%s); BEGIN ', owner_column, class::regclass, name, id_type) AS start,
+    (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attname) FROM pg_attribute, aclexplode(attacl) kept
+     WHERE kind = 'r' AND attrelid = id AND NOT attisdropped AND (kept.grantee, kept.privilege_type) = (owner, usual.privilege_type)) AS kept_columns
+  FROM acls, aclexplode(acldefault(kind::"char", owner)) usual WHERE acl IS NOT NULL AND grantee = owner
+  AND NOT EXISTS (SELECT FROM aclexplode(acl) held WHERE (held.grantee, held.privilege_type) = (owner, usual.privilege_type))),
+storage_words(letter, word) AS (VALUES ('p', 'PLAIN'), ('e', 'EXTERNAL'), ('m', 'MAIN'), ('x', 'EXTENDED')),
+descriptions(kind, label, start, body, classoid, objoid, objsubid) AS (
+  SELECT 'comments', '', 'COMMENT', description, classoid, objoid, objsubid FROM pg_description UNION ALL
+  SELECT 'security labels', provider || ' on ', format('SECURITY LABEL FOR %I', provider), label, classoid, objoid, objsubid FROM pg_seclabel),
 objects(kind, name, sql, class, id, number, removal) AS (
   SELECT *, 0, NULL::text FROM plain WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid) = (class, id) AND deptype IN ('e', 'i', 'P')) UNION ALL
   SELECT 'schemas', 'public', NULL, tableoid, oid, 0, NULL FROM pg_namespace WHERE nspname = 'public' UNION ALL
   SELECT CASE relkind WHEN 'S' THEN 'sequences' ELSE 'tables' END, name, NULL, tableoid, oid, 0, NULL FROM relations WHERE relkind IN ('r', 'p', 'S') UNION ALL
   SELECT 'columns', name || '.' || quote_ident(attname), type, tableoid, oid, attnum, NULL FROM tables JOIN columns ON attrelid = oid UNION ALL
-  SELECT CASE relkind WHEN 'v' THEN 'defaults of views' ELSE 'defaults' END, name || '.' || attname, start || 'SET DEFAULT ' || pg_get_expr(adbin, adrelid), d.tableoid, d.oid, 0, start || 'DROP DEFAULT'
-  FROM relations c JOIN pg_attrdef d ON adrelid = c.oid JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum), format('ALTER TABLE %s ALTER %I ', name, attname) start WHERE attgenerated = '' UNION ALL
+  SELECT CASE WHEN relkind = 'v' THEN 'defaults of views' WHEN relispartition AND NOT EXISTS (
+           SELECT FROM pg_inherits JOIN pg_attribute p ON p.attrelid = inhparent JOIN pg_attrdef u ON (u.adrelid, u.adnum) = (p.attrelid, p.attnum)
+           WHERE inhrelid = c.oid AND p.attname = a.attname AND pg_get_expr(u.adbin, u.adrelid) = pg_get_expr(d.adbin, d.adrelid))
+         THEN 'defaults of single partitions' ELSE 'defaults' END, name || '.' || attname, start || 'SET DEFAULT ' || pg_get_expr(adbin, adrelid), d.tableoid, d.oid, 0, start || 'DROP DEFAULT'
+  FROM relations c JOIN pg_attrdef d ON adrelid = c.oid JOIN pg_attribute a ON (attrelid, attnum) = (adrelid, adnum), format('ALTER TABLE %s ALTER %I ', name, attname) start WHERE attgenerated = '' UNION ALL
+  SELECT 'NOT NULL constraints of single partitions', name || '.' || a.attname, start || 'SET NOT NULL', t.tableoid, t.oid, a.attnum, start || 'DROP NOT NULL'
+  FROM tables t JOIN pg_inherits ON inhrelid = t.oid JOIN pg_attribute a ON a.attrelid = t.oid JOIN pg_attribute p ON (p.attrelid, p.attname) = (inhparent, a.attname),
+    format('ALTER TABLE %s ALTER %I ', name, a.attname) start
+  WHERE relispartition AND a.attnotnull AND NOT p.attnotnull AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = t.oid AND indisprimary AND a.attnum = ANY (indkey)) UNION ALL
+  SELECT 'revocations of owners'' rights', privilege || ' ON ' || target,
+    'DO ' || quote_literal(concat(start, 'EXECUTE ', quote_literal(format('REVOKE %s ON %s FROM ', privilege, target)), ' || holder; ',
+      'EXECUTE ' || quote_literal('GRANT ' || privilege || ' (' || kept_columns || ') ON ' || target || ' TO ') || ' || holder; ', 'END')), class, id, 0,
+    'DO ' || quote_literal(concat(start, 'EXECUTE ', quote_literal(format('GRANT %s ON %s TO ', privilege, target)), ' || holder; END')) FROM revocations UNION ALL
   SELECT 'defaults of domains', name, format('ALTER DOMAIN %s SET DEFAULT %s', name, pg_get_expr(typdefaultbin, 0)), tableoid, oid, 0, format('ALTER DOMAIN %s DROP DEFAULT', name)
   FROM types WHERE typdefaultbin IS NOT NULL UNION ALL
   SELECT 'table options', option_name || ' of ' || name, format('ALTER TABLE %s SET (%I = %L)', name, option_name, option_value), tableoid, oid, 0, format('ALTER TABLE %s RESET (%I)', name, option_name)
   FROM tables, pg_options_to_table(reloptions) UNION ALL
-  SELECT 'table options', 'replica identity of ' || name, start || 'FULL', tableoid, oid, 0, start || 'DEFAULT'
-  FROM tables, format('ALTER TABLE %s REPLICA IDENTITY ', name) start WHERE relreplident = 'f' UNION ALL
-  SELECT 'comments', target, format('COMMENT ON %s IS %L', target, description), classoid, objoid, objsubid, format('COMMENT ON %s IS NULL', target)
-  FROM pg_description, pg_identify_object(classoid, objoid, objsubid),
+  SELECT 'table options', label || ' of ' || name, start || setting, t.tableoid, t.oid, 0, start || reset
+  FROM tables t, format('ALTER TABLE %s ', name) start, LATERAL (
+    SELECT 'replica identity', 'REPLICA IDENTITY ' || CASE relreplident WHEN 'f' THEN 'FULL' WHEN 'n' THEN 'NOTHING' END, 'REPLICA IDENTITY DEFAULT' WHERE relreplident IN ('f', 'n') UNION ALL
+    SELECT 'replica identity', format('REPLICA IDENTITY USING INDEX %I', i.relname), 'REPLICA IDENTITY DEFAULT' FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = t.oid AND indisreplident UNION ALL
+    SELECT 'clustering', format('CLUSTER ON %I', i.relname), 'SET WITHOUT CLUSTER' FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = t.oid AND indisclustered UNION ALL
+    SELECT 'persistence', 'SET UNLOGGED', 'SET LOGGED' WHERE relpersistence = 'u' UNION ALL
+    SELECT 'toast.' || option_name, format('SET (toast.%I = %L)', option_name, option_value), format('RESET (toast.%I)', option_name)
+    FROM pg_class toast, pg_options_to_table(toast.reloptions) WHERE toast.oid = t.reltoastrelid) o(label, setting, reset) UNION ALL
+  SELECT 'table options', label || ' of ' || name || '.' || attname, start || setting, t.tableoid, t.oid, attnum, start || reset
+  FROM tables t JOIN pg_attribute a ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped JOIN pg_type y ON y.oid = atttypid, format('ALTER TABLE ONLY %s ALTER %I ', name, attname) start, LATERAL (
+    SELECT 'statistics', 'SET STATISTICS ' || attstattarget, 'SET STATISTICS -1' WHERE attstattarget >= 0 UNION ALL
+    SELECT 'storage', 'SET STORAGE ' || own.word, 'SET STORAGE ' || usual.word FROM storage_words own, storage_words usual
+    WHERE attstorage <> typstorage AND (own.letter, usual.letter) = (attstorage::text, typstorage::text) UNION ALL
+    SELECT 'compression', 'SET COMPRESSION ' || method, 'SET COMPRESSION DEFAULT' FROM (VALUES ('p', 'pglz'), ('l', 'lz4')) methods(letter, method)
+    WHERE attlen = -1 AND letter = to_jsonb(a) ->> 'attcompression' UNION ALL
+    SELECT option_name, format('SET (%I = %L)', option_name, option_value), format('RESET (%I)', option_name) FROM pg_options_to_table(attoptions)) o(label, setting, reset) UNION ALL
+  SELECT kind, label || target, format('%s ON %s IS %L', start, target, body), classoid, objoid, objsubid, format('%s ON %s IS NULL', start, target)
+  FROM descriptions, pg_identify_object(classoid, objoid, objsubid),
     concat(regexp_replace(type, '^.* (column|constraint)$|^(statistics) object$', E'\\1\\2'), ' ', CASE type WHEN 'domain constraint' THEN replace(identity, ' on ', ' on domain ') ELSE identity END) target
   WHERE objoid >= 16384)
 SELECT kind, name, sql, '', removal, concat_ws('/', class, id, number) FROM objects ORDER BY id, number, kind)";

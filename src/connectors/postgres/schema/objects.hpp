@@ -13,13 +13,17 @@ namespace pg = drivers::postgres;
 
 /// How a move between PostgreSQL databases deals with a kind of object.
 enum class Handling {
-  required,  ///< it is created and compared
-  setting,   ///< likewise, but under the code `settings-differ`
-  optional,  ///< it is created, but changes no result by itself
-  named,     ///< it reaches beyond the database, or may hold a secret
-  compared,  ///< a part of a table, which the mirror creates
+  required,   ///< it is created and compared
+  setting,    ///< likewise, but under the code `settings-differ`
+  privilege,  ///< likewise, but under the code `grants-differ`
+  optional,   ///< it is created, but changes no result by itself
+  named,      ///< it reaches beyond the database, or may hold a secret
+  compared,   ///< a part of a table, which the mirror creates
   none
 };
+
+/// Unlike a Grant, such an object can keep the mirror from writing a table, and is then dropped for a while.
+inline constexpr std::string_view kOwnerRevocationKind = "revocations of owners' rights";
 
 struct SchemaKind {
   std::string_view name;

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/schema/review.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <string>
 #include <tuple>
 #include <vector>
 
+#include "connectors/postgres/schema/access_repairs.hpp"
+#include "connectors/postgres/schema/extension_rows.hpp"
 #include "connectors/postgres/schema/grants.hpp"
 #include "connectors/postgres/schema/kept_parts.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -39,6 +43,7 @@ class FindingGroups {
 };
 
 core::Code code_unless_setting(const SchemaObject& object, core::Code code) {
+  if (object.traits().handling == Handling::privilege) return "grants-differ"_code;
   return object.traits().handling == Handling::setting ? "settings-differ"_code : code;
 }
 
@@ -86,8 +91,12 @@ class SchemaReview {
       check_kept_table(present);
     }
     check_grants();
+    FLEXI_TRY(check_access());
     check_locale();
-    return tables::Review{findings_.findings(), notes_.findings()};
+    tables::Review review{findings_.findings(), notes_.findings()};
+    FLEXI_TRY(const auto of_extensions, move_extension_rows(pair_.options, pair_.session, extension_mode()));
+    review.add({of_extensions});
+    return review;
   }
 
  private:
@@ -98,10 +107,18 @@ class SchemaReview {
     return refusals_.contains(key) ? refusals_.at(key) : otherwise;
   }
 
+  ExtensionRows extension_mode() const {
+    if (pair_.options.is_staging || outlook_ == Outlook::resume) return ExtensionRows::compare;
+    if (is_forecast()) return ExtensionRows::forecast;
+    return pair_.options.is_whole ? ExtensionRows::trial : ExtensionRows::compare;
+  }
+
   void check_missing(const SchemaObject& wanted) {
     const auto handling = wanted.traits().handling;
-    if (handling == Handling::named) return notes_.add("not-copied"_code, wanted.kind, wanted.name);
-    if (handling != Handling::required && handling != Handling::setting) return;
+    if (handling == Handling::named)
+      return findings_.add("never-copied"_code, fmt::format("the mirror lacks {}", wanted.kind), wanted.name,
+                           "create those that it needs yourself");
+    if (handling != Handling::required && handling != Handling::setting && handling != Handling::privilege) return;
     if (pair_.is_excluded(wanted)) {
       if (!wanted.subject) notes_.add("not-copied"_code, wanted.kind + " that need an excluded table", wanted.name);
       return;
@@ -205,31 +222,46 @@ class SchemaReview {
                wanted + " in the source, but " + present + " in the mirror", "only CREATE DATABASE can set a locale");
   }
 
-  /// Empty: it will get the right one, or will not exist.
+  /// Empty: it will not exist.
   std::string expected_owner(const SchemaObject& wanted, const SchemaObject* present) const {
     if (!is_forecast()) return present ? present->owner : "";
-    if (!present && pair_.needs_its_owner(wanted)) return {};
+    if (!present && wanted.traits().handling == Handling::required && !pair_.obstacle(wanted).empty()) return {};
+    const auto role = pair_.roles.counterpart(wanted.owner);
     const bool is_set = !present || pair_.is_ours(*present) || pair_.is_mirrors(*present);
-    if (is_set && pair_.roles.is_usable(pair_.roles.counterpart(wanted.owner))) return {};
+    if (is_set && pair_.roles.is_usable(role)) return role;
     return present ? present->owner : pair_.roles.current();
+  }
+
+  /// Whether the former owner loses its rights, or the new one gains or lends others.
+  Result<bool> changes_rights(const SchemaObject& wanted, const std::string& owner) {
+    if (wanted.lends_rights || !pair_.roles.exists(wanted.owner)) return true;
+    if (wanted.kind == "tables" && pair_.source.find(fmt::format("row-level security: {}", wanted.name))) return true;
+    const auto& access = pair_.source.access;
+    const bool is_private = wanted.kind != "functions" && wanted.kind != "types";
+    if (is_private && access.users.contains(owner) && !access.memberships.contains({owner, wanted.owner})) return true;
+    FLEXI_TRY(const bool keeps_access, has_rights_of(pair_.session, wanted.owner, owner));
+    return !keeps_access;
   }
 
   Result<void> check_owner(const SchemaObject& wanted, const SchemaObject* present) {
     const auto owner = expected_owner(wanted, present);
     if (wanted.owner.empty() || owner.empty() || owner == wanted.owner) return core::ok();
-    if (pair_.source.superusers.contains(wanted.owner)) return core::ok();
-    const auto role = pair_.roles.counterpart(wanted.owner);
-    bool changes_rights = owner != role && pair_.needs_its_owner(wanted);
-    const bool is_private = wanted.kind != "functions" && wanted.kind != "types";
-    if (owner != role && is_private && pair_.roles.exists(role)) {
-      FLEXI_TRY(const bool keeps_access, has_rights_of(pair_.session, role, owner));
-      changes_rights |= !keeps_access;
-    }
+    FLEXI_TRY(const bool matters, changes_rights(wanted, owner));
     const auto problem = owner + " takes the place of " + wanted.owner + " as the owner of";
-    if (changes_rights)
+    if (matters)
       findings_.add("owner-differs"_code, problem, wanted.name,
-                    "make the mirror's role a member of " + role + ", and run ALTER … OWNER TO for your own objects");
-    else notes_.add("owner-differs"_code, problem, wanted.name);
+                    fmt::format("{} the mirror's role a member of {}, and run ALTER … OWNER TO for your own objects",
+                                pair_.roles.exists(wanted.owner) ? "make" : "create that role, make", wanted.owner));
+    else if (!pair_.source.superusers.contains(wanted.owner)) notes_.add("owner-differs"_code, problem, wanted.name);
+    return core::ok();
+  }
+
+  Result<void> check_access() {
+    FLEXI_TRY(const auto repairs, find_access_repairs(pair_));
+    for (const auto& repair : repairs)
+      if (!is_forecast() || !repair.is_automatic)
+        findings_.add("access-differs"_code, "roles have other rights in the mirror, which needs", repair.statement,
+                      "have a superuser run this there, after creating any extension that it names");
     return core::ok();
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/schema/schema_move.hpp"
 
+#include "connectors/postgres/schema/access_repairs.hpp"
+#include "connectors/postgres/schema/extension_rows.hpp"
 #include "connectors/postgres/schema/grants.hpp"
 #include "connectors/postgres/schema/kept_parts.hpp"
 #include "connectors/postgres/schema/object_writer.hpp"
@@ -16,7 +18,8 @@ namespace {
 
 constexpr const char* kSelectMirrorBlockers = R"(
 SELECT FROM pg_class WHERE relforcerowsecurity UNION ALL SELECT FROM pg_trigger WHERE tgenabled IN ('A', 'R') UNION ALL
-SELECT FROM pg_rewrite WHERE ev_enabled IN ('A', 'R') LIMIT 1)";
+SELECT FROM pg_rewrite WHERE ev_enabled IN ('A', 'R') UNION ALL
+SELECT FROM pg_class WHERE oid >= 16384 AND NOT relacl @> (acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::"char", relowner))[1] LIMIT 1)";
 
 Result<bool> may_have_blockers(SchemaSession& session) {
   FLEXI_TRY(const auto found, session.ask(kSelectMirrorBlockers));
@@ -32,6 +35,7 @@ Result<bool> ask_destination(const SchemaMoveOptions& options, Result<bool> (*qu
 bool blocks_mirror(const SchemaPair& pair, const SchemaObject& present) {
   if (!pair.moved_table(present)) return false;
   if (present.kind == "forced row-level security") return pair.roles.is_ordinary(pair.roles.current());
+  if (present.kind == kOwnerRevocationKind) return !pair.destination.superusers.contains(pair.roles.current());
   return present.state.contains(" ENABLE ALWAYS ") || present.state.contains(" ENABLE REPLICA ");
 }
 
@@ -84,6 +88,7 @@ Result<std::vector<std::string>> write_after_rows(const SchemaMoveOptions& optio
   if (moves_grants(options)) {
     FLEXI_TRY(revoke_grants(pair, writer.new_objects()));
     FLEXI_TRY(give_grants(pair, refusals));
+    FLEXI_TRY(repair_access(pair));
   }
   FLEXI_TRY(pair.commit());
   return outdated_views(pair, recorded);
@@ -104,6 +109,8 @@ Result<bool> SchemaMove::has_work(const TableAddress& destination, const std::fu
   FLEXI_TRY(auto session, SchemaSession::open(destination, is_cancelled));
   FLEXI_TRY(const bool may_block, may_block_type_changes(session));
   if (may_block) return true;
+  FLEXI_TRY(const bool has_blockers, may_have_blockers(session));
+  if (has_blockers) return true;
   return CreatedObjects::has_pending(session);
 }
 
@@ -139,6 +146,14 @@ Result<tables::Findings> SchemaMove::complete() {
   refusals_.clear();
   FLEXI_TRY(auto views, write_after_rows(options_, refusals_));
   return refresh_views(options_.destination, std::move(views), options_.is_cancelled);
+}
+
+Result<void> SchemaMove::copy_extension_rows() {
+  FLEXI_TRY(auto session, SchemaSession::open(options_.destination, options_.is_cancelled));
+  FLEXI_TRY(const auto findings, move_extension_rows(options_, session, ExtensionRows::copy));
+  FLEXI_TRY(session.commit());
+  if (findings.empty()) return core::ok();
+  return core::conflict(findings.front().text());
 }
 
 Result<void> SchemaMove::suspend() {

@@ -8,6 +8,7 @@
 //   source's. Nothing is dropped with CASCADE.
 // Invariant: an object that lends its owner's rights gets that owner with its creation, or is not created. A table's
 //   grants wait for its row-level security.
+// Invariant: what pg_dump keeps is moved or is a finding, unless it changes no result.
 // Recovery: what was dropped for the mirror's sake is recorded (created_objects.hpp), and the next run restores it.
 
 #include <algorithm>
@@ -62,6 +63,8 @@ class SchemaMove {
   /// After the rows: creates and updates the objects, owners, grants and settings, and refreshes materialized views.
   /// @return the views that it could not refresh
   core::Result<tables::Findings> complete();
+  /// After the seal: fills the tables of extensions, which review() has tried.
+  core::Result<void> copy_extension_rows();
   /// Turns off what we have created, and what keeps our role from reading or mirroring the rows.
   core::Result<void> suspend();
   core::Result<void> resume();

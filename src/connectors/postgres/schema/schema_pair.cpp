@@ -96,9 +96,8 @@ void SchemaPair::resolve_public_owner() {
   const auto wanted = std::ranges::find(source.objects, std::string(kPublicSchemaKey), &SchemaObject::key);
   if (wanted == source.objects.end()) return;
   if (wanted->owner == kDatabaseOwnerRole) {
-    const auto* present = destination.find(kPublicSchemaKey);
     const auto role = roles.counterpart(source.owner);
-    const bool is_handed_over = role != destination.owner && roles.is_usable(role) && present && is_mirrors(*present);
+    const bool is_handed_over = role != destination.owner && roles.is_usable(role);
     wanted->owner = is_handed_over ? source.owner : "";
   }
   if (source.superusers.contains(wanted->owner)) wanted->owner.clear();
@@ -118,6 +117,7 @@ bool SchemaPair::is_moved(const SchemaObject& wanted) const {
   if (!options.is_whole) return false;
   const auto handling = wanted.traits().handling;
   if (handling == Handling::setting) return !options.is_silenced("settings-differ"_code);
+  if (handling == Handling::privilege) return !options.is_silenced("grants-differ"_code);
   return (handling == Handling::required || handling == Handling::optional) && !options.is_silenced("not-copied"_code);
 }
 
