@@ -173,7 +173,7 @@ def test_the_rows_of_an_extension_go_only_into_an_empty_table(move: Mirror) -> N
 
 
 @pytest.mark.extended
-def test_jobs_partition_sets_and_memberships_move_between_servers(logical_server, tmp_path: pathlib.Path) -> None:
+def test_jobs_and_memberships_move_between_servers(logical_server: postgresql.Server, tmp_path: pathlib.Path) -> None:
     if (
         len(logical_server.run("postgres", "SELECT 1 FROM pg_available_extensions WHERE name ~ '^pg_(cron|partman)$'"))
         < 2
