@@ -33,6 +33,7 @@ def sync(
     overlap: Duration | None = None,
     deletes: bool = False,
     keep: bool = False,
+    max_deletes: int | str | None = None,
     partition: str | Mapping[str, str | int | datetime.date] | None = None,
     loaded_at: str | None = None,
     include: Texts | None = None,

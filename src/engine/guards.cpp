@@ -74,6 +74,16 @@ Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   return approve_kept_rows(table, unmatched - decision.changes.deleted, decision.changes);
 }
 
+Result<void> limit_deletes(const ComparedTable& table, const tables::SyncChanges& changes) {
+  const auto& comparison = table.comparison;
+  return table.options.max_deletes
+      .check({.old_rows = comparison.old_rows,
+              .new_rows = comparison.old_rows + comparison.moved + changes.inserted - changes.deleted,
+              .deleted = changes.deleted,
+              .has_key = table.sink.matches_rows && !changes.key.empty() && !comparison.key_problem,
+              .may_be_cut_off = (table.run.has_files || table.run.has_api_items) && !table.options.is_forced});
+}
+
 /// An updated row gets NULL in the columns that its source lacks, which another source may have filled.
 Result<void> refuse_erased_values(const ComparedTable& table, const tables::SyncChanges& changes) {
   const auto& last = table.run.survey.state;
@@ -132,6 +142,7 @@ Result<Decision> decide(const ComparedTable& table) {
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
   FLEXI_TRY(decide_deletes(table, decision));
+  FLEXI_TRY(limit_deletes(table, changes));
   FLEXI_TRY(refuse_unordered_versions(table, changes));
   FLEXI_TRY(refuse_erased_values(table, changes));
   FLEXI_TRY(refuse_hazards(table.comparison.hazards, table.options));

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/delete_limit.hpp"
 #include "tables/table_sink.hpp"
 
 namespace flexi::engine {
@@ -19,6 +20,7 @@ inline constexpr std::string_view kPositionLost = "position-lost";
 struct SyncOptions {
   bool keeps_rows = false, is_forced = false, is_strict = false, is_dry_run = false;
   bool finds_deletes = false;  ///< even with a cursor
+  DeleteLimit max_deletes{};
   tables::Partition partition{};
   std::string stamp_field{};  ///< tables::TableContent::stamp_field
 };

@@ -117,6 +117,9 @@ void add_sync(Commands& commands) {
   command.add_flag("--deletes", job.deletes, "With --cursor, also delete the rows whose keys the source no longer has");
   add_time_flag(command, "--overlap", job.overlap, "How far a time cursor looks back for late rows; usually 5s");
   command.add_flag("--keep", job.keep, "Delete no rows, and add files to a folder; it needs a key");
+  add_text("--max-deletes", "LIMIT", job.max_deletes,
+           "Fail a table that would lose more rows, such as 500, 10% or none; by default, a file or API may not halve "
+           "it");
   add_text("--partition", "COLUMN=VALUE", job.partition,
            "Write and delete only the rows with this value; the column is added if the source lacks it");
   add_text("--loaded-at", "COLUMN", job.loaded_at, "Add a column with the time at which each row was last written");

@@ -100,7 +100,7 @@ Result<void> refuse_sync_settings(const services::broker::JobOptions& job) {
   if (job == others) return core::ok();
   return core::invalid_argument(
       "key, cursor, deletes, overlap, partition, loaded_at, jobs, include, exclude, exclude_columns, schema, cast, "
-      "keep, force, strict, timeout and tables need sync = true");
+      "keep, max_deletes, force, strict, timeout and tables need sync = true");
 }
 
 Result<void> resolve_job(CustomActionOptions& action, Buffer buffer) {

@@ -161,10 +161,12 @@ std::vector<std::int64_t> estimates_for(const CustomActionOptions& action, const
 Result<engine::SyncOptions> options_of_job(const services::broker::JobOptions& job) {
   if (job.deletes && job.keep) return core::invalid_argument("--deletes and --keep exclude each other: remove one");
   FLEXI_TRY(auto partition, tables::Partition::parse(job.partition));
+  FLEXI_TRY(const auto max_deletes, engine::DeleteLimit::parse(job.max_deletes));
   return engine::SyncOptions{.keeps_rows = job.keep,
                              .is_forced = job.force,
                              .is_strict = job.strict,
                              .finds_deletes = job.deletes,
+                             .max_deletes = max_deletes,
                              .partition = std::move(partition),
                              .stamp_field = job.loaded_at};
 }

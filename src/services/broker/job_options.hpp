@@ -42,7 +42,7 @@ struct JobOptions {
   bool sync = false;
   // Only with `sync`.
   std::vector<std::string> key{}, cursor{}, include{}, exclude{}, exclude_columns{}, cast{};
-  std::string schema{}, partition{}, loaded_at{};
+  std::string schema{}, partition{}, loaded_at{}, max_deletes{};
   std::chrono::milliseconds overlap{}, timeout{};
   std::int64_t jobs = 0;
   bool keep = false, deletes = false, force = false, strict = false;
@@ -86,6 +86,9 @@ struct JobOptions {
     v.field("cast", cast, "With sync: the types of created columns, as TABLE.COLUMN=TYPE or SOURCE_TYPE=TYPE");
     v.field("keep", keep, "With sync: delete no rows");
     v.field("deletes", deletes, "With sync and cursor: also delete the rows whose keys the source no longer has");
+    v.field("max_deletes", max_deletes,
+            "With sync: the most rows that a run may delete from a table, such as 500, 10% or none; by default, a file "
+            "or API may not halve it");
     v.field("force", force,
             "With sync: delete rows that came from elsewhere, take an empty file or API, or drop a mask");
     v.field("strict", strict, "With sync: fail a table at a warning, or if its columns have changed");
