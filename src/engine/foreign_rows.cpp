@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/foreign_rows.hpp"
 
+#include <fmt/format.h>
+
 namespace flexi::engine {
 
 namespace {
@@ -26,6 +28,10 @@ bool ForeignRows::may_have_any() const {
   return old_rows > 0 && (last.has_other_rows || !last.origin.is_same(source) || old_rows > last.rows);
 }
 
+bool ForeignRows::may_have_users_rows() const {
+  return old_rows > 0 && (last.run == 0 || last.has_other_rows || old_rows > last.rows);
+}
+
 bool ForeignRows::may_be_unmatched() const {
   const bool has_moved = last.origin.digests != source.digests;  // so it may only be a namesake
   const bool is_unrelated = has_key && matched == 0 && (was_written || has_moved);
@@ -34,16 +40,19 @@ bool ForeignRows::may_be_unmatched() const {
 
 core::Result<void> ForeignRows::refuse_harm() const {
   tables::Names harms;
-  if (may_be_unmatched()) harms.push_back("delete " + counted_rows(old_rows - matched));
-  // A corrected or renamed export leaves some rows as they are. One that changes all only happens to use their keys.
+  if (deleted > 0 && (may_have_any() || (deleted == old_rows && may_be_unmatched())))
+    harms.push_back(fmt::format("delete {}", counted_rows(deleted)));
   const bool is_other_source = last.run > 0 && !last.origin.is_same(source);
-  if (is_other_source && updated > 0 && updated == matched) harms.push_back("overwrite " + counted_rows(updated));
+  const bool overwrites = is_other_source && updated > 0 && !(reads_files && collects);
+  if (overwrites) harms.push_back(fmt::format("overwrite {}", counted_rows(updated)));
   if (harms.empty()) return core::ok();
   // If somebody has added rows, it does not matter that the source has moved to another folder.
   const auto& named = may_have_any() && last.origin.is_same(source) ? last.origin : source;
   auto error =
       foreign_rows_error(last, named, harms.size() == 1 ? harms.front() : harms.front() + " and " + harms.back());
-  if (has_key) error.message += "; to only insert and update rows, add --keep";
+  if (overwrites && !reads_files)
+    error.message += "; to keep several sources apart, load each into a new table with --partition COLUMN=VALUE";
+  else if (has_key) error.message += "; to only insert and update rows, add --keep";
   return error;
 }
 

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/guards.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <span>
 
+#include "engine/field_edits.hpp"
 #include "engine/foreign_rows.hpp"
 #include "engine/kept_rows.hpp"
 
@@ -53,6 +56,19 @@ Result<void> decide_key(const ComparedTable& table, Decision& decision) {
   return core::ok();
 }
 
+/// Two sources may have one key for different rows. Only the primary key of one table shows that a row has moved.
+Result<void> refuse_moves(const ComparedTable& table) {
+  const auto& run = table.run;
+  const auto& key = table.comparison.changes.key;
+  if (table.comparison.matched_elsewhere == 0 || table.options.is_forced) return core::ok();
+  const bool reads_same_table = run.survey.state.origin_of_partitions.is_same(run.state.origin);
+  if (reads_same_table && std::ranges::is_permutation(key, run.source_key, is_same_field)) return core::ok();
+  return core::conflict(fmt::format("other partitions already have {} of its keys. If those are other rows, load the "
+                                    "partitions into a new table with --key {},{}; if they have moved, add --force",
+                                    table.comparison.matched_elsewhere, table.options.partition.column,
+                                    fmt::join(key, ",")));
+}
+
 Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   const auto& comparison = table.comparison;
   const auto& run = table.run;
@@ -61,16 +77,26 @@ Result<void> decide_deletes(const ComparedTable& table, Decision& decision) {
   if (!table.sink.matches_rows) return core::ok();  // approve_survey() has judged all rows
   const bool keeps_rows = run.keeps_rows() && !run.source_keys;
   const auto matched = run.source_keys ? comparison.old_rows - decision.changes.deleted : comparison.matched_rows();
-  const ForeignRows foreign{.last = run.survey.state,
-                            .source = run.state.origin,
-                            .old_rows = comparison.old_rows,
-                            .matched = matched,
-                            .updated = comparison.changes.updated - comparison.moved,
-                            .has_key = !comparison.changes.key.empty(),
-                            .was_written = comparison.old_rows != run.survey.state.rows && !run.survey.was_interrupted};
-  decision.had_other_rows = foreign.may_be_unmatched();
-  decision.state.has_other_rows = decision.had_other_rows && keeps_rows;
-  FLEXI_TRY(keeps_rows || table.options.is_forced ? core::ok() : foreign.refuse_harm());
+  const ForeignRows foreign{
+      .last = run.survey.state,
+      .source = run.state.origin,
+      .old_rows = comparison.old_rows,
+      .matched = matched,
+      .updated = comparison.changes.updated - comparison.moved,
+      .deleted = decision.changes.deleted,
+      .has_key = !comparison.changes.key.empty(),
+      .was_written = comparison.old_rows != run.survey.state.rows && !run.survey.was_interrupted,
+      .reads_files = run.has_files || run.is_download,
+      .collects = table.options.keeps_rows};
+  // A folder knows the user's files by their names, and its count of rows lags behind a killed run.
+  const bool has_users_rows = !table.sink.keeps_versions && foreign.may_have_users_rows();
+  decision.had_other_rows = foreign.may_be_unmatched() || has_users_rows;
+  if (table.options.is_forced) {
+    decision.state.has_other_rows = keeps_rows && foreign.deleted == 0 && foreign.may_be_unmatched();
+  } else {
+    FLEXI_TRY(foreign.refuse_harm());
+    decision.state.has_other_rows = decision.had_other_rows;
+  }
   return approve_kept_rows(table, unmatched - decision.changes.deleted, decision.changes);
 }
 
@@ -141,6 +167,7 @@ Result<Decision> decide(const ComparedTable& table) {
   if (!table.comparison.is_complete) return decision;
   FLEXI_TRY(decide_columns(table, decision));
   FLEXI_TRY(decide_key(table, decision));
+  FLEXI_TRY(refuse_moves(table));
   FLEXI_TRY(decide_deletes(table, decision));
   FLEXI_TRY(limit_deletes(table, changes));
   FLEXI_TRY(refuse_unordered_versions(table, changes));

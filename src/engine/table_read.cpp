@@ -93,6 +93,7 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
   wanted.state.synced_at = began_at_;
   wanted.has_files = input_.has_files();
   wanted.has_api_items = input_.kind == SyncInput::Kind::api;
+  wanted.is_download = wanted.has_api_items && !job_.open_api;
   // A database has only the present version of a row, and children follow the parent that was read.
   if (input_.kind != SyncInput::Kind::database && !api_tables_.has_children()) wanted.version_field = input_.cursor;
   wanted.state.key_types = types_of_key(schema_, survey_.state.key);

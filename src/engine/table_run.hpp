@@ -51,6 +51,7 @@ struct TableRun {
   std::string version_field{};                                    ///< likewise
   bool has_files = false;  ///< so rows that differ may share a key, if the command says which one wins
   bool has_api_items = false;
+  bool is_download = false;  ///< those items are the rows of a file
 
   // What the attempts to write it have found.
   std::optional<std::int64_t> repeated_rows{};  ///< that were removed from `rows`. None: they have not been looked for

@@ -66,6 +66,7 @@ SyncState PartitionStates::surveyed(std::int64_t rows) const {
   auto state = keeps_source ? own : table;
   state.made_text = table.made_text;
   state.partition_column.clear();
+  if (!table.has_other_rows) state.origin_of_partitions = table.origin;
   if (is_current()) return state;
   state.run = last_shared_run();
   state.rows = state.run == 0 ? 0 : rows;

@@ -31,7 +31,7 @@ struct SyncState {
   std::int64_t run = 0;  ///< counts the runs; 0: there has been none
   SyncOrigin origin{};
   std::int64_t rows = 0;
-  bool has_other_rows = false;  ///< some came from elsewhere, and were kept
+  bool has_other_rows = false;  ///< some came from elsewhere, and no forced run has adopted them
   Names key{};
   Names columns{};              ///< that the origin has or has had; the others are the user's
   Names missing{};              ///< those that it no longer has
@@ -55,6 +55,8 @@ struct SyncState {
   std::string partition_column{};  ///< of a table: that of its last run, in lower case
   std::int64_t shared_run = 0;     ///< of such a table: the last run that had no partition of this column
   bool adds_partition = false;     ///< of a partition: its source lacks the column
+  SyncOrigin
+      origin_of_partitions{};  ///< not stored; of a surveyed partition: the source of all of them, if they have one
 
   std::string str() const;
   static core::Result<SyncState> parse(std::string_view text);

@@ -47,6 +47,8 @@ def test_a_backfill_and_a_row_that_moves(dwh):
     now = "id,m,v|1,1,A|3,1,c|4,2,D|5,1,e|6,1,f"
     assert 't.csv:4: column "m": "2" is not in the partition m=1' in dwh.refuse(now, "--partition=m=1")
     backfill = ["--partition=m=1", "--where=$.m = 1"]
+    assert "if they have moved, add --force" in dwh.refuse(now, *backfill)
+    backfill.append("--force")
     assert dwh.load(now, *backfill, "--dry-run").counts == dwh.load(now, *backfill).counts == (2, 2, 1, 0)
     assert dwh.texts("id, m, v") == ["1 1 A", "3 1 c", "4 2 d", "5 1 e", "6 1 f"]
     assert dwh.load(now.removesuffix("|6,1,f")).counts == (0, 1, 1, 3), "the same source needs no --force"

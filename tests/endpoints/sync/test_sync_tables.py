@@ -79,7 +79,8 @@ def test_an_unrelated_source_overwrites_nothing(db, tmp_path):
     db.sql("CREATE TABLE t (id integer PRIMARY KEY, n integer)")
     db.sql("INSERT INTO t VALUES (1, 9)")
     assert load(tmp_path, db, "id,n|1,1|2,0", name="draft.csv").counts == (1, 1, 0, 0)
-    assert load(tmp_path, db, "id,n|1,1|2,1", name="jan.csv").counts == (0, 1, 0, 1)
+    assert "draft.csv, and this run would overwrite 1 row" in refuse(tmp_path, db, "id,n|1,1|2,1", name="jan.csv")
+    assert load(tmp_path, db, "id,n|1,1|2,1", "--force", name="jan.csv").counts == (0, 1, 0, 1)
     assert "jan.csv, and this run would overwrite 2 rows" in refuse(tmp_path, db, "id,n|1,2|2,2|3,2", name="feb.csv")
     assert rows(db) == [(1, 1), (2, 1)]
     assert load(tmp_path, db, "id,n|1,2|2,2|3,2", "--force", name="feb.csv").counts == (1, 2, 0, 0)
