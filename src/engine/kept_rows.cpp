@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/kept_rows.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "rows/data_type.hpp"
@@ -127,6 +129,10 @@ Result<void> approve_kept_rows(const ComparedTable& table, std::int64_t kept, ta
   if (run.absent == AbsentRows::refuse)
     return core::conflict(absent + ", and cannot apply a changed query, filter, mask or step to them. To delete them, "
                                    "add --force; to keep them as they are, add --keep");
+  if (run.absent == AbsentRows::undecided)
+    return core::conflict(fmt::format("{}, and cannot tell whether they have left the filter or the source. To delete "
+                                      "them, add --deletes; to keep them as they are, add --keep",
+                                      absent));
   if (has_new_key(run, changes) && !options.keeps_rows && !run.is_partial)
     return core::conflict(absent + " by the new key or its new type (" + comma_separated(changes.key) +
                           "). To delete them, run once without --cursor; to keep them, add --keep");

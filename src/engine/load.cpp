@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/error_codes.hpp"
+#include "engine/field_edits.hpp"
 #include "engine/guards.hpp"
 #include "engine/superseded_rows.hpp"
 #include "engine/sync_key.hpp"
@@ -92,6 +93,7 @@ Result<TableContent> content_of(const TableRun& run, tables::TableSink::Traits s
   if (sink.matches_rows) {
     FLEXI_TRY(content.key, choose_key(run, content.own_columns, sink, options));
   }
+  if (std::ranges::is_permutation(content.key, last.key, is_same_field)) content.filtered_keys = run.filtered_keys;
   content.has_unique_numbers = run.has_unique_numbers && std::ranges::is_permutation(content.key, run.source_key);
   return content;
 }

@@ -61,13 +61,16 @@ std::optional<TableRun> KeyProbe::compare(const SyncJob& job, std::size_t table,
   return run;
 }
 
-std::int64_t KeyProbe::count_stored(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
-                                    const SyncObserver& observer) {
-  (void)keys_.flush();
+std::optional<std::int64_t> KeyProbe::count_stored(const SyncJob& job, std::size_t table,
+                                                   const tables::SyncSurvey& survey, const SyncObserver& observer) {
+  if (!keys_.flush() || has_lost_keys_) return std::nullopt;
   if (keys_.size() == 0) return 0;
   const auto run =
       compare(job, table, survey, survey.state.adds_partition ? survey.state.key : reader_.key(), observer);
-  return run ? run->matched_rows : 0;
+  if (!run || !run->changes) return std::nullopt;
+  // A table whose key would have to be altered first is not compared.
+  const bool is_compared = run->changes->inserted + run->changes->updated + run->changes->unchanged > 0;
+  return is_compared ? std::optional(run->matched_rows) : std::nullopt;
 }
 
 bool KeyProbe::covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,

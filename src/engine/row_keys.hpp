@@ -39,9 +39,11 @@ class KeyProbe {
 
   void add(rows::Row row);
   core::Result<void> add_all(const rows::RowSpool& rows);
-  /// How many of the keys the table has; 0 if the destination cannot tell.
-  std::int64_t count_stored(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
-                            const SyncObserver& observer);
+  /// How many of the keys the table has. None: the destination cannot tell.
+  std::optional<std::int64_t> count_stored(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
+                                           const SyncObserver& observer);
+  /// After count_stored() has found some, as the table has them.
+  rows::RowSpool& keys() { return keys_; }
   /// Whether the table has no other keys.
   bool covers_table(const SyncJob& job, std::size_t table, const tables::SyncSurvey& survey,
                     const SyncObserver& observer);

@@ -18,7 +18,7 @@ using tables::has_name;
 
 namespace {
 
-constexpr std::chrono::milliseconds kUsualOverlap = std::chrono::seconds(5), kBlindOverlap = std::chrono::hours(1);
+constexpr std::chrono::milliseconds kUsualOverlap = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -32,7 +32,7 @@ void TableRead::plan_cursor(TableRun& wanted) {
   can_follow_ = reason.empty();
   if (can_follow_) {
     reason = reason_for_full_read(wanted.state);
-    cursor_.emplace(schema_, *cursor_column_, reason.empty() ? survey_.state.position : "");
+    cursor_.emplace(schema_, *cursor_column_, reason.empty() ? survey_.state.position : "", survey_.state.pending);
   }
   wanted.is_partial = result_.is_partial = reason.empty();
   if (wanted.is_partial) wanted.key = survey_.state.key;
@@ -107,10 +107,10 @@ Result<void> TableRead::finish_api() {
 
 void TableRead::find_horizon() {
   const auto horizon = source_->horizon();
-  cursor_->set_horizon(horizon);
-  overlap_ = job_.overlap.count() > 0 ? job_.overlap : kUsualOverlap;
+  overlap_ = horizon.is_doubtful ? tables::kBlindOverlap : kUsualOverlap;
+  if (job_.overlap.count() > 0) overlap_ = job_.overlap;
+  cursor_->set_horizon(horizon, overlap_);
   if (!horizon.is_doubtful || !rows::holds_dates(cursor_column_->type) || job_.overlap.count() > 0) return;
-  overlap_ = kBlindOverlap;
   result_.changes.remarks.push_back("the cursor overlaps by " + runtime::to_text(overlap_) +
                                     ", because the server does not show its transactions");
 }

@@ -2,6 +2,8 @@
 // The part of TableRead that keeps a run from deleting rows which its command does not mean.
 #include <algorithm>
 
+#include "core/error_codes.hpp"
+#include "engine/filter_steps.hpp"
 #include "engine/partition_rows.hpp"
 #include "engine/result_checks.hpp"
 #include "engine/spool_intake.hpp"
@@ -22,11 +24,13 @@ void TableRead::plan_deletes(TableRun& wanted, const TableRun& first) {
   const auto& last = survey_.state;
   const bool has_changed = last.settings != wanted.state.settings;
   const bool masks_key = std::ranges::find_first_of(last.key, input_.masks) != last.key.end();
-  if (keeps_rows_ && !job_.options.keeps_rows && has_changed && !masks_key)
-    source_keys_.emplace(without_added_column(last.key));
-  const bool may_filter = !input_.steps.empty() && !input_.keeps_keys;
-  if (wanted.is_partial && may_filter && !masks_key && !job_.options.keeps_rows)
-    filtered_keys_.emplace(without_added_column(last.key));
+  if (!keeps_rows_ || job_.options.keeps_rows) return;
+  const auto key = without_added_column(last.key);
+  deletes_filtered_ = wanted.absent == AbsentRows::keep && !all_keys_ && survey_.rows > 0 && has_filter(input_.steps);
+  if (masks_key) return;
+  if (has_changed || (deletes_filtered_ && !wanted.is_partial)) source_keys_.emplace(key);
+  if (deletes_filtered_ && std::ranges::all_of(key, std::bind_front(passes_field, std::cref(input_.steps))))
+    filtered_keys_.emplace(key);
 }
 
 Names TableRead::without_added_column(Names key) const {
@@ -70,9 +74,9 @@ Result<void> TableRead::read_all_keys(const SyncObserver& observer) {
 void TableRead::revise(TableRun& wanted, const TableRun& first) {
   wanted.state.adds_partition = adds_partition_;
   if (input_.child) return follow_parent(wanted, first);
-  // A cursor also keeps the rows that have stopped matching an unchanged filter.
-  if (!source_keys_ || (wanted.absent == AbsentRows::keep && result_.filtered > 0)) return;
-  if (covers_table(*source_keys_)) wanted.absent = AbsentRows::remove;
+  if (source_keys_ && covers_table(*source_keys_)) wanted.absent = AbsentRows::remove;
+  else if (stored_filtered_ == FilteredRows::listed) wanted.filtered_keys = &filtered_keys_->keys();
+  else if (stored_filtered_ == FilteredRows::unknown) wanted.absent = AbsentRows::undecided;
 }
 
 bool TableRead::covers_table(KeyProbe& keys) {
@@ -97,21 +101,22 @@ void TableRead::note_filtered(const rows::Row& row) {
   if (filtered_keys_) filtered_keys_->add(row);
 }
 
-/// Only --deletes lets a cursor delete, so a row that has stopped matching the filter stays as it was.
-void TableRead::remark_on_filtered_rows() {
-  if (!filtered_keys_ || result_.filtered == 0) return;
+/// If the sink cannot delete them by their keys, only a full read shows which of its rows have left the filter.
+Result<void> TableRead::find_filtered_rows() {
+  if (!deletes_filtered_ || result_.filtered == 0) return core::ok();
   const auto turn = sink_.take_turn();
-  const auto count = filtered_keys_->count_stored(job_, table_, survey_, observer_);
-  if (count == 0) return;
-  result_.changes.remarks.push_back(std::to_string(count) +
-                                    " now filtered, but kept with old values (to delete them, add --deletes)");
+  const auto stored = filtered_keys_ ? filtered_keys_->count_stored(job_, table_, survey_, observer_) : std::nullopt;
+  if (stored == 0) return core::ok();
+  const bool can_list = stored && job_.sink->traits().joins_tables && !api_tables_.has_children();
+  stored_filtered_ = can_list ? FilteredRows::listed : FilteredRows::unknown;
+  if (can_list || !result_.is_partial) return core::ok();
+  return core::with_code(kPositionLost, core::conflict("a stored row may have left the filter"));
 }
 
 std::string TableRead::remark_on_kept_rows(std::int64_t count) const {
   if (count == 0) return {};
   const auto kept = std::to_string(count) + " kept";
-  const auto* or_filtered = result_.filtered > 0 ? " or that are filtered" : "";
-  if (!job_.options.keeps_rows) return kept + " that the source no longer has" + or_filtered;
+  if (!job_.options.keeps_rows) return kept + " that the source no longer has";
   if (input_.steps.empty() || !delete_policy().has_new_rules()) return {};
   return kept + " as they were, so unmasked and unfiltered by this command";
 }

@@ -160,7 +160,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
   FLEXI_TRY(check_exclusions(intake.removed_fields()));
-  remark_on_filtered_rows();
+  FLEXI_TRY(find_filtered_rows());
   FLEXI_TRY(all_keys_ ? read_all_keys(observer) : core::ok());
   return finish_api();
 }
@@ -287,6 +287,7 @@ void TableRead::complete(tables::SyncState& state) {
     if (is_unchecked || masked_fields_.contains(field)) state.masks.push_back(field);
   }
   if (cursor_) state.position = cursor_->next_position(overlap_);
+  if (cursor_) state.pending = cursor_->next_pending();
   state.overlap_ms = job_.overlap.count();
   if (api_cursor_) state.position = api_position_;
   const bool has_position = can_follow_ && !state.position.empty() && !state.key.empty();

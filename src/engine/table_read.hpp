@@ -50,7 +50,8 @@ class TableRead final : private core::InputObserver {
   void plan_deletes(TableRun& wanted, const TableRun& first);
   /// Whether run() and revise() must end before the sink writes, because they use it or rewrite the rows.
   bool precedes_write() const {
-    const bool asks_sink = source_keys_ || filtered_keys_ || !listing_key().empty() || !unmatched_key_columns().empty();
+    const bool asks_sink =
+        source_keys_ || deletes_filtered_ || !listing_key().empty() || !unmatched_key_columns().empty();
     return asks_sink || all_keys_ || job_.options.partition.is_set() || job_.shares_file;
   }
   /// Ends the rows with its outcome.
@@ -115,7 +116,7 @@ class TableRead final : private core::InputObserver {
   DeletePolicy delete_policy() const { return {input_, schema_, survey_, job_.options, can_follow_}; }
   void follow_parent(TableRun& wanted, const TableRun& first);
   void note_filtered(const rows::Row& row);
-  void remark_on_filtered_rows();
+  core::Result<void> find_filtered_rows();
   std::string remark_on_kept_rows(std::int64_t count) const;
   /// Of the items of an API. Empty: the source is no API, or they have none.
   Names listing_key() const;
@@ -152,8 +153,10 @@ class TableRead final : private core::InputObserver {
   std::string api_position_;
 
   bool can_follow_ = false, keeps_rows_ = false;
+  bool deletes_filtered_ = false;  ///< although the cursor keeps the rows that the source has purged
+  enum class FilteredRows { none, listed, unknown } stored_filtered_ = FilteredRows::none;
   std::optional<KeyProbe> source_keys_;     ///< before any filter
-  std::optional<KeyProbe> filtered_keys_;   ///< of the changed rows that a filter has left out
+  std::optional<KeyProbe> filtered_keys_;   ///< of the rows that a filter has left out, if the steps pass the key
   std::optional<rows::RowSpool> all_keys_;  ///< TableRun::source_keys
   SpoolIntake* intake_ = nullptr;           ///< during read()
   std::size_t listed_total_ = 0;

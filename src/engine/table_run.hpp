@@ -29,7 +29,9 @@ struct SyncOptions {
 enum class AbsentRows {
   remove,
   keep,
-  refuse,  ///< the run fails if there are any, because they have not passed its filters, masks and steps
+  refuse,     ///< the run fails if there are any, because they have not passed its filters, masks and steps
+  undecided,  ///< likewise, because those that have left the filter cannot be told from those that the source has
+              ///< purged
 };
 
 /// What a run wants of one table.
@@ -48,6 +50,7 @@ struct TableRun {
   AbsentRows absent = AbsentRows::remove;
   std::function<bool(std::string_view field)> is_cast_to_text{};  ///< or null
   rows::RowSpool* source_keys = nullptr;                          ///< as in tables::TableContent
+  rows::RowSpool* filtered_keys = nullptr;                        ///< likewise
   std::string version_field{};                                    ///< likewise
   bool has_files = false;  ///< so rows that differ may share a key, if the command says which one wins
   bool has_api_items = false;

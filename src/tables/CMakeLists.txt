@@ -48,4 +48,4 @@ flexi_library(flexi_cut_over
           cut_over/sequence_check.cpp cut_over/trigger_columns.cpp cut_over/shifted_times.cpp cut_over/kept_keys.cpp
           cut_over/object_check.cpp
   LINKS flexi_table_structure)
-flexi_test(table_sync_test SOURCES partition_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp sync/unchanged_rows_test.cpp sync/unmatched_rows_test.cpp LINKS flexi_table_sync)
+flexi_test(table_sync_test SOURCES partition_test.cpp read/changed_rows_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp sync/unchanged_rows_test.cpp sync/unmatched_rows_test.cpp LINKS flexi_table_sync)

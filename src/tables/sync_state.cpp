@@ -20,7 +20,8 @@ auto texts_of_state(auto& state) {
                     std::pair{"table", &state.origin.table},    std::pair{"settings", &state.settings},
                     std::pair{"definition", &state.definition}, std::pair{"position", &state.position},
                     std::pair{"part", &state.origin.part},      std::pair{"rules", &state.rules},
-                    std::pair{"synced_at", &state.synced_at},   std::pair{"partition_column", &state.partition_column}};
+                    std::pair{"synced_at", &state.synced_at},   std::pair{"partition_column", &state.partition_column},
+                    std::pair{"pending", &state.pending}};
 }
 
 auto lists_of_state(auto& state) {

@@ -40,6 +40,7 @@ struct SyncState {
   std::string settings{};       ///< a digest of all that decides the rows, besides the source's values
   std::string definition{};     ///< a digest of TableScan::definition(); empty: unknown
   std::string position{};       ///< of the cursor, which holds only for those two
+  std::string pending{};        ///< the gaps that hold that position back (read/changed_rows.hpp)
   std::int64_t overlap_ms = 0;  ///< that the user has chosen for that position
   std::string rules{};          ///< a digest of the query, filters, masks and steps; empty: 0.5.0 has written the state
   bool is_followed = false;     ///< by a cursor, so it may have rows that the source has purged

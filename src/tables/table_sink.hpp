@@ -71,6 +71,8 @@ struct TableContent {
   Names parent_key{};
   /// With LoadMode::keep, the keys of all rows that the source has. The table's other rows do not stay. Or null.
   rows::RowSpool* source_keys = nullptr;
+  /// In its place: keys whose rows do not stay, unless they are among `rows`. Or null.
+  rows::RowSpool* filtered_keys = nullptr;
   std::string stamp_field{};    ///< is written with a new or changed row, or in place of NULL, but is not compared
   std::string version_field{};  ///< a stored row stays if it has a higher time or number there
 };
@@ -81,7 +83,7 @@ struct Comparison {
   SyncChanges changes{};
   bool is_complete = true;  ///< false: there is only `changes`, and nothing to publish
   std::int64_t old_rows = 0, new_rows = 0;
-  std::optional<std::int64_t> orphans{};  ///< the old rows that `parent_key` or `source_keys` remove
+  std::optional<std::int64_t> orphans{};  ///< the old rows that `parent_key`, `source_keys` or `filtered_keys` remove
   /// The matched rows of other partitions, and those of them that are updated, and thereby move into this one.
   std::int64_t matched_elsewhere = 0, moved = 0;
   Names columns{};         ///< that are written
@@ -163,7 +165,7 @@ class TableSink {
   using Group = std::vector<std::size_t>;
   struct Traits {
     bool matches_rows = false;            ///< by a key. Otherwise it replaces all, and takes no LoadMode::keep
-    bool joins_tables = false;            ///< it takes any group, `parent_key` and `source_keys`
+    bool joins_tables = false;            ///< it takes any group, `parent_key`, `source_keys` and `filtered_keys`
     bool writes_all_columns = false;      ///< and not only TableContent::own_columns
     bool is_concurrent = false;           ///< several threads may survey and write different groups at once
     bool is_atomic = false;               ///< a group's states are published together with its rows

@@ -10,9 +10,7 @@
 #include "connectors/mysql/read/snapshot_session.hpp"
 #include "connectors/postgres/rows/snapshot_session.hpp"
 #include "connectors/sqlite/snapshot_session.hpp"
-#include "rows/stored_times.hpp"
 #include "tables/read/snapshot_source.hpp"
-#include "tables/similar_name.hpp"
 
 namespace flexi::apps {
 
@@ -29,13 +27,6 @@ PlanSnapshots snapshots_of(const drivers::Endpoint& from, tables::Database* list
   if (kind == "mysql") return connectors::mysql::plan_snapshots;
   if (kind == "sqlite") return connectors::sqlite::plan_snapshots;
   return nullptr;
-}
-
-/// The columns of a query are not known yet.
-bool may_have_time_cursor(const SourcePart& part) {
-  if (part.input.cursor.empty()) return false;
-  const auto* column = tables::find_name(part.schema.columns, part.input.cursor, &rows::Column::name);
-  return column ? rows::holds_dates(column->type) : part.schema.columns.empty();
 }
 
 }  // namespace
@@ -56,7 +47,7 @@ Result<std::unique_ptr<tables::TableSource>> open_snapshot_source(const SourcePa
     std::erase_if(sources.back().options,
                   [](auto& option) { return option.first == "id" || option.first == "shared"; });
     names.push_back(part.input.name);
-    request.needs_horizon |= may_have_time_cursor(part);
+    request.needs_horizon |= !part.input.cursor.empty();
   }
   FLEXI_TRY(auto begin, plan(sources));
   return tables::make_snapshot_source(std::move(begin), request, std::move(names));

@@ -34,9 +34,8 @@ const Guarantee kSourceGuarantee{
     .conditions = {
         "An integer cursor reads late commits too. An `INSERT` that has drawn its number and waits for a lock is "
         "awaited for ten minutes, or 1,000 later gaps.",
-        "A time or date cursor warns on a read-only server or without the `PROCESS` privilege, where only `lag` covers "
-        "late "
-        "commits. No cursor sees deletes.",
+        "A time or date cursor looks back an hour on a replica. Without the `PROCESS` privilege it warns, because only "
+        "`lag` covers late commits. No cursor sees deletes.",
         "An interrupted snapshot resumes if the primary key consists of numbers and short strings; otherwise that "
         "table starts again.",
         "For `changes`, `binlog_expire_logs_seconds` must exceed the longest outage and snapshot. A purged position or "

@@ -36,6 +36,7 @@ Result<ReadOptions> ReadOptions::of(const drivers::Endpoint& from) {
     return from.wrong(
         "must name either a table, as in mysql://user:password@host/database/table, or ?query=SELECT…, or ?changes=*");
   if (options.payload == "none") options.payload.clear();
+  options.is_lag_given = !from.option("lag").empty();
   return options;
 }
 

@@ -14,6 +14,7 @@ struct ReadOptions {
   Address address{};
   std::string query{}, cursor{}, payload{};
   std::chrono::milliseconds poll{500}, lag{5'000};
+  bool is_lag_given = false;
   tables::CursorBegin begin{};
   ZeroDates zero_dates{};
 

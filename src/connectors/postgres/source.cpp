@@ -151,10 +151,11 @@ class TableSource final : public core::Source, public tables::DescribedRows, pub
     }
     if (mode == Mode::once_by_default) intake.diagnostics().report(tables::lacks_cursor());
     RowScanner scanner(address_, std::move(table), options_.query);
-    const TimeCursor cursor{.column = options_.columns.cursor,
-                            .channel = channel(),
-                            .poll = options_.poll,
-                            .options = {.lag = options_.lag, .begin = options_.begin}};
+    const TimeCursor cursor{
+        .column = options_.columns.cursor,
+        .channel = channel(),
+        .poll = options_.poll,
+        .options = {.lag = options_.lag, .begin = options_.begin, .is_lag_given = options_.is_lag_given}};
     FLEXI_TRY(mode == Mode::by_time ? follow_time_cursor(scanner, connection, cursor, intake)
                                     : read_once(scanner, intake));
     return true;

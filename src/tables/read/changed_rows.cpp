@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/read/changed_rows.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
 #include <limits>
@@ -38,8 +40,25 @@ bool ChangedRows::can_follow(const Schema& table, const Column& column) {
          (rows::holds_dates(column.type) || column.type == Type::integer || column.type == Type::decimal);
 }
 
-ChangedRows::ChangedRows(const Schema& table, const Column& column, std::string_view position)
+ChangedRows::ChangedRows(const Schema& table, const Column& column, std::string_view position, std::string_view pending)
     : engine_(table.engine), column_(column), from_number_(cursor_number(position)), from_time_(cursor_time(position)) {
+  const auto space = pending.find(' ');
+  if (!from_number_ || space == pending.npos) return;
+  const auto number = cursor_number(pending.substr(0, space));
+  const auto time = cursor_time(pending.substr(space + 1));
+  if (number && time) pending_ = Pending{*number, *time};
+}
+
+void ChangedRows::set_horizon(const ScanHorizon& horizon, std::chrono::milliseconds overlap) {
+  horizon_ = horizon;
+  const auto& server = horizon.of_server;
+  if (!horizon.is_doubtful && !(server && server->has_open_transactions)) return;
+  auto oldest_start = server ? server->start : horizon.own_time;
+  if (horizon.is_doubtful) oldest_start -= overlap;
+  open_from_ = from_number_.value_or(1);
+  if (!pending_ || pending_->time >= oldest_start) return;
+  open_from_ = std::max(*open_from_, pending_->number);
+  pending_.reset();
 }
 
 std::optional<CursorBound> ChangedRows::bound() const {
@@ -74,8 +93,25 @@ void ChangedRows::observe(std::span<const runtime::JsonMember> row) {
     return;
   }
   lowest_number_ = std::min(lowest_number_.value_or(*number), *number);
+  if (open_from_) mark_as_read(*number);
   numbers_.push_back(*number);
   if (std::ssize(numbers_) > 4 * kNumbersOfOverlap) drop_low_numbers();
+}
+
+/// Later numbers count as a gap, which only makes the next run read them again.
+void ChangedRows::mark_as_read(std::int64_t number) {
+  constexpr std::uint64_t kMaxNumbers = 1 << 26;
+  const auto index = static_cast<std::uint64_t>(number) - static_cast<std::uint64_t>(*open_from_);
+  if (number < *open_from_ || index >= kMaxNumbers) return;
+  if (index >= is_read_.size()) is_read_.resize(std::min(2 * index + 1, kMaxNumbers));
+  is_read_[index] = true;
+}
+
+std::int64_t ChangedRows::first_open_gap() const {
+  if (!from_number_ && *lowest_number_ < 0) return *lowest_number_;
+  const auto read = std::find(is_read_.begin(), is_read_.end(), false) - is_read_.begin();
+  return *open_from_ +
+         std::min(read, std::numeric_limits<std::int64_t>::max() - std::max<std::int64_t>(*open_from_, 0));
 }
 
 void ChangedRows::observe_time(CursorTime time) {
@@ -111,7 +147,18 @@ std::string ChangedRows::next_position(std::chrono::milliseconds overlap) {
   const bool has_numbers = from_number_ || !numbers_.empty();
   if (time.has_value() == has_numbers) return {};
   if (time) return cursor_time_text(Type::timestamp, *time);
-  return std::to_string(numbers_.empty() ? *from_number_ : first_gap());
+  if (numbers_.empty()) return std::to_string(*from_number_);
+  const auto recent_gap = first_gap();
+  return std::to_string(open_from_ ? std::min(recent_gap, first_open_gap()) : recent_gap);
+}
+
+/// An earlier note stays, because its transactions end first.
+std::string ChangedRows::next_pending() const {
+  constexpr std::chrono::seconds kSnapshotDelay{5};  // the snapshot begins after the horizon
+  if (!open_from_ || numbers_.empty()) return {};
+  const auto now = horizon_.of_server ? horizon_.of_server->now : horizon_.own_time;
+  const auto pending = pending_.value_or(Pending{std::ranges::max(numbers_), now + kSnapshotDelay});
+  return fmt::format("{} {}", pending.number, cursor_time_text(Type::timestamp, pending.time));
 }
 
 }  // namespace flexi::tables

@@ -48,7 +48,11 @@ Result<CommitHorizon> find_commit_horizon(ServerTime& server) {
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
   }
   FLEXI_TRY(const auto offset, lowest_utc_offset(server, transactions.oldest_start(), {}));
-  return CommitHorizon{.now = clock.now, .start = transactions.oldest_start(), .utc_offset = offset};
+  return CommitHorizon{.now = clock.now,
+                       .start = transactions.oldest_start(),
+                       .utc_offset = offset,
+                       .has_open_transactions = !transactions.are_none_open(),
+                       .is_replica = clock.is_replica};
 }
 
 }  // namespace flexi::tables

@@ -16,6 +16,9 @@
 
 namespace flexi::tables {
 
+/// How late a row may arrive if the server does not show the transaction that writes it.
+inline constexpr std::chrono::milliseconds kBlindOverlap = std::chrono::hours(1);
+
 class ServerTime {
  public:
   virtual ~ServerTime() = default;
@@ -28,6 +31,8 @@ struct CommitHorizon {
   CursorTime now{};
   CursorTime start{};                 ///< no transaction that is open, or will be, writes an earlier moment
   std::chrono::seconds utc_offset{};  ///< the lowest that the server's zone has from then on
+  bool has_open_transactions = false;
+  bool is_replica = false;  ///< as in ServerClock
 
   /// Whether of_column() depends on what the column holds.
   bool is_ambiguous(Type type) const { return type == Type::timestamp && utc_offset > std::chrono::seconds(0); }

@@ -22,6 +22,7 @@ struct ServerClock {
   CursorTime now{};
   std::string zone{};                                      ///< for messages
   std::optional<std::vector<Transaction>> transactions{};  ///< none: the server cannot tell at the moment
+  bool is_replica = false;  ///< rows arrive from another server, whose transactions it does not show
 };
 
 /// Finds the start of the oldest open transaction. One whose start is hidden began after the last poll that did not see
@@ -32,6 +33,8 @@ class OpenTransactions {
 
   /// No transaction that is open, or will be, began before this.
   CursorTime oldest_start() const { return oldest_start_; }
+  /// Whether the last list was empty.
+  bool are_none_open() const { return listed_at_ != CursorTime() && starts_.empty(); }
   const std::string& oldest_name() const { return oldest_name_; }
 
  private:

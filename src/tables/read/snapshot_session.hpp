@@ -42,7 +42,7 @@ class SnapshotSession {
 
 struct SnapshotRequest {
   std::size_t sessions = 1;    ///< at most
-  bool needs_horizon = false;  ///< a table has a time cursor
+  bool needs_horizon = false;  ///< a table has a cursor
 };
 
 struct BegunSnapshot {

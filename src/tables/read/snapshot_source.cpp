@@ -20,7 +20,9 @@ class Snapshot {
   /// @param began_at by our own clock
   Snapshot(BegunSnapshot begun, CursorTime began_at, std::size_t sessions, std::size_t tables)
       : pool(std::move(begun.session), sessions),
-        horizon{.of_server = begun.horizon, .own_time = began_at, .is_doubtful = begun.may_hide_writers},
+        horizon{.of_server = begun.horizon,
+                .own_time = began_at,
+                .is_doubtful = begun.may_hide_writers || (begun.horizon && begun.horizon->is_replica)},
         failures_(tables) {}
 
   /// A lost connection deserves another attempt, but a replica that has removed old rows would fail each time.

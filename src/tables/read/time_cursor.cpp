@@ -99,12 +99,15 @@ class TimeCursorLoop {
     return column_.is_stored && position_.ahead.size() <= kMaxIdleRecentRows;
   }
 
+  bool is_blind() const { return clock_.is_replica && !options_.is_lag_given; }
+
   Result<CursorTime> find_horizon() {
-    FLEXI_TRY(const auto by_clock, horizon_at(transactions_.oldest_start(), options_.lag));
+    const auto lag = is_blind() ? kBlindOverlap : options_.lag;
+    FLEXI_TRY(const auto by_clock, horizon_at(transactions_.oldest_start(), lag));
     is_held_by_newest_ = false;
     if (!keeps_newest_rows_recent()) return by_clock;
     FLEXI_TRY(const auto newest, table_.newest());
-    const auto by_newest = value_before(column_.type, newest.value_or(kEarliestTime) - options_.lag);
+    const auto by_newest = value_before(column_.type, newest.value_or(kEarliestTime) - lag);
     is_held_by_newest_ = by_newest < by_clock;
     return std::min(by_clock, by_newest);
   }
@@ -198,6 +201,12 @@ class TimeCursorLoop {
     if (waits_for_next_day()) return report_full_days();
     if (has_reported_wait_ || clock_.now - *waiting_since_ <= options_.lag + kWaitWorthReporting) return core::ok();
     has_reported_wait_ = true;
+    if (is_blind()) {
+      intake_.diagnostics().report("cursor-waits"_code,
+                                   "more than 2,000 rows are too recent to be final on a replica, and wait for an hour",
+                                   "Read the primary, or say how late a row can arrive, as in ?lag=1m");
+      return core::ok();
+    }
     const bool is_blocked = clock_.now - transactions_.oldest_start() > kWaitWorthReporting;
     const auto until = is_blocked ? "for the end of " + transactions_.oldest_name()
                                   : "until their time has passed on the server, in the zone " + clock_.zone;

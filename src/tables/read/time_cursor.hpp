@@ -62,6 +62,7 @@ struct TimeCursorOptions {
   std::chrono::milliseconds lag{};  ///< how much a row's time may precede the start of its transaction
   CursorBegin begin{};
   std::size_t max_rows_of_open_days = kMaxRowsOfOpenDays;
+  bool is_lag_given = false;  ///< otherwise a replica has kBlindOverlap
 };
 
 /// Within a transaction of `rows`.

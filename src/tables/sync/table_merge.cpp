@@ -207,6 +207,7 @@ Result<void> TableMerge::compare() {
   tables.condition = content_.survey.condition;
   tables.partition = is_in_partition();
   tables.source_keys = content_.source_keys ? key_staging().name : "";
+  if (content_.filtered_keys) tables.candidates = key_staging().name;
   tables.stamp = has_name(ignored_, staging().stamp_column) ? nullptr : column_of(content_.stamp_field);
   tables.version = matches_rows ? choose_version() : nullptr;
   for (const auto& name : comparison_.columns) {
@@ -222,7 +223,7 @@ Result<void> TableMerge::compare() {
   FLEXI_TRY(with_lookups([&] { return count_changes(std::move(tables)); }));
   if (!content_.parent_key.empty()) {
     FLEXI_TRY(comparison_.orphans, diff_->limit_deletes(staging_name(0), content_.parent_key));
-  } else if (content_.source_keys) {
+  } else if (content_.source_keys || content_.filtered_keys) {
     FLEXI_TRY(comparison_.orphans, diff_->count_gone());
   }
   comparison_.text_key = staged_key().text_columns();
@@ -245,6 +246,7 @@ StagedKey TableMerge::staged_key() const {
 Result<bool> TableMerge::can_update_at_once(const TableDiff::Tables& tables) {
   if (attempt_.is_trial || !looks_up_rows() || comparison_.new_rows == 0) return false;
   if (deletes_rows() || !content_.parent_key.empty() || partition().is_set() || tables.version) return false;
+  if (content_.filtered_keys) return false;
   if (tables.key.empty() || std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
   return session_.dialect.is_plain(options_.table);
 }

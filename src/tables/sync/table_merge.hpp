@@ -118,7 +118,7 @@ class TableMerge {
   core::Result<void> load_in_place();
   core::Result<std::unique_ptr<TargetTable>> open_writer();
   core::Result<void> stage();
-  core::Result<void> stage_source_keys();
+  core::Result<void> stage_keys(rows::RowSpool& listed);
   core::Result<std::unique_ptr<RowsCheck>> begin_check(const rows::Row& first);
   core::Result<void> follow_empty_source();
   core::Result<void> load_into(TargetTable& writer);

@@ -73,14 +73,15 @@ Result<void> TableMerge::stage() {
   if (unchanged_ && !unchanged_->has_skipped_rows()) unchanged_.reset();
   FLEXI_TRY(check_unique(staging().name));
   FLEXI_TRY(check_partition());
-  return content_.source_keys ? stage_source_keys() : core::ok();
+  auto* listed = content_.source_keys ? content_.source_keys : content_.filtered_keys;
+  return listed ? stage_keys(*listed) : core::ok();
 }
 
-Result<void> TableMerge::stage_source_keys() {
+Result<void> TableMerge::stage_keys(rows::RowSpool& listed) {
   FLEXI_TRY(const auto writer, session_.dialect.open_staging(options_.table, key_staging()));
   RowLoader loader(session_.store, options_, *writer, {.key = changes_.key}, nullptr, nullptr);
   FLEXI_TRY(writer->set_roles({}));
-  FLEXI_TRY(content_.source_keys->replay([&](std::span<const rows::Row> keys) -> Result<void> {
+  FLEXI_TRY(listed.replay([&](std::span<const rows::Row> keys) -> Result<void> {
     for (const auto& key : keys) {
       FLEXI_TRY(loader.add(key));
     }

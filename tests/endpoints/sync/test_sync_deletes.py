@@ -36,20 +36,42 @@ def test_only_changed_rows_and_keys_are_read(tmp_path, source, db):
 
 
 @pytest.mark.parametrize("flag", ["--where=$.v = 'a'", "--step=where $.v = 'a'"])
-def test_without_it_a_row_that_leaves_the_filter_is_reported(tmp_path, request, dwh, flag):
+def test_without_it_a_row_that_leaves_the_filter_is_deleted(tmp_path, request, dwh, flag):
     shop = open_database(request, "sqlite", "shop")
     shop.sql("CREATE TABLE t (id integer PRIMARY KEY, rev integer, v text)")
-    shop.sql("INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'a'), (3, 3, 'b')")
+    shop.sql("INSERT INTO t VALUES (1, 1, 'a'), (2, 2, 'a'), (3, 3, 'b'), (4, 3, 'a')")
     command = [tmp_path, shop.address(), dwh.address("t"), "--cursor=rev", flag]
     sync(*command)
     shop.sql("UPDATE t SET rev = 4 WHERE id = 3")
     assert sync(*command).table["remarks"] == []
     shop.sql("UPDATE t SET rev = 5, v = 'b' WHERE id = 1")
-    [remark] = sync(*command).table["remarks"]
-    assert remark.startswith("1 now filtered, but kept with old values") and "--deletes" in remark
-    assert rows(dwh, "id, v") == [(1, "a"), (2, "a")]
+    assert sync(*command, "--keep", "--dry-run")["deleted"] == 0
+    is_adbc = dwh.engine.startswith("adbc")
+    assert sync(*command).table["full_read"] == is_adbc
+    assert rows(dwh, "id, v") == [(2, "a"), (4, "a")]
+
+    # A full read does so too, and the purged row stays.
+    shop.sql("DELETE FROM t WHERE id = 4")
+    shop.sql("UPDATE t SET rev = 6, v = 'b' WHERE id = 2")
+    shop.sql("ALTER TABLE t ADD extra integer")
+    if is_adbc:
+        assert "add --deletes" in refusal(*command)
+    else:
+        sync(*command)
+    assert rows(dwh, "id") == ([(2,), (4,)] if is_adbc else [(4,)])
+
+
+@pytest.mark.parametrize("flag", ["--step=set $.id = $.id + 1", "--mask=id=$.id + 1"])
+def test_the_key_of_a_filtered_row_deletes_no_other_row(request, tmp_path, flag):
+    shop, out = (open_database(request, "sqlite", name) for name in ("shop", "out"))
+    shop.engine = "sqlite"
+    fill(shop, 3)
+    command = [tmp_path, shop.address(), out.address(), "--cursor=rev", "--where=$.v = 'a'", flag]
+    sync(*command)
+    shop.sql("UPDATE t SET v = 'b', rev = 4 WHERE id = 2")
+    assert "add --deletes" in refusal(*command)
     sync(*command, "--deletes")
-    assert rows(dwh, "id, v") == [(2, "a")]
+    assert rows(out, "id") == [(2,), (4,)]
 
 
 def test_a_table_may_require_its_other_columns(tmp_path, request, db):

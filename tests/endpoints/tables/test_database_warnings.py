@@ -228,9 +228,14 @@ def test_an_event_shows_a_lossy_setting_of_debezium(shop, tmp_path, name, value,
 def test_a_time_cursor_on_a_mysql_replica(binlog_server, tmp_path):
     database = MysqlDatabase(binlog_server)
     database.sql("CREATE TABLE t (at datetime)")
-    for is_replica in (1, 0):
-        database.sql(f"SET GLOBAL read_only = {is_replica}")
-        assert run_copy(tmp_path, database.url("/t?cursor=at"), "-", "--drain").said.count("On a replica") == is_replica
+    database.sql("SET GLOBAL read_only = 1")
+    try:
+        for minutes in (1, 30):
+            database.sql(f"INSERT INTO t VALUES (now() - INTERVAL {minutes} MINUTE)")
+            assert "warning" not in run_copy(tmp_path, database.url("/t?cursor=at"), "out.jsonl", "--drain").said
+    finally:
+        database.sql("SET GLOBAL read_only = 0")
+    assert len((tmp_path / "out.jsonl").read_text().splitlines()) == 2
 
 
 def test_a_replay_into_mysql(binlog_server, tmp_path):

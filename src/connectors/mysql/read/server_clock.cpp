@@ -13,6 +13,11 @@ namespace {
 
 constexpr std::chrono::seconds kTransactionCheckInterval{1};
 
+/// A replica need not be read-only. The threads that apply its changes belong to no account.
+constexpr const char* kSelectServer =
+    "SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF') OR EXISTS (SELECT 1 FROM "
+    "information_schema.processlist WHERE user = 'system user' AND command <> 'Daemon'), @@global.time_zone";
+
 std::chrono::seconds seconds_of(const std::string& cell) {
   return std::chrono::seconds(std::strtoll(cell.c_str(), nullptr, 10));
 }
@@ -31,16 +36,12 @@ Result<tables::ServerClock> MysqlClock::read_clock() {
   // Varies, so that two sources do not keep asking at the same moment.
   next_check_ =
       Clock::now() + kTransactionCheckInterval + Clock::now().time_since_epoch() % std::chrono::milliseconds(1) * 1'000;
-  FLEXI_TRY(const auto found, query_("SELECT unix_timestamp(), concat(@@read_only) NOT IN ('0', 'OFF'), "
-                                     "@@global.time_zone"));
+  FLEXI_TRY(const auto found, query_(kSelectServer));
   const auto& server = found.at(0);
-  if (server[1] == "1")
-    diagnostics_
-        .report("cursor-misses-late-rows"_code,
-                "the server is read-only. On a replica, a row is missed if it arrives more than `lag` after its time",
-                "read the primary, or use ?changes=");
   // The starts of transactions have whole seconds, so their ages may be a second too low.
-  clock_ = {.now = CursorTime(seconds_of(server[0]) - std::chrono::seconds(1)), .zone = server[2]};
+  clock_ = {.now = CursorTime(seconds_of(server[0]) - std::chrono::seconds(1)),
+            .zone = server[2],
+            .is_replica = server[1] == "1"};
   auto clock = clock_;
   FLEXI_TRY(clock.transactions, list_writers(server[0]));
   return clock;

@@ -97,7 +97,10 @@ class MysqlTimeTable final : public tables::TimeCursorTable {
 
 Result<void> follow_time_cursor(Scanner& scanner, const std::string& column, core::Intake& intake) {
   MysqlTimeTable table(scanner, column, intake);
-  return tables::follow_time_cursor(table, {.lag = scanner.options().lag, .begin = scanner.options().begin}, intake);
+  const auto& options = scanner.options();
+  return tables::follow_time_cursor(table,
+                                    {.lag = options.lag, .begin = options.begin, .is_lag_given = options.is_lag_given},
+                                    intake);
 }
 
 }  // namespace flexi::connectors::mysql

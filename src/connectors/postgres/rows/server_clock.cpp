@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/rows/server_clock.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -13,6 +15,12 @@ using core::Result;
 using tables::CursorTime;
 
 namespace {
+
+/// Any subscription counts, unless the relation is a plain table that has none.
+constexpr const char* kSelectSession = R"(
+SELECT current_setting('TimeZone'), pg_is_in_recovery(), EXISTS (SELECT FROM pg_subscription_rel) AND NOT EXISTS (
+  SELECT FROM pg_class WHERE oid = to_regclass({}) AND relkind = 'r' AND NOT relhassubclass AND NOT relispartition
+    AND oid NOT IN (SELECT srrelid FROM pg_subscription_rel)))";
 
 /// The time, and then each open transaction. A role sees when its own began, but of others only that they exist.
 std::string select_clock() {
@@ -36,10 +44,10 @@ std::optional<CursorTime> time_of_epoch(const pg::Rows& rows, int row, int colum
   return CursorTime(std::chrono::round<CursorTime::duration>(finite));
 }
 
-Result<std::optional<PostgresClock>> PostgresClock::open(Run run) {
-  FLEXI_TRY(const auto session, run("SELECT current_setting('TimeZone'), pg_is_in_recovery()"));
+Result<std::optional<PostgresClock>> PostgresClock::open(Run run, const std::string& table) {
+  FLEXI_TRY(const auto session, run(fmt::format(kSelectSession, table.empty() ? "NULL" : quoted_literal(table))));
   if (session.text(0, 1) == "t") return std::optional<PostgresClock>();
-  return std::optional(PostgresClock(std::move(run), std::string(session.text(0, 0))));
+  return std::optional(PostgresClock(std::move(run), std::string(session.text(0, 0)), session.text(0, 2) == "t"));
 }
 
 Result<tables::ServerClock> PostgresClock::read_clock() {
@@ -52,7 +60,8 @@ Result<tables::ServerClock> PostgresClock::read_clock() {
                     .is_prepared = rows.text(row, 0).starts_with("prepared")});
   return tables::ServerClock{.now = time_of_epoch(rows, 0, 1).value_or(CursorTime()),
                              .zone = zone_,
-                             .transactions = std::move(open)};
+                             .transactions = std::move(open),
+                             .is_replica = is_subscriber_};
 }
 
 Result<std::vector<std::chrono::seconds>> PostgresClock::utc_offsets(std::span<const CursorTime> times) {

@@ -16,17 +16,20 @@ class PostgresClock final : public tables::ServerTime {
   using Run = std::function<core::Result<pg::Rows>(const std::string& sql)>;
 
   /// Outside a transaction.
+  /// @param table the only one that is read, as SQL; or empty
   /// @return none on a standby, which does not show the transactions of its primary
-  static core::Result<std::optional<PostgresClock>> open(Run run);
+  static core::Result<std::optional<PostgresClock>> open(Run run, const std::string& table = {});
 
   core::Result<tables::ServerClock> read_clock() override;
   core::Result<std::vector<std::chrono::seconds>> utc_offsets(std::span<const tables::CursorTime> times) override;
 
  private:
-  PostgresClock(Run run, std::string zone) : run_(std::move(run)), zone_(std::move(zone)) {}
+  PostgresClock(Run run, std::string zone, bool is_subscriber)
+      : run_(std::move(run)), zone_(std::move(zone)), is_subscriber_(is_subscriber) {}
 
   Run run_;
   std::string zone_;
+  bool is_subscriber_;
 };
 
 /// Of a cell that has seconds with a fraction, or an infinity. None: it is NULL.

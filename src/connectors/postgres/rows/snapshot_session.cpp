@@ -93,6 +93,12 @@ class PostgresSnapshotSession final : public tables::SnapshotSession {
     return core::ok();
   }
 
+  bool reads_foreign_table() const {
+    return std::ranges::any_of(plan_->described, [](const auto& relation) {
+      return relation && relation->kind == 'f';
+    });
+  }
+
   Join share() const override {
     if (exported_.empty()) return nullptr;
     return [plan = plan_, snapshot = exported_]() -> Result<std::unique_ptr<SnapshotSession>> {
@@ -261,9 +267,9 @@ begin_shared_snapshot(const std::shared_ptr<const std::vector<ScannedRelation>>&
     // If the connection has failed, so does the next statement.
     if (const auto horizon = session->find_horizon()) begun.horizon = horizon.value();
   }
-  begun.may_hide_writers = !begun.horizon;
   FLEXI_TRY(session->begin(""));
   FLEXI_TRY(session->read_catalog());
+  begun.may_hide_writers = !begun.horizon || session->reads_foreign_table();
   begun.session = std::move(session);
   return begun;
 }

@@ -89,7 +89,7 @@ Result<tables::TimeColumn> describe_time_column(RowScanner& scanner, const std::
 
 Result<void> follow_time_cursor(RowScanner& scanner, SourceConnection& connection, const TimeCursor& cursor,
                                 core::Intake& intake) {
-  FLEXI_TRY(auto clock, PostgresClock::open(std::bind_front(&RowScanner::run, &scanner)));
+  FLEXI_TRY(auto clock, PostgresClock::open(std::bind_front(&RowScanner::run, &scanner), scanner.address().table));
   if (!clock)
     return core::unavailable(scanner.address().name +
                              ": the server is a standby, where late commits cannot be detected: name the primary");
