@@ -41,11 +41,11 @@ flexi_library(flexi_table_sync
   SOURCES partition.cpp sync_state.cpp sync/table_staging.cpp read/changed_rows.cpp sync/merge_session.cpp sync/row_loader.cpp sync/sql_sink.cpp
           sync/sql_transaction.cpp sync/staged_key.cpp sync/table_diff.cpp sync/table_merge.cpp sync/table_refill.cpp
           read/session_pool.cpp read/snapshot_source.cpp sync/row_matcher.cpp sync/sink_sessions.cpp sync/surveyor.cpp
-          sync/unchanged_rows.cpp
+          sync/table_checks.cpp sync/triggers.cpp sync/unchanged_rows.cpp
   LINKS flexi_table_engine)
 flexi_library(flexi_cut_over
   SOURCES cut_over/change_watch.cpp cut_over/findings.cpp cut_over/missing_rules.cpp cut_over/moved_tables.cpp
           cut_over/sequence_check.cpp cut_over/trigger_columns.cpp cut_over/shifted_times.cpp cut_over/kept_keys.cpp
           cut_over/object_check.cpp
   LINKS flexi_table_structure)
-flexi_test(table_sync_test SOURCES partition_test.cpp read/changed_rows_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp sync/unchanged_rows_test.cpp sync/unmatched_rows_test.cpp LINKS flexi_table_sync)
+flexi_test(table_sync_test SOURCES partition_test.cpp read/changed_rows_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp sync/triggers_test.cpp sync/unchanged_rows_test.cpp sync/unmatched_rows_test.cpp LINKS flexi_table_sync)

@@ -10,6 +10,7 @@
 #include "apps/flows/addresses/query_text.hpp"
 #include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/sql_tables.hpp"
 #include "connectors/adbc/address.hpp"
 #include "connectors/file/folder_store.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -77,6 +78,7 @@ Result<void> check_sync(CustomActionOptions action) {
     return core::invalid_argument("sync takes key, where and steps instead of replace, upsert, when and shape");
   FLEXI_TRY(query_of(job));
   FLEXI_TRY(check_job_tables(action));
+  FLEXI_TRY(take_trigger_mode(action.to.front().url));
   for (auto* url : {&action.from.front().url, &action.to.front().url}) {
     FLEXI_TRY(*url, lacks_table(*url) ? with_table(*url, "TABLE") : *url);
   }

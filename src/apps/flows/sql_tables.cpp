@@ -5,8 +5,10 @@
 #include <functional>
 #include <utility>
 
+#include "apps/flows/addresses/table_addresses.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "runtime/config/references.hpp"
+#include "runtime/url/query.hpp"
 #include "tables/sync/sql_sink.hpp"
 
 namespace flexi::apps {
@@ -44,10 +46,32 @@ OpenedTable open_sql_table(const std::string& url) {
   return as_sql_table(std::move(destination));
 }
 
-core::Result<std::unique_ptr<tables::TableSink>> open_sql_sink(const std::vector<std::string>& urls) {
+core::Result<std::unique_ptr<tables::TableSink>> open_sql_sink(const std::vector<std::string>& urls,
+                                                               tables::TriggerMode triggers) {
   std::vector<tables::OpenTable> tables;
   for (const auto& url : urls) tables.emplace_back(std::bind_front(open_spelled_table, url));
-  return tables::make_sql_sink(std::move(tables));
+  return tables::make_sql_sink(std::move(tables), triggers);
+}
+
+core::Result<tables::TriggerMode> take_trigger_mode(std::string& url) {
+  using enum tables::TriggerMode;
+  if (!is_database(url)) return checked;
+  FLEXI_TRY(const auto to, drivers::Endpoint::parse(url));
+  const auto kind = connector_of(to)->schemes.front();
+  const auto option = to.option("triggers");
+  if (option.empty() || (kind != "postgres" && kind != "mysql" && kind != "sqlite")) return checked;
+
+  FLEXI_TRY(url, with_replaced_option(url, "triggers", "x"));
+  constexpr std::string_view kParameter = "triggers=x";
+  const auto end = static_cast<std::size_t>(runtime::find_parameter(url, "triggers")->data() - url.data()) + 1;
+  const bool is_last = end == url.size();
+  url.erase(end - kParameter.size() - (is_last ? 1 : 0), kParameter.size() + 1);  // with one ? or &
+
+  if (option == "auto") return checked;
+  if (option == "none") return none;
+  if (option == "all") return all;
+  if (option == "replica" && kind == "postgres") return replica;
+  return to.wrong("option triggers must be auto, none or all, or in PostgreSQL replica");
 }
 
 }  // namespace flexi::apps

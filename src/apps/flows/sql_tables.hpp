@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "drivers/endpoint/endpoint.hpp"
+#include "tables/sync/triggers.hpp"
 #include "tables/table_sink.hpp"
 #include "tables/write/replacement.hpp"
 
@@ -16,6 +17,11 @@ core::Result<std::unique_ptr<tables::ReplaceableTable>> open_sql_table(const std
 /// For an address that has been checked.
 core::Result<std::unique_ptr<tables::ReplaceableTable>> open_sql_table(const drivers::Endpoint& to);
 /// @param urls of such tables in one database
-core::Result<std::unique_ptr<tables::TableSink>> open_sql_sink(const std::vector<std::string>& urls);
+core::Result<std::unique_ptr<tables::TableSink>> open_sql_sink(const std::vector<std::string>& urls,
+                                                               tables::TriggerMode triggers = tables::TriggerMode::all);
+
+/// Removes the option `triggers` from the destination of a sync, because a connector takes it only for a mirror. It
+/// stays where the database has no triggers, and is refused there like any unknown option.
+core::Result<tables::TriggerMode> take_trigger_mode(std::string& url);
 
 }  // namespace flexi::apps

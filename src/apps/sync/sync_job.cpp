@@ -8,6 +8,7 @@
 
 #include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/addresses/table_addresses.hpp"
+#include "apps/flows/sql_tables.hpp"
 #include "apps/sync/child_tables.hpp"
 #include "apps/sync/early_connection.hpp"
 #include "apps/sync/excluded_columns.hpp"
@@ -110,7 +111,7 @@ Result<void> choose_spellings(SourcePart& part, const std::string& cast) {
 }
 
 Result<std::vector<tables::SyncState>> states_in_database(const std::string& to, const SourcePart& any) {
-  FLEXI_TRY(const auto sink, open_sync_tables(to, {.parts = {any}}, {""}));
+  FLEXI_TRY(const auto sink, open_sync_tables(to, {.parts = {any}}, {""}, tables::TriggerMode::all));
   return sink->list_states();
 }
 
@@ -177,6 +178,7 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
   FLEXI_TRY(const auto options, options_of_job(action.job));
   FLEXI_TRY(const auto children, ChildTables::take_from(action));
   FLEXI_TRY(complete_addresses(action));
+  FLEXI_TRY(const auto triggers, take_trigger_mode(action.to.front().url));
   const auto& to = action.to.front().url;
   FLEXI_TRY(const auto destination, drivers::Endpoint::parse(to));
   const bool writes_tables = is_database(to);
@@ -199,8 +201,8 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
 
   engine::SyncJob job{.options = options, .overlap = action.job.overlap};
   if (action.job.jobs > 0) job.jobs = static_cast<std::size_t>(action.job.jobs);
-  FLEXI_TRY(job.sink,
-            writes_tables ? open_sync_tables(to, source, casts) : open_sync_files(to, source, casts, options));
+  FLEXI_TRY(job.sink, writes_tables ? open_sync_tables(to, source, casts, triggers)
+                                    : open_sync_files(to, source, casts, options));
   FLEXI_TRY(job.shares_file, writes_tables ? may_share_file(source, to) : false);
   SyncPlan plan{.optional_fields = find_optional_fields(source, action.steps),
                 .estimated_rows = estimates_rows ? estimates_for(action, source, *job.sink)

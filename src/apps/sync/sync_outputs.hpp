@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/sync/source_parts.hpp"
+#include "tables/sync/triggers.hpp"
 
 namespace flexi::apps {
 
@@ -17,7 +18,8 @@ core::Result<void> leave_out_own_schema(SourceParts& source, const std::string& 
 core::Result<bool> may_share_file(const SourceParts& source, const std::string& to);
 /// @param casts for each part
 core::Result<std::unique_ptr<tables::TableSink>> open_sync_tables(const std::string& url, const SourceParts& source,
-                                                                  const std::vector<std::string>& casts);
+                                                                  const std::vector<std::string>& casts,
+                                                                  tables::TriggerMode triggers);
 
 /// Whether the address is a folder without a template, which can hold a folder for each table.
 bool is_folder_of_tables(const std::string& url);

@@ -139,7 +139,8 @@ Result<void> leave_out_own_schema(SourceParts& source, const std::string& url) {
 }
 
 Result<std::unique_ptr<tables::TableSink>> open_sync_tables(const std::string& url, const SourceParts& source,
-                                                            const std::vector<std::string>& casts) {
+                                                            const std::vector<std::string>& casts,
+                                                            tables::TriggerMode triggers) {
   FLEXI_TRY(const auto to, Endpoint::parse(url));
   for (const auto* option : {"upsert", "apply", "payload", "id"})
     if (!to.option(option).empty() && to.option(option) != "none")
@@ -159,7 +160,7 @@ Result<std::unique_ptr<tables::TableSink>> open_sync_tables(const std::string& u
   }
   FLEXI_TRY(refuse_own_source(source, urls));
   if (to.scheme == "adbc") return connectors::adbc::open_warehouse(urls);
-  return open_sql_sink(urls);
+  return open_sql_sink(urls, triggers);
 }
 
 }  // namespace flexi::apps

@@ -44,6 +44,34 @@ class SqliteMerge final : public tables::MergeDialect {
     return entry.ownership.owner;
   }
 
+  Result<tables::Names> trigger_texts(const tables::Names& names) override {
+    FLEXI_TRY(const auto triggers, stored_programs());
+    tables::Names texts(names.size());
+    for (std::size_t i = 0; i < names.size(); ++i)
+      for (const auto& trigger : triggers)
+        if (is_same_name(trigger.name, names[i])) texts[i] += trigger.text;
+    return texts;
+  }
+
+  /// Without its head, which names its own table.
+  Result<std::vector<tables::StoredProgram>> stored_programs() override {
+    FLEXI_TRY(auto triggers, session_->prepare("SELECT tbl_name, substr(sql, instr(lower(sql), 'begin')) FROM "
+                                               "sqlite_schema WHERE type = 'trigger'"));
+    for (std::vector<tables::StoredProgram> programs;;) {
+      FLEXI_TRY(const bool has_row, triggers.step());
+      if (!has_row) return programs;
+      programs.push_back({std::string(triggers.row()[0].bytes), std::string(triggers.row()[1].bytes)});
+    }
+  }
+
+  bool can_suspend_triggers() const override { return true; }
+
+  /// The connection ends with the transaction.
+  Result<tables::Names> suspend_triggers(const std::string&, tables::TriggerMode) override {
+    session_->disable_triggers();
+    return tables::Names();
+  }
+
   Result<std::unique_ptr<tables::TargetTable>> open_staging(const std::string& name,
                                                             const tables::Staging& staging) override {
     FLEXI_TRY(auto table, Table::describe(*session_, name));

@@ -7,6 +7,7 @@
 
 #include "core/diagnostics.hpp"
 #include "tables/sync/stored_rows.hpp"
+#include "tables/sync/triggers.hpp"
 #include "tables/table_sink.hpp"
 #include "tables/write/target_table.hpp"
 
@@ -96,6 +97,19 @@ class MergeDialect {
   /// exclude_writers(). False: that is unknown.
   virtual core::Result<bool> is_plain(const std::string& /*table*/) { return false; }
 
+  /// For each table, the text of its triggers and rules. Empty: it has none.
+  virtual core::Result<Names> trigger_texts(const Names& tables) { return Names(tables.size()); }
+  /// Of the whole database.
+  virtual core::Result<std::vector<StoredProgram>> stored_programs() { return std::vector<StoredProgram>(); }
+  /// Whether a user may lack the privilege to see them.
+  virtual bool may_hide_triggers() const { return false; }
+  virtual bool can_suspend_triggers() const { return false; }
+  /// Within the transaction, and without its foreign keys.
+  /// @param mode none or replica
+  /// @return the statements that restore them before the commit
+  virtual core::Result<Names> suspend_triggers(const std::string& /*table*/, TriggerMode /*mode*/) {
+    return core::conflict("this database cannot turn its triggers off: drop them, or remove ?triggers=none");
+  }
   /// Removes the primary key of a new table, if building it afterwards is faster.
   /// @return the statement that adds it again, or nothing
   virtual core::Result<std::string> defer_key(const std::string& /*table*/) { return std::string(); }

@@ -19,8 +19,9 @@ namespace {
 
 class SqlSink final : public TableSink {
  public:
-  explicit SqlSink(std::vector<OpenTable> open)
-      : open_(std::move(open)), spellings_(open_.size()), state_rows_(open_.size()) {}
+  SqlSink(std::vector<OpenTable> open, TriggerMode triggers)
+      : open_(std::move(open)), spellings_(open_.size()), state_rows_(open_.size()),
+        triggers_(open_.size(), {.mode = triggers}) {}
 
   Result<void> open_all() {
     for (const auto& open : open_) {
@@ -54,17 +55,22 @@ class SqlSink final : public TableSink {
   }
 
   Result<std::vector<Group>> groups() override {
-    const auto list = [this](MergeSession& session) { return session.replacing.references(names_); };
+    const auto list = [this](MergeSession& session) -> Result<std::vector<Reference>> {
+      FLEXI_TRY(read_triggers(session));
+      return session.replacing.references(names_);
+    };
     if (tables_.size() > 1) {
       FLEXI_TRY(references_, read<std::vector<Reference>>(0, list));
       if (is_server_) references_expire_at_ = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     }
     auto group_of = whole_group(tables_.size());
-    for (const auto& reference : references_) {
-      if (!reference.child || !reference.parent) continue;
-      const auto joined = group_of[*reference.child], kept = group_of[*reference.parent];
+    const auto join = [&group_of](std::size_t one, std::size_t other) {
+      const auto joined = group_of[one], kept = group_of[other];
       std::ranges::replace(group_of, joined, kept);
-    }
+    };
+    for (const auto& reference : references_)
+      if (reference.child && reference.parent) join(*reference.child, *reference.parent);
+    for (const auto& [table, target] : trigger_links_) join(table, target);
     std::vector<Group> groups(tables_.size());
     for (const auto index : parents_first(tables_.size(), references_)) groups[group_of[index]].push_back(index);
     for (auto& group : groups) std::ranges::reverse(group);
@@ -76,6 +82,9 @@ class SqlSink final : public TableSink {
     const auto work = [&](MergeSession& session) -> Result<SurveyedTable> {
       auto* own = tables_[table].get();
       FLEXI_TRY(auto surveyed, survey_tables(session, {&own, 1}, names_, partition_, diagnostics));
+      // With several tables, groups() has read them.
+      const bool exists = surveyed.front() && surveyed.front().value().survey.exists;
+      FLEXI_TRY(tables_.size() == 1 && exists ? read_triggers(session) : core::ok());
       return std::move(surveyed.front());
     };
     FLEXI_TRY(auto surveyed, read<SurveyedTable>(table, work));
@@ -130,6 +139,7 @@ class SqlSink final : public TableSink {
     for (const auto index : group) {
       members.tables.push_back(tables_[index].get());
       members.state_rows.push_back(state_rows_[index]);
+      members.triggers.push_back(triggers_[index]);
     }
     FLEXI_TRY(auto session, take_session(group.front()));
     return begin_sql_transaction(std::move(session), std::move(members), contents, context);
@@ -166,6 +176,24 @@ class SqlSink final : public TableSink {
     return value;
   }
 
+  Result<void> read_triggers(MergeSession& session) {
+    const auto mode = triggers_.front().mode;
+    if (mode == TriggerMode::all) return core::ok();
+    FLEXI_TRY(const auto texts, session.dialect.trigger_texts(names_));
+    for (std::size_t table = 0; table < texts.size(); ++table)
+      triggers_[table] = {.mode = mode, .has_own = !texts[table].empty()};
+    trigger_links_.clear();
+    if (mode == TriggerMode::none || std::ranges::none_of(triggers_, &TableTriggers::has_own)) return core::ok();
+    FLEXI_TRY(const auto programs, session.dialect.stored_programs());
+    for (std::size_t table = 0; table < texts.size(); ++table) {
+      for (const auto target : find_trigger_targets(texts[table], programs, names_)) {
+        triggers_[target].is_target = true;
+        trigger_links_.emplace_back(table, target);
+      }
+    }
+    return core::ok();
+  }
+
   /// By their positions in the group.
   std::vector<Reference> references_of(const Group& group) const {
     const auto position_of = [&group](std::optional<std::size_t> table) -> std::optional<std::size_t> {
@@ -189,6 +217,8 @@ class SqlSink final : public TableSink {
   Partition partition_;
   bool is_server_ = false;
   std::vector<StateRow> state_rows_;  ///< of each table's last survey
+  std::vector<TableTriggers> triggers_;
+  std::vector<std::pair<std::size_t, std::size_t>> trigger_links_;  ///< a table, and one that its triggers may write
   std::vector<Reference> references_;
   std::chrono::steady_clock::time_point references_expire_at_{};
   SinkSessions sessions_;
@@ -196,8 +226,8 @@ class SqlSink final : public TableSink {
 
 }  // namespace
 
-Result<std::unique_ptr<TableSink>> make_sql_sink(std::vector<OpenTable> tables) {
-  auto sink = std::make_unique<SqlSink>(std::move(tables));
+Result<std::unique_ptr<TableSink>> make_sql_sink(std::vector<OpenTable> tables, TriggerMode triggers) {
+  auto sink = std::make_unique<SqlSink>(std::move(tables), triggers);
   FLEXI_TRY(sink->open_all());
   return std::unique_ptr<TableSink>(std::move(sink));
 }

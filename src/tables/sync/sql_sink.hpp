@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "tables/sync/triggers.hpp"
 #include "tables/table_sink.hpp"
 #include "tables/write/replacement.hpp"
 
@@ -21,8 +22,9 @@ namespace flexi::tables {
 /// @param spelling of the table's name, without its schema; empty: as in its address
 using OpenTable = std::function<core::Result<std::unique_ptr<ReplaceableTable>>(const std::string& spelling)>;
 
-/// Its groups are the tables that foreign keys connect. Within one, a table precedes those that it refers to.
+/// Its groups are the tables that foreign keys or checked triggers connect. Within one, a table precedes those that it
+/// refers to.
 /// @param tables of one database
-core::Result<std::unique_ptr<TableSink>> make_sql_sink(std::vector<OpenTable> tables);
+core::Result<std::unique_ptr<TableSink>> make_sql_sink(std::vector<OpenTable> tables, TriggerMode triggers);
 
 }  // namespace flexi::tables

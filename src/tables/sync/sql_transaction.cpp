@@ -195,7 +195,7 @@ class SqlTransaction final : public SinkTransaction {
     for (std::size_t i = 0; i < tables_.size(); ++i)
       merges_.emplace_back(session_,
                            TableMerge::Task{*tables_[i], contents_[i], comparisons_[i], searches_[i], retry_, i,
-                                            references_, group_.state_rows[i]},
+                                            references_, group_.state_rows[i], group_.triggers[i]},
                            attempt_, context_);
     FLEXI_TRY(about(0, connect()));
     FLEXI_TRY(ddl_commits() ? lock_and_fit() : core::ok());
@@ -236,6 +236,7 @@ class SqlTransaction final : public SinkTransaction {
       if (decisions[*reference.parent].changes.inserted == 0) return false;
       return std::ranges::find(order_, *reference.child) < std::ranges::find(order_, *reference.parent);
     };
+    FLEXI_TRY(for_each(merges_, order_, &TableMerge::prepare_triggers));
     FLEXI_TRY(suspend_references(session_.replacing, references_, closes_cycle));
     FLEXI_TRY(for_each(merges_, children_first(), &TableMerge::delete_unreferenced));
     FLEXI_TRY(for_each(merges_, order_, &TableMerge::write));

@@ -15,7 +15,8 @@ namespace flexi::tables {
 struct SqlGroup {
   SinkSessions& sessions;
   std::vector<ReplaceableTable*> tables{};
-  std::vector<StateRow> state_rows{};  ///< one for each table; without a name if there was no database to survey
+  std::vector<StateRow> state_rows{};     ///< one for each table; without a name if there was no database to survey
+  std::vector<TableTriggers> triggers{};  ///< likewise
   std::vector<Reference> references{};
   std::chrono::steady_clock::time_point references_expire_at{};  ///< from then on, they are read again
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tables/sync/table_diff.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "tables/sync/unequal_rows.hpp"
@@ -60,13 +62,19 @@ std::string TableDiff::select_flags() const {
 }
 
 std::string TableDiff::create_changed_rows() {
+  has_changed_rows_ = true;
   return session_.dialect.create_temporary(changed_rows(), tables_.staged);
 }
 
-std::string TableDiff::select_changed_rows() const {
+Names TableDiff::compared_names() const {
   auto selected = names_of_key(tables_.columns);
   for (const auto* column : tables_.key)
     if (!has_name(selected, column->name)) selected.push_back(column->name);
+  return selected;
+}
+
+std::string TableDiff::select_changed_rows() const {
+  const auto selected = compared_names();
   const auto if_new = "CASE WHEN t." + session_.store.quote(tables_.key.front()->name) + " IS NULL THEN ";
   auto fate = if_new + kNewRow;
   if (tables_.version) {
@@ -204,10 +212,41 @@ Result<void> TableDiff::update_changed() {
                           " WHERE " + has_fate(kUpdatedRow) + " AND " + same_key());
 }
 
-std::string TableDiff::count_lost_keys() const {
+Result<void> TableDiff::copy_unwritten_rows() {
+  if (tables_.key.empty()) return core::ok();
+  auto from = fmt::format("{} AS t", tables_.table), condition = is_own();
+  if (has_changed_rows_) {
+    from += fmt::format(" LEFT JOIN {} AS s ON {}", changed_rows(), same_key());
+    condition = both_conditions(condition, fmt::format("coalesce(flexiconnect_fate, {0}) = {0}", kSupersededRow));
+  }
+  return session_.defer(fmt::format("{}SELECT {} FROM {} WHERE {}",
+                                    session_.dialect.create_temporary(unwritten_rows(), tables_.staged),
+                                    session_.quoted(compared_names(), "t."), from,
+                                    condition.empty() ? "true" : condition));
+}
+
+/// Branches of a CASE that give the column's place.
+std::string TableDiff::if_changed(const Checked& checked) const {
+  std::string branches;
+  for (std::size_t place = 0; const auto* column : checked.columns) {
+    const bool checks_null = checked.checks_nulls && !column->is_identity;
+    const auto has_value = checks_null ? "" : fmt::format("s.{} IS NOT NULL", session_.store.quote(column->name));
+    branches += fmt::format(" WHEN {} THEN {}", both_conditions(has_value, differs(*column)), ++place);
+  }
+  return branches;
+}
+
+std::string TableDiff::find_changed_written(const Checked& checked) const {
   if (tables_.key.empty()) return "0";
-  return "(SELECT count(*) FROM " + changed_rows() + " AS s LEFT JOIN " + tables_.table + " AS t ON " + same_key() +
-         " WHERE t." + session_.store.quote(tables_.key.front()->name) + " IS NULL)";
+  return fmt::format("(SELECT coalesce(min(CASE WHEN t.{} IS NULL THEN {} WHEN {} THEN NULL{} END), 0) FROM {} AS s "
+                     "LEFT JOIN {} AS t ON {})",
+                     session_.store.quote(tables_.key.front()->name), kLostKey, has_fate(kSupersededRow),
+                     if_changed(checked), changed_rows(), tables_.table, same_key());
+}
+
+std::string TableDiff::find_changed_unwritten(const Checked& checked) const {
+  return fmt::format("(SELECT coalesce(min(CASE{} END), 0) FROM {} AS s JOIN {} AS t ON {})", if_changed(checked),
+                     unwritten_rows(), tables_.table, same_key());
 }
 
 Result<std::int64_t> TableDiff::limit_deletes(const std::string& parents, const Names& parent_key) {

@@ -28,6 +28,13 @@ class TableDiff {
     const TargetColumn *stamp = nullptr, *version = nullptr;  ///< as in TableContent
   };
 
+  /// The columns that must hold what was staged or copied.
+  struct Checked {
+    Key columns{};
+    bool checks_nulls = false;  ///< otherwise the database may replace NULL, as by the next id
+  };
+  static constexpr std::int64_t kLostKey = -1;
+
   TableDiff(MergeSession& session, Tables tables) : session_(session), tables_(std::move(tables)) {}
 
   /// Sets the counts of new and matched rows, from `old_rows` and `new_rows`.
@@ -41,8 +48,14 @@ class TableDiff {
   core::Result<std::int64_t> count_gone();
   core::Result<void> insert_new();
   core::Result<void> update_changed();
-  /// After both: an expression that counts the written rows whose key has changed.
-  std::string count_lost_keys() const;
+  /// Before both: copies the rows that they will not write, if the table has a key.
+  core::Result<void> copy_unwritten_rows();
+  // After both. These expressions give the place of a column that has changed since, from 1, or else 0.
+  /// Or kLostKey, if the key of a written row has changed.
+  std::string find_changed_written(const Checked& checked) const;
+  std::string find_changed_unwritten(const Checked& checked) const;
+  /// Without a key: whether the table has the staged rows.
+  core::Result<bool> has_equal_rows();
   /// Of the rows that the source lacks, deletes those to which no row refers.
   core::Result<void> delete_unreferenced();
   /// Afterwards, deletes those whose references have gone since.
@@ -59,8 +72,10 @@ class TableDiff {
   std::string if_any_differs() const;
   std::string select_flags() const;
   std::string create_changed_rows();
+  Names compared_names() const;
   std::string select_changed_rows() const;
-  core::Result<bool> has_equal_rows();
+  std::string unwritten_rows() const { return tables_.staged + "_unwritten"; }
+  std::string if_changed(const Checked& checked) const;
   std::string is_gone() const;
   std::string differs(const TargetColumn& column) const;
   core::Result<Key> columns_to_update();
@@ -68,7 +83,8 @@ class TableDiff {
 
   MergeSession& session_;
   const Tables tables_;
-  std::string delete_limit_;  ///< follows is_gone()
+  bool has_changed_rows_ = false;  ///< that temporary table exists
+  std::string delete_limit_;       ///< follows is_gone()
 };
 
 }  // namespace flexi::tables

@@ -246,7 +246,7 @@ StagedKey TableMerge::staged_key() const {
 Result<bool> TableMerge::can_update_at_once(const TableDiff::Tables& tables) {
   if (attempt_.is_trial || !looks_up_rows() || comparison_.new_rows == 0) return false;
   if (deletes_rows() || !content_.parent_key.empty() || partition().is_set() || tables.version) return false;
-  if (content_.filtered_keys) return false;
+  if (content_.filtered_keys || task_.triggers.is_target) return false;
   if (tables.key.empty() || std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
   return session_.dialect.is_plain(options_.table);
 }
@@ -336,31 +336,6 @@ Result<void> TableMerge::with_lookups(const std::function<Result<void>()>& work)
   return session_.dialect.prefer_lookups(false);
 }
 
-Result<bool> TableMerge::may_have_changed_keys() {
-  constexpr std::int64_t kRowsWorthAsking = 1'000;
-  const auto written = changes_.inserted + changes_.updated;
-  if (!diff_ || written == 0 || is_updated_) return false;
-  if (written < kRowsWorthAsking || std::ranges::any_of(key_, &TargetColumn::is_generated)) return true;
-  FLEXI_TRY(const bool is_plain, session_.dialect.is_plain(options_.table));
-  return !is_plain;
-}
-
-/// The next run would delete a row whose key has changed, and insert it again.
-Result<void> TableMerge::check_written_rows() {
-  const auto expected = decision_->state.rows;
-  const bool checks_count = !changes_.is_created && counts_rows() && changes_.inserted + decision_->changes.deleted > 0;
-  FLEXI_TRY(const bool checks_keys, may_have_changed_keys());
-  if (!checks_count && !checks_keys) return core::ok();
-  const auto count = checks_count ? "(SELECT count(*) FROM " + own_rows() + ")" : std::to_string(expected);
-  FLEXI_TRY(const auto found, session_.numbers({count, checks_keys ? diff_->count_lost_keys() : "0"}));
-  if (found[0] != expected)
-    return core::conflict("it would have " + std::to_string(found[0]) + " rows instead of " + std::to_string(expected) +
-                          ": look for a trigger, a rule or another writer");
-  if (found[1] == 0) return core::ok();
-  return core::conflict("a trigger or rule changes the key (" + comma_separated(changes_.key) +
-                        ") of written rows: make the same change in a --step, or choose another --key");
-}
-
 Result<void> TableMerge::save_states(const SyncState& state) {
   if (!partition().is_set()) return session_.save_state(task_.state_row, state, stored_.table);
   const auto next = stored_.after({content_.survey.state, state, changes_.is_created});
@@ -371,6 +346,8 @@ Result<void> TableMerge::save_states(const SyncState& state) {
 Result<void> TableMerge::finish() {
   if (is_skipped_) return core::ok();
   FLEXI_TRY(with_lookups([this] { return check_written_rows(); }));
+  FLEXI_TRY(check_other_rows());
+  FLEXI_TRY(restore_triggers());
   auto state = decision_->state;
   made_text_ = changes_.made_text;
   if (!changes_.is_created) std::ranges::copy(content_.survey.state.made_text, std::back_inserter(made_text_));

@@ -55,6 +55,7 @@ class TableMerge {
     std::size_t index;
     const std::vector<Reference>& references;  ///< of all tables
     const StateRow& state_row;
+    TableTriggers triggers;
   };
 
   TableMerge(MergeSession& session, const Task& task, const MergeAttempt& attempt, const LoadContext& context);
@@ -67,6 +68,8 @@ class TableMerge {
   StagedKey staged_key() const;
   /// @param decision outlives the later phases
   void follow(const Decision& decision) { decision_ = &decision; }
+  /// If any table of the transaction changes.
+  core::Result<void> prepare_triggers();
   /// First, so that their unique values are free for other rows.
   core::Result<void> delete_unreferenced();
   core::Result<void> write();
@@ -107,9 +110,18 @@ class TableMerge {
   core::Result<void> find_erased_column();
   core::Result<void> insert_new();
   core::Result<void> with_lookups(const std::function<core::Result<void>()>& work);
-  core::Result<bool> may_have_changed_keys();
-  core::Result<void> check_written_rows();
   core::Result<void> save_states(const SyncState& state);
+
+  // In table_checks.cpp, with prepare_triggers().
+  bool has_changes() const;
+  core::Error trigger_error(const std::string& changed) const;
+  TableDiff::Checked checked_columns() const;
+  core::Result<bool> may_have_changed_rows();
+  core::Result<void> check_written_rows();
+  /// @param place from TableDiff
+  core::Result<void> refuse_changed_column(const TableDiff::Checked& checked, std::int64_t place) const;
+  core::Result<void> check_other_rows();
+  core::Result<void> restore_triggers();
 
   // In table_staging.cpp, with load().
   bool can_load_in_place() const;
@@ -152,6 +164,8 @@ class TableMerge {
   std::uint64_t last_row_ = 0;                ///< that was given to the writer
   std::unique_ptr<UnchangedRows> unchanged_;  ///< or null
   std::optional<TableDiff> diff_;
+  std::optional<std::int64_t> watched_rows_;  ///< how many a trigger's target had before any table was written
+  Names trigger_restores_;
 };
 
 }  // namespace flexi::tables

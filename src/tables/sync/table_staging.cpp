@@ -21,7 +21,7 @@ bool TableMerge::can_load_in_place() const {
   const auto concerns_it = [this](auto& each) { return each.parent == task_.index || each.child == task_.index; };
   if (attempt_.is_trial || attempt_.stages_all || std::ranges::any_of(task_.references, concerns_it)) return false;
   if (std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
-  if (!is_own().empty()) return false;
+  if (!is_own().empty() || task_.triggers.has_own || task_.triggers.is_target) return false;
   // Only staged rows show that a trigger of the user's changes their key, for example to lower case.
   const bool is_unknown = content_.survey.state.run == 0 && !changes_.is_created;
   if (is_unknown && std::ranges::any_of(key_, [](auto* column) { return column->rules.type == Type::text; }))

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/mysql/write/merge_dialect.hpp"
 
+#include <fmt/format.h>
+
 #include <map>
 #include <utility>
 
@@ -20,6 +22,11 @@ constexpr auto kAllowHashJoins = "SET join_cache_level = 8";
 /// Each table of an EXISTS has an index. MariaDB would copy its keys into a table on disk, which takes three times as
 /// long.
 constexpr auto kLookUpExistence = "SET optimizer_switch = 'exists_to_in=off'";
+
+constexpr auto kSelectTriggerBodies =
+    "SELECT event_object_table, action_statement FROM information_schema.triggers WHERE trigger_schema = DATABASE()";
+constexpr auto kSelectRoutineBodies =
+    "SELECT routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = DATABASE()";
 
 /// Managed servers refuse even a temporary table without a primary key.
 std::string temporary_table_with(const std::string& name, const std::string& index) {
@@ -134,6 +141,25 @@ class MysqlMerge final : public tables::MergeDialect {
     if (!has_join_settings_) return core::ok();
     return session_->defer(prefers ? "SET join_cache_level = 0" : kAllowHashJoins);
   }
+
+  Result<tables::Names> trigger_texts(const tables::Names& names) override {
+    FLEXI_TRY(const auto rows, session_->query(kSelectTriggerBodies));
+    std::map<std::string, std::string> by_table;
+    for (const auto& row : rows) by_table[runtime::in_lower_case(row[0])] += fmt::format("{};", row[1]);
+    tables::Names texts;
+    for (const auto& name : names) texts.push_back(by_table[runtime::in_lower_case(name)]);
+    return texts;
+  }
+
+  Result<std::vector<tables::StoredProgram>> stored_programs() override {
+    FLEXI_TRY(const auto answers, session_->query_all(tables::Names{kSelectTriggerBodies, kSelectRoutineBodies}));
+    std::vector<tables::StoredProgram> programs;
+    for (const auto& answer : answers)
+      for (const auto& row : answer.rows) programs.push_back({row[0], row[1]});
+    return programs;
+  }
+
+  bool may_hide_triggers() const override { return true; }
 
   Result<std::unique_ptr<tables::TargetTable>> open_staging(const std::string& name,
                                                             const tables::Staging& staging) override {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connectors/postgres/write/merge_dialect.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -38,6 +40,31 @@ WHERE lower(relname) = lower(parts[cardinality(parts)]) AND relname <> parts[car
 constexpr const char* kSelectPlainTable = R"(
 SELECT FROM pg_class WHERE oid = $1::text::regclass AND relkind = 'r'
   AND NOT (relhastriggers OR relhasrules OR relhassubclass OR relrowsecurity))";
+
+/// The tables of $1 with their partitions and children, and the triggers and rules of these, apart from foreign keys.
+constexpr const char* kWithTriggers = R"(
+WITH RECURSIVE tree(place, depth, member) AS (
+  SELECT place, 0, to_regclass(name)::oid FROM unnest($1::text[]) WITH ORDINALITY AS wanted(name, place)
+  UNION SELECT place, depth + 1, inhrelid FROM tree JOIN pg_inherits ON inhparent = member),
+fired(place, depth, member, kind, name, enabled, body) AS (
+  SELECT tree.*, 'TRIGGER', tgname, tgenabled, prosrc || ' ' || replace(encode(tgargs, 'escape'), chr(92) || '000', ' ')
+  FROM tree JOIN pg_trigger ON tgrelid = member JOIN pg_proc p ON p.oid = tgfoid WHERE NOT tgisinternal UNION ALL
+  SELECT tree.*, 'RULE', rulename, ev_enabled, substring(pg_get_ruledef(r.oid) FROM ' DO .*')
+  FROM tree JOIN pg_rewrite r ON ev_class = member AND ev_type <> '1'))";
+
+constexpr const char* kSelectTriggerTexts = "SELECT DISTINCT place, body FROM fired WHERE enabled <> 'D'";
+
+/// A statement that sets each for this run, and one that restores it. Those of a parent also change its partitions.
+constexpr const char* kSelectTriggerSwitches = R"(
+SELECT format(alteration, CASE WHEN $2::boolean AND enabled IN ('A', 'R') THEN 'ENABLE ALWAYS' ELSE 'DISABLE' END, member::regclass, kind, name),
+       format(alteration, CASE enabled WHEN 'D' THEN 'DISABLE' WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END, member::regclass, kind, name)
+FROM fired, (VALUES ('ALTER TABLE %2$s %1$s %3$s %4$I')) AS form(alteration) ORDER BY depth)";
+
+constexpr const char* kSelectStoredPrograms = R"(
+SELECT proname::text, prosrc FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+WHERE lanname NOT IN ('internal', 'c') AND pronamespace NOT IN ('pg_catalog'::regnamespace, 'information_schema'::regnamespace)
+UNION SELECT relname::text, proname::text FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid JOIN pg_proc p ON p.oid = tgfoid
+WHERE NOT tgisinternal)";
 
 /// Staged rows must draw no numbers.
 constexpr const char* kSelectStagedDefaults = R"(
@@ -168,6 +195,38 @@ class PostgresMerge final : public tables::MergeDialect {
   Result<bool> is_plain(const std::string& table) override {
     FLEXI_TRY(const auto found, parts_.session.ask({kSelectPlainTable, {pg::text(table)}}));
     return found.size() > 0;
+  }
+
+  Result<tables::Names> trigger_texts(const tables::Names& names) override {
+    const auto sql = fmt::format("{} {}", kWithTriggers, kSelectTriggerTexts);
+    FLEXI_TRY(const auto found, parts_.session.ask({sql, {pg::text_array(names)}}));
+    tables::Names texts(names.size());
+    for (int row = 0; row < found.size(); ++row)
+      texts.at(static_cast<std::size_t>(found.integer(row, 0) - 1)) += fmt::format("{};", found.text(row, 1));
+    return texts;
+  }
+
+  Result<std::vector<tables::StoredProgram>> stored_programs() override {
+    FLEXI_TRY(const auto found, parts_.session.ask({.sql = kSelectStoredPrograms}));
+    std::vector<tables::StoredProgram> programs;
+    for (int row = 0; row < found.size(); ++row)
+      programs.push_back({std::string(found.text(row, 0)), std::string(found.text(row, 1))});
+    return programs;
+  }
+
+  bool can_suspend_triggers() const override { return true; }
+
+  /// session_replication_role would need a superuser, and would also turn off the foreign keys.
+  Result<tables::Names> suspend_triggers(const std::string& table, tables::TriggerMode mode) override {
+    const auto sql = fmt::format("{} {}", kWithTriggers, kSelectTriggerSwitches);
+    const auto as_replica = pg::truth(mode == tables::TriggerMode::replica);
+    FLEXI_TRY(const auto found, parts_.session.ask({sql, {pg::text_array(tables::Names{table}), as_replica}}));
+    tables::Names restores;
+    for (int row = 0; row < found.size(); ++row) {
+      parts_.session.queue(std::string(found.text(row, 0)));
+      restores.emplace_back(found.text(row, 1));
+    }
+    return restores;
   }
 
   /// Unlike a join, EXCEPT needs no index while prefer_lookups() holds.
