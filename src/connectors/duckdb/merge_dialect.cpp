@@ -18,6 +18,7 @@ class DuckdbMerge final : public tables::MergeDialect {
  public:
   explicit DuckdbMerge(MergeParts parts) : parts_(std::move(parts)) {}
 
+  bool has_other_writers() const override { return false; }
   bool rewrites_assigned_columns() const override { return true; }
 
   Result<tables::StateRow> find_state(const std::string& name) override {

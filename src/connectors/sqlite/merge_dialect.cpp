@@ -44,6 +44,13 @@ class SqliteMerge final : public tables::MergeDialect {
     return entry.ownership.owner;
   }
 
+  Result<bool> begin_unlocked() override {
+    FLEXI_TRY(session_->begin_unlocked());
+    return true;
+  }
+
+  Result<bool> lock_database() override { return session_->lock(); }
+
   Result<tables::Names> trigger_texts(const tables::Names& names) override {
     FLEXI_TRY(const auto triggers, stored_programs());
     tables::Names texts(names.size());
@@ -84,6 +91,7 @@ class SqliteMerge final : public tables::MergeDialect {
     }
     FLEXI_TRY(session_->execute("DROP TABLE IF EXISTS temp." + staging.name + "; CREATE TEMP TABLE " + staging.name +
                                 " (" + tables::comma_separated(columns) + ")"));
+    FLEXI_TRY(session_->end_read());
     staging_ = {.name = staging.name};
     return make_target_table(*session_, std::move(table), options_, counts_, &staging_);
   }

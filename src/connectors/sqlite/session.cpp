@@ -226,6 +226,27 @@ Result<void> Session::run_in_background(std::function<Result<void>(const Run&)> 
   });
 }
 
+Result<void> Session::begin_unlocked() {
+  FLEXI_TRY(unlocked_version_, run("PRAGMA data_version"));
+  return execute("BEGIN");
+}
+
+/// A statement that has altered a table has taken the lock, and must not be committed yet.
+Result<void> Session::begin_again(const char* statements) {
+  FLEXI_TRY(finish_background());
+  return sqlite3_txn_state(connection_->handle(), "main") == SQLITE_TXN_WRITE ? core::ok() : execute(statements);
+}
+
+Result<void> Session::end_read() { return unlocked_version_ ? begin_again("COMMIT; BEGIN") : core::ok(); }
+
+Result<bool> Session::lock() {
+  const auto before = std::exchange(unlocked_version_, std::nullopt);
+  if (!before) return true;
+  FLEXI_TRY(begin_again("COMMIT; BEGIN IMMEDIATE"));
+  FLEXI_TRY(const auto version, run("PRAGMA data_version"));
+  return version == *before;
+}
+
 Result<void> Session::finish_background() {
   if (!background_result_) return background_result_;
   auto finished = background_.finish();

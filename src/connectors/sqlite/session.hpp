@@ -10,6 +10,7 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -95,6 +96,13 @@ class Session {
   core::Result<std::vector<std::string>> texts(const std::string& sql, std::initializer_list<Value> parameters = {});
   int changed_rows() const { return connection_->changes(); }
   core::Result<void> roll_back();
+  /// Begins a transaction that writes only temporary tables until lock().
+  core::Result<void> begin_unlocked();
+  /// Within one, lets other writers commit, which outside WAL mode wait for readers. No Statement may be in use.
+  core::Result<void> end_read();
+  /// Makes it an ordinary transaction, unless it is one.
+  /// @return false: another connection has committed since begin_unlocked()
+  core::Result<bool> lock();
 
   core::Result<bool> is_wal();
   /// Whether the file was deleted, renamed or replaced.
@@ -110,6 +118,7 @@ class Session {
  private:
   bool is_stopping() const { return stopping_ && stopping_(); }
   bool wait_for_lock(int attempt);
+  core::Result<void> begin_again(const char* statements);
   core::Result<void> copy_to(Session& copy);
   core::Result<void> finish_background();
   // These do not wait for the background.
@@ -121,6 +130,7 @@ class Session {
   std::unique_ptr<drivers::sqlite::Connection> connection_;
   std::unordered_map<std::string, Statement> statements_;
   std::pair<const std::string, Statement>* last_run_ = nullptr;  ///< saves hashing the same text for each row
+  std::optional<std::int64_t> unlocked_version_;                 ///< of the data, from begin_unlocked() until lock()
   core::Result<void> background_result_ = core::ok();
   runtime::BackgroundJob background_;  ///< last, because it uses the others
 };

@@ -34,8 +34,13 @@ class StoredValues final : public tables::StoredRows {
 
   bool is_scanning() const override { return is_scanning_; }
 
-  /// Each part has a statement of its own, because one that outlives its session would keep the file locked.
   Result<void> scan_part() override {
+    FLEXI_TRY(visit_part());
+    return session_.end_read();
+  }
+
+  /// Each part has a statement of its own, because one that outlives its session would keep the file locked.
+  Result<void> visit_part() {
     constexpr std::int64_t kRowsPerPart = 4'096;
     const auto select = std::string("SELECT ") + kRowIdName + ", " + quoted_names(names_) + " FROM " +
                         quoted_name(table_.name) + " WHERE " + kRowIdName + " > ? ORDER BY 1";
@@ -72,7 +77,7 @@ class StoredValues final : public tables::StoredRows {
     return core::ok();
   }
 
-  /// Nobody else can have written the table. Its primary key may be NULL, and would then not find its row.
+  /// Session::lock() finds other writers. The primary key may be NULL, and would then not find its row.
   Result<std::optional<std::string>> end_list() override {
     const auto key = "(" + quoted_names(staging_.key) + ")";
     FLEXI_TRY(const bool has_null_key, has_rows(session_, others(), "(" + key + " = " + key + ") IS NULL"));

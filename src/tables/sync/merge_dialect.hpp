@@ -87,9 +87,17 @@ class MergeDialect {
   virtual bool stores_times_as_text() const { return false; }
   /// Before a query outside a transaction, which may take long or wait for a lock.
   virtual core::Result<void> allow_long_query() { return core::ok(); }
+  /// Whether other programs can write while it is connected.
+  virtual bool has_other_writers() const { return true; }
+  /// In place of TableStore::begin(), if that keeps the writers of all tables out.
+  /// @return false: it does not, and nothing has begun
+  virtual core::Result<bool> begin_unlocked() { return false; }
+  /// After that, before the first write. The temporary tables stay.
+  /// @return false: somebody else has written the database since
+  virtual core::Result<bool> lock_database() { return true; }
   /// Keeps other runs out until the commit, even if the table does not exist yet.
   virtual core::Result<void> begin_merge(const std::string& /*table*/, const StateRow&, Patience) { return core::ok(); }
-  /// Keeps other writers out until the commit, but not readers.
+  /// Keeps other writers out until the commit, but not readers. They queue behind it, so each attempt waits briefly.
   virtual core::Result<void> exclude_writers(const std::string& /*table*/) { return core::ok(); }
   /// Whether the next statements should find the table's rows by its index, because they concern only a few.
   virtual core::Result<void> prefer_lookups(bool /*prefers*/) { return core::ok(); }

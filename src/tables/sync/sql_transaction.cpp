@@ -128,6 +128,7 @@ class SqlTransaction final : public SinkTransaction {
     attempt_.fits_first |= retry == Retry::fit_first;
     attempt_.stages_all |= retry == Retry::stage_all;
     attempt_.waits_for_rows |= retry == Retry::wait;
+    attempt_.locks_first |= retry == Retry::lock_first;
     attempt_.is_rehearsed |= retry == Retry::rehearse;
     return retry == Retry::rehearse ? Outcome::rehearse : Outcome::again;
   }
@@ -166,7 +167,9 @@ class SqlTransaction final : public SinkTransaction {
   }
 
   Result<void> begin() {
-    FLEXI_TRY(about(0, session_.store.begin()));
+    const bool may_write_nothing = !replaces() && !attempt_.locks_first && (attempt_.is_trial || !has_new_table());
+    FLEXI_TRY(is_unlocked_, may_write_nothing ? session_.dialect.begin_unlocked() : false);
+    FLEXI_TRY(is_unlocked_ ? core::ok() : about(0, session_.store.begin()));
     return session_.replacing.begin_replacing();
   }
 
@@ -220,7 +223,14 @@ class SqlTransaction final : public SinkTransaction {
     return for_each(merges_, order_, &TableMerge::fit);
   }
 
+  /// A table that changes has taken the lock already. The others need only their states to be as they were.
+  Result<void> lock_states() {
+    if (const auto locked = session_.dialect.lock_database(); !locked) return about(0, locked.error());
+    return for_each(merges_, order_, &TableMerge::lock);
+  }
+
   Result<void> publish_merges(std::span<const Decision> decisions) {
+    FLEXI_TRY(is_unlocked_ ? lock_states() : core::ok());
     for (std::size_t i = 0; i < decisions.size(); ++i) merges_[i].follow(decisions[i]);
     FLEXI_TRY(change_rows(decisions));
     FLEXI_TRY(session_.replacing.end_replacing());
@@ -317,6 +327,7 @@ class SqlTransaction final : public SinkTransaction {
   // Of the current attempt.
   MergeAttempt attempt_;
   bool is_staged_ = false;
+  bool is_unlocked_ = false;                  ///< it has begun with MergeDialect::begin_unlocked()
   std::optional<std::size_t> current_table_;  ///< of the store
   Retry retry_ = Retry::none;
   std::vector<Reference> references_;

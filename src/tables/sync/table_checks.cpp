@@ -20,7 +20,7 @@ Result<void> TableMerge::prepare_triggers() {
     FLEXI_TRY(trigger_restores_, session_.dialect.suspend_triggers(options_.table, triggers.mode));
   }
   if (!triggers.is_target) return core::ok();
-  FLEXI_TRY(session_.dialect.exclude_writers(options_.table));
+  FLEXI_TRY(lock_rows());
   FLEXI_TRY(watched_rows_, session_.count(own_rows()));
   return diff_->copy_unwritten_rows();
 }

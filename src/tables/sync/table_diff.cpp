@@ -102,21 +102,37 @@ Result<bool> TableDiff::has_equal_rows() {
   return !differ;
 }
 
+Result<bool> TableDiff::has_staged_rows(bool has_index) {
+  if (tables_.key.empty()) return has_equal_rows();
+  const auto written = fmt::format("({}) AS c WHERE NOT {}", select_changed_rows(), has_fate(kSupersededRow));
+  if (has_index) {
+    FLEXI_TRY(const bool differs, session_.exists(written));
+    return !differs;
+  }
+  FLEXI_TRY(const auto count, session_.count(written));
+  return count == 0;
+}
+
 Result<void> TableDiff::compare(Comparison& comparison) {
   auto& changes = comparison.changes;
   changes.inserted = comparison.new_rows;
   if (comparison.new_rows == 0) return core::ok();
-  if (tables_.key.empty()) {
-    FLEXI_TRY(const bool is_equal, comparison.old_rows == comparison.new_rows ? has_equal_rows() : false);
-    if (is_equal) changes.unchanged = std::exchange(changes.inserted, 0);
+  auto is_equal = tables_.is_equal;
+  if (tables_.key.empty() && !is_equal.has_value()) {
+    FLEXI_TRY(is_equal, comparison.old_rows == comparison.new_rows ? has_equal_rows() : false);
+  }
+  if (is_equal == true && !tables_.version) {
+    changes.unchanged = std::exchange(changes.inserted, 0);
     return core::ok();
   }
-  FLEXI_TRY(session_.defer(create_changed_rows() + select_changed_rows()));
+  if (tables_.key.empty()) return core::ok();
+  FLEXI_TRY(is_equal == true ? core::ok() : session_.defer(create_changed_rows() + select_changed_rows()));
+  const auto changed = has_changed_rows_ ? changed_rows() : fmt::format("({}) AS changed", select_changed_rows());
   const std::string is_elsewhere = "flexiconnect_elsewhere = 1";
   Names counted{has_fate(kNewRow), has_fate(kUpdatedRow), has_fate(kSupersededRow), is_elsewhere,
                 both_conditions(is_elsewhere, has_fate(kUpdatedRow))};
   for (auto& condition : counted) condition = "count(CASE WHEN " + condition + " THEN 1 END)";
-  FLEXI_TRY(const auto counts, session_.numbers(counted, changed_rows()));
+  FLEXI_TRY(const auto counts, session_.numbers(counted, changed));
   changes.inserted = counts[0];
   changes.updated = counts[1];
   changes.superseded = counts[2];

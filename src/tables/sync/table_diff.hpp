@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +13,7 @@ namespace flexi::tables {
 
 /// Compares a table with its staging table, and writes what differs. The database does all of that, so two values are
 /// equal if it would store the same.
-/// Lifetime/threads: one transaction, which keeps other writers out
+/// Lifetime/threads: one transaction, which keeps other writers out before it writes
 class TableDiff {
  public:
   struct Tables {
@@ -26,6 +27,7 @@ class TableDiff {
     std::string partition{};    ///< MergeSession::condition_of(). A key also matches the rows of other partitions
     std::string source_keys{};  ///< has TableContent::source_keys. Empty: the staged rows are all
     const TargetColumn *stamp = nullptr, *version = nullptr;  ///< as in TableContent
+    std::optional<bool> is_equal{};                           ///< what has_staged_rows() has found
   };
 
   /// The columns that must hold what was staged or copied.
@@ -37,6 +39,9 @@ class TableDiff {
 
   TableDiff(MergeSession& session, Tables tables) : session_(session), tables_(std::move(tables)) {}
 
+  /// Whether none of them would be inserted or updated. It only reads, so it locks no row.
+  /// @param has_index on the key, so that it can stop at the first difference
+  core::Result<bool> has_staged_rows(bool has_index);
   /// Sets the counts of new and matched rows, from `old_rows` and `new_rows`.
   core::Result<void> compare(Comparison& comparison);
   /// Instead of compare() and update_changed(), which would each fetch the rows' pages. Only for a plain table with a

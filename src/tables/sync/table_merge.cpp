@@ -111,6 +111,7 @@ Result<bool> TableMerge::approve(const ColumnChanges& planned) {
     planned_text_ = planned.made_text;
     return false;
   }
+  FLEXI_TRY(lock_database());
   if (!attempt_.commits_ddl) return true;
   if (!attempt_.is_rehearsed && !changes_.drift().empty()) return again(Retry::rehearse);
   FLEXI_TRY(save_made_text(planned.made_text));
@@ -144,9 +145,36 @@ Result<void> TableMerge::find_key() {
 
 bool TableMerge::has_primary_key() const { return std::ranges::is_permutation(changes_.key, primary_key_); }
 
+Result<void> TableMerge::lock_database() {
+  FLEXI_TRY(const bool is_unwritten, session_.dialect.lock_database());
+  if (!is_unwritten) return again(Retry::lock_first);
+  return core::ok();
+}
+
+Result<void> TableMerge::lock_rows() {
+  if (std::exchange(is_locked_, true) || is_hidden_ || attempt_.is_trial) return core::ok();
+  FLEXI_TRY(lock_database());
+  return session_.dialect.exclude_writers(options_.table);
+}
+
+/// If it is, the run writes no row, and a later write by somebody else is like one after the run.
+Result<std::optional<bool>> TableMerge::is_equal_without_lock() {
+  const bool needs_answer = session_.dialect.has_other_writers() && !attempt_.is_trial && !changes_.is_created;
+  const auto stored_rows = unchanged_ ? unchanged_->stored_rows() : content_.survey.rows;
+  const bool has_other_size = deletes_rows() ? comparison_.new_rows != stored_rows
+                                             : content_.source_keys && content_.source_keys->size() != stored_rows;
+  if (!needs_answer || attempt_.locks_first || has_other_size || content_.filtered_keys) return std::optional<bool>();
+  std::optional<bool> is_equal = true;
+  const auto compare = [&]() -> Result<void> {
+    FLEXI_TRY(is_equal, TableDiff(session_, diff_tables(!key_.empty())).has_staged_rows(has_primary_key()));
+    return core::ok();
+  };
+  FLEXI_TRY(comparison_.new_rows > 0 ? with_lookups(compare) : core::ok());
+  return is_equal;
+}
+
 Result<void> TableMerge::count_old_rows() {
   if (is_hidden_) return core::ok();
-  FLEXI_TRY(attempt_.is_trial ? core::ok() : session_.dialect.exclude_writers(options_.table));
   if (!counts_rows()) {
     FLEXI_TRY(const bool has_rows, session_.exists(own_rows()));
     comparison_.old_rows = content_.survey.rows;
@@ -194,15 +222,7 @@ Result<void> TableMerge::find_key_problem() {
   return core::ok();
 }
 
-Result<void> TableMerge::compare() {
-  comparison_.is_complete = !is_skipped_;
-  if (is_skipped_) return core::ok();
-  choose_columns();
-  if (is_in_place_) return core::ok();
-  FLEXI_TRY(count_old_rows());
-  FLEXI_TRY(find_key_problem());
-  if (comparison_.key_problem && !deletes_rows()) return core::ok();
-  const bool matches_rows = !key_.empty() && !comparison_.key_problem;
+TableDiff::Tables TableMerge::diff_tables(bool matches_rows) {
   TableDiff::Tables tables{.table = sql_name(), .staged = staging().name, .key = matches_rows ? key_ : Key()};
   tables.condition = content_.survey.condition;
   tables.partition = is_in_partition();
@@ -214,6 +234,22 @@ Result<void> TableMerge::compare() {
     const auto* column = has_name(ignored_, name) ? nullptr : table_.find(name);
     if (column && (!column->is_generated || column->is_identity)) tables.columns.push_back(column);
   }
+  return tables;
+}
+
+Result<void> TableMerge::compare() {
+  comparison_.is_complete = !is_skipped_;
+  if (is_skipped_) return core::ok();
+  choose_columns();
+  if (is_in_place_) return core::ok();
+  FLEXI_TRY(const auto is_equal, is_equal_without_lock());
+  FLEXI_TRY(is_equal == true ? core::ok() : lock_rows());
+  FLEXI_TRY(count_old_rows());
+  FLEXI_TRY(find_key_problem());
+  if (comparison_.key_problem && !deletes_rows()) return core::ok();
+  const bool matches_rows = !key_.empty() && !comparison_.key_problem;
+  auto tables = diff_tables(matches_rows);
+  if (!comparison_.key_problem) tables.is_equal = is_equal;
   for (const auto& reference : task_.references) {
     if (reference.parent != task_.index) continue;
     if (!matches_rows && comparison_.old_rows > 0)
@@ -226,6 +262,9 @@ Result<void> TableMerge::compare() {
   } else if (content_.source_keys || content_.filtered_keys) {
     FLEXI_TRY(comparison_.orphans, diff_->count_gone());
   }
+  const auto gone =
+      deletes_rows() ? comparison_.old_rows - comparison_.matched_rows() : comparison_.orphans.value_or(0);
+  if (!is_locked_ && (changes_.inserted + changes_.updated > 0 || gone != 0)) return again(Retry::lock_first);
   comparison_.text_key = staged_key().text_columns();
   return matches_rows || comparison_.old_rows == changes_.unchanged ? core::ok() : find_erased_column();
 }
@@ -244,7 +283,7 @@ StagedKey TableMerge::staged_key() const {
 
 /// No other statement has to precede the update, and a rollback undoes all of its effects.
 Result<bool> TableMerge::can_update_at_once(const TableDiff::Tables& tables) {
-  if (attempt_.is_trial || !looks_up_rows() || comparison_.new_rows == 0) return false;
+  if (attempt_.is_trial || !is_locked_ || !looks_up_rows() || comparison_.new_rows == 0) return false;
   if (deletes_rows() || !content_.parent_key.empty() || partition().is_set() || tables.version) return false;
   if (content_.filtered_keys || task_.triggers.is_target) return false;
   if (tables.key.empty() || std::ranges::any_of(table_.columns, &TargetColumn::is_generated)) return false;
@@ -325,7 +364,7 @@ Result<void> TableMerge::delete_remaining() {
 /// Without an index, a lookup would scan the table for each row.
 bool TableMerge::looks_up_rows() const {
   constexpr std::int64_t kMinRowsPerLookup = 20;
-  const bool are_few = comparison_.new_rows * kMinRowsPerLookup < comparison_.old_rows;
+  const bool are_few = comparison_.new_rows * kMinRowsPerLookup < content_.survey.rows;
   return !counts_rows() && are_few && has_primary_key();
 }
 

@@ -23,12 +23,13 @@ class UnmatchedRows;
 /// Why an attempt has ended early, although nothing is wrong.
 enum class Retry {
   none,
-  fit_first,  ///< a row may not fit the table
-  stage_all,  ///< it should have staged every row, for example to explain a refused key
-  rehearse,   ///< it was about to alter a table, where no rollback would undo that
-  wait,       ///< the source is slow, and should keep no transaction open
-  search,     ///< its RowSearch needs another attempt
-  widen,      ///< the store widens a column before the next transaction
+  fit_first,   ///< a row may not fit the table
+  stage_all,   ///< it should have staged every row, for example to explain a refused key
+  rehearse,    ///< it was about to alter a table, where no rollback would undo that
+  wait,        ///< the source is slow, and should keep no transaction open
+  search,      ///< its RowSearch needs another attempt
+  widen,       ///< the store widens a column before the next transaction
+  lock_first,  ///< it has compared without the lock, and that comparison cannot be published
 };
 
 /// How a transaction goes about its tables. The first assumes the usual case, and its Retry says what else to try.
@@ -38,6 +39,7 @@ struct MergeAttempt {
   bool stages_all = false;   ///< otherwise not unchanged rows, nor those of a table that keeps none of its own
   bool is_trial = false;     ///< it changes nothing
   bool is_rehearsed = false;
+  bool locks_first = false;     ///< otherwise other writers are kept out only once a row is known to change
   bool is_repeated = false;     ///< an earlier one has ended with a Retry
   bool waits_for_rows = false;  ///< otherwise they may be loaded while the source is being read
 };
@@ -101,7 +103,12 @@ class TableMerge {
   core::Result<bool> approve(const ColumnChanges& planned);
   core::Result<void> save_made_text(const Names& columns);
   core::Result<void> find_key();
+  core::Result<void> lock_database();
+  core::Result<void> lock_rows();
+  /// None: it has not been compared, because it probably changes or is locked anyway.
+  core::Result<std::optional<bool>> is_equal_without_lock();
   core::Result<void> count_old_rows();
+  TableDiff::Tables diff_tables(bool matches_rows);
   void choose_columns();
   const TargetColumn* choose_version();
   core::Result<void> find_key_problem();
@@ -160,6 +167,7 @@ class TableMerge {
   Key key_;
   bool is_skipped_ = false, is_in_place_ = false, may_repeat_key_ = true;
   bool is_hidden_ = false;                    ///< this transaction has created the table, so no other can see it
+  bool is_locked_ = false;                    ///< against other writers, or it needs no lock
   bool is_updated_ = false;                   ///< compare() has already updated the rows of this plain table
   std::uint64_t last_row_ = 0;                ///< that was given to the writer
   std::unique_ptr<UnchangedRows> unchanged_;  ///< or null

@@ -112,7 +112,10 @@ Result<void> TableMerge::check_partition() {
 
 Result<void> TableMerge::load_in_place() {
   constexpr std::int64_t kRowsWorthLaterKey = 10'000;
+  const bool stays_empty = content_.rows->size() == 0 && content_.survey.rows == 0 && !attempt_.locks_first;
+  FLEXI_TRY(stays_empty ? core::ok() : lock_rows());
   FLEXI_TRY(count_old_rows());
+  if (comparison_.old_rows > 0 && stays_empty) return again(Retry::lock_first);
   if (comparison_.old_rows > 0 && !key_.empty()) return again(Retry::stage_all);
   if (comparison_.old_rows > 0) {
     FLEXI_TRY(session_.replacing.watch_keys(options_.table, /*loses_keys=*/true));

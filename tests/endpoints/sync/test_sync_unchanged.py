@@ -49,6 +49,7 @@ def test_a_field_of_a_later_row_is_compared_in_all_rows(db, tmp_path):
 def test_a_row_that_is_edited_during_the_run_is_repaired(db, tmp_path, count):
     path = csv_file(tmp_path, "id,n", *(f"{n},{n}" for n in range(1, count + 1)))
     sync(tmp_path, path, db.address("t"), "--key=id")
+    csv_file(tmp_path, "id,n", *(f"{n},{n}" for n in range(1, count + 2)))  # only a run that writes takes the lock
     with db.connect() as connection, connection.cursor() as editor:
         editor.execute("BEGIN; UPDATE t SET n = 0 WHERE id = 1")
         with syncing(tmp_path, path, db.address("t")) as process:
@@ -57,7 +58,7 @@ def test_a_row_that_is_edited_during_the_run_is_repaired(db, tmp_path, count):
             )
             editor.execute("COMMIT")
             assert json.loads(process.communicate(timeout=60)[0])["updated"] == 1
-    assert rows(db) == [(n, n) for n in range(1, count + 1)]
+    assert rows(db) == [(n, n) for n in range(1, count + 2)]
 
 
 def test_a_column_that_begins_with_null_does_not_end_the_scan_early(db, tmp_path):

@@ -66,6 +66,18 @@ WHERE lanname NOT IN ('internal', 'c') AND pronamespace NOT IN ('pg_catalog'::re
 UNION SELECT relname::text, proname::text FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid JOIN pg_proc p ON p.oid = tgfoid
 WHERE NOT tgisinternal)";
 
+/// A waiting LOCK blocks all later writers, so it steps aside after each attempt. The whole takes about ten seconds.
+constexpr const char* kTryLock = R"(BEGIN
+  FOR attempt IN 1..10 LOOP
+    BEGIN
+      PERFORM set_config('lock_timeout', (80 * attempt)::text, true);
+      {};
+      RETURN;
+    EXCEPTION WHEN lock_not_available THEN PERFORM pg_sleep(0.4);
+    END;
+  END LOOP;
+END)";
+
 /// Staged rows must draw no numbers.
 constexpr const char* kSelectStagedDefaults = R"(
 SELECT string_agg(format('ALTER %I SET DEFAULT %s', attname, pg_get_expr(adbin, adrelid)), ', ')
@@ -184,7 +196,11 @@ class PostgresMerge final : public tables::MergeDialect {
 
   Result<void> exclude_writers(const std::string& table) override {
     if (parts_.catalog.table().kind == 'v') return core::invalid_argument("a view cannot be replaced: name its table");
-    return defer({"LOCK " + table + " IN EXCLUSIVE MODE"});
+    const auto lock = fmt::format("LOCK {} IN EXCLUSIVE MODE", table);
+    // The last attempt outlasts the default deadlock_timeout, after which autovacuum gives way.
+    FLEXI_TRY(defer({fmt::format("DO {}", quoted_literal(fmt::format(kTryLock, lock))),
+                     "SET LOCAL lock_timeout = '1500ms'", lock}));
+    return allow_long_query();
   }
 
   Result<void> prefer_lookups(bool prefers) override {

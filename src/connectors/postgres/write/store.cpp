@@ -305,8 +305,8 @@ class PostgresStore final : public tables::TableStore, public tables::ReplacingS
   }
 
   Result<void> lock_rows(const std::string& table) override {
-    if (rows_.table().kind == 'v') return core::invalid_argument("a view cannot be replaced: name its table");
-    FLEXI_TRY(run_long("LOCK " + table + " IN EXCLUSIVE MODE"));
+    FLEXI_TRY(merge_->exclude_writers(table));
+    FLEXI_TRY(run_long("SELECT 1"));  // sends the deferred statements
     return core::ok();
   }
 
