@@ -4351,6 +4351,8 @@ components:
               attempts: {type: integer, minimum: 0}
               reason: {type: string}
               outputs: {type: array, items: {type: string}, description: "The ids of the first 1,000 retained messages that steps or `action:` made of it"}
+              payload: {type: string, description: "What this destination got, if a correction has made it differ from the message's `payload`"}
+              payload_base64: {type: string, description: "Its exact bytes, if they are not UTF-8"}
               timeline: {type: array, items: {$ref: "#/components/schemas/MessageEvent"}}
             additionalProperties: false
       additionalProperties: false

@@ -62,6 +62,7 @@ struct MessageDetails {
   struct Destination {
     core::Receipt receipt;
     std::vector<core::AttemptRow> attempts{};
+    std::optional<std::string> payload{};  ///< only if it differs from that of `message`
   };
   std::string action;
   std::optional<Message> message{};  ///< none: retention has deleted it

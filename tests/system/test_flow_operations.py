@@ -238,6 +238,60 @@ def test_replay_keeps_or_renews_ids(serve, make_webhook):
     assert webhook.requests[3]["body"] == webhook.requests[0]["body"]
 
 
+def correct(server, message_id, label, amount):
+    server.expect_dead_letters(1)
+    answer = server.http.post(f"/dlq/{message_id}/replay", params={"action": label}, json={"payload": {"n": amount}})
+    assert answer.status_code < 300, answer.text
+
+
+@pytest.mark.parametrize("origin", ["caller", "source"])
+def test_a_correction_stays_with_its_destination(serve, make_webhook, tmp_path, origin):
+    def amounts(webhook):
+        return [json.loads(request["body"])["n"] for request in webhook.requests]
+
+    erp, bank = make_webhook(), make_webhook()
+    erp.script.append(REJECTED)
+    append(tmp_path / "in", ['{"n":5000}'] if origin == "source" else [])
+    server = serve(action(sources=[SHOP], to=[{"name": "bank", "url": bank.url}, {"name": "erp", "url": erp.url}]))
+    if origin == "caller":
+        server.send({"n": 5000})
+    message_id = server.expect_dead_letters(1)[0]["id"]
+    correct(server, message_id, "orders@erp", 500)
+    server.expect_ledger(stored=2)
+    replays = [["orders@erp"], ["orders@bank"], ["orders@erp", "--new-ids"], ["orders@erp"]]
+    for stored, arguments in enumerate(replays, start=3):
+        assert replay(server, "--yes", "--to", *arguments)["replayed"] == 1
+        server.expect_ledger(stored=stored)
+    assert (amounts(erp), amounts(bank)) == ([5000, 500, 500, 500, 500], [5000, 5000])
+
+    answer = server.http.get(f"/flows/messages/{message_id}")
+    check(answer, "get", "/flows/messages/{id}")
+    message = answer.json()["data"]
+    assert [json.loads(each.get("payload", message["payload"]))["n"] for each in message["destinations"]] == [5000, 500]
+    assert 'payload{"n":500}' in server.cli("messages", "show", message_id).replace(" ", "")
+
+
+def test_a_deleted_correction_does_not_bring_the_original_back(serve, make_webhook):
+    erp = make_webhook()
+    erp.script.append(REJECTED)
+    to = [{"name": "bank", "url": make_webhook(UNAVAILABLE).url}, {"name": "erp", "url": erp.url}]
+    server = serve(action(to=to, retention="0s"))
+    correct(server, server.send({"n": 5000}), "orders@erp", 500)
+    server.expect_ledger(stored=1)
+    until(lambda: len(search(server)) == 1, "only the original is left, for which the bank waits")
+    refused = server.http.post("/flows/replay", json={"to": "orders@erp", "confirm": True})
+    assert (refused.status_code, "deleted the correction" in refused.text) == (409, True)
+
+
+def test_a_discarded_letter_keeps_its_time_and_payload(serve, make_webhook):
+    server = serve(action(to=[make_webhook(REJECTED).url]))
+    message_id = server.send(17)
+    [letter] = server.expect_dead_letters(1)
+    server.cli("dlq", "discard", "--all", "--yes")
+    message = server.get(f"/flows/messages/{message_id}")
+    assert (message["destinations"][0]["timeline"][0]["at"], message["payload"]) == (letter["accepted_at"], "17")
+
+
 def test_dead_letters_are_handled_by_group(serve, make_webhook):
     webhook = make_webhook()
     webhook.script.extend(

@@ -137,6 +137,7 @@ void print_message(const json::object& message) {
     std::cout << "\n"
               << format_table({{shown_label(text(destination, "label")), text(destination, "state"),
                                 text(destination, "reason")}});
+    if (destination.contains("payload")) std::cout << "  payload " << printable(text(destination, "payload")) << "\n";
     rows.clear();
     for (const auto& each : list(destination, "timeline")) {
       const auto& event = each.as_object();

@@ -90,6 +90,13 @@ Result<void> add_scanned_occurrences(Flow& flow, core::PositionId id, std::span<
   return core::ok();
 }
 
+/// @return null if none is addressed to the cursor
+const core::KeyRow* newest_occurrence(std::span<const core::KeyRow> occurrences, core::RowId cursor) {
+  const auto is_addressed = [cursor](auto& key) { return std::ranges::contains(key.targets, cursor); };
+  const auto newest = std::find_if(occurrences.rbegin(), occurrences.rend(), is_addressed);
+  return newest == occurrences.rend() ? nullptr : &*newest;
+}
+
 void describe_origin(Receipt& receipt, const core::Entry& entry) {
   receipt.accepted_at = entry.accepted_at;
   receipt.hops = entry.hops;
@@ -103,13 +110,10 @@ Result<std::vector<Disposition>> find_dispositions(Flow& flow, std::string_view 
                                                    std::span<const core::KeyRow> occurrences) {
   std::map<core::RowId, Disposition> by_cursor;
   for (const auto& cursor : flow.cursors()) {
-    const auto is_addressed = [&cursor](auto& key) {
-      return std::count(key.targets.begin(), key.targets.end(), cursor.id) > 0;
-    };
-    const auto newest = std::find_if(occurrences.rbegin(), occurrences.rend(), is_addressed);
-    if (newest == occurrences.rend()) continue;
+    const auto* newest = newest_occurrence(occurrences, cursor.id);
+    if (!newest) continue;
     FLEXI_TRY(auto receipt, journal_receipt(flow, cursor, *newest));
-    if (receipt.state != Receipt::State::unknown) by_cursor[cursor.id] = {cursor.id, std::move(receipt), &*newest};
+    if (receipt.state != Receipt::State::unknown) by_cursor[cursor.id] = {cursor.id, std::move(receipt), newest};
   }
   // Read last: a sender may set the record aside at any moment, while only the holder of the write lock releases it.
   FLEXI_TRY(const auto held, flow.environment().journal.find_held(id));
@@ -157,25 +161,31 @@ Result<MessageDetails> find_flow_message(Flow& flow, const core::MessageId& id, 
   if (detail == Detail::all) {
     FLEXI_TRY(attempts, flow.environment().journal.find_attempts(text));
   }
-  const auto describe = [&](Receipt& receipt, const core::Entry& entry) {
-    describe_origin(receipt, entry);
-    if (detail != Detail::all || details.message) return;
-    details.message = copy_message(details.action, entry, std::string::npos);
-    details.entry = entry.encode();
+  const auto describe = [&](MessageDetails::Destination& destination, const core::Entry& entry) {
+    describe_origin(destination.receipt, entry);
+    if (detail != Detail::all) return;
+    auto own = copy_message(details.action, entry, std::string::npos);
+    if (!details.message) {
+      details.message = std::move(own);
+      details.entry = entry.encode();
+    } else if (own.content.bytes != details.message->content.bytes) {
+      destination.payload = std::move(own.content.bytes);
+    }
   };
   for (auto& [cursor, receipt, key, held_entry] : dispositions) {
     receipt.id = id;
     receipt.action = flow.cursor(cursor).identity.label;
     receipt.where = "queue";
     receipt.way = core::to_string(core::Via::amqp);
-    if (!held_entry.empty()) describe(receipt, core::Entry::decode(held_entry));
+    auto& destination = details.destinations.emplace_back(MessageDetails::Destination{std::move(receipt)});
+    if (!held_entry.empty()) describe(destination, core::Entry::decode(held_entry));
+    else if (!key) key = newest_occurrence(occurrences, cursor);  // a discarded letter has no entry of its own
     if (key) {
-      receipt.accepted_at = key->at;
+      destination.receipt.accepted_at = key->at;
       FLEXI_TRY(const auto row, read_retained(flow, key->offset));
       if (row && row->first <= key->offset)
-        describe(receipt, with_context(rendered(*row->batch)[key->offset - row->first], *row));
+        describe(destination, with_context(rendered(*row->batch)[key->offset - row->first], *row));
     }
-    auto& destination = details.destinations.emplace_back(MessageDetails::Destination{std::move(receipt)});
     std::ranges::copy_if(attempts, std::back_inserter(destination.attempts), [cursor = cursor](auto& attempt) {
       return attempt.cursor == cursor;
     });

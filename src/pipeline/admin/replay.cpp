@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "pipeline/admin/corrections.hpp"
 #include "pipeline/admin/message_filter.hpp"
 #include "pipeline/cluster/part_router.hpp"
 #include "pipeline/ids.hpp"
@@ -192,7 +193,10 @@ class PartsReplay {
       if (!input.must_read()) continue;
       FLEXI_TRY(read(input, progress));
     }
-    FLEXI_TRY(const auto batches, take_oldest(progress));
+    FLEXI_TRY(auto batches, take_oldest(progress));
+    for (auto& batch : batches) {
+      FLEXI_TRY(batch, with_corrections(batch, parts_, to_));
+    }
     for (std::size_t part = 0; part < batches.size(); ++part) {
       if (batches[part].empty()) continue;
       FLEXI_TRY(append_copies(*parts_[part], batches[part], in_part(to_, part), order_.new_ids));

@@ -117,6 +117,7 @@ void write_timeline(JsonWriter& json, const pipeline::MessageDetails::Destinatio
       .field("state", name_of_state(state))
       .field("attempts", receipt.attempts);
   if (!receipt.reason.empty()) json.field("reason", receipt.reason);
+  if (destination.payload) write_bytes(json, "payload", *destination.payload);
   const auto begin_event = [&json](std::string_view event, core::Timestamp at) {
     json.begin_object().field("event", event).field("at", core::to_rfc3339(at));
   };
