@@ -5,7 +5,7 @@ import datetime
 import socket
 
 import pytest
-from flow_support import action, copy, lines, serve  # noqa: F401
+from flow_support import UNAVAILABLE, action, copy, lines, make_webhook, serve  # noqa: F401
 from program import run_cli
 from waiting import eventually
 
@@ -101,6 +101,27 @@ def test_a_sync_ends_at_its_timeout(serve):
         server = serve(action("a", [address], to=["out.csv"], sync=True, timeout="200ms"))
         server.send({}, "a")
         assert "the timeout of 200ms has passed" in server.expect_dead_letters(1)[0]["reason"]
+
+
+@pytest.mark.slow
+def test_a_job_outlasts_an_outage_of_its_api(serve, make_webhook, tmp_path):
+    """A run gives up after 30 seconds."""
+    api, locked = make_webhook(UNAVAILABLE), make_webhook((401, b"", {}))
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        urls = {"busy": api.address, "gone": f"http://127.0.0.1:{closed.getsockname()[1]}/t", "locked": locked.address}
+        jobs = [action(name, [f"{url}#method=POST"], to=[f"{name}.csv"], sync=True) for name, url in urls.items()]
+        server = serve("".join(jobs))
+        runs = {name: server.send({}, name) for name in urls}
+        eventually(
+            lambda: all(flow["destinations"][0]["job"].get("last_run_failed") for flow in server.get("/flows")),
+            "each has failed",
+            seconds=90,
+        )
+        api.always = (200, b'[{"n":1}]', {})
+        server.expect_receipt(runs["busy"], "stored")
+        assert [server.state_of(runs[name]) for name in ("gone", "locked")] == ["queued", "dead_lettered"]
+    assert lines(tmp_path / "busy.csv") == ["n", "1"]
 
 
 def test_a_pause_cancels_the_run_and_a_resume_repeats_it(serve, tmp_path):
