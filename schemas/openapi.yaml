@@ -2613,6 +2613,7 @@ paths:
                 key: {type: string}
                 id: {type: string, description: "A retained message, instead of `payload`"}
                 answer: {type: string, description: "The JSON that every `call` is answered with"}
+                table: {type: string, description: "Of a sync job: the table of the row. Required if its settings name several"}
               additionalProperties: false
             example: {action: orders, steps: ["select $.id"], payload: '{"id":17}'}
       responses:
@@ -4282,6 +4283,15 @@ components:
         from: {type: object, additionalProperties: {type: string}, description: "Without a message: the addresses of the named sources, without secrets"}
         to: {type: object, additionalProperties: {type: string}, description: The same for the destinations}
         steps: {type: array, items: {type: string}}
+        job:
+          type: object
+          description: Only of a sync job
+          required: [table, table_steps, tables]
+          properties:
+            table: {type: string, description: Whose settings apply; empty if all tables have the same}
+            table_steps: {type: integer, minimum: 0, description: "How many of the first `steps` are its exclusions, filters, masks and own steps"}
+            tables: {type: array, items: {type: string}, description: Those that the job's settings name}
+          additionalProperties: false
         error: {$ref: "#/components/schemas/StepError"}
         diagnostics: {$ref: "#/components/schemas/Diagnostics"}
         inputs:

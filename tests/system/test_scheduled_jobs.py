@@ -2,11 +2,13 @@
 """Actions with `replace` and `schedule`, and the other settings that are flags of `copy`."""
 
 import datetime
+import json
 import socket
 
 import pytest
 from flow_support import UNAVAILABLE, action, copy, lines, make_webhook, serve  # noqa: F401
 from program import run_cli
+from test_openapi import check
 from waiting import eventually
 
 JOB = {"replace": True, "schedule": "0 3 29 2 *?zone=UTC"}
@@ -122,6 +124,36 @@ def test_a_job_outlasts_an_outage_of_its_api(serve, make_webhook, tmp_path):
         server.expect_receipt(runs["busy"], "stored")
         assert [server.state_of(runs[name]) for name in ("gone", "locked")] == ["queued", "dead_lettered"]
     assert lines(tmp_path / "busy.csv") == ["n", "1"]
+
+
+def test_the_preview_of_a_job_has_what_its_run_writes(serve, tmp_path):
+    rows = {"users": {"id": 1, "email": "a@x", "password": "p", "Pin": "7"}, "orders": {"id": 2, "email": "b@x"}}
+    (tmp_path / "in").mkdir()
+    for table, row in rows.items():
+        (tmp_path / f"in/{table}.jsonl").write_text(json.dumps(row) + "\n")
+    rules = {"masks": ["users.email=upper($.email)"], "where": ["orders:$.id < 5"], "exclude_columns": ["users.pin"]}
+    server = serve(
+        action("a", ["in/*.jsonl"], to=["a.db"], sync=True, steps=["set $.seen = $.email"], **rules)
+        + action("a.tables.users", steps=["remove $.password"])
+    )
+    run = server.send({}, "a")
+    server.expect_receipt(run, "stored")
+    for table, row in rows.items():
+        written = copy(tmp_path, "a.db", "-", "--table", table).stdout
+        answer = server.http.post("/flows/try", json={"action": "a", "table": table, "payload": json.dumps(row)})
+        check(answer, "post", "/flows/try")
+        [record] = answer.json()["data"]["inputs"][0]["destinations"][0]["records"]
+        tried = json.loads(run_cli("try", "a", f"in/{table}.jsonl", "--json", "--table", table, cwd=tmp_path).stdout)
+        assert json.loads(record["payload"]) == json.loads(written)
+        assert tried["inputs"] == answer.json()["data"]["inputs"]
+    for request, advice in (({"payload": "{}"}, "orders or users"), ({"id": run}, "only starts a run")):
+        assert advice in server.http.post("/flows/try", json={"action": "a"} | request).json()["message"]
+
+
+def test_the_preview_of_a_job_with_one_table_needs_no_name(tmp_path):
+    (tmp_path / "flexiconnect.toml").write_text(action("a", ["t.csv"], to=["a.db"], sync=True, masks=["v=upper($.v)"]))
+    tried = json.loads(run_cli("try", "a", "--json", "--whole", stdin='{"v":"x"}', cwd=tmp_path).stdout)
+    assert tried["inputs"][0]["destinations"][0]["records"][0]["payload"] == '{"v":"X"}'
 
 
 def test_a_pause_cancels_the_run_and_a_resume_repeats_it(serve, tmp_path):

@@ -23,7 +23,7 @@ namespace json = boost::json;
 namespace {
 
 struct TryOptions {
-  std::string action{}, id{}, answer{}, expect{}, destination{};
+  std::string action{}, id{}, answer{}, expect{}, destination{}, table{};
   std::vector<std::string> steps{};
   TryInput input{};
   bool calls = false;
@@ -81,7 +81,7 @@ int show_preview(json::object preview, const TryOptions& options, bool as_json) 
 core::Result<std::string> preview_locally(const Settings& settings, const TryOptions& options) {
   const auto action = settings.actions.find(options.action);
   if (action == settings.actions.end()) return core::not_found("the settings have no action " + options.action);
-  PreviewRequest request{.action = options.action};
+  PreviewRequest request{.action = options.action, .table = options.table};
   if (!options.steps.empty()) request.steps = options.steps;
   if (!options.answer.empty()) request.answer = options.answer;
   request.diagnostics = std::make_shared<runtime::DiagnosticLog>(nullptr, settings.silence_warnings);
@@ -162,6 +162,7 @@ void add_try(Commands& commands) {
   auto* answer =
       command.add_option("--answer", options.answer, "The response to use for every `call`")->type_name("JSON");
   command.add_flag("--call", options.calls, "Really call the services instead")->excludes(answer, id);
+  command.add_option("--table", options.table, "The table of these rows, if the action is a sync job")->excludes(id);
   command.add_option("--to", options.destination, "Show only this destination");
   command
       .add_option("--expect", options.expect,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/flows/admin/preview.hpp"
 
+#include "apps/flows/admin/job_preview.hpp"
 #include "apps/flows/flow_specs.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "core/diagnostics.hpp"
@@ -60,13 +61,15 @@ Result<core::Reply> supplied_reply(const std::optional<std::string>& answer) {
 
 class Preview final : private core::Steps::Sink {
  public:
-  Preview(const services::broker::CustomActions& actions, const PreviewRequest& request)
-      : actions_(actions), action_(actions.at(request.action)), request_(request),
-        texts_(request.steps.value_or(action_.steps)), mirror_(actions, request.action, diagnostics_) {}
+  Preview(const services::broker::CustomActions& actions, const PreviewRequest& request, JobPreview job)
+      : actions_(actions), action_(actions.at(request.action)), request_(request), job_(std::move(job)),
+        texts_(after_job_steps(request.steps.value_or(action_.steps))), mirror_(actions, request.action, diagnostics_) {
+  }
 
   Result<std::string> run() {
     FLEXI_TRY(compile_destinations());
     write_texts(json_.begin_object(), "steps", texts_);
+    if (action_.job.sync) write_job();
     if (request_.is_remote && request_.inputs.size() == 0) {
       write_addresses("from", action_.from);
       write_addresses("to", action_.to);
@@ -89,6 +92,18 @@ class Preview final : private core::Steps::Sink {
 
  private:
   static constexpr std::size_t kShownPerStep = 20, kShownRemotely = 1000, kShownBytesPerStep = 256 << 10;
+
+  std::vector<std::string> after_job_steps(const std::vector<std::string>& own) const {
+    auto texts = job_.steps;
+    if (job_.has_action_steps) texts.append_range(own);
+    return texts;
+  }
+
+  void write_job() {
+    json_.key("job").begin_object().field("table", job_.table).field("table_steps", job_.steps.size());
+    write_texts(json_, "tables", {job_.tables.begin(), job_.tables.end()});
+    json_.end_object();
+  }
 
   /// The addresses of the named entries, without secrets. The label of any other entry contains its address.
   void write_addresses(std::string_view side, const std::vector<runtime::NamedAddress>& entries) {
@@ -125,6 +140,7 @@ class Preview final : private core::Steps::Sink {
       if (request_.service) return request_.service(name);
       return steps::Environment::Service([this](auto, auto, auto done) { done(supplied_reply(request_.answer)); });
     };
+    environment.optional_fields = job_.excluded;
     environment.mirror = mirror_.steps_policy();
     if (!request_.is_remote) return environment;
     std::set<std::string> allowed;
@@ -132,7 +148,7 @@ class Preview final : private core::Steps::Sink {
       allowed.insert(path);
       return core::ok();
     };
-    (void)steps::Chain::compile(action_.steps, {.service = environment.service, .read_file = allow});
+    (void)steps::Chain::compile(after_job_steps(action_.steps), {.service = environment.service, .read_file = allow});
     environment.read_file =
         [allowed, read = environment.read_file](const std::string& path, auto& visit) -> Result<void> {
       if (allowed.contains(path)) return read(path, visit);
@@ -205,6 +221,7 @@ class Preview final : private core::Steps::Sink {
   const services::broker::CustomActions& actions_;
   const services::broker::CustomActionOptions& action_;
   const PreviewRequest& request_;
+  const JobPreview job_;
   const std::vector<std::string> texts_;
 
   pipeline::DestinationSpec steps_{};
@@ -237,7 +254,13 @@ Result<std::string> preview(const services::broker::CustomActions& actions, cons
   if (!actions.contains(request.action)) return core::not_found("the settings have no action " + request.action);
   if (request.answer && !runtime::is_json(*request.answer))
     return core::invalid_argument(runtime::with_json_fault("the answer is not JSON", *request.answer));
-  return Preview(actions, request).run();
+  const auto& action = actions.at(request.action);
+  if (!action.job.sync && !request.table.empty()) return core::invalid_argument("only a job with sync takes a table");
+  JobPreview job;
+  if (action.job.sync) {
+    FLEXI_TRY(job, plan_job_preview(action, request.table, request.inputs));
+  }
+  return Preview(actions, request, std::move(job)).run();
 }
 
 Result<core::Reply> preview_message(const services::broker::CustomActions& actions, pipeline::Pipeline& pipeline,
@@ -251,11 +274,15 @@ Result<core::Reply> preview_message(const services::broker::CustomActions& actio
   FLEXI_TRY(const auto payload, params.string("payload"));
   FLEXI_TRY(const auto key, params.string("key"));
   FLEXI_TRY(const auto id, params.string("id"));
+  FLEXI_TRY(const auto table, params.string("table"));
   FLEXI_TRY(params.nothing_unknown());
+  request.table = table.value_or("");
   if (payload && id) return core::invalid_argument("give either payload, or the id of a retained message");
   if (payload)
     request.inputs.add({.record = {.value = payload, .key = key}, .accepted_at = std::chrono::system_clock::now()});
   if (id && actions.contains(request.action)) {
+    if (actions.at(request.action).job.has_runs())
+      return core::invalid_argument("the message of a job only starts a run: preview a row of its source instead");
     FLEXI_TRY(const auto entry,
               find_retained_input(pipeline, request.action, *id, !actions.at(request.action).steps.empty()));
     request.inputs.add_encoded(entry);

@@ -18,6 +18,7 @@ struct PreviewRequest {
   std::string action;
   std::optional<std::vector<std::string>> steps{};  ///< none: the configured ones
   core::Batch inputs{};
+  std::string table{};                                                       ///< of a sync job's inputs
   std::optional<std::string> answer{};                                       ///< JSON that every `call` gets
   std::function<steps::Environment::Service(const std::string&)> service{};  ///< makes real calls instead
   /// Its steps may read only the files that the configured ones name, and fewer records are shown.
