@@ -10,7 +10,7 @@ flexi_library(flexi_pipeline
           admin/message_filter.cpp admin/replay.cpp admin/search.cpp intake/waiters.cpp delivery/window.cpp
           intake/write_through.cpp intake/writer.cpp cluster/assignment.cpp cluster/group_filter.cpp
           cluster/membership.cpp cluster/reports.cpp cluster/stored_replies.cpp cluster/supervise_tasks.cpp
-          cluster/supervisor.cpp steps/forwarder.cpp admin/lineage.cpp admin/corrections.cpp steps/output_sender.cpp
+          cluster/supervisor.cpp steps/forwarder.cpp admin/lineage.cpp steps/output_sender.cpp
           delivery/cursor_state.cpp delivery/range_plan.cpp delivery/range_sender.cpp
           cluster/address_book.cpp delivery/server_slots.cpp delivery/cursor_committer.cpp
           delivery/destination_health.cpp intake/deferred_batches.cpp intake/retained_meter.cpp
@@ -19,7 +19,7 @@ flexi_library(flexi_pipeline
           delivery/rejection_streaks.cpp cluster/parts.cpp cluster/part_assignment.cpp cluster/part_status.cpp
           cluster/part_tasks.cpp cluster/supervise_parts.cpp cluster/former_group_ids.cpp cluster/part_locator.cpp
           cluster/part_recovery.cpp cluster/part_reading.cpp rendered_batch.cpp intake/loss_account.cpp
-          intake/loss_meter.cpp intake/read_ahead.cpp
+          intake/loss_meter.cpp intake/read_ahead.cpp admin/corrections.cpp
   LINKS flexi_content
   PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH fmt::fmt-header-only)
 flexi_test(ids_test SOURCES ids_test.cpp rendered_batch_test.cpp intake/intake_test.cpp LINKS flexi_pipeline PkgConfig::XXHASH)
