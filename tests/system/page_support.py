@@ -36,6 +36,19 @@ def start_chromium(folder, *flags):
     return webdriver.Chrome(service=Service(str(DRIVER)), options=options)
 
 
+def double_click(driver, element, between):
+    """Two presses at one place, as a mouse reports them. The second follows once `between` has returned."""
+    x, y = driver.execute_script("""
+        arguments[0].scrollIntoView({block: "center"});
+        const {left, top, width, height} = arguments[0].getBoundingClientRect();
+        return [left + width / 2, top + height / 2];""", element)
+    for count in (1, 2):
+        for kind in ("mousePressed", "mouseReleased"):
+            driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": kind, "x": x, "y": y, "button": "left", "clickCount": count})
+        if count == 1:
+            between()
+
+
 class Page:
     def __init__(self, driver, url, broker_url=None, at="#/send", health="Ready"):
         self.driver, self.url = driver, url

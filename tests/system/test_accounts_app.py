@@ -16,7 +16,7 @@ from account_support import totp_code
 from account_support import visit_fixture  # noqa: F401
 from conftest import ROOT, embedded_only, eventually
 from http_client import http_client
-from page_support import driver  # noqa: F401
+from page_support import double_click, driver  # noqa: F401
 from provider_support import oidc_provider, provider_settings
 from selenium.webdriver.common.by import By
 
@@ -260,6 +260,33 @@ def test_staff_from_invitation_to_deletion_in_production_with_two_replicas(drive
         tab.fill("send-code", otp=totp_code(tab.text_of("secret")))
         tab.shows("Save these recovery codes")
         assert [line for line in driver.get_log("browser") if line["source"] in ("javascript", "console-api")] == []
+
+
+def test_recovery_codes_outlast_a_double_click_but_no_logout(driver, request):  # noqa: F811
+    with contextlib.ExitStack() as stack:
+        site, tab = Site(stack, request, 1), Tab(driver)
+        admin = site.mailboxes[0]
+        user = admin.admin.post("/users", json={"email": EMAIL, "password": PASSWORD}).json()["data"]
+        admin.set_roles(user, "staff")
+        driver.get(site.url)
+        tab.fill("log-in", email=EMAIL, password=PASSWORD)
+        tab.shows("Add this key")
+        driver.find_element(By.ID, "otp").send_keys(totp_code(tab.text_of("secret")))
+        driver.execute_script("window.pressed = []; addEventListener('submit', (e) => pressed.push(e.submitter.id))")
+        double_click(driver, driver.find_element(By.ID, "send-code"), lambda: tab.shows("Hello"))
+        double_click(driver, driver.find_element(By.ID, "refund"), lambda: tab.shows("refund issued"))
+        assert driver.execute_script("return pressed") == ["send-code", "refund"]
+        code = tab.text_of("recovery-codes").split()[-1]
+
+        first = driver.current_window_handle
+        driver.switch_to.new_window("tab")
+        driver.get(site.url)
+        tab.fill("log-out")
+        tab.shows("Forgot password")
+        driver.close()
+        driver.switch_to.window(first)
+        tab.shows("Forgot password")
+        assert code not in driver.page_source
 
 
 def test_the_link_page_has_the_applications_name_and_texts(driver, visit, tmp_path):  # noqa: F811

@@ -7,8 +7,10 @@ import { byId } from "./dom.js";
 import { reopen, startRouter, viewNames } from "./router.js";
 import { session } from "./session.js";
 import { startSignIn } from "./sign-in.js";
+import { dropRepeatedClicks } from "./single-click.js";
 import { texts } from "./texts.js";
 
+dropRepeatedClicks();
 const signIn = startSignIn(byId("above"));
 const bar = startBar(byId("bar"), { names: viewNames, trouble: byId("trouble"), signIn: signIn.open });
 startRouter(byId("view"), (name) => {

@@ -6,12 +6,32 @@ import { texts } from "./texts.js";
 
 export const byId = (id) => document.getElementById(id);
 
-/** An element with properties, attributes ("aria-…", "data-…"), listeners (on…) and children; strings become text. */
+/**
+ * A listener that ignores its events until the promise of its last call has settled.
+ * @param {(event: Event) => unknown} listener
+ * @returns {(event: Event) => Promise<void>}
+ */
+function oneAtATime(listener) {
+  let busy = false;
+  return async (event) => {
+    if (busy) return event.preventDefault();
+    const work = listener(event);
+    if (!(work instanceof Promise)) return;
+    busy = true;
+    await work.finally(() => (busy = false));
+  };
+}
+
+/**
+ * An element with properties, attributes ("aria-…", "data-…"), listeners (on…) and children; strings become text.
+ * If `onclick` or `onsubmit` returns a promise, the element does not act again before that has settled.
+ */
 export function h(tag, properties = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(properties)) {
     if (value === undefined || value === null) continue;
-    if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
+    if (name === "onclick" || name === "onsubmit") element.addEventListener(name.slice(2), oneAtATime(value));
+    else if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else if (name.includes("-") || name === "role") element.setAttribute(name, value);
     else element[name] = value;
   }
@@ -62,18 +82,15 @@ export function sureButton(label, sure, className, action) {
     button.classList.remove("danger");
   };
   button.addEventListener("blur", calm);
-  // A double click, or a key held down, is no answer to a question that nobody has read yet.
-  button.addEventListener("keydown", (event) => event.repeat && event.preventDefault());
-  button.addEventListener("click", (event) => {
-    if (event.detail > 1) return;
+  button.addEventListener("click", oneAtATime(() => {
     if (button.textContent === label) {
       button.textContent = sure;
       button.classList.add("danger");
       return;
     }
     calm();
-    action();
-  });
+    return action();
+  }));
   return button;
 }
 

@@ -17,7 +17,7 @@ const words = texts.flows;
 
 /** @typedef {import("./keyed-list.js").Row} Row */
 /** @typedef {import("./keyed-list.js").Part} Part */
-/** @typedef {{post: (path: string, label: string) => void, run: () => void, tell: (text: string) => void}} Controls */
+/** @typedef {{post: (path: string, label: string) => Promise<void>, run: () => Promise<void>, tell: (text: string) => void}} Controls */
 
 /** @param {string} text @param {string} label @param {() => void} onclick */
 export const control = (text, label, onclick) =>

@@ -13,6 +13,9 @@ const element = (id) => /** @type {HTMLInputElement} */ (document.getElementById
 /** @type {{step: Step, offer?: {totp_secret: string, url: string}} | null} The step that waits for a code. */
 let waiting = null;
 let isLoggingInAgain = false;
+/** @type {{userId: unknown, codes: string[]} | null} They are shown until their user dismisses them or logs out. */
+let recovery = null;
+let isBusy = false;
 
 /** @type {Record<string, (provider: string) => Promise<any> | void>} */
 const BUTTONS = {
@@ -25,6 +28,7 @@ const BUTTONS = {
     if (waiting) return withCode(waiting.step, { otp: element("otp").value, totp_secret: waiting.offer?.totp_secret });
   },
   "cancel": () => void (waiting = null),
+  "saved-codes": () => void (recovery = null),
   "sign-up": () => client.signUp(element("email").value),
   "forgot-password": () => client.forgotPassword(element("email").value),
   "save": () => client.changeNames({ first_name: element("first-name").value }),
@@ -51,8 +55,7 @@ async function withCode(step, secondFactor) {
     const result = await step(secondFactor);
     waiting = null;
     isLoggingInAgain = false;
-    const codes = result?.recovery_codes?.join("\n");
-    element("recovery-codes").textContent = codes ? `Save these recovery codes:\n${codes}` : "";
+    if (result?.recovery_codes) recovery = { userId: client.user?.id, codes: result.recovery_codes };
     return result === "linked" ? { message: "provider linked" } : undefined;
   } catch (error) {
     if (error.code !== "otp_required" && error.code !== "totp_enrolment_required") throw error;
@@ -62,21 +65,28 @@ async function withCode(step, secondFactor) {
 
 /** @param {() => Promise<any> | void} work */
 async function run(work) {
-  element("message").textContent = element("recovery-codes").textContent = "";
+  isBusy = true;
+  element("message").textContent = "";
   try {
     element("message").textContent = (await work())?.message ?? "";
   } catch (error) {
-    if (error.code === "fresh_login_required") isLoggingInAgain = true;
-    element("message").textContent = isLoggingInAgain && error.status === 403 ? "Log in again first." : error.message;
+    if (error.code === "fresh_login_required") [waiting, isLoggingInAgain] = [null, true];
+    if (error.code === "login_required") waiting = null;
+    element("message").textContent = error.code === "fresh_login_required" ? "Log in again first." : error.message;
   }
   element("password").value = element("otp").value = "";
+  isBusy = false;
   await show();
 }
 
 async function show() {
   const user = await client.me().catch((error) => {
     if (error.code !== "login_required") element("message").textContent = error.message;
+    return client.user; // an outage is no logout
   });
+  if (recovery?.userId !== client.user?.id) recovery = null;
+  element("recovery").hidden = !recovery;
+  element("recovery-codes").textContent = recovery ? `Save these recovery codes:\n${recovery.codes.join("\n")}` : "";
   element("second-factor").hidden = !waiting;
   element("visitor").hidden = Boolean(waiting || (user && !isLoggingInAgain));
   element("member").hidden = Boolean(waiting || !user);
@@ -97,8 +107,13 @@ function providerButton(name, provider, text) {
   return Object.assign(document.createElement("button"), properties);
 }
 
+// The first click of a double click may show another form, whose button the second would press.
+document.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
+document.addEventListener("keydown", (event) => event.repeat && event.key === "Enter" && event.preventDefault());
 document.addEventListener("submit", (event) => {
   event.preventDefault();
+  if (isBusy) return;
+  if (event.target === element("member")) isLoggingInAgain = false;
   const button = /** @type {HTMLButtonElement} */ (event.submitter);
   run(() => BUTTONS[button.name || button.id](button.value));
 });
@@ -112,6 +127,8 @@ await run(async () => {
 });
 let shownId = client.user?.id;
 client.onChange((user) => {
-  if (user?.id !== shownId) show();
+  if (user?.id === shownId) return;
   shownId = user?.id;
+  if (!isBusy) [waiting, isLoggingInAgain] = [null, false]; // another tab has logged in or out
+  show();
 });

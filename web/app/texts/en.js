@@ -347,6 +347,8 @@ export const texts = {
       form: "Steps and message",
       steps: "Steps, one per line",
       about: "Nothing is saved or delivered. To keep these steps, add them to the action’s settings.",
+      table: "Table",
+      tableHint: "Its exclusions, filters, masks and own steps run before these steps.",
       payload: "Message",
       key: "Key (optional)",
       answer: "Answer for “call”, as JSON",
@@ -384,6 +386,7 @@ export const texts = {
       events: { accepted: "Accepted", due: "Next attempt" },
       attempt: (number) => `Attempt ${number} failed`,
       deleted: "Retention has deleted the payload.",
+      corrected: "This message was corrected, so each destination shows what it got.",
       binary: "The payload is not UTF-8. The API has its exact bytes.",
       action: "Action",
       input: "Made from",
@@ -618,6 +621,8 @@ export const texts = {
     disabled: "Disabled",
     enable: "Enable",
     disable: "Disable",
+    disableOwn: "Disable your own account?",
+    disableOwnAbout: "You will be signed out, and only another administrator can enable it again.",
     reset: "New password",
     remove: "Delete",
     removeSure: "Delete permanently?",
@@ -663,5 +668,6 @@ export const texts = {
 
   dialog: {
     cancel: "Cancel",
+    close: "Close",
   },
 };

@@ -2,11 +2,12 @@
 // What the queue gave up on: why, what it was, and what to do with it.
 
 import { administer } from "../api.js";
-import { h, notify, sureButton, textBlock, time, viewHead, whileVisible } from "../dom.js";
+import { h, sureButton, textBlock, time, viewHead, whileVisible } from "../dom.js";
 import { failedResponse } from "../failed-response.js";
 import { icon } from "../icons.js";
 import { editLetter } from "../letter-editor.js";
 import { letterGroups } from "../letter-groups.js";
+import { outcomeNotice } from "../outcome.js";
 import { pagedList } from "../paged.js";
 import { texts } from "../texts.js";
 import { timeline } from "../trace.js";
@@ -53,16 +54,11 @@ const filterOf = (query) => new URLSearchParams([...query].filter(([name]) => na
 export function mount(root, { query: first }) {
   let filter = filterOf(first);
   const notice = h("p", { className: "notice slim", id: "failed-notice", role: "status", hidden: true });
-  const result = h("p", { className: "notice slim", id: "failed-result", role: "status", hidden: true });
+  const { element: result, tell } = outcomeNotice("failed-result");
   const rows = h("ul", { className: "plain rows", id: "failed-list", "aria-label": words.label });
   const more = h("button", { type: "button", className: "button ghost wide", id: "failed-more", hidden: true }, texts.list.more);
   const hasJournal = administer("GET", "/system", undefined, { quiet: true }).then(({ data }) => data?.queue?.kind !== "rabbitmq" || data.processes?.length > 0);
   let left = false;
-
-  function tell(text, tone = "good") {
-    result.dataset.tone = tone;
-    notify(result, text);
-  }
 
   async function act(method, path, letter, done) {
     const answer = await administer(method, path);

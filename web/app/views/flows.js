@@ -7,6 +7,7 @@ import { flowDetails } from "../flow-details.js";
 import { flowOverview } from "../flow-overview.js";
 import { flowPreview } from "../flow-preview.js";
 import { flowSearch } from "../flow-search.js";
+import { outcomeNotice } from "../outcome.js";
 import { signInCard } from "../sign-in-card.js";
 import { texts } from "../texts.js";
 
@@ -24,17 +25,11 @@ export function mount(root, { go, ...first }) {
   ];
   const links = sections.map(({ href, text }) => h("a", { className: "button ghost", href }, text));
   const notice = h("p", { className: "notice slim", id: "flows-notice", role: "status", hidden: true });
-  const result = h("p", { className: "notice slim", id: "flows-result", role: "status", hidden: true });
+  const { element: result, tell } = outcomeNotice("flows-result");
   const content = h("div");
   /** @type {{element: HTMLElement, update?: (address: import("../flow-search.js").Address) => void, leave: () => void} | undefined} */
   let part;
   let shown = "";
-
-  /** @param {string} text @param {string} [tone] */
-  function tell(text, tone = "good") {
-    result.dataset.tone = tone;
-    notify(result, text);
-  }
 
   /** @param {{status?: number, message: string}} [answer] */
   function failed(answer) {

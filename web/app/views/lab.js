@@ -28,7 +28,7 @@ export function mount(root) {
     h("button", { type: "button", className: "button ghost small", hidden: true, onclick: () => latest && savePng(latest, charts.canvases) }, words.png),
   ];
   const progress = h("progress", { "aria-label": words.progress, max: 1, value: 0 });
-  const stop = h("button", { type: "button", className: "button", id: "lab-stop", onclick: () => (busy ? running.abort() : start()) }, words.stop);
+  const stop = h("button", { type: "button", className: "button", id: "lab-stop", onclick: () => void (busy ? running.abort() : start()) }, words.stop);
   const underWay = h("div", { className: "card row under-way", hidden: true }, progress, stop);
   const card = h("section", { className: "card results", "aria-labelledby": "lab-verdict", hidden: true }, h("div", { className: "card-head" }, h("div", { className: "grow", role: "status" }, result), ...tools), table.element);
   const before = h("div", { className: "card empty" }, icon("lab"), h("strong", {}, words.ready), words.readyHint);

@@ -8,6 +8,7 @@ import { highlighted } from "../highlight.js";
 import { icon } from "../icons.js";
 import { mailFrame } from "../mail-frame.js";
 import { deleteMails, findMails, isUnread, markRead } from "../mail-search.js";
+import { outcomeNotice } from "../outcome.js";
 import { pagedList } from "../paged.js";
 import { tabbed } from "../tabs.js";
 import { texts } from "../texts.js";
@@ -44,13 +45,13 @@ function actions(mail, { deleted }) {
   const path = `/mails/${encodeURIComponent(mail.id)}`;
   const to = h("input", { id: "mail-release-to", type: "email", placeholder: words.releaseHint, "aria-label": words.releaseTo, autocomplete: "off" });
   const result = h("p", { className: "hint", id: "mail-result", role: "status" });
-  const release = h("form", { className: "row grow", id: "mail-release-form" }, to, h("button", { className: "button", type: "submit" }, words.release));
-  release.addEventListener("submit", async (event) => {
+  const onsubmit = async (event) => {
     event.preventDefault();
     notify(result, words.releasing);
     const { ok, message } = await administer("POST", `${path}/release`, to.value.trim() ? { to: to.value.trim() } : {});
     notify(result, ok ? message : words.notReleased(message));
-  });
+  };
+  const release = h("form", { className: "row grow", id: "mail-release-form", onsubmit }, to, h("button", { className: "button", type: "submit" }, words.release));
   const remove = sureButton(words.delete, words.deleteSure, "button ghost risky", async () => {
     const { ok, message, status } = await administer("DELETE", path);
     if (ok || status === 404) deleted();
@@ -71,7 +72,7 @@ export function mount(root, { path, go }) {
 
   const search = h("input", { id: "mail-search", type: "search", placeholder: words.search, "aria-label": words.search, autocomplete: "off", spellcheck: false });
   const unread = h("input", { id: "mail-unread", type: "checkbox" });
-  const outcome = h("p", { className: "notice slim", id: "mail-outcome", role: "status", hidden: true });
+  const outcome = outcomeNotice("mail-outcome");
   const filter = () => ({ terms: search.value.split(/\s+/).filter(Boolean), unread: unread.checked });
   const none = h("span", {}, `${words.none} ${words.noneHint}`);
 
@@ -146,8 +147,7 @@ export function mount(root, { path, go }) {
   refresh.addEventListener("click", list.refresh);
   async function clear() {
     const { deleted, problem } = await deleteMails(filter());
-    outcome.dataset.tone = problem ? "bad" : "good";
-    notify(outcome, `${words.deleted(deleted)} ${problem}`);
+    outcome.tell(`${words.deleted(deleted)} ${problem}`, problem ? "bad" : "good");
     go(address(""), { replace: true });
     list.restart();
   }
@@ -163,7 +163,7 @@ export function mount(root, { path, go }) {
     reload();
   }
   const filters = h("div", { className: "mail-filters", role: "search", oninput: changeFilter }, search, h("label", { className: "row" }, unread, words.unread));
-  root.append(viewHead(words.title, refresh, deleteAll, deleteMatches), outcome, filters, split);
+  root.append(viewHead(words.title, refresh, deleteAll, deleteMatches), outcome.element, filters, split);
   showDetail();
   const stop = whileVisible(5, list.refresh);
 

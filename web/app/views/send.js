@@ -170,6 +170,7 @@ export function mount(root) {
   }
 
   async function submit(choice) {
+    if (received.hasAttribute("aria-busy")) return;
     form.busy(true);
     received.setAttribute("aria-busy", "true");
     const request = compose(choice);

@@ -5,6 +5,7 @@ import { administer } from "../api.js";
 import { h, jointed, notify, sureButton, viewHead, whileVisible } from "../dom.js";
 import { field, formDialog } from "../form-dialog.js";
 import { keysCard } from "../keys-card.js";
+import { outcomeNotice } from "../outcome.js";
 import { session } from "../session.js";
 import { signInCard } from "../sign-in-card.js";
 import { texts } from "../texts.js";
@@ -17,7 +18,7 @@ const day = (time) => h("time", { dateTime: time, title: time }, new Date(time).
 const newPassword = () => field(words.password, { type: "password", autocomplete: "new-password" }, words.passwordHint);
 
 export function mount(root) {
-  const notice = h("p", { className: "notice slim", id: "users-notice", role: "status", hidden: true });
+  const { element: notice, tell } = outcomeNotice("users-notice");
   const unreadable = h("p", { className: "notice slim", id: "users-unreadable", role: "status", "data-tone": "bad", hidden: true });
   const find = h("input", { type: "search", id: "users-find", placeholder: words.find, "aria-label": words.find, autocomplete: "off", oninput: () => turnTo([]) });
   const body = h("tbody", { id: "users-list" });
@@ -35,11 +36,6 @@ export function mount(root) {
   let nextCursor;
   let run = 0;  // the answer to an older request is dropped
   const rows = new Map();  // <tr>s by what they show, so that a refresh leaves alone what is being confirmed
-
-  function tell(text, tone = "good") {
-    notice.dataset.tone = tone;
-    notify(notice, text);
-  }
 
   function turnTo(path) {
     cursors = path;
@@ -106,9 +102,15 @@ export function mount(root) {
       h("td", {}, h("span", { className: "pill", "data-tone": user.active ? "good" : "quiet" }, user.active ? words.active : words.disabled), user.totp ? h("span", { className: "hint" }, ` ${words.totp}`) : ""),
       h("td", { className: "muted" }, day(user.created_at)),
       h("td", {}, h("div", { className: "toolbar" },
-        h("button", { type: "button", className: "button ghost small", onclick: () => act("PUT", path, { active: user.active ? 0 : 1 }, (user.active ? words.isDisabled : words.isEnabled)(user.email)) }, user.active ? words.disable : words.enable),
+        h("button", { type: "button", className: "button ghost small", onclick: () => toggle(user) }, user.active ? words.disable : words.enable),
         h("button", { type: "button", className: "button ghost small", onclick: () => reset(user) }, words.reset),
         sureButton(words.remove, words.removeSure, "button ghost small risky", () => act("DELETE", path, undefined, words.isRemoved(user.email))))));
+  }
+
+  function toggle(user) {
+    const change = () => act("PUT", `/users/${user.id}`, { active: user.active ? 0 : 1 }, (user.active ? words.isDisabled : words.isEnabled)(user.email));
+    if (session.user?.id !== user.id) return change();
+    formDialog({ title: words.disableOwn, about: words.disableOwnAbout, submit: words.disable, act: change });
   }
 
   function create() {
