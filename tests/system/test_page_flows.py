@@ -269,6 +269,33 @@ def test_steps_are_previewed_while_one_types(serve, visit, tmp_path):
     expect_lines(tmp_path / "out", outputs)
 
 
+def test_a_job_is_previewed_with_the_rules_of_a_table(serve, visit):
+    job = action("shop", ["shop.db"], to=["a.db"], sync=True, masks=["users.email=NULL"], steps=["set $.n = 1"])
+    page = visit(serve(job + action("shop.tables.users", steps=["remove $.password"])), "#/flows/preview")
+    until(lambda: page.values("#preview-steps") == ["set $.n = 1"], "the job's steps can be edited")
+    page.type("preview-payload", '{"email":"a@x","password":"p"}')
+    until(lambda: page.texts(".preview-destination pre") == ['{"email":null,"n":1}'], "nothing private is left")
+    assert page.values("#preview-table") == ["users"]
+    page.type("preview-table", "orders")
+    until(lambda: "a@x" in "".join(page.texts(".preview-destination pre")), "another table has no mask")
+
+
+def test_each_destination_shows_what_it_got(serve, make_webhook, visit):
+    erp = make_webhook()
+    erp.script.append(REJECTED)
+    server = serve(action(to=[{"name": "archive", "url": "file:out"}, {"name": "erp", "url": erp.url}]))
+    sent = server.send([5000])
+    server.expect_dead_letters(1)
+    server.http.post(f"/dlq/{sent}/replay", json={"payload": [500]})
+    server.expect_ledger(stored=2)
+    page = visit(server, f"#/flows/messages/orders/{sent}")
+    until(
+        lambda: [json.loads(text) for text in page.texts(".delivery > pre")] == [[5000], [500]],
+        "both payloads are shown",
+    )
+    assert not page.all("#message-payload")
+
+
 def test_a_flow_shows_its_warnings(serve, visit, tmp_path):
     append(tmp_path / "in", ['{"<b>note":null}', '{"<b>note":""}'])
     server = serve(action(sources=["file:in?follow=yes"], to=["file:out.csv?format=csv"]))

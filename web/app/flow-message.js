@@ -46,11 +46,16 @@ function eventRow({ event, at, attempt, error, status, duration_ms: took, respon
  */
 export function messageParts(message) {
   const headers = (message.headers ?? []).map((/** @type {Row} */ { name, value }) => [name, value]);
-  const destinations = message.destinations.map((/** @type {Row} */ { label, state, reason, timeline, outputs }) =>
+  // After a correction, no payload is that of all destinations.
+  const differs = message.destinations.some((/** @type {Row} */ { payload }) => payload !== undefined);
+  const destinations = message.destinations.map((
+    /** @type {Row} */ { label, state, reason, timeline, outputs, payload },
+  ) =>
     h(
       "section",
       { className: "delivery", "data-label": label },
       h("h3", { className: "row" }, h("span", { className: "grow" }, label), statePill(state)),
+      differs ? textBlock(pretty(payload ?? message.payload), { className: "own-payload" }) : "",
       reason && !timeline.some((/** @type {Row} */ { error }) => error === reason)
         ? h("p", { className: "hint", dir: "auto" }, reason)
         : "",
@@ -70,8 +75,8 @@ export function messageParts(message) {
     texts.flows.preview.open,
   );
   return [
-    message.payload === undefined
-      ? h("p", { className: "hint" }, words.deleted)
+    message.payload === undefined || differs
+      ? h("p", { className: "hint" }, differs ? words.corrected : words.deleted)
       : textBlock(pretty(message.payload), { id: "message-payload" }),
     ...(message.payload_base64 ? [h("p", { className: "hint" }, words.binary)] : []),
     ...(message.payload === undefined ? [] : [h("div", { className: "toolbar" }, preview)]),

@@ -26,6 +26,7 @@ export function flowPreview(go, failed) {
   let [current, id, version, edited, left] = ["", "", 0, false, false];
   /** @type {string[]} */
   let actions = [];
+  let tableSteps = 0; // a job's table adds them before those in the editor
   const action = h("select", { id: "preview-action", onchange: () => select(action.value) });
   const [steps, payload, answer] = ["steps", "payload", "answer"].map(editor);
   steps.setAttribute("aria-describedby", "preview-error");
@@ -36,6 +37,10 @@ export function flowPreview(go, failed) {
     spellcheck: false,
     autocapitalize: "off",
   });
+  const tables = h("datalist", { id: "preview-tables" });
+  const table = h("input", { id: "preview-table", type: "text", autocomplete: "off", spellcheck: false });
+  table.setAttribute("list", tables.id);
+  const tableField = labelled(table, words.table, tables, h("p", { className: "hint" }, words.tableHint));
   const pasted = h("div", { className: "stack" }, labelled(payload, words.payload), labelled(key, words.key));
   const retainedId = h("p", { className: "hint" });
   const paste = h(
@@ -62,16 +67,28 @@ export function flowPreview(go, failed) {
 
   /** @param {import("./flow-preview-results.js").StepError} error */
   function moveCaret({ step, column }) {
-    const line = [...steps.value.matchAll(/[^\n]+/g)].filter(([text]) => text.trim())[step - 1];
+    const line = [...steps.value.matchAll(/[^\n]+/g)].filter(([text]) => text.trim())[step - tableSteps - 1];
     if (!line) return;
     const at = line.index + [...line[0]].slice(0, Math.max(column - 1, 0)).join("").length;
     steps.focus();
     steps.setSelectionRange(at, at);
   }
 
+  /** @param {{table: string, table_steps: number, tables: string[]}} [job] */
+  function showTables(job = { table: "", table_steps: 0, tables: [] }) {
+    tableSteps = job.table_steps;
+    tableField.hidden = !job.tables.length;
+    if (!table.value && document.activeElement !== table) table.value = job.table;
+    if (tables.textContent !== job.tables.join("")) {
+      tables.replaceChildren(...job.tables.map((name) => h("option", {}, name)));
+    }
+  }
+
   /** @param {Record<string, any>} data of POST /flows/try */
   function show(data) {
-    if (!edited) steps.value = data.steps.map((/** @type {string} */ text) => text.replace(/[\r\n]/g, " ")).join("\n");
+    showTables(data.job);
+    const own = data.steps.slice(tableSteps).map((/** @type {string} */ text) => text.replace(/[\r\n]/g, " "));
+    if (!edited) steps.value = own.join("\n");
     const inputs = data.inputs ?? [];
     if (id && inputs.length) [payload.value, key.value] = [inputs[0].input.payload ?? "", inputs[0].input.key ?? ""];
     const error = data.error ?? inputs.find((/** @type {Record<string, any>} */ input) => input.error)?.error;
@@ -96,6 +113,7 @@ export function flowPreview(go, failed) {
     const mine = ++version;
     const reply = await administer("POST", "/flows/try", {
       action: current,
+      table: table.value.trim() || undefined,
       steps: edited ? stepLines() : undefined,
       ...(id ? { id } : payload.value && { payload: payload.value, key: key.value || undefined }),
       answer: (!answerField.hidden && answer.value.trim()) || undefined,
@@ -146,6 +164,7 @@ export function flowPreview(go, failed) {
     "section",
     { className: "card stack", "aria-label": words.form, oninput: changed },
     labelled(action, texts.flows.search.action),
+    tableField,
     labelled(steps, words.steps, h("p", { className: "hint" }, words.about), problem),
     retained,
     pasted,
@@ -160,7 +179,8 @@ export function flowPreview(go, failed) {
     ),
     update({ query }) {
       const wanted = query.get("action") ?? current;
-      if (wanted !== current) [steps.value, answer.value, edited] = ["", "", false];
+      if (wanted !== current) [steps.value, answer.value, table.value, edited] = ["", "", "", false];
+      if (!table.value) tableField.hidden = true;
       [current, id] = [wanted, query.get("id") ?? ""];
       retainedId.textContent = words.retained(id);
       retained.hidden = !id;
