@@ -7,7 +7,6 @@
 
 #include "core/error_codes.hpp"
 #include "core/input_observer.hpp"
-#include "drivers/endpoint/lasting_error.hpp"
 #include "engine/retries.hpp"
 #include "expressions/json_parser.hpp"
 #include "rows/row_renderer.hpp"
@@ -93,7 +92,7 @@ class ChildRows final : public tables::TableScan {
       return core::ok();
     });
     if (outcome) return core::ok();
-    return core::with_code(drivers::kLastingError, outcome.error());
+    return after_last_attempt(outcome.error());
   }
 
  private:

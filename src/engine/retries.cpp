@@ -15,8 +15,14 @@ using namespace std::chrono_literals;
 
 bool is_outage(const core::Error& error) {
   const bool is_rate_limit = error.retry_after && error.status != 0;
+  if (error.code == kLongOutage) return false;
   if (error.code == drivers::kLastingError || drivers::is_about_certificate(error.message)) return false;
   return is_rate_limit || (core::is_transient(error.kind) && !core::is_refusal(error));
+}
+
+core::Error after_last_attempt(core::Error error) {
+  error.code = is_outage(error) || error.code == kLongOutage ? kLongOutage : drivers::kLastingError;
+  return error;
 }
 
 std::string error_text(const core::Error& error) {

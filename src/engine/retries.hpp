@@ -9,6 +9,10 @@ namespace flexi::engine {
 
 /// Whether it may pass by itself.
 bool is_outage(const core::Error& error);
+/// The code of an outage that has outlasted the attempts of a run. A job can wait longer.
+inline constexpr std::string_view kLongOutage = "long-outage";
+/// Marks the error of an API whose attempts are used up, so that the run does not repeat them.
+core::Error after_last_attempt(core::Error error);
 /// The message, with the detail if that says more.
 std::string error_text(const core::Error& error);
 

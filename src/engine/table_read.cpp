@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "core/error_codes.hpp"
-#include "drivers/endpoint/lasting_error.hpp"
 #include "engine/partition_rows.hpp"
 #include "engine/range_reads.hpp"
 #include "engine/result_checks.hpp"
@@ -186,7 +185,7 @@ Result<void> TableRead::drain(SpoolIntake& intake, const SyncObserver& observer)
     auto outcome = intake.read(*source_);
     if (outcome || input_.kind != SyncInput::Kind::api || intake.has_own_failure()) return outcome;
     if (intake.read_count() > earlier) retries.reset();
-    if (!retries.pause_after(outcome.error())) return core::with_code(drivers::kLastingError, outcome.error());
+    if (!retries.pause_after(outcome.error())) return after_last_attempt(outcome.error());
   }
 }
 

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(fmt REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 flexi_library(flexi_pipeline
   SOURCES intake/admission.cpp intake/appender.cpp admin/backlogs.cpp admin/dead_letters.cpp
@@ -21,7 +20,7 @@ flexi_library(flexi_pipeline
           cluster/part_recovery.cpp cluster/part_reading.cpp rendered_batch.cpp intake/loss_account.cpp
           intake/loss_meter.cpp intake/read_ahead.cpp admin/corrections.cpp
   LINKS flexi_content
-  PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH fmt::fmt-header-only)
+  PRIVATE_LINKS flexi_json_codec flexi_expressions PkgConfig::XXHASH)
 flexi_test(ids_test SOURCES ids_test.cpp rendered_batch_test.cpp intake/intake_test.cpp LINKS flexi_pipeline PkgConfig::XXHASH)
 flexi_test(destination_client_test SOURCES delivery/destination_client_test.cpp thread_scheduler_test.cpp cluster/reports_test.cpp delivery/open_schedule_test.cpp LINKS flexi_pipeline)
 target_link_libraries(flexi_pipeline PRIVATE flexi_formats flexi_postgres_rows)

@@ -69,9 +69,9 @@ class SampleCollector {
     const int file = ::mkstemps(path.data(), static_cast<int>(extension.size()));
     if (file < 0 || ::close(file) != 0)
       return core::unavailable(path + " cannot be created (set TMPDIR to a writable folder)");
-    auto result = std::ofstream(path, std::ios::binary) << text << std::flush
-                      ? read("file:" + path + options)
-                      : core::unavailable(path + " cannot be written");
+    // It is closed first, or the source would wait for its writer to end the last line.
+    const bool is_written = (std::ofstream(path, std::ios::binary) << text << std::flush).good();
+    auto result = is_written ? read("file:" + path + options) : core::unavailable(path + " cannot be written");
     std::filesystem::remove(path, ignored);
     return result;
   }

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(fmt REQUIRED)
 flexi_libraries_of(connectors connectors)
 flexi_library(flexi_apps_flows
   SOURCES addresses/address_template.cpp adapters/chained_actions.cpp addresses/endpoint_names.cpp
@@ -17,5 +16,5 @@ flexi_library(flexi_apps_flows
           admin/job_history.cpp admin/job_preview.cpp
   LINKS flexi_apps_client flexi_formats flexi_pipeline flexi_steps flexi_journal flexi_table_sync ${connectors}
         flexi_access flexi_broker flexi_logger flexi_queue flexi_transport_http
-  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure fmt::fmt-header-only)
+  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure)
 flexi_test(mask_coverage_test SOURCES mirrors/mask_coverage_test.cpp LINKS flexi_apps_flows)

@@ -85,14 +85,6 @@ std::vector<pipeline::JobTable> job_tables_of(const SyncedTables& tables) {
   return listed;
 }
 
-/// The engine marks every error of an API as lasting once its own attempts are used up, but a job can wait longer.
-bool is_outage_of_job(core::Error error, const services::broker::CustomActionOptions& action) {
-  const auto from = drivers::Endpoint::parse(action.from.front().url);
-  const bool reads_api = from && from.value().scheme.starts_with("http");
-  if (reads_api && error.message.contains(from.value().name)) error.code = {};
-  return engine::is_outage(error);
-}
-
 }  // namespace
 
 Result<SyncedTables> sync(Settings settings, const SyncRequest& request, const engine::SyncObserver& observer) {
@@ -159,7 +151,8 @@ JobOutcome run_scheduled_sync(Settings settings, const Job& job, const std::stop
   auto text = engine::error_text(*error);
   // Another attempt would take as long, so the job waits for its next run.
   if (has_timed_out()) text.insert(0, "the timeout of " + runtime::to_text(action.job.timeout) + " has passed: ");
-  const bool may_pass = stop.stop_requested() || (is_outage_of_job(*error, action) && !has_timed_out());
+  const bool is_outage = engine::is_outage(*error) || error->code == engine::kLongOutage;
+  const bool may_pass = stop.stop_requested() || (is_outage && !has_timed_out());
   return {(may_pass ? core::unavailable : core::invalid_argument)(text, ""), std::move(tables)};
 }
 
