@@ -43,7 +43,7 @@ FLEXI_CONDITION("column-not-copied", warning, per_problem,
   "Compute it there from the other columns.")
 FLEXI_CONDITION("column-not-in-source", warning, per_problem,
                 "A mirror's step reads a column that the source's tables lack, or spell in another case.",
-                "Correct the name. Until then, a mask or filter does not apply to that column.")
+                "Correct the name. Until then, the step reads NULL in its place.")
 FLEXI_CONDITION("column-restored", note, per_problem,
   "A column that `sync` had made text has a type again, because all its values fit that type.",
   "To keep a column as text, create it with `--cast COLUMN=text`.")
@@ -251,6 +251,9 @@ FLEXI_CONDITION("mapping-unavailable", warning, per_subject,
 FLEXI_CONDITION("mask-key-literal", warning, per_problem,
   "An expression hashes with a key such as `'${KEY}'`. Expressions expand no variables, so anyone can guess that key.",
   "Set `FLEXI_MASK_KEY`, call `hmac_sha256()` without a key, and copy the data again.")
+FLEXI_CONDITION("mask-needed", warning, per_problem,
+  "A live mirror with masks leaves out the values of a new table or column that could hold text.",
+  "Mask, exclude or accept it, and copy the table again.")
 FLEXI_CONDITION("mask-not-verified", warning, per_problem,
   "`verify` leaves out a column whose mask uses random numbers or the clock.",
   "Compute the mask from the row alone, for example with `sha256()`.")
@@ -294,8 +297,8 @@ FLEXI_CONDITION("not-created", note, per_problem,
   "A cut-over or `--whole-schema` cannot create an object of the source, and therefore fails.",
   "Create the object or its missing role. With `--silence not-created`, all other objects are still created.")
 FLEXI_CONDITION("not-masked", note, per_problem,
-  "A mirror or sync with masks or filters copies a new table or column, or a table like a masked one, as it is.",
-  "If it holds private data, add a mask for it, and copy it again.")
+  "A mirror with only filters or steps copies a new table or column as it is, or a first run a table like a masked one.",
+  "If it holds private data, give it a mask. With masks, silencing this code accepts all new tables and columns.")
 FLEXI_CONDITION("object-exists", warning, per_subject,
   "The object that an address names exists, so further messages get other names.",
   "Name a folder instead, or remove the object first.")
