@@ -6,6 +6,7 @@
 
 #include "expressions/change_view.hpp"
 #include "expressions/mask_calls.hpp"
+#include "tables/masks/column_patterns.hpp"
 
 namespace flexi::steps {
 
@@ -83,6 +84,7 @@ class RowMask final : public EditStep {
       FLEXI_TRY(parser.expect("="));
       FLEXI_TRY(auto value, parser.argument());
       std::erase_if(parser.read_fields, [&target](auto& path) { return path.segments == target.segments; });
+      columns_.push_back(target.segments.size() == 1 ? target.segments.front().name : "");
       masks_.emplace_back(std::move(target), std::move(value));
     } while (parser.accept(","));
     return core::ok();
@@ -97,10 +99,22 @@ class RowMask final : public EditStep {
       FLEXI_TRY(const auto value, argument.evaluate(input));
       FLEXI_TRY(document.set_field(target, value));
     }
+    if (std::ranges::none_of(columns_, tables::is_column_pattern)) return core::ok();
+    for (const auto& field : row.members()) {
+      const auto* rule = tables::find_column_rule(columns_, field.name);
+      if (!rule || *rule == field.name) continue;
+      // The expression reads the field under the name of its pattern.
+      const auto& [target, argument] = masks_[static_cast<std::size_t>(rule - columns_.data())];
+      auto renamed = input;
+      FLEXI_TRY(renamed.set_field(target, field.value));
+      FLEXI_TRY(const auto value, argument.evaluate(renamed));
+      document.set_root(expressions::with_member(document.root().value(), field.name, value, document.arena()));
+    }
     return core::ok();
   }
 
   std::vector<std::pair<Path, Argument>> masks_;
+  std::vector<std::string> columns_;  ///< of `masks_`
 };
 
 }  // namespace
@@ -137,6 +151,7 @@ Parsed<std::unique_ptr<Step>> make_table_step(StepParser& parser, const Environm
     step = std::move(mask);
   }
   for (const auto& path : parser.read_fields) use.named.emplace(expressions::EventField::of(path).column);
+  std::erase_if(use.named, tables::is_column_pattern);  // no table needs to match one
   return step;
 }
 

@@ -22,6 +22,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/json_members.hpp"
+#include "tables/masks/inheritance.hpp"
 #include "tables/structure/mirror_options.hpp"
 
 namespace flexi::connectors::postgres {
@@ -48,6 +49,14 @@ WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_sc
   WHEN $1::text <> '' THEN (nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1::text)
   ELSE nspname || '.' || relname = ANY($2::text[]) OR (nspname = 'public' AND relname = ANY($2::text[])) OR (NOT relispartition
        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')) END)";
+
+constexpr const char* kSelectAncestorNames = R"(
+WITH RECURSIVE tree(heir, ancestor, depth) AS (
+  SELECT inhrelid, inhparent, 1 FROM pg_inherits UNION
+  SELECT heir, inhparent, depth + 1 FROM tree JOIN pg_inherits ON inhrelid = ancestor)
+SELECT hn.nspname::text, h.relname::text, an.nspname::text, a.relname::text FROM tree
+JOIN pg_class h ON h.oid = heir AND h.relkind IN ('r', 'p', 'f') JOIN pg_namespace hn ON hn.oid = h.relnamespace
+JOIN pg_class a ON a.oid = ancestor JOIN pg_namespace an ON an.oid = a.relnamespace ORDER BY depth, 3, 4)";
 
 constexpr const char* kUnlistedOid = R"((
 SELECT u.oid FROM pg_class u JOIN pg_namespace s ON s.oid = u.relnamespace WHERE u.relkind IN ('r', 'p', 'v', 'm', 'f')
@@ -125,6 +134,7 @@ std::string_view leading_cells(std::string_view line, std::size_t count) {
 class DatabaseReader final
     : public tables::Database,
       public tables::ForeignKeyCatalog,
+      public tables::InheritanceCatalog,
       public tables::NativeScriptSource,
       public PostgresApplicationCatalog,
       tables::RawRows {
@@ -160,6 +170,15 @@ class DatabaseReader final
     FLEXI_TRY(auto found, describe_all({lookup(kUnlistedOid, pg::text(name))}));
     const bool is_visible = !found.empty() && (address_.schema.empty() || found.front().schema == address_.schema);
     return is_visible ? std::optional(std::move(found.front())) : std::nullopt;
+  }
+
+  Result<tables::Ancestors> ancestors() override {
+    FLEXI_TRY(const auto found, ask(kSelectAncestorNames, {}));
+    tables::Ancestors all;
+    for (int row = 0; row < found.size(); ++row)
+      all[tables::display_name(found.text(row, 0), found.text(row, 1))]
+          .push_back(tables::display_name(found.text(row, 2), found.text(row, 3)));
+    return all;
   }
 
   Result<std::vector<std::string>> assign_inherited_rows(std::span<const rows::Schema> chosen) override {

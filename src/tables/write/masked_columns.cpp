@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "rows/engine.hpp"
+#include "tables/masks/column_patterns.hpp"
 #include "tables/structure/dialect.hpp"
 
 namespace flexi::tables {
@@ -27,9 +28,16 @@ std::string type_for_masks(const Column& column, const std::string& engine, Mask
 
 bool is_masked(const MaskedColumns& masked, const Schema& table, const std::string& column) {
   const auto is_masked_in = [&](const std::string& name) {
-    return masked.contains(name) && masked.at(name).contains(column);
+    return masked.contains(name) && find_column_rule(masked.at(name), column);
   };
-  return is_masked_in("*") || is_masked_in(display_name(table.schema, table.table));
+  // PostgreSQL requires the parent's type.
+  const auto is_masked_in_parent = [&](NativeObject object) {
+    std::erase(object.name, '"');
+    if (object.name.starts_with("public.")) object.name.erase(0, object.name.find('.') + 1);
+    return object.kind == "parent" && is_masked_in(object.name);
+  };
+  return is_masked_in("*") || is_masked_in(display_name(table.schema, table.table)) ||
+         (!masked.empty() && std::ranges::any_of(table.objects, is_masked_in_parent));
 }
 
 void widen_masked_columns(Schema& definition, const MaskedColumns& masked, MaskRoom room) {
