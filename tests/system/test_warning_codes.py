@@ -72,7 +72,7 @@ def test_a_strict_mirror_does_not_start_with_a_mistyped_pattern(tmp_path, mode):
     execute(tmp_path / "a.db", "CREATE TABLE secrets (id INTEGER PRIMARY KEY)")
     command = ("mirror", "a.db", "b.db", "--strict", "--json", "--data-dir", "data", mode)
     for _ in range(2):
-        done = run_cli(*command, "--exclude=secret", cwd=tmp_path)
+        done = run_cli(*command, "--exclude=secret_*", cwd=tmp_path)
         assert (done.returncode, codes(json.loads(done.stdout))) == (1, ["pattern-unmatched"])
     assert not (tmp_path / "b.db").exists()
     assert run_cli(*command, cwd=tmp_path).returncode == 0

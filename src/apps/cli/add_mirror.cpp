@@ -13,6 +13,7 @@
 #include "apps/cut_over/whole_schema.hpp"
 #include "apps/flows/job_settings.hpp"
 #include "apps/flows/mirrors/mirror_steps.hpp"
+#include "apps/flows/mirrors/start_check.hpp"
 #include "apps/mirror/mask_plan.hpp"
 #include "apps/mirror/masked_tables.hpp"
 #include "apps/mirror/mirror_destination.hpp"
@@ -178,11 +179,13 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options, co
     if (resumes) return TablesByName();
     return check_masked_tables(checked.action, find_folder(), core::Diagnostics(diagnostics, kCopyAction));
   };
+  const auto check_hidden = [&] { return check_hidden_data(checked.action, checked.action.from.front(), !resumes); };
   const auto keys = request.steps.empty() ? ExampleKeys::shown : ExampleKeys::hidden;
   WholeSchema schema(addresses, schema_options(settings, options, limit, witness));
   if (options.dry_run) {
     FLEXI_TRY(auto plan, MirrorPlan::of(addresses));
     if (const auto masked = check_masks(); !masked) plan.source.problems.push_back(masked.error().message);
+    if (const auto hidden = check_hidden(); !hidden) plan.source.problems.push_back(hidden.error().message);
     if (const auto open = refuse_sealed_tables(addresses); !open) plan.source.problems.push_back(open.error().message);
     report_replaced_rows(addresses, keys, core::Diagnostics(diagnostics));
     (void)report_shifted_times(addresses, core::Diagnostics(diagnostics));  // the plan has any error
@@ -202,6 +205,10 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options, co
                            ". Name its folder with --data-dir, or start it without --snapshot");
   FLEXI_TRY(check_databases(addresses, resumes, keys, core::Diagnostics(diagnostics)));
   FLEXI_TRY(const auto masked, check_masks());
+  // The flow checks that too, but only after a restart has discarded the state, and after the schema is prepared.
+  if (const auto hidden = resumes ? core::ok() : check_hidden();
+      !hidden && hidden.error().kind == core::ErrorKind::invalid_argument)
+    return hidden.error();
   const bool is_cut_over = options.cut_over.is_wanted;  // which deals with the schema itself
   if (!is_cut_over && (options.whole_schema || request.once)) {
     FLEXI_TRY(refuse_findings(schema.prepare(), "the schema cannot be copied whole, so nothing was changed"));
@@ -213,10 +220,16 @@ core::Result<int> run_mirror(const Settings& settings, MirrorOptions options, co
   auto hooks = mirror_hooks(diagnosis, schema.is_unfinished() ? &schema : nullptr, omissions, witness.copied);
   if (options.whole_schema)  // prepare() has named what will not be copied, which the source cannot know
     hooks.hides_notice = [](std::string_view text) { return text.starts_with(tables::kOmissionNotice); };
+  const auto remember = [&] {
+    const auto folder = masked.empty() ? std::nullopt : find_folder();
+    return folder ? remember_masked_tables(masked, *folder) : core::ok();
+  };
+  hooks.before_start = [&remember, next = hooks.before_start] {
+    (void)remember();  // a live mirror may be killed. Otherwise the next call reports a failure
+    next();
+  };
   auto status = run_reported_copy(settings, request, limit, diagnostics, hooks);
-  if (const auto folder = find_folder(); folder && !masked.empty()) {
-    FLEXI_TRY(remember_masked_tables(masked, *folder));
-  }
+  FLEXI_TRY(remember());
   return status;
 }
 

@@ -148,8 +148,10 @@ core::Result<Verdict> compare_databases(const MirrorAddresses& addresses, const 
   FLEXI_TRY(const auto rules, flags.rules.resolve(data_dir, addresses));
   FLEXI_TRY(check_table_rules(rules, addresses.source));
   FLEXI_TRY(auto source, open_database(addresses.source));
+  FLEXI_TRY(auto ancestors, rules.empty() ? tables::Ancestors() : tables::read_ancestors(*source));
   FLEXI_TRY(source, with_subset(std::move(source), addresses.source, flags.rules.resolve_subset(data_dir, addresses)));
-  FLEXI_TRY(source, with_table_rules(std::move(source), rules, core::Diagnostics(printing_diagnostic_log({}))));
+  FLEXI_TRY(source, with_table_rules(std::move(source), rules, std::move(ancestors),
+                                     core::Diagnostics(printing_diagnostic_log({}))));
   FLEXI_TRY(const auto mirror, open_database(addresses.destination));
   FLEXI_TRY(const auto catalog, tables::Catalog::read(*source, addresses.selection));
   report_unmatched_patterns(catalog, addresses.selection, core::Diagnostics(printing_diagnostic_log({})));

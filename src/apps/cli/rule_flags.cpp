@@ -7,7 +7,9 @@
 
 #include "apps/cli/copy_report.hpp"
 #include "apps/copy/copy_folder.hpp"
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "apps/flows/mirrors/table_rule_check.hpp"
+#include "tables/masks/column_patterns.hpp"
 
 namespace flexi::apps::cli {
 
@@ -32,10 +34,13 @@ std::optional<TableRules> remembered_rules(const std::string& data_dir, const Mi
 /// @return "TABLE.COLUMN, …"
 std::string lost_masks(const TableRules& rules, const TableRules& earlier) {
   auto uses = rules.uses();
+  const MaskRules earlier_masks(earlier.steps());
   std::string names;
   for (const auto& [table, use] : earlier.uses())
     for (const auto& column : use.masked)
-      if (!uses[table].masked.contains(column) && !uses[steps::kEveryTable].masked.contains(column))
+      if (!tables::find_column_rule(uses[table].masked, column) &&
+          !tables::find_column_rule(uses[steps::kEveryTable].masked, column) &&
+          earlier_masks.decisions({.table = table}).hides(column))
         names.append(names.empty() ? "" : ", ").append(table).append(".").append(column);
   return names;
 }
@@ -69,9 +74,8 @@ core::Result<void> refuse_lost_masks(const TableRules& rules, const TableRules& 
 void RuleFlags::add_to(CLI::App& command) {
   auto* none = command.add_flag("--no-rules", has_none, "Use none of the masks and filters that the mirror remembers");
   command
-      .add_option(
-          "--mask", masks,
-          "Replace a column's values, as in 'users.email=sha256($.email)' or '*.email=fake_email()'; repeatable")
+      .add_option("--mask", masks,
+                  "Replace a column's values, as in 'users.email=fake_email()' or '*.*token*=NULL'; repeatable")
       ->type_name("TABLE.COLUMN=EXPRESSION")
       ->allow_extra_args(false)
       ->excludes(none);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "apps/flows/endpoints.hpp"
+#include "apps/flows/mirrors/start_check.hpp"
 #include "apps/subset/subset_source.hpp"
 #include "connectors/file/file_names.hpp"
 #include "runtime/text/murmur.hpp"
@@ -63,6 +64,7 @@ void adapt_source(pipeline::SourceSpec& source, const CopyRecord& record, const 
     FLEXI_TRY(auto opened, open_source(url, "flexiconnect-peek", true));
     return std::move(opened.source);
   };
+  add_start_check(source, addresses.action, addresses.action.from.front(), /*is_new=*/true);
 }
 
 std::string owner_of_copy(const CopyRecord& record) { return "copy " + record.instance; }

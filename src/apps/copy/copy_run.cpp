@@ -92,7 +92,7 @@ class CopyRun {
     runtime::WaitObserver waits([this] { return is_interrupted(); }, observer_.notice);
     const runtime::WaitObserver::Scope scope(&waits);
     if ((earlier_.delivered == 0 && record.checkpoint.empty()) || !request_.take_over.empty()) {
-      auto opened = source.open(source.reader(kCopyAction));
+      auto opened = open_for_probe(source);
       if (!opened) return CopyOutcome{.copied = {}, .has_started = false, .mistake = opened.error()};
       if (must_stop_for_warning()) return stop_before_reading(record);
       FirstRunCheck check(request_, addresses_, std::move(opened).value());
@@ -148,6 +148,15 @@ class CopyRun {
  private:
   bool is_interrupted() const { return *interrupted_ || observer_.is_cancelled(); }
 
+  /// If the checks of its steps cannot reach the source, the probe decides whether to wait. The flow repeats them.
+  Result<std::unique_ptr<core::Source>> open_for_probe(const pipeline::SourceSpec& source) const {
+    const auto reader = source.reader(kCopyAction);
+    auto opened = source.open(reader);
+    if (opened || opened.error().kind == core::ErrorKind::invalid_argument) return opened;
+    FLEXI_TRY(auto unchecked, open_source(addresses_.from(), reader, request_.peek));
+    return std::move(unchecked.source);
+  }
+
   /// A pipe is read to its end, because no later run could read the rest.
   bool must_stop_for_warning() const {
     return request_.strict && !addresses_.reads_pipe && observer_.diagnostics->has_warned();
@@ -192,7 +201,7 @@ class CopyRun {
     for (const auto& destination : flow.destinations) {
       auto* subject = dynamic_cast<drivers::SubscriberCheck*>(destination.ordered.get());
       if (!subject) continue;
-      FLEXI_TRY(auto source, flow.sources.front().open(flow.sources.front().reader(kCopyAction)));
+      FLEXI_TRY(auto source, open_for_probe(flow.sources.front()));
       if (FirstRunCheck(request_, addresses_, std::move(source)).must_hold_source())
         subject->require_first_subscriber();
     }

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+find_package(fmt CONFIG REQUIRED)
 flexi_libraries_of(connectors connectors)
 flexi_library(flexi_apps_flows
   SOURCES addresses/address_template.cpp adapters/chained_actions.cpp addresses/endpoint_names.cpp
@@ -13,8 +14,9 @@ flexi_library(flexi_apps_flows
           parallelism.cpp sql_tables.cpp addresses/file_tables.cpp adapters/job_destination.cpp job_settings.cpp
           addresses/query_text.cpp addresses/table_addresses.cpp addresses/placeholders.cpp mirrors/mask_coverage.cpp
           mirrors/copied_tables.cpp mirrors/mask_survey.cpp mirrors/key_guard.cpp admin/job_status.cpp
-          admin/job_history.cpp admin/job_preview.cpp
+          admin/job_history.cpp admin/job_preview.cpp mirrors/mask_rules.cpp mirrors/masked_steps.cpp mirrors/start_check.cpp
+          mirrors/step_names.cpp mirrors/taken_columns.cpp
   LINKS flexi_apps_client flexi_formats flexi_pipeline flexi_steps flexi_journal flexi_table_sync ${connectors}
-        flexi_access flexi_broker flexi_logger flexi_queue flexi_transport_http
-  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure)
+        flexi_access flexi_broker flexi_logger flexi_queue flexi_transport_http flexi_table_masks
+  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure fmt::fmt)
 flexi_test(mask_coverage_test SOURCES mirrors/mask_coverage_test.cpp LINKS flexi_apps_flows)

@@ -13,6 +13,7 @@
 #include "apps/flows/mirrors/mirror_cascades.hpp"
 #include "apps/flows/mirrors/mirror_masks.hpp"
 #include "apps/flows/mirrors/rename_guard.hpp"
+#include "apps/flows/mirrors/taken_columns.hpp"
 #include "apps/flows/parallelism.hpp"
 #include "apps/flows/step_settings.hpp"
 #include "core/object_destination.hpp"
@@ -268,9 +269,16 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
   auto chain = steps::Chain::compile(options.steps, environment);
   if (!chain) return core::invalid_argument("actions." + action + ".steps: " + chain.error().text());
   MaskSurvey survey(MaskCoverage::of(*chain.value()), options, ports_.diagnostics.for_action(action));
+  const auto taken = std::make_shared<TakenColumns>(survey, ports_.diagnostics.for_action(action));
+  std::shared_ptr<core::Steps> steps = std::move(chain).value();
+  if (survey.rules().hides_values()) {
+    FLEXI_TRY(steps, make_masked_steps(options.steps, environment, taken));
+  }
   pipeline::DestinationSpec::InputCheck guard;
   if (mirror.steps_policy()) {
-    FLEXI_TRY(guard, make_key_guard(options.steps, make_rename_guard(std::move(survey))));
+    guard = make_rename_guard(std::move(survey));
+    if (guard) guard = std::bind_front(&TakenColumns::check, taken, guard);
+    FLEXI_TRY(guard, make_key_guard(options.steps, guard));
   }
 
   // In a cluster, only a process with the newest address runs a cursor, so that old and new steps do not take turns.
@@ -282,11 +290,11 @@ Result<pipeline::DestinationSpec> FlowSpecs::make_steps(const std::string& actio
                    .base = mirror.base_of_steps(),
                    .display = kind,
                    .label = action + "@" + kind},
-      .steps = std::move(chain).value()};
+      .steps = std::move(steps)};
   spec.check_inputs = std::move(guard);
-  spec.recompile = [texts = options.steps, environment, action]() -> Result<std::shared_ptr<core::Steps>> {
-    auto again = steps::Chain::compile(texts, environment);
-    if (!again) return core::invalid_argument("actions." + action + ".steps: " + again.error().text());
+  spec.recompile = [texts = options.steps, environment, action, taken]() -> Result<std::shared_ptr<core::Steps>> {
+    auto again = make_masked_steps(texts, environment, taken);
+    if (!again) return core::invalid_argument("actions." + action + ".steps: " + again.error().message);
     return std::shared_ptr<core::Steps>(std::move(again).value());
   };
   for (const auto& text : options.steps) add_origin_names(spec, text);

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "apps/flows/mirrors/copied_tables.hpp"
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "apps/flows/mirrors/table_rule_check.hpp"
 
 namespace flexi::apps {
@@ -52,10 +53,12 @@ core::Result<MaskPlan> MaskPlan::of(std::span<const std::string> texts, const st
   if (!chain) return core::invalid_argument(chain.error().text());
   const auto coverage = MaskCoverage::of(*chain.value());
   FLEXI_TRY(const auto selected, read_selected_tables(source_url));
+  const MaskRules rules(texts);
   for (const auto& [name, table] : selected) {
-    const auto own = steps::use_of_table(coverage.uses, name, table);
+    const auto decisions = rules.decisions(table);
     for (const auto& column : table.columns) {
-      const bool has_mask = own.masked.contains(column.name) || coverage.masked.contains(column.name);
+      const bool has_mask = decisions.hides(column.name) ||
+                            (coverage.masked.contains(column.name) && !coverage.common.masked.contains(column.name));
       if (has_mask && column.generated.empty()) plan.masked.push_back(name + "." + column.name);
       else if (looks_personal(column.name)) plan.unmasked_personal.push_back(name + "." + column.name);
     }

@@ -6,6 +6,9 @@
 #include <string>
 #include <utility>
 
+#include "apps/flows/mirrors/copied_tables.hpp"
+#include "apps/flows/mirrors/mask_rules.hpp"
+#include "apps/flows/mirrors/masked_steps.hpp"
 #include "drivers/changes/event_json.hpp"
 #include "drivers/changes/row_object.hpp"
 #include "runtime/text/json.hpp"
@@ -21,7 +24,7 @@ namespace {
 /// Passes the rows of one table through the steps, as the events of a snapshot.
 class MaskedRead final : private core::Steps::Sink {
  public:
-  MaskedRead(steps::Chain& chain, const rows::Schema& table, const tables::Database::RowHandler& handle)
+  MaskedRead(core::Steps& chain, const rows::Schema& table, const tables::Database::RowHandler& handle)
       : chain_(chain), table_(table), handle_(handle) {}
 
   const Result<void>& result() const { return result_; }
@@ -71,7 +74,7 @@ class MaskedRead final : private core::Steps::Sink {
 
   void reject(const core::Entry&, core::Error error) override { result_ = std::move(error); }
 
-  steps::Chain& chain_;
+  core::Steps& chain_;
   const rows::Schema& table_;
   const tables::Database::RowHandler& handle_;
   runtime::JsonMembers row_;
@@ -80,10 +83,23 @@ class MaskedRead final : private core::Steps::Sink {
   bool continues_ = true;
 };
 
+/// What a mirror has left out is a difference.
+struct WholeAdmission final : TableAdmission {
+  explicit WholeAdmission(tables::Ancestors all) : ancestors(std::move(all)) {}
+
+  Result<Verdict> judge(const rows::Schema& table) override {
+    return Verdict{.ancestors = outline_of(table, ancestors).objects};
+  }
+
+  const tables::Ancestors ancestors;
+};
+
 class MaskedDatabase final : public tables::Database {
  public:
-  MaskedDatabase(std::unique_ptr<Database> source, std::unique_ptr<steps::Chain> chain)
-      : source_(std::move(source)), chain_(std::move(chain)) {}
+  MaskedDatabase(std::unique_ptr<Database> source, std::unique_ptr<core::Steps> chain, const TableRules& rules,
+                 tables::Ancestors ancestors)
+      : source_(std::move(source)), chain_(std::move(chain)), rules_(rules.steps()), uses_(rules.uses()),
+        ancestors_(std::move(ancestors)) {}
 
   Result<std::string> identity() override { return source_->identity(); }
   bool names_table() const override { return source_->names_table(); }
@@ -97,7 +113,7 @@ class MaskedDatabase final : public tables::Database {
     FLEXI_TRY(auto definitions, source_->tables());
     for (auto& table : definitions) {
       const auto name = tables::display_name(table.schema, table.table);
-      const auto use = steps::use_of_table(chain_->table_uses(), name, table);
+      const auto use = use_of(table);
       if (use.masked.empty() && !use.filters) continue;
       originals_[name] = table;
       mark_computed_columns(table, use);
@@ -109,7 +125,7 @@ class MaskedDatabase final : public tables::Database {
     const auto name = tables::display_name(table.schema, table.table);
     if (!originals_.contains(name)) return source_->read(table, keys, handle);
     const auto& original = originals_.at(name);
-    const auto masked = steps::use_of_table(chain_->table_uses(), name, original).masked;
+    const auto masked = use_of(original).masked;
     if (std::ranges::any_of(original.key, [&masked](auto& column) { return masked.contains(column); })) keys = {};
     MaskedRead rows(*chain_, original, handle);
     auto read = source_->read(original, keys, [&rows](std::string_view row) { return rows.add(row); });
@@ -117,6 +133,14 @@ class MaskedDatabase final : public tables::Database {
   }
 
  private:
+  steps::TableUse use_of(const rows::Schema& table) const {
+    auto outline = outline_of(table, ancestors_);
+    std::erase_if(outline.columns, [](const rows::Column& column) { return !column.generated.empty(); });
+    const auto masks = rules_.hiding_masks(outline);
+    if (masks == rules_.literal_masks(outline)) return steps::use_of_table(uses_, outline.table, table);
+    return TableRules::of_steps(rules_.steps_of(outline.table, masks)).uses()[outline.table];
+  }
+
   static void mark_computed_columns(rows::Schema& table, const steps::TableUse& use) {
     table.objects.push_back({.kind = tables::kComputedKind, .name = {}, .definition = {}});
     for (const auto& name : use.masked)
@@ -129,24 +153,26 @@ class MaskedDatabase final : public tables::Database {
   }
 
   const std::unique_ptr<Database> source_;
-  const std::unique_ptr<steps::Chain> chain_;
+  const std::unique_ptr<core::Steps> chain_;
+  const MaskRules rules_;
+  const steps::TableUses uses_;
+  const tables::Ancestors ancestors_;
   std::map<std::string, rows::Schema> originals_;  ///< of the tables that have rules
 };
 
 }  // namespace
 
 Result<std::unique_ptr<tables::Database>> with_table_rules(std::unique_ptr<tables::Database> source,
-                                                           const TableRules& rules,
+                                                           const TableRules& rules, tables::Ancestors ancestors,
                                                            const core::Diagnostics& diagnostics) {
   if (rules.empty()) return source;
-  auto chain = steps::Chain::compile(rules.steps(), {});
-  if (!chain) return core::invalid_argument(chain.error().text());
-  for (const auto& [table, use] : chain.value()->table_uses())
+  FLEXI_TRY(auto chain, make_masked_steps(rules.steps(), {}, std::make_shared<WholeAdmission>(ancestors)));
+  for (const auto& [table, use] : rules.uses())
     for (const auto& column : use.unrepeatable)
       diagnostics.report("mask-not-verified"_code,
                          table + "." + column + " is not compared, because its mask gives another value each time");
-  return std::unique_ptr<tables::Database>(std::make_unique<MaskedDatabase>(std::move(source),
-                                                                            std::move(chain).value()));
+  return std::unique_ptr<tables::Database>(std::make_unique<MaskedDatabase>(std::move(source), std::move(chain), rules,
+                                                                            std::move(ancestors)));
 }
 
 }  // namespace flexi::apps

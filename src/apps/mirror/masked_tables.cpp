@@ -39,6 +39,7 @@ Result<TablesByName> check_masked_tables(const services::broker::CustomActionOpt
   FLEXI_TRY(const auto remembered, recall_tables(folder));
   auto checked = MaskSurvey(std::move(coverage), mirror, diagnostics).check_all(remembered);
   if (!checked && core::is_transient(checked.error().kind)) return TablesByName();  // the flow waits, and checks then
+  if (checked) checked.value().insert(remembered.begin(), remembered.end());        // this run may select fewer tables
   return checked;
 }
 

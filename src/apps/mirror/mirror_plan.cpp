@@ -9,6 +9,7 @@
 #include "drivers/endpoint/suggestion.hpp"
 #include "tables/cut_over/shifted_times.hpp"
 #include "tables/read/single_snapshot.hpp"
+#include "tables/sync_state.hpp"
 #include "tables/verify/verify.hpp"
 
 namespace flexi::apps {
@@ -45,7 +46,11 @@ Result<void> diagnose_patterns(const MirrorAddresses& addresses, const core::Dia
   if (selects_all && !addresses.source.starts_with("mongodb")) return core::ok();
   FLEXI_TRY(const auto source, open_database(addresses.source));
   FLEXI_TRY(auto definitions, source->tables());  // a mirror follows no view
-  report_unmatched_patterns(tables::Catalog(std::move(definitions)), selection, diagnostics);
+  // An exact exclusion that matches nothing is refused.
+  auto excluded = selection.excluded();
+  std::erase_if(excluded, std::not_fn(tables::Selection::is_pattern));
+  const tables::Selection patterns(tables::comma_separated(selection.included()), tables::comma_separated(excluded));
+  report_unmatched_patterns(tables::Catalog(std::move(definitions)), patterns, diagnostics);
   return core::ok();
 }
 

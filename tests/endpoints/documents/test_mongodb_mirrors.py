@@ -85,12 +85,12 @@ def test_other_destinations_get_only_change_events(databases, tmp_path):
         ]
 
     databases.source.a.insert_one({})
-    assert events("none") == [("r", "a")]
+    assert events("none*") == [("r", "a")]
     databases.source.a.insert_one({})
     databases.source.b.insert_one({})
     assert events("a") == [("c", "b")]
     databases.source.a.delete_one({})
-    assert events("none") == [("t", "a"), ("r", "a")]
+    assert events("none*") == [("t", "a"), ("r", "a")]
 
 
 def test_options_and_indexes_are_copied_and_followed(databases):

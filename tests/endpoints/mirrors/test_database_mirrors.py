@@ -56,7 +56,7 @@ def test_renamed_sequences_types_indexes_and_referenced_tables_are_followed(mirr
 def test_it_warns_of_an_unmatched_pattern_a_missing_privilege_and_spaces_around_json(mirror):
     mirror.source.sql("CREATE TABLE t (id int PRIMARY KEY, j json); INSERT INTO t VALUES (1, ' null')")
     mirror.target_url += "?own=no"
-    said = mirror.drain("--exclude=sceret")
+    said = mirror.drain("--exclude=sceret*")
     assert all(warning in said for warning in ("no table matches sceret", "GRANT SET ON PARAMETER", "white space")), (
         said
     )

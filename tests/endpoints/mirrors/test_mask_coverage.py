@@ -100,7 +100,7 @@ def test_a_repeated_snapshot_stops_at_a_leak(request, source, destination, leak)
     assert reason in staging.mirror("--once", status=1)
     assert reason in staging.mirror("--once", "--mask", MASK, "--data-dir=new", status=1)
     assert staging.content() == before
-    staging.mirror("--once", "--mask", MASK, "--mask", remedy)
+    staging.mirror("--once", "--mask", MASK, "--mask", remedy, "--mask=users.zi*=NULL")
     assert staging.content() != before
 
 
@@ -118,15 +118,24 @@ def test_a_command_that_takes_over_the_tables_stops_at_a_backup(request, destina
 
 
 @pytest.mark.parametrize(("source", "destination"), routes(("sqlite", "sqlite")))
-def test_other_tables_and_columns_are_named(request, source, destination):
+def test_other_tables_and_columns_are_refused(request, source, destination):
     staging = Staging(request, source, destination)
     assert "new" not in staging.mirror("--once", "--mask", MASK)
-    staging.migrate("CREATE TABLE notes (id int PRIMARY KEY)", "ALTER TABLE users ADD phone text")
+    staging.migrate("CREATE TABLE notes (id int PRIMARY KEY, body text)", "ALTER TABLE users ADD phone text")
     staging.migrate("ALTER TABLE staff RENAME COLUMN country TO land")
-    said = staging.mirror("--once", "--mask", MASK, "--data-dir=new")
-    for name in ("the new table notes is copied", "without masks: users.phone\n", "without masks: staff.land\n"):
+    said = staging.mirror("--once", "--mask", MASK, "--data-dir=new", status=1)
+    for name in ("the new table notes", "the new column users.phone", "the new column staff.land"):
         assert said.count(name) == 1, said
+    staging.mirror("--once", "--mask", MASK, "--data-dir=new", "--silence=not-masked")
     assert "new " not in staging.mirror("--once", "--mask", MASK, "--data-dir=third")
+
+
+def test_a_mirror_with_only_filters_names_what_is_new(request):
+    staging = Staging(request)
+    staging.mirror("--once", "--where=users:false")
+    staging.migrate("CREATE TABLE notes (body text)", "ALTER TABLE staff ADD phone text")
+    said = staging.mirror("--once")
+    assert said.count("the new table notes is copied") == said.count("without masks: staff.phone\n") == 1
 
 
 @pytest.mark.extended_unless(source="sqlite")
@@ -135,8 +144,8 @@ def test_a_mirror_that_follows_changes(request, source):
     staging = Staging(request, source)
     staging.mirror("--drain", "--mask", MASK)
     staging.migrate("CREATE TABLE notes (id int PRIMARY KEY)", "ALTER TABLE users ADD phone text")
-    said = staging.mirror("--drain", "--strict")
-    assert "the new table notes is copied" in said and "users.phone" in said
+    said = staging.mirror("--drain")
+    assert "the new table notes" not in said and "[mask-needed] the new column users.phone" in said
     staging.migrate("CREATE TABLE users_bak (id int PRIMARY KEY, email text, country text, phone text)")
     staging.migrate("INSERT INTO users_bak SELECT * FROM users")
     for flags in (["--drain"], ["--drain"], ["--drain", "--restart"], ["--dry-run", "--restart"]):
@@ -213,7 +222,7 @@ def test_from_mongodb(databases, tmp_path, destination, mode):
     command = ["mirror", databases.url(source), target, mode, "--mask", MASK]
     databases.command(*command)
     source.notes.insert_one({"_id": 1})
-    assert "the new table notes is copied" in databases.command(*command)
+    assert "the new table notes could hold text" in databases.command(*command, status=int(mode == "--once"))
     source.users_bak.insert_many(source.users.find())
     for flags in ([], [], ["--data-dir=new"]):
         assert STOPPED in databases.command(*command, *flags, status=1)

@@ -255,10 +255,10 @@ def test_a_new_mirror_is_refused_until_its_steps_are_corrected(tmp_path, step, p
 @pytest.mark.parametrize(
     ("column", "other", "problem"), [("emial", "name", "no table has"), ("email", "Email", "the table staff spells")]
 )
-def test_a_strict_mirror_copies_nothing_past_a_misspelt_mask(tmp_path, column, other, problem):
+def test_a_mirror_copies_nothing_past_a_misspelt_mask(tmp_path, column, other, problem):
     sqlite(tmp_path / "shop.db", USERS, ROWS, f"CREATE TABLE staff ({other} text)")
     for extra in (["--dry-run"], [], []):
-        assert problem in mirror_file(tmp_path, MASK.replace("email", column), "--strict", *extra, status=1)
+        assert problem in mirror_file(tmp_path, MASK.replace("email", column), *extra, status=1)
     assert not (tmp_path / "out.db").exists()
 
 
@@ -344,7 +344,9 @@ def test_other_migrations_pass_a_mask(tmp_path):
     sqlite(tmp_path / "shop.db", USERS, ROWS)
     for change in ("ADD age int", "RENAME country TO region", "DROP notes", "ADD city text"):
         sqlite(tmp_path / "shop.db", f"ALTER TABLE users {change}")
-        mirror_file(tmp_path, MASK.replace("email", "notes"))
+        if change == "DROP notes":
+            assert "take it out of the step" in mirror_file(tmp_path, MASK, MASK.replace("email", "notes"), status=1)
+        mirror_file(tmp_path, MASK)
     assert sqlite(tmp_path / "out.db", "SELECT region, city FROM users WHERE email = 'eva'") == [("ES", None)]
 
 

@@ -54,7 +54,7 @@ def staging(tmp_path):
 def test_a_mask_of_every_table_keeps_references_and_covers_new_tables(staging):
     assert "warning" not in staging.drain(EMAILS)
     assert staging.read(JOINED) == [(1,), (2,)]
-    staging.change("CREATE TABLE backup AS SELECT * FROM users", "DELETE FROM users WHERE nick = 'a'")
+    staging.change("CREATE TABLE backup AS SELECT email, address_id FROM users", "DELETE FROM users WHERE nick = 'a'")
     staging.drain()
     assert staging.read(JOINED) == [(2,)] and len(staging.read("SELECT * FROM backup")) == 2
     staging.command("verify")

@@ -9,6 +9,7 @@
 #include "apps/flows/addresses/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/job_settings.hpp"
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "apps/flows/read_source.hpp"
 #include "connectors/file/snapshot_rows.hpp"
 #include "runtime/config/typed_values.hpp"
@@ -173,14 +174,21 @@ TablesByName read_table_folders(const drivers::Endpoint& to, const TablesByName&
 
 }  // namespace
 
-rows::Schema outline_of(const rows::Schema& definition) {
+rows::Schema outline_of(const rows::Schema& definition, const tables::Ancestors& ancestors) {
   rows::Schema table{.schema = definition.schema,
                      .table = tables::display_name(definition.schema, definition.table),
                      .document = definition.document};
   if (!definition.document.empty()) return table;
   for (const auto& column : definition.columns)
-    table.columns.push_back({.name = column.name, .generated = column.generated});
+    table.columns.push_back({.name = column.name, .type = column.type, .generated = column.generated});
+  if (const auto own = ancestors.find(table.table); own != ancestors.end())
+    for (const auto& name : own->second)
+      table.objects.push_back({.kind = kAncestorKind, .name = name, .definition = {}});
   return table;
+}
+
+bool has_parent(const rows::Schema& definition) {
+  return std::ranges::contains(definition.objects, "parent", &rows::NativeObject::kind);
 }
 
 Result<TablesByName> read_selected_tables(const std::string& source_url, const std::string& only) {
@@ -189,9 +197,10 @@ Result<TablesByName> read_selected_tables(const std::string& source_url, const s
   FLEXI_TRY(const auto definitions, database->tables());
   const auto included = from.option("changes");
   const tables::Selection selection(included.empty() ? "*" : included, from.option("exclude"));
+  FLEXI_TRY(const auto ancestors, tables::read_ancestors(*database));
   TablesByName selected;
   for (const auto& definition : definitions) {
-    auto table = outline_of(definition);
+    auto table = outline_of(definition, ancestors);
     if (!selection.contains(definition.schema, definition.table) || (!only.empty() && table.table != only)) continue;
     if (!definition.document.empty()) {
       FLEXI_TRY(table.columns, sample_fields(*database, definition));

@@ -7,13 +7,16 @@
 #include <string>
 
 #include "apps/flows/mirrors/mask_coverage.hpp"
+#include "tables/masks/inheritance.hpp"
 
 namespace flexi::apps {
 
 using TableTest = std::function<bool(const rows::Schema&)>;
 
-/// Only the names of a table and its columns, as TablesByName has them.
-rows::Schema outline_of(const rows::Schema& definition);
+/// Only the names of a table and its ancestors, and the names and families of its columns, as TablesByName has them.
+rows::Schema outline_of(const rows::Schema& definition, const tables::Ancestors& ancestors = {});
+/// @param definition as a source sends it
+bool has_parent(const rows::Schema& definition);
 
 /// The tables that a change source selects. A collection's columns are the fields of its first documents.
 /// @param only if not empty, no other table is read

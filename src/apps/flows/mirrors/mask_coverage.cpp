@@ -7,6 +7,7 @@
 #include <sstream>
 #include <vector>
 
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "expressions/value.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "tables/structure/structure.hpp"
@@ -124,6 +125,15 @@ Result<TablesByName> parse_table_lines(const std::string& text) {
   return all;
 }
 
+void keep_known(TablesByName& all, const TablesByName& known) {
+  std::erase_if(all, [&known](const auto& entry) { return !known.contains(entry.first); });
+  for (auto& [name, table] : all) {
+    const auto& own = known.at(name);
+    if (table.columns.empty()) table.columns = own.columns;
+    else if (!own.columns.empty()) std::erase_if(table.columns, [&own](auto& each) { return !own.find(each.name); });
+  }
+}
+
 MaskCoverage MaskCoverage::of(const steps::Chain& chain) {
   const auto& effects = chain.row_effects();
   MaskCoverage coverage{.uses = chain.table_uses()};
@@ -138,7 +148,8 @@ MaskCoverage MaskCoverage::of(const steps::Chain& chain) {
 }
 
 std::string MaskCoverage::original_of(const rows::Schema& table, const TablesByName& versions) const {
-  if (uses.contains(table.table)) return {};
+  const auto has_only_masks = [this](const std::string& name) { return uses.contains(name) && !uses.at(name).filters; };
+  if (uses.contains(table.table) || std::ranges::any_of(ancestors_of(table), has_only_masks)) return {};
   std::string original;
   for (const auto& [name, use] : uses) {
     const auto version = versions.find(name);

@@ -21,6 +21,9 @@ using TablesByName = std::map<std::string, rows::Schema>;
 std::string format_table_lines(const TablesByName& all);
 core::Result<TablesByName> parse_table_lines(const std::string& text);
 
+/// Removes the tables and columns that `known` lacks.
+void keep_known(TablesByName& all, const TablesByName& known);
+
 struct MaskCoverage {
   using Names = steps::TableUse::Names;
 
@@ -34,7 +37,7 @@ struct MaskCoverage {
   bool hides_values() const { return !uses.empty() || !masked.empty(); }
 
   /// The table with masks or filters whose columns `table` has, as they are in `versions`.
-  /// @return empty if there is none, or if `table` has its own
+  /// @return empty if there is none, or if `table` has its own or inherits masks
   std::string original_of(const rows::Schema& table, const TablesByName& versions) const;
   /// @return conflict if `table` has an original now or had one at the last copy, and was not copied then
   core::Result<void> check_table(const rows::Schema& table, const TablesByName& current,

@@ -5,6 +5,9 @@
 
 #include <sstream>
 
+#include "apps/flows/mirrors/table_rules.hpp"
+#include "apps/flows/mirrors/taken_columns.hpp"
+
 namespace flexi::apps {
 namespace {
 
@@ -74,6 +77,36 @@ TEST(MaskCoverage, TableLinesKeepTheirStoredFormat) {
   const auto parsed = parse_table_lines(stored).value();
   EXPECT_EQ(parsed.at("hr.users"), table_of("hr.users", "email"));
   EXPECT_EQ(format_table_lines(parsed), stored);
+}
+
+TEST(MaskCoverage, TheTakenLineKeepsItsStoredFormat) {
+  const std::string stored =
+      R"({"table":"*taken*","objects":[["taken","admins","id,a%2Cb"],["ancestors","admins","hr.users"]]})"
+      "\n";
+  const auto parsed = parse_taken_line(stored).value();
+  EXPECT_EQ(parsed.at("admins").columns, table_of("admins", "id a,b").columns);
+  EXPECT_EQ(ancestors_of(parsed.at("admins")), std::vector<std::string>{"hr.users"});
+  EXPECT_EQ(format_taken_line(parsed), stored);
+  // As 0.6.0 reads and writes it.
+  EXPECT_EQ(format_table_lines(parse_table_lines(stored).value()), stored);
+}
+
+TEST(MaskRules, AColumnHasItsMostExactAndNearestMask) {
+  const std::vector<std::string> masks{"*.email=1",        "users.email=2", "*.*token*=coalesce($.\"*token*\", 3)",
+                                       "admins.*=$.\"*\"", "users.pin=4",   "admins.pin=$.pin"};
+  const MaskRules rules(TableRules::parse(masks, {}).value().steps());
+  auto admins = table_of("admins", "id email apiToken pin");
+  admins.objects.push_back({.kind = kAncestorKind, .name = "users", .definition = {}});
+  EXPECT_EQ(rules.hiding_masks(admins), (Masks{{"apiToken", R"(coalesce($.after."apiToken", 3))"}, {"email", "2"}}));
+  EXPECT_EQ(rules.literal_masks(admins), (Masks{{"email", "1"}}));
+}
+
+TEST(StepNames, AStepRequiresWhatItHidesUnlessAnEarlierOneMayAddIt) {
+  const std::vector<std::string> steps{"set $.a = sha256($.a), $.b = coalesce($.b, 0), $.c = fake_email()",
+                                       "remove $.b, $.d.e", "parse json from $.f", "remove $.g"};
+  const auto names = StepNames::of(steps, RowPlace::root);
+  EXPECT_EQ(names.required, (std::vector<std::string>{"a", "c", "d"}));
+  EXPECT_TRUE(names.edits.contains({"d", "e"}) && !names.edits.contains({"d", ""}));
 }
 
 }  // namespace

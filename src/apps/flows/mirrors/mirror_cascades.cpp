@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "apps/flows/mirrors/table_rules.hpp"
 #include "drivers/endpoint/endpoint.hpp"
 #include "tables/cascade_event.hpp"
@@ -29,6 +30,7 @@ void enable_mirror_cascades(pipeline::FlowSpec& flow, const services::broker::Cu
   if (flow.sources.size() != 1 || !std::ranges::all_of(flow.destinations, takes_cascades)) return;
   const auto rules = TableRules::of_steps(action.steps);
   if (rules.steps().size() != action.steps.size() || std::ranges::any_of(action.to, fires_all_triggers)) return;
+  if (MaskRules(action.steps).has_patterns()) return;  // the source must know each masked column
   tables::CascadeSource::Differences differences;
   for (const auto& [table, use] : rules.uses())
     differences[table] = {.masked_columns = use.masked, .named_columns = use.named, .lacks_rows = use.filters};

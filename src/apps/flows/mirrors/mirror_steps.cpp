@@ -12,6 +12,7 @@
 #include "apps/flows/addresses/endpoint_settings.hpp"
 #include "apps/flows/endpoints.hpp"
 #include "apps/flows/mirrors/mirror_trial.hpp"
+#include "apps/flows/mirrors/start_check.hpp"
 #include "apps/flows/mirrors/table_rule_check.hpp"
 #include "drivers/wire/digest_id.hpp"
 #include "expressions/row_expression.hpp"
@@ -167,6 +168,8 @@ std::optional<MirrorTrial> MirrorSteps::trial() const {
 }
 
 void MirrorSteps::add_check(pipeline::SourceSpec& spec, const std::string& url) const {
+  const auto source = std::ranges::find(action_.from, url, &runtime::NamedAddress::url);
+  add_start_check(spec, action_, *source, is_new_);
   const auto planned = trial();
   if (!planned) return;
   // A reload with corrected steps restarts a source that they have stopped.

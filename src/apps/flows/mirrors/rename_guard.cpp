@@ -12,6 +12,7 @@
 
 #include "apps/flows/mirrors/copied_tables.hpp"
 #include "expressions/change_view.hpp"
+#include "tables/masks/column_patterns.hpp"
 #include "tables/schema.hpp"
 #include "tables/structure/structure.hpp"
 
@@ -34,7 +35,9 @@ class RenameGuard {
       if (table && i > 0) return i;
       FLEXI_TRY(table ? check_renames(*table, definition) : core::ok());
       if (!table && !definition) continue;
-      const auto surveyed = survey_.check_later(outline_of(definition ? *definition : *table), tables_);
+      const bool may_inherit = !definition || has_parent(*definition);
+      const auto surveyed =
+          survey_.check_later(outline_of(definition ? *definition : *table), may_inherit && !uses_.empty(), tables_);
       if (!surveyed && i > 0) return i;
       if (!surveyed) return surveyed.error();
       if (!table) continue;
@@ -60,7 +63,7 @@ class RenameGuard {
   }
 
   core::Result<void> begin(std::string& checkpoint) {
-    if (uses_.empty()) return begin_without_table_steps();
+    if (uses_.empty() && !survey_.rules().hides_values()) return begin_without_table_steps();
     if (tables_.contains("")) return core::ok();
     // A flow that has run without that line has already begun to copy its tables.
     FLEXI_TRY(const auto selected, tables_.empty() ? survey_.check_all({}) : survey_.read_sources());
@@ -102,7 +105,9 @@ class RenameGuard {
       if (ruled && std::ranges::all_of(columns, [ruled](const auto& column) { return ruled->find(column.name); }))
         return true;
     }
-    return std::ranges::any_of(columns, [this](const auto& column) { return watched_.contains(column.name); });
+    return std::ranges::any_of(columns, [this](const auto& column) {
+      return tables::find_column_rule(watched_, column.name) != nullptr;
+    });
   }
 
   static std::optional<Schema> definition_in(const core::Entry& input) {
@@ -216,12 +221,13 @@ class RenameGuard {
     auto masked = survey_.coverage().common.masked;
     if (uses_.contains(name)) masked.insert(uses_.at(name).masked.begin(), uses_.at(name).masked.end());
     if (masked.empty()) return core::ok();
+    const auto is_masked = [&masked](const std::string& column) { return tables::find_column_rule(masked, column); };
     for (const auto& rule : tables::Structure::of(table).rules) {
-      if (rule.kind != tables::Rule::Kind::computed || rule.columns.empty() || masked.contains(rule.columns.front()))
+      if (rule.kind != tables::Rule::Kind::computed || rule.columns.empty() || is_masked(rule.columns.front()))
         continue;
       for (const auto& token : rule.expression) {
         const auto* input = tables::find_in_any_case(table, token.text);
-        if (input && token.kind != tables::DdlToken::Kind::string && masked.contains(input->name))
+        if (input && token.kind != tables::DdlToken::Kind::string && is_masked(input->name))
           return core::conflict("table " + name + ": the generated column " + rule.columns.front() +
                                 " would reveal the masked column " + input->name +
                                 ". Changes wait until it has its own mask, which may set it to NULL or to itself");

@@ -14,6 +14,7 @@
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/json_members.hpp"
 #include "tables/database.hpp"
+#include "tables/masks/column_patterns.hpp"
 
 namespace flexi::apps {
 
@@ -108,7 +109,7 @@ Result<void> check_table_rules(const TableRules& rules, const std::string& sourc
     if (name == steps::kEveryTable) {
       FLEXI_TRY(const auto selected, read_selected_tables(source_url));
       for (const auto& masked : use.masked) {
-        FLEXI_TRY(check_common_mask(masked, uses, selected));
+        FLEXI_TRY(tables::is_column_pattern(masked) ? core::ok() : check_common_mask(masked, uses, selected));
       }
       continue;
     }

@@ -77,7 +77,7 @@ Result<void> add_mask(RulesByTable& rules, const char* row, std::string_view tex
   const auto table = ruled_table_name(target.substr(0, dot));
   const std::string column(runtime::trimmed(target.substr(dot + 1)));
   if (equals == text.npos || dot == text.npos || table.empty() || column.empty())
-    return core::invalid_argument("write TABLE.COLUMN=EXPRESSION, as in users.email=sha256($.email)");
+    return core::invalid_argument("write TABLE.COLUMN=EXPRESSION, as in users.email=fake_email()");
   const auto completed = expressions::with_masked_field(text.substr(equals + 1), "$." + in_step_quotes(column, '"'));
   FLEXI_TRY(const auto expression, expression_on(row, completed, expressions::Use::value));
   if (table == steps::kEveryTable && reads_other_column(completed, column))
