@@ -237,6 +237,7 @@ bool SpoolIntake::finish(const core::Entry& input, std::span<const core::Steps::
   if (outputs.empty()) parts_.on_filtered(row_of_entry(input, nullptr));
   for (const auto& output : outputs) {
     const rows::RowMessage message{.record = output.record};
+    parts_.on_output({.value = output.record.value_bytes()});
     add_output({.value = output.record.value_bytes(),
                 .schema = output.schema,
                 .is_csv_row = output.is_csv_row,

@@ -33,6 +33,7 @@ class SpoolIntake final : public core::Intake, private core::Steps::Sink {
     std::function<void(std::string_view)> on_notice = [](auto) {};
     std::function<void(const rows::Row&)> on_filtered = [](auto&) {
     };  ///< gets an input for which the steps give no row
+    std::function<void(const rows::Row&)> on_output = [](auto&) {};  ///< gets each row that the steps give
     FieldEdits before_steps{}, after_steps{};
     std::string condition = core::kAllRows;  ///< these two as in core::ScanRequest
     bool prefers_order = false;
